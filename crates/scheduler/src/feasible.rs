@@ -7,7 +7,6 @@ pub mod distinct;
 pub mod driver;
 pub mod network;
 pub mod quantity;
-pub mod target;
 pub mod volume;
 
 use model::job::defaults::ALL_NODE_POOL;
@@ -18,6 +17,7 @@ use state::State;
 use constraint::Condition;
 
 pub use driver::MISSING_DRIVERS;
+pub use model::node::target;
 
 /// A group's node requirements, with constraints parsed and patterns compiled once.
 pub struct Checker<'a> {
@@ -51,16 +51,19 @@ impl<'a> Checker<'a> {
     /// True when a constraint uses an attribute that can differ within a node class.
     pub fn escapes_class(&self) -> bool {
         self.first.iter().chain(&self.second).any(Condition::escapes_class)
+            || network::escapes_class(self.group)
     }
 
     /// The first reason against a node that holds for its whole class.
     pub fn reason_against_class(&self, node: &Node) -> Option<String> {
-        self.reason(node, &|condition| !condition.escapes_class())
+        self.reason(node, &|condition| !condition.escapes_class()).or_else(|| {
+            network::reason_against(self.group, node).filter(|_| !network::escapes_class(self.group))
+        })
     }
 
     /// The first reason against a node, worded as `ConstraintFiltered` counts it.
     pub fn reason_against(&self, node: &Node) -> Option<String> {
-        self.reason(node, &|_| true)
+        self.reason(node, &|_| true).or_else(|| network::reason_against(self.group, node))
     }
 
     fn reason(&self, node: &Node, counts: &dyn Fn(&Condition<'a>) -> bool) -> Option<String> {
@@ -73,7 +76,6 @@ impl<'a> Checker<'a> {
             .or_else(|| broken(&self.second))
             .or_else(|| volume::reason_against(self.namespace, self.group, node))
             .or_else(|| self.devices.reason_against(node))
-            .or_else(|| network::reason_against(self.group, node))
     }
 }
 

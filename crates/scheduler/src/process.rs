@@ -4,12 +4,14 @@ mod deployment;
 mod follow_up;
 mod place;
 mod quota;
+mod timers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::deployment::{Deployment, DeploymentStatus};
+use model::deployment::Deployment;
 use model::eval::DesiredUpdates;
 use model::id::{AllocId, DeploymentId};
+use model::injected_faults::{self, Bug};
 use model::plan::{InPlaceUpdate, Plan};
 use model::{EvalStatus, Evaluation, Job, JobType, Trigger};
 use sorting::Inserted;
@@ -29,6 +31,10 @@ const DRAW_FOLLOW_UPS: u64 = 1 << 40;
 
 /// Decides what an evaluation changes.
 pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision {
+    assert!(
+        !(injected_faults::is_active(Bug::SchedulerPanics) && eval.job_id.starts_with("panic")),
+        "planted"
+    );
     let key = eval.job_key();
     let job = state.job(&key).filter(|job| !job.stop).map(|job| &**job);
     let mut work = PlanBuilder::new(state, eval, context, job);
@@ -51,7 +57,7 @@ pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision 
     // List every group of a stopped job, to reset its queued count in the summary.
     for group in state.job(&key).filter(|job| job.stop).into_iter().flat_map(|job| &job.task_groups) {
         if !changes.iter().any(|changed| changed.name == group.name) {
-            changes.push(reconcile::stop_all(&input, &group.name, &[]));
+            changes.push(GroupChanges::new(&group.name));
         }
     }
     for group in &mut changes {
@@ -107,12 +113,7 @@ impl<'a> PlanBuilder<'a> {
             all_at_once: job.is_some_and(|job| job.all_at_once),
             ..Plan::default()
         };
-        let deployment = job.and_then(|job| {
-            let mine = state.deployments_of_job(&plan.job).filter(|deployment| deployment.is_of(job));
-            let newest = mine.max_by_key(|deployment| (deployment.create_index, deployment.id))?;
-            let open = newest.status.active() || newest.status == DeploymentStatus::Failed;
-            open.then_some(&**newest)
-        });
+        let deployment = job.and_then(|job| state.open_deployment(job));
         let eval = Evaluation {
             snapshot_index: state.index(),
             failed_tg_allocs: Default::default(),

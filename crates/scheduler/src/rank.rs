@@ -4,6 +4,7 @@ pub mod affinity;
 pub mod anti_affinity;
 pub mod binpack;
 pub mod preempt;
+pub(crate) mod present;
 pub mod spread;
 
 /// Nomad's names for the score parts.

@@ -1,5 +1,6 @@
 //! Compares a job with its existing allocations to decide what must change. It does not choose nodes.
 
+pub(crate) mod canaries;
 mod group;
 pub mod in_place_update;
 pub(crate) mod presence;
@@ -8,28 +9,22 @@ pub mod reschedule;
 pub(crate) mod rollout;
 pub(crate) mod slot;
 pub(crate) mod staying;
-mod timers;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use model::alloc::Leaving;
 use model::eval::DesiredUpdates;
 use model::id::{AllocId, JobKey, NodeId};
 use model::job::limits::CANARIES_MAX;
 use model::plan::{Mark, PlannedStop, Rescheduled};
 use model::{Allocation, ClientStatus, Deployment, Evaluation, Job, JobType, Trigger};
-use state::State;
+use state::{Gate, State};
 
 use crate::kind;
 use presence::Presence;
+use rollout::Rollout;
 use staying::Staying;
-
-pub(crate) const NOT_NEEDED: &str = "alloc not needed due to job update";
-pub(crate) const UPDATED: &str = "alloc is being updated due to job update";
-pub(crate) const MIGRATED: &str = "alloc is being migrated";
-pub(crate) const LOST: &str = "alloc is lost since its node is down";
-const RESCHEDULED: &str = "alloc was rescheduled because it failed";
-const RECONNECTED: &str = "alloc not needed due to disconnected client reconnect";
 
 /// An allocation to place.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -65,23 +60,14 @@ pub enum Urgency {
     Migration,
 }
 
-/// A request for a delayed evaluation.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FollowUp {
-    /// Due time, ns since 1970.
-    pub at_ns: i64,
-    /// Why the evaluation is made.
-    pub trigger: Trigger,
-    /// Updates to the allocations that wait for the evaluation.
-    pub marks: Vec<Mark>,
-}
-
 /// What should change in one group.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct GroupChanges {
     pub name: String,
     /// Allocations to stop.
     pub stops: Vec<PlannedStop>,
+    /// Allocations that the version no longer asks for. They are stopped once it may take something away.
+    pub(crate) surplus: Vec<AllocId>,
     /// Allocations to make.
     pub wanted: Vec<PlacementRequest>,
     /// Allocations to update in place.
@@ -89,7 +75,7 @@ pub struct GroupChanges {
     /// Updates to allocations that stay.
     pub marks: Vec<Mark>,
     /// When allocations have to be examined again, ns since 1970, and why.
-    timers: BTreeMap<AllocId, (i64, Trigger)>,
+    pub(crate) timers: BTreeMap<AllocId, (i64, Trigger)>,
     /// The changes need a deployment.
     pub rolls_out: bool,
     /// Healthy allocations that the deployment asks for.
@@ -105,32 +91,25 @@ impl GroupChanges {
         GroupChanges { name: name.to_owned(), ..GroupChanges::default() }
     }
 
-    fn stop(&mut self, alloc: &Allocation, description: &str, client_status: Option<ClientStatus>) {
-        let description = description.to_owned();
-        self.stops.push(PlannedStop {
-            alloc_id: alloc.id,
-            description,
-            client_status,
-            ..PlannedStop::default()
-        });
-    }
-
-    /// Takes back what a group that waits may not do. Its totals stay, for a deployment that another group begins.
-    fn hold_back(&mut self) {
-        self.in_place.clear();
-        self.updates.ignore += std::mem::take(&mut self.updates.in_place_update);
-        self.rolls_out = false;
+    fn stop(&mut self, alloc: &Allocation, why: Leaving) {
+        self.stops.push(PlannedStop::new(alloc, why, None));
     }
 
     /// Stops an allocation that gets no replacement.
-    pub(crate) fn stop_needless(
-        &mut self,
-        input: &ReconcileInput<'_>,
-        alloc: &Allocation,
-        description: &str,
-    ) {
-        self.stops.push(input.stop_of(alloc, description));
+    pub(crate) fn stop_needless(&mut self, input: &ReconcileInput<'_>, alloc: &Allocation, why: Leaving) {
+        self.stops.push(input.stop_of(alloc, why));
         self.updates.stop += 1;
+    }
+
+    /// Asks for an evaluation at this time, ns since 1970. Of an allocation's times only the earliest counts.
+    fn look_again(&mut self, alloc: &Allocation, at_ns: i64, trigger: Trigger) {
+        let timer = self.timers.entry(alloc.id).or_insert((at_ns, trigger));
+        *timer = (at_ns, trigger).min(*timer);
+    }
+
+    fn awaits_promotion(&self, deployment: Option<&Deployment>) -> bool {
+        self.canaries > 0
+            && !deployment.and_then(|own| own.task_groups.get(&self.name)).is_some_and(|own| own.promoted)
     }
 }
 
@@ -150,33 +129,24 @@ pub struct ReconcileInput<'a> {
 }
 
 impl<'a> ReconcileInput<'a> {
-    /// True if the version may change nothing in this region, because other regions come first.
-    pub(crate) fn awaits_turn(&self) -> bool {
-        self.deployment.is_some_and(|deployment| deployment.awaits_turn)
-    }
-
-    /// True for an allocation that the version does not want, and that stays until this region's turn. One that
-    /// has been replaced while its node was away does not stay: it would run beside its successor.
-    pub(crate) fn spares(&self, alloc: &Allocation) -> bool {
-        let succeeds = |other: &Allocation| {
+    /// False for an allocation that has to go whatever the version waits for. One that has been replaced while its
+    /// node was away would run beside its successor.
+    fn may_run_on(&self, alloc: &Allocation) -> bool {
+        let succeeds = |other: &Arc<Allocation>| {
             other.name == alloc.name && other.create_index > alloc.create_index && !other.terminal()
         };
-        self.awaits_turn()
-            && self.job.is_some_and(|job| job.create_index == alloc.job_create_index)
+        self.job.is_some_and(|job| job.create_index == alloc.job_create_index)
             && !alloc.desired_transition.should_migrate()
-            && (alloc.next_allocation.is_nil()
-                || !self.state.allocs_of_job(self.key).any(|other| succeeds(other)))
+            && (alloc.next_allocation.is_nil() || !self.state.allocs_of_job(self.key).any(succeeds))
     }
 
     /// The stop of an allocation. One that is only waited for is lost with it.
-    pub(crate) fn stop_of(&self, alloc: &Allocation, description: &str) -> PlannedStop {
-        let client_status = presence::is_lost_when_stopped(self, alloc).then_some(ClientStatus::Lost);
-        PlannedStop {
-            alloc_id: alloc.id,
-            description: description.to_owned(),
-            client_status,
-            ..PlannedStop::default()
-        }
+    pub(crate) fn stop_of(&self, alloc: &Allocation, why: Leaving) -> PlannedStop {
+        PlannedStop::new(
+            alloc,
+            why,
+            presence::is_lost_when_stopped(self, alloc).then_some(ClientStatus::Lost),
+        )
     }
 }
 
@@ -196,33 +166,34 @@ pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
                 group.update.as_ref().map_or(0, |update| update.canary).clamp(0, canaries_left);
             canaries_left -= canaries_max;
             let allocs = existing.remove(group.name.as_str()).unwrap_or_default();
-            let mut own = match job.kind {
+            let rollout = Rollout::new(input, job, group);
+            changes.push(match job.kind {
                 // A child that was queued again has ended allocations, which must not be replaced yet.
-                _ if job.is_queued() => GroupChanges::new(&group.name),
+                _ if rollout.gate == Gate::Queue => GroupChanges::new(&group.name),
                 JobType::System | JobType::Sysbatch => {
-                    kind::system::reconcile(input, job, group, &allocs, &mut staying)
+                    kind::system::reconcile(input, rollout, &allocs, &mut staying)
                 }
-                _ => group::reconcile(input, job, group, &allocs, &mut staying, canaries_max),
-            };
-            if job.holds(group) {
-                own.hold_back();
-            }
-            changes.push(own);
+                _ => group::reconcile(input, rollout, &allocs, &mut staying, canaries_max),
+            });
         }
     }
     // What is left belongs to groups that the job does not have (any more).
-    changes.extend(existing.into_iter().map(|(name, allocs)| stop_all(input, name, &allocs)));
-    changes
-}
-
-/// Stops everything of a group.
-pub(crate) fn stop_all(input: &ReconcileInput<'_>, name: &str, allocs: &[&Arc<Allocation>]) -> GroupChanges {
-    let mut group = GroupChanges::new(name);
-    for alloc in allocs {
-        if group.follow_node(input, alloc) != Presence::Gone && !input.spares(alloc) {
-            group.stops.push(input.stop_of(alloc, NOT_NEEDED));
+    for (name, allocs) in existing {
+        let mut group = GroupChanges::new(name);
+        let live = allocs.into_iter().filter(|alloc| group.follow_node(input, alloc) != Presence::Gone);
+        group.surplus = live.map(|alloc| alloc.id).collect();
+        group.updates.stop = group.stops.len() as u64;
+        changes.push(group);
+    }
+    // A version takes nothing away before its region's turn, or before its canaries are promoted.
+    let waits = input.deployment.is_some_and(|deployment| deployment.awaits_turn)
+        || changes.iter().any(|group| group.awaits_promotion(input.deployment));
+    for group in &mut changes {
+        for alloc in std::mem::take(&mut group.surplus).into_iter().filter_map(|id| input.state.alloc(id)) {
+            if !waits || !input.may_run_on(alloc) {
+                group.stop_needless(input, alloc, Leaving::NotNeeded);
+            }
         }
     }
-    group.updates.stop = group.stops.len() as u64;
-    group
+    changes
 }

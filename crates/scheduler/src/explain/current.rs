@@ -39,8 +39,7 @@ pub fn current<'a>(job: &Job, sorted: &[&'a Arc<Allocation>]) -> Vec<&'a Arc<All
         newest.entry(place(job, alloc)).or_insert(alloc);
     }
     newest.retain(|_, alloc| {
-        let count = job.group(&alloc.task_group).map_or(0, |group| group.count.unsigned_abs());
-        let wanted = !job.stop && alloc.index().is_some_and(|index| index < count);
+        let wanted = !job.stop && alloc.is_counted_by(job);
         let ended_itself = alloc.desired_status == DesiredStatus::Run
             || (alloc.client_status == ClientStatus::Failed && !runs_everywhere(job));
         alloc.next_allocation.is_nil() && wanted && ended_itself

@@ -107,7 +107,8 @@ fn obstacle(state: &State, job: &Job, alloc: &Allocation) -> Option<NoAttempt> {
         return None;
     }
     let failed =
-        state.deployment(alloc.deployment_id).is_some_and(|own| own.status == DeploymentStatus::Failed);
+        state.deployment(alloc.deployment_id).is_some_and(|own| own.status == DeploymentStatus::Failed)
+            && super::waiting::gate(state, job) != state::Gate::Short;
     if failed && (alloc.verdict() != Some(true) || runs_everywhere(job)) {
         return Some(NoAttempt::DeploymentFailed);
     }

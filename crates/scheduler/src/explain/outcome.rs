@@ -3,14 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use model::{ClientStatus, Deployment, DeploymentStatus, DesiredStatus, Job, TaskGroup};
+use model::{ClientStatus, Deployment, DeploymentStatus, DesiredStatus, EvalStatus, Job, TaskGroup};
 use sorting::{Inserted, SliceOrder};
-use state::State;
+use state::{Gate, State};
 
 use super::current::{place, runs};
 use super::failure::{Failure, failures};
 use super::next_attempt::NextAttempt;
-use super::waiting::{deployment_wait, present_deployment};
+use super::waiting::{deployment_wait, gate};
 
 /// Why the present version will not reach its desired allocations unless an operator acts, in whole sentences.
 pub fn halted(state: &State, job: &Job) -> Option<String> {
@@ -20,7 +20,14 @@ pub fn halted(state: &State, job: &Job) -> Option<String> {
     if job.launches_children() {
         return Some("The job launches other jobs and has no allocations of its own.".to_owned());
     }
-    if present_deployment(state, job).is_some_and(|own| own.status == DeploymentStatus::Failed) {
+    let key = job.key();
+    let last =
+        state.evals_of_job(&key).max_by_key(|eval| (eval.modify_index, eval.status != EvalStatus::Failed));
+    if let Some(eval) = last.filter(|eval| eval.status == EvalStatus::Failed) {
+        let (id, why) = (eval.id.short(), &eval.status_description);
+        return Some(format!("Evaluation {id} has failed: {why}. `drover job eval` tries again."));
+    }
+    if gate(state, job) >= Gate::Failed {
         return deployment_wait(state, job);
     }
     // An allocation of an older version is replaced by the update, whatever its own policy says.
@@ -48,7 +55,7 @@ pub fn failed_deployment<'a>(state: &'a State, job: &Job) -> Option<(&'a Deploym
 /// The distinct allocations of the present version that run or, in a batch job, have completed. While a deployment
 /// judges them they must be healthy too, because a task that is about to crash also runs for a moment.
 pub(super) fn ready(state: &State, job: &Job, group: &TaskGroup) -> i64 {
-    let deployment = present_deployment(state, job).filter(|deployment| deployment.status.active());
+    let deployment = state.open_deployment(job).filter(|deployment| deployment.status.active());
     let key = job.key();
     let ready = state.allocs_of_job(&key).filter(|alloc| {
         let present = (alloc.job_create_index, alloc.job_version) == (job.create_index, job.version);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::{Allocation, ClientStatus, Deployment, DeploymentStatus, Job, JobType, Node};
-use state::State;
+use state::{Gate, State};
 
 use super::current::{is_broken, is_restarting, troubled};
 use super::wording::counted;
@@ -13,42 +13,51 @@ const DRAINS_MAX: usize = 5;
 
 /// One sentence on the deployment of the job's present version, if it is active or has failed.
 pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
-    let deployment = present_deployment(state, job)?;
-    let version = job.version;
-    match deployment.status {
-        DeploymentStatus::Successful | DeploymentStatus::Cancelled => None,
-        DeploymentStatus::Failed => Some(format!(
-            "Version {version}: {}. No more allocations are updated until a new version is submitted.",
-            deployment.status_description
-        )),
-        DeploymentStatus::Paused => {
-            Some(format!("The deployment of version {version} is paused until an operator resumes it."))
+    let (deployment, version) = (state.open_deployment(job)?, job.version);
+    let description = &deployment.status_description;
+    Some(match gate(state, job) {
+        Gate::Failed | Gate::FailedBeforeTurn => {
+            format!(
+                "Version {version}: {description}. No more allocations are updated until a new version is submitted."
+            )
         }
-        DeploymentStatus::Pending => Some(format!(
+        Gate::Short => format!(
+            "Version {version}: {description}. It only changes counts, so the missing allocations still start when there \
+             is room."
+        ),
+        Gate::Paused => {
+            format!("The deployment of version {version} is paused until an operator resumes it.")
+        }
+        Gate::Turn => format!(
             "Version {version} waits for this region's turn. It comes when every region of the job has the version and \
              answers, and the regions before this one are done."
-        )),
-        DeploymentStatus::Blocked => Some(format!(
+        ),
+        _ if deployment.status == DeploymentStatus::Blocked => format!(
             "Version {version} is deployed here and waits for the job's other regions. `drover deployment unblock -region={} {}` \
              ends the wait.",
             job.region,
             deployment.id.short()
-        )),
-        DeploymentStatus::Running if awaits_promotion(state, deployment) => {
-            Some(format!("The canaries of version {version} are healthy and wait for promotion."))
+        ),
+        Gate::Canaries if awaits_promotion(state, deployment) => {
+            format!("The canaries of version {version} are healthy and wait for promotion.")
         }
-        DeploymentStatus::Running => {
-            let mut groups = deployment.task_groups.iter();
+        Gate::Open | Gate::Canaries | Gate::Queue | Gate::Dependency => {
             let own = |alloc: &Allocation| {
                 alloc.job_version == version || alloc.client_status == ClientStatus::Unknown
             };
-            let awaited = groups.find_map(|(group, _)| awaited(state, job, group, own));
+            let awaited =
+                deployment.task_groups.iter().find_map(|(group, _)| awaited(state, job, group, own));
             let other =
                 if job.hold.is_some() { "the groups that depend on other jobs" } else { "the scheduler" };
-            let awaited = awaited.unwrap_or_else(|| other.to_owned());
-            Some(format!("The deployment of version {version} waits for {awaited}."))
+            format!("The deployment of version {version} waits for {}.", awaited.as_deref().unwrap_or(other))
         }
-    }
+    })
+}
+
+/// The gate of the group that is held up most.
+pub(super) fn gate(state: &State, job: &Job) -> Gate {
+    let deployment = state.open_deployment(job);
+    job.task_groups.iter().map(|group| state.gate(job, group, deployment)).max().unwrap_or(Gate::Open)
 }
 
 /// True if all canaries run and are healthy, and only a person can promote them.
@@ -69,11 +78,6 @@ pub fn drain_waits<'a>(state: &State, allocs: impl Iterator<Item = &'a Allocatio
         first.then(|| format!("The drain of {} waits for {}.", node.name, drain_awaits(state, node, alloc)))
     });
     waits.take(DRAINS_MAX).collect()
-}
-
-pub(super) fn present_deployment<'a>(state: &'a State, job: &Job) -> Option<&'a Deployment> {
-    let latest = state.latest_deployment(&job.key());
-    latest.filter(|deployment| deployment.job_version == job.version).map(|deployment| &**deployment)
 }
 
 fn drain_awaits(state: &State, node: &Node, alloc: &Allocation) -> String {

@@ -1,6 +1,6 @@
 //! Host networks: each that a port names has to be on the node.
 
-use model::job::NetworkAsk;
+use model::job::{NetworkAsk, PortAsk};
 use model::resources::ports;
 use model::{Node, TaskGroup};
 
@@ -10,11 +10,19 @@ pub fn reason_against(group: &TaskGroup, node: &Node) -> Option<String> {
     if group.networks.iter().any(missing) {
         return Some("missing network".to_owned());
     }
-    let asked = ports::asked(group).flat_map(|ask| ask.reserved_ports.iter().chain(&ask.dynamic_ports));
-    let mut named =
-        asked.filter(|port| !["", ports::DEFAULT_HOST_NETWORK].contains(&port.host_network.as_str()));
-    let missing = named.find(|port| !offers(node, &port.host_network))?;
-    Some(format!("missing host network \"{}\" for port \"{}\"", missing.host_network, missing.label))
+    let mut named = asked_ports(group).map(|port| (port, ports::network_name(port, node)));
+    let (port, missing) =
+        named.find(|(_, name)| name != ports::DEFAULT_HOST_NETWORK && !offers(node, name))?;
+    Some(format!("missing host network \"{missing}\" for port \"{}\"", port.label))
+}
+
+/// True if a port names its network by an attribute that can differ within a node class.
+pub fn escapes_class(group: &TaskGroup) -> bool {
+    asked_ports(group).any(|port| super::constraint::escapes(&port.host_network))
+}
+
+fn asked_ports(group: &TaskGroup) -> impl Iterator<Item = &PortAsk> {
+    ports::asked(group).flat_map(|ask| ask.reserved_ports.iter().chain(&ask.dynamic_ports))
 }
 
 fn has_mode(node: &Node, mode: &str) -> bool {
@@ -28,7 +36,6 @@ fn offers(node: &Node, network: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use model::job::PortAsk;
 
     #[test]
     fn a_network_that_is_not_there_is_named_with_its_port() {
@@ -37,5 +44,17 @@ mod tests {
         let group = TaskGroup { networks: vec![network], ..TaskGroup::default() };
         let reason = reason_against(&group, &Node::default());
         assert_eq!(reason.as_deref(), Some("missing host network \"wan\" for port \"a\""));
+
+        let mut group = group;
+        group.networks[0].dynamic_ports[0].host_network = "${node.class}".into();
+        let mut node = Node { node_class: "lan".into(), ..Node::default() };
+        assert_eq!(
+            reason_against(&group, &node).as_deref(),
+            Some("missing host network \"lan\" for port \"a\"")
+        );
+        node.resources
+            .networks
+            .push(model::node::NodeNetwork { aliases: vec!["lan".into()], ..Default::default() });
+        assert_eq!(reason_against(&group, &node), None);
     }
 }

@@ -6,16 +6,18 @@ mod look;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use model::alloc::Leaving;
 use model::id::NodeId;
 use model::resources::Assigned;
-use model::{AllocatedResources, Allocation, Job, JobType, Node, TaskGroup};
+use model::{AllocatedResources, Allocation, Job, Node, TaskGroup};
 use sorting::SliceOrder;
-use state::State;
+use state::{Gate, State};
 
 use crate::feasible::in_reach;
+use crate::reconcile::canaries::{Difference, Outlook, Stage, calls_for_canaries};
 use crate::reconcile::rollout::{Rollout, reliance};
 use crate::reconcile::staying::Staying;
-use crate::reconcile::{GroupChanges, NOT_NEEDED, PlacementRequest, ReconcileInput, UPDATED};
+use crate::reconcile::{GroupChanges, PlacementRequest, ReconcileInput};
 
 /// Ready nodes of the job's pool and datacenters.
 pub fn nodes<'a>(state: &'a State, job: &'a Job) -> impl Iterator<Item = &'a Arc<Node>> {
@@ -25,16 +27,16 @@ pub fn nodes<'a>(state: &'a State, job: &'a Job) -> impl Iterator<Item = &'a Arc
 /// Compares a group of a system job with its existing allocations.
 pub(crate) fn reconcile<'a>(
     input: &ReconcileInput<'a>,
-    job: &'a Job,
-    group: &'a TaskGroup,
+    rollout: Rollout<'a>,
     allocs: &[&'a Arc<Allocation>],
     staying: &mut Staying<'a>,
 ) -> GroupChanges {
+    let (job, group) = (rollout.job, rollout.group);
     let mut work = SystemReconciler {
         input: *input,
         job,
         group,
-        rollout: Rollout::new(input, job, group),
+        rollout,
         changes: GroupChanges::new(&group.name),
         held: BTreeSet::new(),
         before: BTreeMap::new(),
@@ -49,15 +51,16 @@ pub(crate) fn reconcile<'a>(
     work.keep_failures();
     // The canaries of an earlier version go first.
     work.outdated.order_by_key(|alloc| (!alloc.is_canary(), reliance(alloc)));
-    work.plan_canaries();
     let changed = !work.outdated.is_empty() || !work.changes.in_place.is_empty();
-    let filled = work.fill(changed, staying);
+    let canaries = work.wanted_canaries();
+    work.rollout.begin(&mut work.changes, changed, canaries);
+    let filled = work.fill(changed && !work.rollout.gate.is_halted(), staying);
     work.replace();
     work.changes.wanted.extend(filled);
-    let begins = !work.rollout.proven
-        && !allocs.iter().any(|alloc| alloc.is_of(job))
-        && !work.changes.wanted.is_empty();
-    work.changes.rolls_out = work.rollout.is_paced() && (begins || changed);
+    let is_first = work.rollout.stage != Stage::Begun && !allocs.iter().any(|alloc| alloc.is_of(job));
+    if is_first && !changed && !work.changes.wanted.is_empty() {
+        work.rollout.begin(&mut work.changes, true, 0);
+    }
     work.changes
 }
 
@@ -84,22 +87,16 @@ struct SystemReconciler<'a> {
 }
 
 impl SystemReconciler<'_> {
-    /// Canaries are a percentage of the feasible nodes, rounded up. A canary replaces the allocation on its node, so
-    /// reverting to the version on the other nodes needs none.
-    fn plan_canaries(&mut self) {
-        let Some(update) = self.group.rolling_update().filter(|_| self.job.kind == JobType::System) else {
-            return;
+    /// Canaries are a percentage of the feasible nodes, rounded up. Each replaces the allocation on its node, so there
+    /// are at most `max_parallel`, and reverting to the version on the other nodes needs none.
+    fn wanted_canaries(&self) -> i64 {
+        let tries = self.outdated.iter().any(|alloc| !alloc.is_canary())
+            && calls_for_canaries(self.rollout.stage, Difference::Tasks, Outlook::Stays);
+        let Some(update) = self.group.rolling_update().filter(|update| tries && update.canary > 0) else {
+            return 0;
         };
-        self.changes.canaries = match self.rollout.progress {
-            Some(progress) => progress.desired_canaries,
-            None if update.canary <= 0 || self.rollout.proven || self.input.deployment.is_some() => 0,
-            None if self.outdated.iter().all(|alloc| alloc.is_canary()) => 0,
-            None => {
-                let total = super::desired_total(self.input.state, self.job, self.group);
-                total.saturating_mul(update.canary.min(100)).saturating_add(99) / 100
-            }
-        };
-        self.rollout.canarying |= self.rollout.progress.is_none() && self.changes.canaries > 0;
+        let total = super::desired_total(self.input.state, self.job, self.group);
+        (total.saturating_mul(update.canary.min(100)).saturating_add(99) / 100).min(update.max_parallel)
     }
 
     fn missing_canaries(&self) -> usize {
@@ -129,7 +126,7 @@ impl SystemReconciler<'_> {
 
     /// Replaces outdated allocations as far as the rollout allows.
     fn replace(&mut self) {
-        let canary = self.rollout.canarying;
+        let canary = self.rollout.gate == Gate::Canaries;
         let mut now = self.rollout.room().min(self.outdated.len());
         if canary {
             now = now.min(self.missing_canaries());
@@ -144,7 +141,7 @@ impl SystemReconciler<'_> {
                 index: alloc.index().unwrap_or(0),
                 previous: alloc.id,
                 only: Some(alloc.node_id),
-                instead_of: Some(self.input.stop_of(alloc, UPDATED)),
+                instead_of: Some(self.input.stop_of(alloc, Leaving::Update)),
                 canary,
                 ..PlacementRequest::default()
             });
@@ -152,13 +149,13 @@ impl SystemReconciler<'_> {
         self.changes.updates.destructive_update = now as u64;
         self.changes.updates.ignore += (self.outdated.len() - now) as u64;
         for alloc in &self.excluded {
-            match self.rollout.advances() {
+            match self.rollout.gate.advances() {
                 // Nomad's plan annotations call this a stop only if the datacenter or the pool rules the node out.
                 true if self.input.state.node(alloc.node_id).is_some_and(|node| in_reach(self.job, node)) => {
-                    self.changes.stops.push(self.input.stop_of(alloc, NOT_NEEDED));
+                    self.changes.stops.push(self.input.stop_of(alloc, Leaving::NotNeeded));
                     self.changes.updates.destructive_update += 1;
                 }
-                true => self.changes.stop_needless(&self.input, alloc, NOT_NEEDED),
+                true => self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded),
                 false => self.changes.updates.ignore += 1,
             }
         }

@@ -5,8 +5,8 @@ use model::id::DeploymentId;
 use model::injected_faults::{self, Bug};
 use model::job::ReschedulePolicy;
 use model::plan::GroupTotal;
-use model::{FeatureLevel, Job, JobType};
-use state::State;
+use model::{Job, JobType};
+use state::{Rule, State};
 
 use super::{DRAW_DEPLOYMENT, PlanBuilder};
 use crate::kind;
@@ -40,7 +40,7 @@ impl PlanBuilder<'_> {
     /// Ties the plan to the running deployment, and corrects that deployment's totals.
     pub(super) fn recount_deployment(&mut self, changes: &[GroupChanges], rolled_out: bool) {
         let running = self.deployment.filter(|deployment| deployment.status.advances());
-        let Some(deployment) = running.filter(|_| self.state.has_level(FeatureLevel::PROMISES)) else {
+        let Some(deployment) = running.filter(|_| self.state.has_rule(Rule::DeploymentsCountWhatRuns)) else {
             return;
         };
         self.plan.running_deployment = deployment.id;

@@ -6,8 +6,8 @@ use model::plan::Mark;
 use model::{EvalStatus, Evaluation, Trigger};
 use sorting::Inserted;
 
+use super::timers::FollowUp;
 use super::{DRAW_BLOCKED, DRAW_FOLLOW_UPS, PlanBuilder};
-use crate::reconcile::FollowUp;
 
 impl PlanBuilder<'_> {
     /// Creates a delayed evaluation and links the waiting allocations to it.

@@ -80,7 +80,10 @@ impl<'a> PlanBuilder<'a> {
             if let Some(metric) = stack.placed() {
                 self.eval.placed_metrics.insert(changes.name.clone(), Box::new(metric));
             }
-            if let Some(metric) = stack.leave_group() {
+            // The nodes that a system job rules out are a failure only if it runs on no other.
+            let is_short = self.eval.queued_allocations.get(&changes.name).is_some_and(|queued| *queued > 0);
+            let runs_already = changes.updates.ignore + changes.updates.in_place_update > 0;
+            if let Some(metric) = stack.leave_group().filter(|_| is_short || !runs_already) {
                 self.eval.failed_tg_allocs.entry(changes.name.clone()).or_insert_with(|| Box::new(metric));
             }
         }

@@ -15,13 +15,11 @@ pub struct Affinities<'a> {
 
 impl<'a> Affinities<'a> {
     pub fn of(job: &'a Job, group: &'a TaskGroup) -> Self {
-        let tasks = group.tasks.iter().flat_map(|task| &task.affinities);
-        let all = job.affinities.iter().chain(&group.affinities).chain(tasks);
         let read = |own: &'a Affinity| {
             let condition = Condition::of(&own.l_target, &own.operand, &own.r_target);
             (condition, own.weight.unwrap_or(DEFAULT_WEIGHT) as f64)
         };
-        let all: Vec<_> = all.map(read).collect();
+        let all: Vec<_> = all_of(job, group).map(read).collect();
         let weights = all.iter().map(|(_, weight)| weight.abs()).sum();
         Affinities { all, weights }
     }
@@ -41,6 +39,16 @@ impl<'a> Affinities<'a> {
             self.all.iter().filter(|(condition, _)| condition.holds(node)).map(|(_, weight)| weight).sum();
         (met != 0.0 && self.weights > 0.0).then(|| met / self.weights)
     }
+}
+
+/// The largest weight of an affinity, whatever its sign; 0 if there is none.
+pub(super) fn strongest(job: &Job, group: &TaskGroup) -> f64 {
+    all_of(job, group).map(|own| own.weight.unwrap_or(DEFAULT_WEIGHT).abs()).max().unwrap_or(0) as f64
+}
+
+fn all_of<'a>(job: &'a Job, group: &'a TaskGroup) -> impl Iterator<Item = &'a Affinity> {
+    let tasks = group.tasks.iter().flat_map(|task| &task.affinities);
+    job.affinities.iter().chain(&group.affinities).chain(tasks)
 }
 
 #[cfg(test)]

@@ -11,6 +11,9 @@ const REST: &str = "*";
 /// The score for a missing attribute or a value with no desired allocations.
 const WORST: f64 = -1.0;
 
+/// Margin for floating point rounding.
+const ROUNDING: f64 = 1e-9;
+
 /// Counts allocations by the value of an attribute of their node. Values are numbered as they are met.
 #[derive(Debug, Clone, Default)]
 pub struct Tally {
@@ -70,6 +73,8 @@ pub struct Goal<'a> {
     pub attribute: &'a str,
     /// This spread's share of the total weight.
     share: f64,
+    /// No affinity outweighs it.
+    decides: bool,
     /// Desired counts per value; `None` for an even spread.
     wanted: Option<Wanted<'a>>,
 }
@@ -86,8 +91,10 @@ pub fn goals<'a>(job: &'a Job, group: &'a TaskGroup) -> Vec<Goal<'a>> {
     let weight = |spread: &Spread| spread.weight.unwrap_or(DEFAULT_WEIGHT) as f64;
     let weights: f64 = all.iter().map(|spread| weight(spread)).sum();
     let number = all.len() as f64;
+    let strongest_affinity = if all.is_empty() { 0.0 } else { super::affinity::strongest(job, group) };
     let goal = |spread: &'a Spread| Goal {
         attribute: &spread.attribute,
+        decides: weight(spread) >= strongest_affinity,
         share: if weights > 0.0 { weight(spread) / weights } else { 1.0 / number },
         wanted: (!spread.spread_target.is_empty()).then(|| Wanted::of(spread, group.count)),
     };
@@ -113,12 +120,37 @@ impl<'a> Wanted<'a> {
 }
 
 impl Goal<'_> {
-    /// The target that a value counts for, with the allocations that it should have; `None` if it should have none. In an
-    /// even spread each value is a target of its own, and only the differences between them matter.
+    /// The target that a value counts for. All values without their own share one. In an even spread each value is a
+    /// target.
+    pub(crate) fn target<'v>(&self, value: &'v str) -> &'v str {
+        let is_named = |wanted: &Wanted<'_>| wanted.by_value.iter().any(|(own, _)| *own == value);
+        if self.wanted.as_ref().is_none_or(is_named) { value } else { REST }
+    }
+
+    /// That target with the allocations that it should have; `None` if it should have none. In an even spread only the
+    /// differences between the targets matter.
     pub(crate) fn target_of<'v>(&self, value: &'v str) -> Option<(&'v str, f64)> {
-        let Some(wanted) = &self.wanted else { return Some((value, 0.0)) };
-        let is_named = wanted.by_value.iter().any(|(own, _)| *own == value);
-        Some((if is_named { value } else { REST }, wanted.of_value(value)?))
+        Some((self.target(value), self.wanted.as_ref().map_or(Some(0.0), |wanted| wanted.of_value(value))?))
+    }
+
+    /// How much a target needs one more allocation. Nodes are compared by this before their scores, because otherwise
+    /// fit and anti-affinity would draw a spread away from its targets.
+    pub fn need(&self, tally: &Tally, target: Option<usize>) -> f64 {
+        let need = match (target, &self.wanted) {
+            _ if !self.decides => 0.0,
+            (None, None) => -tally.extremes().map_or(0.0, |(_, most)| most) - 1.0,
+            (None, Some(_)) => -1.0,
+            (Some(number), None) => -(tally.count(number) as f64),
+            // Every target gets its whole allocations before any is rounded up.
+            (Some(number), Some(wanted)) => match wanted.of_value(tally.value(number)) {
+                Some(wanted) => match wanted - tally.count(number) as f64 {
+                    lacking if lacking > 1.0 - ROUNDING => 2.0,
+                    lacking => f64::from(lacking > ROUNDING),
+                },
+                None => -1.0,
+            },
+        };
+        need * self.share
     }
 
     /// The weighted score of one more allocation on a node with this value, roughly −1 to 1. `None` means that the node

@@ -1,70 +1,77 @@
 //! Reconciles one group of a service or batch job, slot by slot. See `docs/design/rollouts.md`.
 
-mod canaries;
 mod replace;
 mod sort;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{AllocId, Allocation, Job, TaskGroup};
 use sorting::SliceOrder;
 
+use super::canaries::{Difference, Outlook, Stage, calls_for_canaries};
 use super::in_place_update::{has_other_nodes, needs_replacing};
 use super::rollout::{Rollout, reliance};
 use super::slot::Occupant;
 use super::staying::Staying;
-use super::{GroupChanges, ReconcileInput, UPDATED};
+use super::{GroupChanges, ReconcileInput};
+
+struct GroupReconciler<'a> {
+    input: ReconcileInput<'a>,
+    job: &'a Job,
+    group: &'a TaskGroup,
+    rollout: Rollout<'a>,
+    changes: GroupChanges,
+    /// An allocation of the new version is healthy.
+    trusted: bool,
+    in_place: BTreeSet<AllocId>,
+}
+
+/// Allocations that an update has to replace, each with its slot's index, in the order in which it does.
+type Outdated<'a> = Vec<(u64, &'a Allocation)>;
 
 /// Compares a group with its allocations. `canaries_max` is its `update.canary`, within the job's limit.
 pub(super) fn reconcile<'a>(
     input: &ReconcileInput<'a>,
-    job: &'a Job,
-    group: &'a TaskGroup,
+    rollout: Rollout<'a>,
     allocs: &[&'a Arc<Allocation>],
     staying: &mut Staying<'a>,
     canaries_max: i64,
 ) -> GroupChanges {
+    let (job, group) = (rollout.job, rollout.group);
     let changes = GroupChanges { total: group.count, ..GroupChanges::new(&group.name) };
-    let rollout = Rollout::new(input, job, group);
-    let mut work = GroupReconciler {
-        input: *input,
-        job,
-        group,
-        rollout,
-        changes,
-        canaries_max,
-        trusted: false,
-        deferred: false,
-        in_place: BTreeSet::new(),
-    };
+    let trusted = allocs.iter().any(|alloc| alloc.is_of(job) && alloc.serves());
+    let mut work =
+        GroupReconciler { input: *input, job, group, rollout, changes, trusted, in_place: BTreeSet::new() };
     let (occupants, canaries) = work.sort(allocs);
-    work.trusted = allocs.iter().any(|alloc| alloc.is_of(job) && alloc.serves());
-    let mut outdated = work.compare_versions(&occupants, staying);
-    let first = !allocs.iter().any(|alloc| alloc.is_of(job));
+    let (mut outdated, mut older) = work.compare_versions(&occupants, staying);
+    let is_first = work.rollout.stage != Stage::Begun && !allocs.iter().any(|alloc| alloc.is_of(job));
+    let has_work =
+        group.count > 0 && (is_first || older.iter().any(|(_, outlook)| *outlook != Outlook::Gone));
     // One that surges runs beside its slot, and takes it again if its replacement is lost.
-    let may_return = |alloc: &Allocation| {
-        alloc.surges() && !alloc.terminal() && !alloc.desired_transition.should_migrate()
-    };
-    work.deferred |= input.deployment.is_none()
-        && !work.rollout.proven
-        && allocs.iter().any(|alloc| may_return(alloc) && needs_replacing(alloc, job, group));
-    work.begin_rollout(&occupants, &outdated, first);
-    work.tend_canaries(canaries, &outdated);
+    let surging = allocs.iter().filter(|alloc| alloc.surges() && !alloc.terminal());
+    older.extend(
+        surging.filter(|own| needs_replacing(own, job, group)).map(|_| (Difference::Tasks, Outlook::Stays)),
+    );
+    let tries = older
+        .iter()
+        .any(|(difference, outlook)| calls_for_canaries(work.rollout.stage, *difference, *outlook));
+    work.rollout.begin(&mut work.changes, has_work, if tries { canaries_max } else { 0 });
+
+    work.tend_canaries(canaries, &outdated, canaries_max);
     // A slot that an update may take is tended only once it is clear that the update does not.
     let mut is_outdated = vec![false; occupants.len()];
     outdated.iter().for_each(|(index, _)| is_outdated[*index as usize] = true);
     for (index, occupant) in (0..).zip(&occupants).filter(|(index, _)| !is_outdated[*index as usize]) {
         work.tend(index, *occupant, false);
     }
-    let room = if work.rollout.advances() { work.rollout.room() } else { 0 };
-    let waiting = outdated.split_off(room.min(outdated.len()));
-    for (index, alloc) in outdated {
-        work.changes.wanted.push(work.instead_of(index, alloc, UPDATED));
-        work.changes.updates.destructive_update += 1;
-    }
-    for (index, _) in waiting {
+    let room = if work.rollout.gate.advances() { work.rollout.room() } else { 0 };
+    for (index, _) in outdated.split_off(room.min(outdated.len())) {
         work.tend(index, occupants[index as usize], false);
+    }
+    for (index, alloc) in outdated {
+        let update = work.update(index, alloc);
+        work.changes.wanted.push(update);
     }
     // `tend` has counted those too that are updated in place.
     let updates = &mut work.changes.updates;
@@ -73,96 +80,56 @@ pub(super) fn reconcile<'a>(
     work.changes
 }
 
-struct GroupReconciler<'a> {
-    input: ReconcileInput<'a>,
-    job: &'a Job,
-    group: &'a TaskGroup,
-    rollout: Rollout<'a>,
-    changes: GroupChanges,
-    canaries_max: i64,
-    /// An allocation of the new version is healthy.
-    trusted: bool,
-    /// An allocation has to be replaced, but only when its node has returned or its surge is over.
-    deferred: bool,
-    in_place: BTreeSet<AllocId>,
-}
-
-/// Allocations that an update has to replace, each with its slot's index, in the order in which it does.
-type Outdated<'a> = Vec<(u64, &'a Allocation)>;
-
 impl<'a> GroupReconciler<'a> {
-    /// Updates in place what can be, and returns the rest of the older versions.
-    fn compare_versions(&mut self, occupants: &[Occupant<'a>], staying: &mut Staying<'a>) -> Outdated<'a> {
-        let mut outdated = Outdated::new();
+    /// Updates in place what can be. Returns what has to be replaced, and how each slot of an older version stands.
+    fn compare_versions(
+        &mut self,
+        occupants: &[Occupant<'a>],
+        staying: &mut Staying<'a>,
+    ) -> (Outdated<'a>, Vec<(Difference, Outlook)>) {
+        let (job, group, mut outdated, mut older) = (self.job, self.group, Outdated::new(), Vec::new());
         for (index, occupant) in (0..).zip(occupants) {
-            let (Occupant::Present(alloc) | Occupant::Away(alloc, _) | Occupant::Awaited(alloc)) = *occupant
-            else {
-                continue;
-            };
-            if alloc.is_moving() || self.rollout.deployment_stands() {
-                // A surge may be given up, and the allocation then needs an update after all.
-                let may_stay = !alloc.desired_transition.should_migrate() && !alloc.is_of(self.job);
-                self.deferred |=
-                    may_stay && self.input.deployment.is_none() && !staying.admits(self.group, alloc);
-                continue;
-            }
-            if alloc.is_of(self.job) {
+            let Some((alloc, outlook)) = occupant.outlook() else { continue };
+            let is_settled = outlook == Outlook::Stays && !alloc.surges();
+            if alloc.is_of(job) {
                 // An earlier deployment of this version has answered for it.
-                self.changes.total -= i64::from(!self.rollout.owns(alloc));
+                self.changes.total -= i64::from(is_settled && !self.rollout.owns(alloc));
                 continue;
             }
-            let same = alloc.index() == Some(index) && !needs_replacing(alloc, self.job, self.group);
-            if same && staying.admits(self.group, alloc) {
-                self.changes.in_place.push(alloc.id);
-                self.in_place.insert(alloc.id);
-            } else if matches!(occupant, Occupant::Awaited(_)) {
-                self.deferred = true;
-            } else {
-                outdated.push((index, alloc));
+            let difference = match () {
+                () if needs_replacing(alloc, job, group) => Difference::Tasks,
+                () if outlook == Outlook::Stays && !staying.admits(group, alloc) => Difference::ThisNode,
+                () if has_other_nodes(alloc, job, group) => Difference::OtherNodes,
+                () => Difference::Harmless,
+            };
+            older.push((difference, outlook));
+            match difference {
+                _ if !is_settled => {}
+                Difference::Tasks | Difference::ThisNode if matches!(occupant, Occupant::Awaited(_)) => {}
+                Difference::Tasks | Difference::ThisNode => outdated.push((index, alloc)),
+                _ if self.rollout.gate.is_halted() => {}
+                _ => {
+                    self.changes.in_place.push(alloc.id);
+                    self.in_place.insert(alloc.id);
+                }
             }
         }
         self.changes.updates.in_place_update = self.changes.in_place.len() as u64;
         outdated.order_by_key(|(_, alloc)| reliance(alloc));
-        outdated
+        (outdated, older)
     }
 
-    /// Says whether the changes need a deployment, and with how many canaries. A deployment has canaries from its
-    /// beginning or not at all.
-    fn begin_rollout(&mut self, occupants: &[Occupant<'a>], outdated: &Outdated<'a>, first: bool) {
-        if let Some(progress) = self.rollout.progress {
-            self.changes.canaries = progress.desired_canaries;
-            return;
+    /// Canaries run beside the count until the promotion, under the names that they will take.
+    fn tend_canaries(&mut self, mut slots: BTreeMap<u64, Occupant<'a>>, outdated: &Outdated<'a>, most: i64) {
+        let wanted =
+            if self.rollout.gate == state::Gate::Canaries { self.changes.canaries.min(most) } else { 0 };
+        let mut names = outdated.iter().map(|(index, _)| *index).chain(0..);
+        while (slots.len() as i64) < wanted {
+            slots
+                .extend(names.find(|index| !slots.contains_key(index)).map(|index| (index, Occupant::Empty)));
         }
-        let differs = self.deferred || occupants.iter().any(|occupant| self.needs_update(*occupant));
-        // An allocation that is replaced only for its name tries out nothing new.
-        let moves = outdated.iter().any(|(index, alloc)| {
-            alloc.index() == Some(*index) || needs_replacing(alloc, self.job, self.group)
-        });
-        let changed = differs || !outdated.is_empty() || !self.changes.in_place.is_empty();
-        let begins = first && !self.rollout.proven && self.input.deployment.is_none();
-        self.changes.rolls_out = self.rollout.is_paced() && self.group.count > 0 && (begins || changed);
-        if self.changes.rolls_out
-            && (differs || moves)
-            && !self.rollout.proven
-            && self.input.deployment.is_none()
-        {
-            self.changes.canaries = self.canaries_max;
-            self.rollout.canarying = self.changes.canaries > 0;
+        for (index, occupant) in slots {
+            self.tend(index, occupant, true);
         }
-    }
-
-    /// True if the slot has an allocation that this version must replace, or may have one when its turn comes.
-    fn needs_update(&self, occupant: Occupant<'a>) -> bool {
-        // Until then allocations get successors of their own version, also on nodes that this one excludes.
-        let waits = self.rollout.held || self.job.takes_turns() && !self.rollout.proven;
-        let (alloc, may_move) = match occupant {
-            Occupant::Present(alloc) | Occupant::Failed(alloc) => (alloc, self.rollout.held),
-            Occupant::Vacated(alloc) | Occupant::Away(alloc, _) | Occupant::Awaited(alloc) if waits => {
-                (alloc, true)
-            }
-            _ => return false,
-        };
-        needs_replacing(alloc, self.job, self.group)
-            || may_move && has_other_nodes(alloc, self.job, self.group)
     }
 }

@@ -1,10 +1,11 @@
 //! What the servers know of an allocation whose node they may not reach: the `disconnect` block, for all job types.
 
+use model::alloc::Leaving;
 use model::injected_faults::{self, Bug};
-use model::plan::Mark;
+use model::plan::{Mark, PlannedStop};
 use model::{Allocation, ClientStatus, DesiredStatus, Trigger};
 
-use super::{GroupChanges, LOST, ReconcileInput};
+use super::{GroupChanges, ReconcileInput};
 
 const UNKNOWN: &str = "alloc is unknown since its node is disconnected";
 const NOT_REPLACED: &str =
@@ -74,7 +75,9 @@ impl GroupChanges {
         let unreachable = || input.state.node(alloc.node_id).is_none_or(|node| node.is_unreachable());
         match presence {
             Presence::Gone if alloc.terminal() => self.marks.push(mark(ClientStatus::Lost, "")),
-            Presence::Gone => self.stop(alloc, LOST, Some(ClientStatus::Lost)),
+            Presence::Gone => {
+                self.stops.push(PlannedStop::new(alloc, Leaving::Lost, Some(ClientStatus::Lost)))
+            }
             Presence::Away(_) | Presence::Awaited if unreachable() => {
                 // The second mark, when `lost_after` has passed, also lets the node become down.
                 let description = if again_ns.is_some() { UNKNOWN } else { NOT_REPLACED };

@@ -3,18 +3,14 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use model::resources::fit::ResourceAmount;
 use model::{Allocation, ClientStatus, Job, Node, TaskGroup};
-use state::State;
 
 use super::ReconcileInput;
 use super::in_place_update::needs_replacing;
 use super::rollout::reliance;
 use super::staying::Staying;
 use crate::feasible::NodeFilter;
-use crate::rank::affinity::Affinities;
-use crate::rank::{anti_affinity, binpack};
-use crate::stack::Settings;
+use crate::rank::present::score;
 
 /// True if `earlier` stays rather than `later`. The group's `disconnect.reconcile` decides only between two that are
 /// equally fit: a stand-in may have been updated, moved or found unhealthy since it was placed.
@@ -68,20 +64,4 @@ pub(super) fn keeps_earlier(
 
 pub(super) fn has_been_away(alloc: &Allocation) -> bool {
     !alloc.status_changes.is_empty()
-}
-
-/// How well the allocation's node suits the group now. Scores from the two placements would compare different clusters.
-fn score(state: &State, job: &Job, group: &TaskGroup, alloc: &Allocation) -> f64 {
-    let Some(node) = state.node(alloc.node_id) else { return f64::MIN };
-    let room = ResourceAmount::of_node(node);
-    let free = state.used_of_node(node.id).map_or(room, |used| room.minus(used.room));
-    let siblings = state.allocs_of_node(node.id).filter(|other| {
-        let of_group =
-            other.job_id == job.id && other.namespace == job.namespace && other.task_group == group.name;
-        of_group && other.name != alloc.name && !other.terminal()
-    });
-    binpack::score(Settings::of(state, job).algorithm, room, free)
-        + Affinities::of(job, group).score(node).unwrap_or(0.0)
-        + anti_affinity::score(u32::try_from(siblings.count()).unwrap_or(u32::MAX), group.count)
-            .unwrap_or(0.0)
 }

@@ -5,6 +5,8 @@ use model::job::{DelayFunction, ReschedulePolicy};
 
 /// A reschedule that is due within this time happens at once.
 const SOON_NS: i64 = 1_000_000_000;
+/// Reschedules that are due within this window share one evaluation.
+pub(crate) const BATCH_NS: i64 = 5_000_000_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RescheduleTime {

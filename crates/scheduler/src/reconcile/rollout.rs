@@ -1,26 +1,23 @@
 //! How far the update of one group may go in this evaluation, for services and system jobs alike.
 
 use model::injected_faults::{self, Bug};
-use model::{
-    Allocation, ClientStatus, Deployment, DeploymentStatus, GroupDeployment, Job, JobType, TaskGroup,
-};
-use state::State;
+use model::{Allocation, ClientStatus, Deployment, GroupDeployment, Job, JobType, TaskGroup};
+use state::{Gate, State};
 
-use super::ReconcileInput;
+use super::canaries::Stage;
+use super::{GroupChanges, ReconcileInput};
 
 pub(crate) struct Rollout<'a> {
     state: &'a State,
-    /// This version's active or failed deployment, if it covers the group. One that takes turns covers all.
+    pub(crate) job: &'a Job,
+    pub(crate) group: &'a TaskGroup,
+    pub(crate) gate: Gate,
+    pub(crate) stage: Stage,
+    /// This version's active or failed deployment, and the group's part of it.
     deployment: Option<&'a Deployment>,
-    pub(crate) progress: Option<&'a GroupDeployment>,
+    progress: Option<&'a GroupDeployment>,
     /// `None` if nothing paces the update.
-    max_parallel: Option<usize>,
-    /// The version has been deployed before, so only stragglers are left, and they need no canaries.
-    pub(crate) proven: bool,
-    /// Canaries have to be promoted first.
-    pub(crate) canarying: bool,
-    /// The version waits for a queue or for other jobs.
-    pub(crate) held: bool,
+    pub(crate) max_parallel: Option<usize>,
     /// The places that the deployment has taken and not yet made healthy.
     unproven: usize,
     /// In one of them an allocation has crashed or was found unhealthy.
@@ -28,44 +25,46 @@ pub(crate) struct Rollout<'a> {
 }
 
 impl<'a> Rollout<'a> {
-    pub(crate) fn new(input: &ReconcileInput<'a>, job: &Job, group: &TaskGroup) -> Self {
+    pub(crate) fn new(input: &ReconcileInput<'a>, job: &'a Job, group: &'a TaskGroup) -> Self {
+        let (state, deployment) = (input.state, input.deployment);
         let update =
             group.rolling_update().filter(|_| matches!(job.kind, JobType::Service | JobType::System));
-        let progress = input.deployment.and_then(|deployment| deployment.task_groups.get(&group.name));
+        let max_parallel = update.map(|update| usize::try_from(update.max_parallel).unwrap_or(usize::MAX));
+        let progress = deployment.and_then(|deployment| deployment.task_groups.get(&group.name));
+        let gate = state.gate(job, group, deployment);
+        let stage = match () {
+            () if deployment.is_some() || input.rolled_out => Stage::Begun,
+            () if gate.is_halted() || job.takes_turns() => Stage::Waiting,
+            () => Stage::Due,
+        };
         Rollout {
-            state: input.state,
-            deployment: input.deployment.filter(|own| progress.is_some() || !own.rollout_id.is_nil()),
+            state,
+            job,
+            group,
+            gate,
+            stage,
+            deployment,
             progress,
-            max_parallel: update.map(|update| usize::try_from(update.max_parallel).unwrap_or(usize::MAX)),
-            proven: input.rolled_out,
-            canarying: progress.is_some_and(GroupDeployment::awaits_promotion),
+            max_parallel,
             unproven: 0,
-            held: job.holds(group),
             troubled: false,
         }
     }
 
-    pub(crate) fn is_paced(&self) -> bool {
-        self.max_parallel.is_some()
+    /// Says whether the group needs a deployment. If it has none yet, that begins with these `canaries`. A group that
+    /// waits begins none, but another group's takes its numbers.
+    pub(crate) fn begin(&mut self, changes: &mut GroupChanges, has_work: bool, canaries: i64) {
+        let has_work = has_work && self.max_parallel.is_some();
+        changes.rolls_out = has_work && !self.gate.is_halted();
+        changes.canaries =
+            self.progress.map_or(if has_work { canaries } else { 0 }, |own| own.desired_canaries);
+        if self.progress.is_none() && changes.canaries > 0 && self.gate == Gate::Open {
+            self.gate = Gate::Canaries;
+        }
     }
 
-    pub(crate) fn has_failed(&self) -> bool {
-        self.deployment.is_some_and(|deployment| deployment.status == DeploymentStatus::Failed)
-    }
-
-    /// True if the deployment is paused, waits for its turn or has failed.
-    pub(crate) fn deployment_stands(&self) -> bool {
-        self.deployment.is_some_and(|deployment| !deployment.status.advances())
-    }
-
-    /// True if the new version may start nothing.
-    pub(crate) fn is_halted(&self) -> bool {
-        self.held || self.deployment_stands()
-    }
-
-    /// True if the new version may take the place of an older one. Otherwise like replaces like.
-    pub(crate) fn advances(&self) -> bool {
-        !self.is_halted() && !self.canarying
+    pub(crate) fn awaits_promotion(&self) -> bool {
+        self.progress.is_some_and(GroupDeployment::awaits_promotion)
     }
 
     /// True if the deployment has placed the allocation, or has updated it in place.
@@ -85,7 +84,7 @@ impl<'a> Rollout<'a> {
     /// How many allocations of older versions may be replaced now.
     pub(crate) fn room(&self) -> usize {
         match self.max_parallel {
-            _ if self.is_halted() => 0,
+            _ if self.gate.is_halted() => 0,
             None => usize::MAX,
             Some(_) if self.troubled => 0,
             Some(max_parallel) => max_parallel.saturating_sub(self.unproven),

@@ -1,10 +1,13 @@
 //! A slot is one name of a group. This module sorts a slot's allocations and finds the one that stands for it.
 
-use model::{Allocation, ClientStatus, DesiredStatus, Job, JobType, TaskGroup, TaskState};
+use model::alloc::Leaving;
+use model::{Allocation, ClientStatus, DesiredStatus, Job, JobType, TaskGroup};
 use sorting::SliceOrder;
 
+use super::canaries::Outlook;
 use super::presence::Presence;
-use super::{GroupChanges, MIGRATED, NOT_NEEDED, RECONNECTED, ReconcileInput, reconnect};
+use super::rollout::reliance;
+use super::{GroupChanges, ReconcileInput, reconnect};
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Occupant<'a> {
@@ -24,10 +27,23 @@ pub(super) enum Occupant<'a> {
     Empty,
 }
 
+impl<'a> Occupant<'a> {
+    pub(super) fn outlook(self) -> Option<(&'a Allocation, Outlook)> {
+        Some(match self {
+            Occupant::Present(own) if own.desired_transition.should_migrate() => (own, Outlook::Ends),
+            Occupant::Awaited(own) if own.desired_transition.should_migrate() => (own, Outlook::Gone),
+            Occupant::Present(own) | Occupant::Away(own, _) | Occupant::Awaited(own) => (own, Outlook::Stays),
+            Occupant::Failed(own) => (own, Outlook::Ends),
+            Occupant::Vacated(own) => (own, Outlook::Gone),
+            Occupant::Empty | Occupant::Finished => return None,
+        })
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Slot<'a> {
     /// The allocations that should run, with their presence.
-    pub(super) live: Vec<(&'a Allocation, Presence)>,
+    live: Vec<(&'a Allocation, Presence)>,
     failed: Vec<&'a Allocation>,
     vacated: Option<&'a Allocation>,
     finished: bool,
@@ -50,29 +66,40 @@ impl<'a> Slot<'a> {
             self.finished = true;
         } else if alloc.awaits_rescheduling() {
             self.failed.push(alloc);
-        } else if ![NOT_NEEDED, RECONNECTED].contains(&alloc.desired_description.as_str()) {
+        } else if !matches!(alloc.leaving(), Some(Leaving::NotNeeded | Leaving::Reconnected)) {
             // One that is lost in this evaluation comes before all that had ended.
             let recency = |own: &Allocation| (!own.terminal(), own.alloc_modify_index, own.create_index);
             self.vacated = self.vacated.into_iter().chain([alloc]).max_by_key(|own| recency(own));
         }
     }
 
-    /// True if an allocation whose own name is beyond the count may stand for this slot.
-    pub(super) fn is_free(&self, job: &Job) -> bool {
-        self.live.is_empty() && !self.finished && !self.failed.iter().any(|alloc| alloc.is_of(job))
+    /// Orders slots by how much the group would lose with them.
+    pub(super) fn worth(&self, job: &Job) -> (u8, u64) {
+        let works =
+            |(alloc, presence): &(&Allocation, Presence)| *presence != Presence::Here || reliance(alloc) > 0;
+        match self.vacated {
+            _ if self.live.iter().any(works) || self.unstopped().any(|alloc| alloc.is_of(job)) => (4, 0),
+            _ if !self.live.is_empty() => (3, 0),
+            _ if !self.failed.is_empty() => (2, 0),
+            last => last.map_or((0, 0), |alloc| (1, alloc.alloc_modify_index)),
+        }
+    }
+
+    /// The allocations that have not been told to stop.
+    pub(super) fn unstopped(&self) -> impl Iterator<Item = &'a Allocation> {
+        self.live.iter().map(|(alloc, _)| alloc).chain(&self.failed).copied()
     }
 
     /// A surging allocation stands for the slot only until it has a replacement. It then runs on beside the slot, until
     /// it is told to migrate. Returns those that run on.
     fn set_surging_aside(&mut self, changes: &mut GroupChanges) -> Vec<&'a Allocation> {
-        let all = self.live.iter().map(|(alloc, _)| alloc).chain(&self.failed);
-        let newest = all.map(|alloc| alloc.create_index).max().unwrap_or(0);
+        let newest = self.unstopped().map(|alloc| alloc.create_index).max().unwrap_or(0);
         let relieved = self.live.extract_if(.., |(alloc, presence)| {
             alloc.surges() && *presence == Presence::Here && alloc.create_index < newest
         });
         let (leaving, staying): (Vec<_>, _) =
             relieved.map(|(alloc, _)| alloc).partition(|alloc| alloc.desired_transition.should_migrate());
-        leaving.into_iter().for_each(|alloc| changes.stop(alloc, MIGRATED, None));
+        leaving.into_iter().for_each(|alloc| changes.stop(alloc, alloc.leaving().unwrap_or(Leaving::Drain)));
         staying
     }
 
@@ -85,7 +112,7 @@ impl<'a> Slot<'a> {
         changes: &mut GroupChanges,
     ) -> Occupant<'a> {
         if self.finished {
-            self.live.iter().for_each(|(alloc, _)| changes.stop_needless(input, alloc, NOT_NEEDED));
+            self.live.iter().for_each(|(alloc, _)| changes.stop_needless(input, alloc, Leaving::NotNeeded));
             return Occupant::Finished;
         }
         self.live.order_by_key(|(alloc, _)| alloc.create_index);
@@ -96,7 +123,11 @@ impl<'a> Slot<'a> {
             let keeps_earlier = reconnect::keeps_earlier(input, job, group, earlier, later);
             let (kept, needless) = if keeps_earlier { (earlier, later) } else { (later, earlier) };
             let reconnected = reconnect::has_been_away(earlier) || reconnect::has_been_away(later);
-            changes.stop_needless(input, needless, if reconnected { RECONNECTED } else { NOT_NEEDED });
+            changes.stop_needless(
+                input,
+                needless,
+                if reconnected { Leaving::Reconnected } else { Leaving::NotNeeded },
+            );
             changes.updates.reconnect += u64::from(reconnected);
             kept
         };
@@ -117,35 +148,20 @@ impl<'a> Slot<'a> {
         // A failed allocation that stayed `run` would be taken for the slot's last one later.
         let superseded =
             |alloc: &&&Allocation| kept.is_some() || newest_failed.is_some_and(|own| own.id != alloc.id);
-        self.failed.iter().filter(superseded).for_each(|alloc| changes.stop(alloc, NOT_NEEDED, None));
+        self.failed.iter().filter(superseded).for_each(|alloc| changes.stop(alloc, Leaving::NotNeeded));
         occupant
     }
 }
 
 /// True if batch work must not run again: it has succeeded, or a drain's deadline has ended it.
 pub(crate) fn has_finished(alloc: &Allocation) -> bool {
-    let by_itself = |state: &TaskState| {
-        state.successful() && !state.events.iter().any(|event| ["Killing", "Killed"].contains(&&*event.kind))
-    };
-    let states = || alloc.task_states.values();
-    // The agent has stopped it for `stop_on_client_after` if no main task has come to its own end.
-    let abandoned = |group: &TaskGroup| {
-        let main = group.tasks.iter().filter(|task| task.lifecycle.is_none());
-        let limits = (group.stop_on_client_after_ns(), group.max_run_duration);
-        matches!(limits, (Some(_), None))
-            && !main.filter_map(|task| alloc.task_states.get(&task.name)).any(by_itself)
-    };
-    match (alloc.desired_status, alloc.client_status) {
-        (DesiredStatus::Run, status) => {
-            status == ClientStatus::Complete && !alloc.group().is_some_and(abandoned)
-        }
-        (_, status) if status != ClientStatus::Lost && was_cut_off(alloc) => true,
-        (_, status) => status.terminal() && states().next().is_some() && states().all(by_itself),
-    }
+    let is_stopped = alloc.desired_status != DesiredStatus::Run && alloc.client_status != ClientStatus::Lost;
+    alloc.leaving() == Some(Leaving::Finished) || is_stopped && was_cut_off(alloc)
 }
 
 /// True if a drain ends batch work that has begun. As in Nomad it is not done again, because a part of it has been.
 pub(super) fn was_cut_off(alloc: &Allocation) -> bool {
-    let drained = alloc.desired_transition.should_migrate() && !alloc.stopped_by_operator();
-    drained && alloc.next_allocation.is_nil() && alloc.task_states.values().any(|task| task.started_at_ns > 0)
+    alloc.leaving() == Some(Leaving::Drain)
+        && alloc.next_allocation.is_nil()
+        && alloc.task_states.values().any(|task| task.started_at_ns > 0)
 }

@@ -50,8 +50,11 @@ impl<'a> AttributeGroups<'a> {
 
     fn values_of(&mut self, node: &Node) -> Vec<Option<usize>> {
         let targets: Vec<&str> = self.targets().collect();
-        let numbers = targets.iter().zip(&mut self.tallies);
-        numbers.map(|(target, tally)| Some(tally.number(&resolve(target, node)?))).collect()
+        let number = |(at, (target, tally)): (usize, (&&str, &mut Tally))| {
+            let value = resolve(target, node)?;
+            Some(tally.number(self.goals.get(at).map_or(&value, |goal| goal.target(&value))))
+        };
+        targets.iter().zip(&mut self.tallies).enumerate().map(number).collect()
     }
 
     /// Returns the index of the node's attribute group, adding the group if it is new.
@@ -101,6 +104,15 @@ impl<'a> AttributeGroups<'a> {
         }
         let parts = self.goals.iter().zip(&self.tallies).zip(&self.values[attribute_group]);
         parts.map(|((goal, tally), value)| goal.score(tally, *value)).sum()
+    }
+
+    /// How much the spreads need one more allocation on a node of this attribute group.
+    pub(super) fn spread_need(&self, attribute_group: usize) -> f64 {
+        if self.goals.is_empty() {
+            return 0.0;
+        }
+        let parts = self.goals.iter().zip(&self.tallies).zip(&self.values[attribute_group]);
+        parts.map(|((goal, tally), value)| goal.need(tally, *value)).sum()
     }
 
     /// True when a distinct property is missing or has reached its limit.

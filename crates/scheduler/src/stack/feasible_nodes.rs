@@ -22,6 +22,7 @@ pub(super) struct FeasibleNodes<'a> {
     checker: Checker<'a>,
     request: GroupRequest<'a>,
     attribute_groups: AttributeGroups<'a>,
+    has_affinities: bool,
     distinct_hosts: Option<Scope>,
     class_reasons: Vec<Option<String>>,
     candidates: Candidates<'a>,
@@ -40,6 +41,7 @@ impl<'a> FeasibleNodes<'a> {
             checker: Checker::new(cluster.job(), group),
             request,
             attribute_groups: AttributeGroups::of(cluster.job(), group),
+            has_affinities: false,
             distinct_hosts: distinct::hosts(cluster.job(), group),
             class_reasons: Vec::new(),
             candidates: Candidates::new(node_count, uniform_need),
@@ -76,6 +78,10 @@ impl<'a> FeasibleNodes<'a> {
     /// The counts of evaluated and filtered nodes.
     pub(super) fn metric(&self) -> AllocMetric {
         self.metric.clone()
+    }
+
+    pub(super) fn has_affinities(&self) -> bool {
+        self.has_affinities
     }
 
     pub(super) fn has_distinct_hosts(&self) -> bool {
@@ -153,6 +159,7 @@ impl<'a> FeasibleNodes<'a> {
     /// Checks each class once. Single nodes are read only when a rule can differ within a class.
     fn add_candidates(&mut self, cluster: &ClusterView<'a>) {
         let (affinities, seed) = (Affinities::of(cluster.job(), self.group), cluster.seed());
+        self.has_affinities = !affinities.is_empty();
         let escapes = self.checker.escapes_class();
         let per_node = self.request.depends_on_node()
             || affinities.escape_class()

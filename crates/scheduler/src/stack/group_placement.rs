@@ -161,7 +161,14 @@ impl<'a> GroupPlacement<'a> {
             match self.nodes.assign(at, node, &cluster.used(node.id)) {
                 Ok(given) => {
                     let score = Scorer::new(cluster, &self.nodes).explain(at, &hints.avoid);
-                    fitting.push((hints.prefer == Some(node.id), score, at, given));
+                    let need = self.nodes.attribute_groups().spread_need(candidate.attribute_group());
+                    let rank = (
+                        hints.prefer == Some(node.id),
+                        !hints.avoid.contains(&node.id),
+                        need,
+                        score.norm_score,
+                    );
+                    fitting.push((rank, score, at, given));
                 }
                 Err(dimension) => {
                     count_exhausted(&mut metric, node, dimension.to_string(), 1);
@@ -169,8 +176,7 @@ impl<'a> GroupPlacement<'a> {
                 }
             }
         }
-        let best =
-            fitting.into_iter().max_by(|a, b| a.0.cmp(&b.0).then(a.1.norm_score.total_cmp(&b.1.norm_score)));
+        let best = fitting.into_iter().reduce(|best, next| if next.0 >= best.0 { next } else { best });
         if let Some((_, score, at, given)) = best {
             self.metrics.record_placement(|| Some(AllocMetric { scores: vec![score], ..metric }));
             return Ok(self.commit(cluster, at, given, &[]));

@@ -114,6 +114,8 @@ impl RankingBuilder {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Best {
     pub(super) at: usize,
+    /// The need of the spreads, which is compared first.
+    need: f64,
     pub(super) score: f64,
     tie_break: u64,
     heap: (usize, usize),
@@ -122,7 +124,7 @@ pub(super) struct Best {
 
 impl Best {
     fn beats(&self, other: &Best) -> bool {
-        self.score.total_cmp(&other.score).then(self.tie_break.cmp(&other.tie_break)).is_gt()
+        (self.need, self.score, self.tie_break) > (other.need, other.score, other.tie_break)
     }
 }
 
@@ -165,6 +167,8 @@ impl Ranking {
         };
         let mut winner = plain;
         for other in avoided {
+            // No spread sends an allocation back to where it has failed.
+            let other = Best { need: plain.map_or(0.0, |plain| plain.need), ..other };
             match winner {
                 Some(best) if !other.beats(&best) => self.put_back(other),
                 _ => {
@@ -188,17 +192,18 @@ impl Ranking {
             if !attribute_groups.is_empty() && attribute_groups.excludes(attribute_group) {
                 continue;
             }
-            let spread = if attribute_groups.has_spreads() {
-                attribute_groups.spread_score(attribute_group)
-            } else {
-                0.0
-            };
+            let need = attribute_groups.spread_need(attribute_group);
+            if top.is_some_and(|top| top.need > need) {
+                continue;
+            }
+            let spread = attribute_groups.spread_score(attribute_group);
             for (number, heap) in heaps.iter_mut().enumerate() {
                 let Some(entry) = exact_top(heap, candidates, exact) else { continue };
                 let local = LocalScore { sum: entry.sum, parts: number + 1 };
                 let score = local.mean_with(&[spread]);
                 let best = Best {
                     at: entry.at(),
+                    need,
                     score,
                     tie_break: entry.tie_break,
                     heap: (attribute_group, number),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::id::NodeId;
+use model::injected_faults::{self, Bug};
 use model::metric::NodeScore;
 use model::operator::SchedulerAlgorithm;
 use model::resources::fit::ResourceAmount;
@@ -107,7 +108,9 @@ impl<'s, 'a> Scorer<'s, 'a> {
         if let Some(penalty) = anti_affinity::score(candidate.colocated, self.nodes.group().count) {
             add(penalty);
         }
-        if candidate.affinity != 0.0 {
+        // A node that meets no affinity has this part too. Otherwise a weak match would lower the mean.
+        let is_planted = injected_faults::is_active(Bug::WeakAffinityRepels) && candidate.affinity == 0.0;
+        if self.nodes.has_affinities() && !is_planted {
             add(candidate.affinity);
         }
         if let Some(part) = self.device_score(candidate.id) {

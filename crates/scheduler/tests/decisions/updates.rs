@@ -8,7 +8,8 @@ use serde_json::Value;
 const CASES: &str = include_str!("../../../../tests/vectors/jobdiff.json");
 
 /// Cases in which Drover differs, with the reason.
-const DIFFERENT: [(&str, &str); 2] = [
+const DIFFERENT: [(&str, &str); 3] = [
+    ("update canary, env and count down", "a lower count waits for the promotion of its canaries"),
     ("update canary more than count", "one placement more is counted there than is made"),
     ("sysbatch constraint away", "the count there falls below zero"),
 ];

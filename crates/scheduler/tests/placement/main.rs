@@ -6,6 +6,7 @@ mod constraint;
 mod deterministic;
 mod oracle;
 mod preemption;
+mod preferences;
 mod recorded;
 mod resources;
 mod version;

@@ -210,12 +210,40 @@ impl Seen<'_> {
             parts.push(-(beside + 1.0) / self.group().count as f64);
         }
         let rack = node.meta.get("rack");
-        let matched = self.group().affinities.iter().filter(|own| rack == Some(&own.r_target));
-        parts.extend(matched.map(|own| f64::signum(own.weight.unwrap_or(50) as f64)));
+        let met = |own: &Affinity| {
+            f64::from(rack == Some(&own.r_target)) * f64::signum(own.weight.unwrap_or(50) as f64)
+        };
+        parts.extend(self.group().affinities.iter().map(met));
         for spread in &self.group().spreads {
             parts.extend(Some(self.spread(spread, rack)).filter(|part| *part != 0.0));
         }
         parts.iter().sum::<f64>() / parts.len() as f64
+    }
+
+    /// How much the spread lacks an allocation on this node, if no affinity outweighs it.
+    fn need(&self, node: &Node) -> f64 {
+        let outweighs = |own: &Affinity| own.weight.unwrap_or(50).abs() > 50;
+        let Some(spread) =
+            self.group().spreads.first().filter(|_| !self.group().affinities.iter().any(outweighs))
+        else {
+            return 0.0;
+        };
+        match (node.meta.get("rack"), spread.spread_target.first()) {
+            (None, _) => f64::MIN,
+            (rack, None) => -self.own_on(|own| own.meta.get("rack") == rack),
+            (Some(rack), Some(target)) => {
+                let (wanted, own) = self.of_target(target, rack);
+                f64::from(own + 1.0 <= wanted + 1e-9) + f64::from(own + 1e-9 < wanted)
+            }
+        }
+    }
+
+    /// How many allocations the rack should have and has. Those without the target count together.
+    fn of_target(&self, target: &SpreadTarget, rack: &String) -> (f64, f64) {
+        let is_named = *rack == target.value;
+        let own =
+            self.own_on(|node| node.meta.get("rack").is_some_and(|own| (*own == target.value) == is_named));
+        (if is_named { 0.6 } else { 0.4 } * self.group().count as f64, own)
     }
 
     fn spread(&self, spread: &Spread, rack: Option<&String>) -> f64 {
@@ -228,8 +256,7 @@ impl Seen<'_> {
             (None, None) if used.is_empty() => 0.0,
             (None, _) => -1.0,
             (Some(rack), Some(target)) => {
-                let share = if *rack == target.value { 0.6 } else { 0.4 };
-                let wanted = share * self.group().count as f64;
+                let (wanted, own) = self.of_target(target, rack);
                 (wanted - (own + 1.0)) / wanted
             }
             (Some(_), None) if used.is_empty() => 0.0,
@@ -277,7 +304,10 @@ fn stack_agrees_with_oracle_on_random_clusters() {
         let mut stack = Stack::new(&cluster.state, job, &[], seed());
         stack.enter_group(seen.group());
         for _ in 0..job.task_groups[0].count {
-            let places = cluster.state.nodes().filter_map(|node| Some((node, seen.resources(node)?)));
+            let places: Vec<_> =
+                cluster.state.nodes().filter_map(|node| Some((node, seen.resources(node)?))).collect();
+            let most = places.iter().map(|(node, _)| seen.need(node)).fold(f64::MIN, f64::max);
+            let places = places.into_iter().filter(|(node, _)| seen.need(node) == most);
             let scores: Vec<(NodeId, f64)> =
                 places.map(|(node, resources)| (node.id, seen.score(node, &resources, algorithm))).collect();
             match stack.select(seen.group(), &PlacementHints::default()) {

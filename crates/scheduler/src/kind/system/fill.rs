@@ -1,6 +1,7 @@
 //! Fills the empty slots of a system job's group.
 
 use model::{JobStatus, JobType, Node};
+use state::Gate;
 
 use super::{SystemReconciler, nodes};
 use crate::reconcile::PlacementRequest;
@@ -14,7 +15,8 @@ impl<'a> SystemReconciler<'a> {
         let rolls = self.job.kind == JobType::System && changed;
         let mut wanted = Vec::new();
         // Finished work does not follow the nodes, and neither does that of an older version while this one waits.
-        if self.job.kind == JobType::Sysbatch && (self.rollout.held || self.job.status == JobStatus::Dead) {
+        let has_begun = self.rollout.gate.has_begun();
+        if self.job.kind == JobType::Sysbatch && (!has_begun || self.job.status == JobStatus::Dead) {
             return wanted;
         }
         for node in nodes(self.input.state, self.job) {
@@ -22,9 +24,7 @@ impl<'a> SystemReconciler<'a> {
                 let held = self.held.contains(&(node.id, index));
                 self.changes.updates.place += u64::from(rolls || !held);
                 let request = (!held).then(|| self.request(node, index, changed, staying));
-                // Before this region's turn, and while the version is held, a node gets an older version or nothing.
-                let may_start = !self.input.awaits_turn() && !self.rollout.held;
-                wanted.extend(request.filter(|own| own.older_version.is_some() || may_start));
+                wanted.extend(request.filter(|own| own.older_version.is_some() || has_begun));
             }
         }
         wanted
@@ -42,14 +42,14 @@ impl<'a> SystemReconciler<'a> {
         let previous = last.map(|alloc| alloc.id).unwrap_or_default();
         let mut wanted =
             PlacementRequest { index, previous, only: Some(node.id), ..PlacementRequest::default() };
-        let waits = self.rollout.held || !self.rollout.advances() && !self.rollout.proven;
+        let gate = self.rollout.gate;
+        let waits = !gate.has_begun() || !gate.fills() && !self.input.rolled_out;
         // The node's constraints are checked when it is placed. Here they matter only to an update.
         let feasible = !(changed || waits) || staying.filter(self.group).node(node);
         if waits {
-            let tries = self.rollout.canarying && !self.rollout.is_halted();
-            wanted.canary = tries && feasible && self.missing_canaries() > 0;
+            wanted.canary = gate == Gate::Canaries && feasible && self.missing_canaries() > 0;
             let was_updated = last.is_some_and(|alloc| alloc.is_of(self.job) && !alloc.is_canary());
-            let keeps_new = wanted.canary || was_updated && !self.rollout.has_failed();
+            let keeps_new = wanted.canary || was_updated && gate != Gate::Failed;
             let before = last
                 .filter(|alloc| alloc.job_create_index == self.job.create_index && !alloc.is_of(self.job));
             let stable = || {

@@ -1,18 +1,16 @@
 //! Sorts the existing allocations of a system job's group.
 
+use model::alloc::Leaving;
 use model::injected_faults::{self, Bug};
 use model::{Allocation, JobType, Node, Trigger};
 
 use super::SystemReconciler;
 use crate::feasible::in_reach;
-use crate::reconcile::NOT_NEEDED;
 use crate::reconcile::in_place_update::needs_replacing;
 use crate::reconcile::presence::Presence;
 use crate::reconcile::rollout::reliance;
 use crate::reconcile::slot::has_finished;
 use crate::reconcile::staying::Staying;
-
-const TAINTED: &str = "alloc not needed as node is tainted";
 
 impl<'a> SystemReconciler<'a> {
     pub(super) fn look_at(&mut self, alloc: &'a Allocation, staying: &mut Staying<'a>) {
@@ -20,7 +18,7 @@ impl<'a> SystemReconciler<'a> {
         let presence = self.changes.follow_node(&self.input, alloc);
         let migrates = presence == Presence::Here && alloc.desired_transition.should_migrate();
         if migrates {
-            self.changes.stop_needless(&self.input, alloc, TAINTED);
+            self.changes.stop_needless(&self.input, alloc, alloc.leaving().unwrap_or(Leaving::Drain));
         }
         if presence == Presence::Gone || migrates {
             self.changes.updates.stop += u64::from(!alloc.terminal() && !migrates);
@@ -36,10 +34,11 @@ impl<'a> SystemReconciler<'a> {
         }
         let node = self.input.state.node(alloc.node_id).filter(|_| presence == Presence::Here);
         let purged = alloc.job_create_index != self.job.create_index;
-        let unwanted = purged || slot.1 >= self.group.count.unsigned_abs() || !self.held.insert(slot);
         match node {
-            _ if slot.1 >= self.group.count.unsigned_abs() && self.input.spares(alloc) => {}
-            _ if unwanted => self.changes.stop_needless(&self.input, alloc, NOT_NEEDED),
+            _ if slot.1 >= self.group.count.unsigned_abs() => self.changes.surplus.push(alloc.id),
+            _ if purged || !self.held.insert(slot) => {
+                self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded)
+            }
             None => {
                 self.changes.updates.ignore += 1;
                 // Its node has returned and will report on it in a moment, so the deployment is not complete without it.
@@ -51,7 +50,7 @@ impl<'a> SystemReconciler<'a> {
             }
             Some(node) if !alloc.is_of(self.job) => self.compare(alloc, node, staying),
             Some(node) if !in_reach(self.job, node) => {
-                self.changes.stop_needless(&self.input, alloc, NOT_NEEDED)
+                self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded)
             }
             Some(_) => {
                 self.changes.updates.ignore += 1;
@@ -80,7 +79,7 @@ impl<'a> SystemReconciler<'a> {
                 alloc.desired_transition.force_reschedule == Some(true) || alloc.stopped_by_operator();
             let woke_it =
                 eval.triggered_by == Trigger::QueuedAllocs && alloc.modify_index > eval.create_index;
-            let updated = !alloc.is_of(self.job) && self.rollout.advances();
+            let updated = !alloc.is_of(self.job) && self.rollout.gate.advances();
             if forced || !(self.rollout.owns(alloc) || woke_it && !updated) || !self.held.insert(slot) {
                 continue;
             }
@@ -104,13 +103,15 @@ impl<'a> SystemReconciler<'a> {
             return;
         }
         // An ineligible node takes no replacement, so its allocation waits for a later deployment.
-        if !node.ready() || self.rollout.deployment_stands() {
+        if !node.ready() {
             self.changes.updates.ignore += 1;
             return;
         }
         self.changes.total += 1;
         if needs_replacing(alloc, self.job, self.group) || !staying.filter(self.group).stays(alloc) {
             self.outdated.push(alloc);
+        } else if self.rollout.gate.is_halted() {
+            self.changes.updates.ignore += 1;
         } else {
             self.changes.in_place.push(alloc.id);
             self.changes.updates.in_place_update += 1;

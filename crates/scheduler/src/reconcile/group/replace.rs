@@ -1,15 +1,16 @@
 //! Decides whether one slot gets a new allocation for another reason than an update, and of which version.
 
+use model::alloc::Leaving;
 use model::injected_faults::{self, Bug};
 use model::plan::Rescheduled;
 use model::{Allocation, ClientStatus, JobType, Trigger};
+use state::Gate;
 
 use super::GroupReconciler;
 use crate::reconcile::in_place_update::needs_replacing;
-use crate::reconcile::reschedule::{self, RescheduleTime};
+use crate::reconcile::reschedule::{self, BATCH_NS, RescheduleTime};
 use crate::reconcile::slot::{Occupant, was_cut_off};
-use crate::reconcile::timers::BATCH_NS;
-use crate::reconcile::{MIGRATED, PlacementRequest, RESCHEDULED, UPDATED, Urgency};
+use crate::reconcile::{PlacementRequest, Urgency};
 
 /// How soon an update goes on after an allocation has migrated in its old version.
 const AFTER_MIGRATION_NS: i64 = 1_000_000_000;
@@ -23,18 +24,18 @@ impl<'a> GroupReconciler<'a> {
             Occupant::Present(alloc) | Occupant::Awaited(alloc) => (Some(alloc), None),
             Occupant::Away(alloc, since_ns) => (Some(alloc), self.stand_in(index, alloc, since_ns)),
             Occupant::Failed(alloc) => (Some(alloc), self.reschedule(index, alloc)),
+            Occupant::Vacated(alloc) if self.is_interrupted(alloc) => {
+                (Some(alloc), self.reschedule(index, alloc))
+            }
             Occupant::Vacated(alloc) => {
                 let planted = injected_faults::is_active(Bug::VacancyForgotten)
                     && alloc.terminal()
-                    && !self.rollout.advances();
+                    && !self.rollout.gate.advances();
                 (Some(alloc), (!planted).then(|| self.successor(index, alloc)))
             }
             Occupant::Empty => {
-                let allowed = if canary { !self.rollout.is_halted() } else { self.rollout.advances() };
-                (
-                    None,
-                    allowed.then(|| PlacementRequest { index, urgency: Urgency::New, ..Default::default() }),
-                )
+                let first = PlacementRequest { index, ..PlacementRequest::default() };
+                (None, (canary || self.rollout.gate.fills()).then_some(first))
             }
             Occupant::Finished => (None, None),
         };
@@ -67,6 +68,11 @@ impl<'a> GroupReconciler<'a> {
         !alloc.desired_transition.should_migrate() && !is_asked && !is_drained
     }
 
+    /// A new version of a batch job is new work, whatever became of the old.
+    fn is_interrupted(&self, alloc: &Allocation) -> bool {
+        alloc.is_of(self.job) && alloc.leaving() == Some(Leaving::Interrupted)
+    }
+
     fn is_proven(&self, alloc: &Allocation) -> bool {
         alloc.serves() && self.input.state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable())
     }
@@ -75,24 +81,29 @@ impl<'a> GroupReconciler<'a> {
     /// that has been seen to work, because no deployment limits how many migrate.
     fn migrate(&mut self, index: u64, alloc: &Allocation) -> Option<PlacementRequest> {
         // A surging allocation is told to migrate only when its replacement is healthy.
-        if alloc.desired_transition.should_migrate() {
-            self.changes.stop(alloc, MIGRATED, None);
+        if let Some(why) = alloc.leaving() {
+            self.changes.stop(alloc, why);
+        }
+        if self.is_interrupted(alloc) {
+            self.changes.updates.stop += 1;
+            return self.reschedule(index, alloc);
         }
         self.changes.updates.migrate += 1;
         let mut wanted = PlacementRequest { urgency: Urgency::Migration, ..self.successor(index, alloc) };
         wanted.prefer = alloc.asked_move().map(|asked| asked.to).or(wanted.prefer);
-        if self.rollout.is_paced() && !self.trusted && needs_replacing(alloc, self.job, self.group) {
+        if self.rollout.max_parallel.is_some()
+            && !self.trusted
+            && needs_replacing(alloc, self.job, self.group)
+        {
             wanted.older_version = self.version_of(alloc);
             // The update may have waited for room for this very slot, and then nothing else would take it up again.
-            if self.rollout.advances() {
+            if self.rollout.gate.advances() {
                 let at_ns = self.input.now_ns.saturating_add(AFTER_MIGRATION_NS);
                 self.changes.look_again(alloc, at_ns, Trigger::DeploymentWatcher);
             }
         }
-        let disabled = alloc.desired_transition.migrate_disable_placement == Some(true);
-        // A new version of a batch job is new work, whatever became of the old.
         let is_over = self.job.kind == JobType::Batch && alloc.is_of(self.job) && was_cut_off(alloc);
-        (!(disabled || is_over)).then_some(wanted)
+        (!is_over).then_some(wanted)
     }
 
     /// An unknown allocation gets a stand-in when it would be rescheduled, had it failed when its node was missed.
@@ -112,11 +123,10 @@ impl<'a> GroupReconciler<'a> {
 
     fn reschedule(&mut self, index: u64, alloc: &Allocation) -> Option<PlacementRequest> {
         // A new version does not wait for the policy of the one that failed, and takes nothing healthy away here.
-        if !alloc.is_of(self.job) && self.rollout.advances() {
-            self.changes.updates.destructive_update += 1;
-            return Some(self.instead_of(index, alloc, UPDATED));
+        if !alloc.is_of(self.job) && self.rollout.gate.advances() {
+            return Some(self.update(index, alloc));
         }
-        if alloc.stopped_by_operator() {
+        if alloc.stopped_by_operator() && !self.is_interrupted(alloc) {
             return self.migrate(index, alloc);
         }
         let eval = self.input.eval;
@@ -124,14 +134,19 @@ impl<'a> GroupReconciler<'a> {
         let delay_ns = match reschedule::decide(alloc, reschedule::failed_at(alloc), self.input.now_ns) {
             _ if alloc.desired_transition.force_reschedule == Some(true) => 0,
             // One that was healthy when its deployment failed is not to blame.
-            _ if self.rollout.has_failed() && self.rollout.owns(alloc) && alloc.verdict() != Some(true) => {
+            _ if self.rollout.gate == Gate::Failed
+                && self.rollout.owns(alloc)
+                && alloc.verdict() != Some(true) =>
+            {
                 return None;
             }
             RescheduleTime::Never => return None,
             RescheduleTime::Now(delay_ns) => delay_ns,
             // One evaluation serves all that are due within a few seconds.
             RescheduleTime::At(at_ns, delay_ns)
-                if is_its_turn && at_ns < eval.wait_until_ns.saturating_add(BATCH_NS) =>
+                if is_its_turn
+                    && (self.is_interrupted(alloc)
+                        || at_ns < eval.wait_until_ns.saturating_add(BATCH_NS)) =>
             {
                 delay_ns
             }
@@ -143,13 +158,14 @@ impl<'a> GroupReconciler<'a> {
         };
         self.changes.updates.reschedule_now += 1;
         let rescheduled = Some(Rescheduled { time_ns: self.input.now_ns, delay_ns });
-        let instead_of = Some(self.input.stop_of(alloc, RESCHEDULED));
+        let instead_of = alloc.awaits_rescheduling().then(|| self.input.stop_of(alloc, Leaving::Rescheduled));
         Some(PlacementRequest { rescheduled, instead_of, ..self.successor(index, alloc) })
     }
 
     /// An update, which stops `alloc` only if its replacement is placed.
-    pub(super) fn instead_of(&self, index: u64, alloc: &Allocation, description: &str) -> PlacementRequest {
-        let instead_of = Some(self.input.stop_of(alloc, description));
+    pub(super) fn update(&mut self, index: u64, alloc: &Allocation) -> PlacementRequest {
+        self.changes.updates.destructive_update += 1;
+        let instead_of = Some(self.input.stop_of(alloc, Leaving::Update));
         PlacementRequest { instead_of, urgency: Urgency::Update, ..self.successor(index, alloc) }
     }
 
@@ -160,7 +176,7 @@ impl<'a> GroupReconciler<'a> {
         PlacementRequest {
             index,
             previous: alloc.id,
-            older_version: self.version_of(alloc).filter(|_| !self.rollout.advances()),
+            older_version: self.version_of(alloc).filter(|_| !self.rollout.gate.advances()),
             avoid: failed.then_some(alloc.node_id).into_iter().chain(failed_on).collect(),
             prefer: (self.group.ephemeral_disk.sticky || self.group.ephemeral_disk.migrate)
                 .then_some(alloc.node_id),

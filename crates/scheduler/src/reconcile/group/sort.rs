@@ -1,15 +1,16 @@
-//! Puts a group's allocations into slots, and stops those for which there is none.
+//! Puts a group's allocations into slots, and finds those for which there is none.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::Allocation;
+use model::alloc::Leaving;
+use model::{Allocation, JobType};
 use sorting::{Inserted, SliceOrder};
+use state::Gate;
 
 use super::GroupReconciler;
-use crate::reconcile::NOT_NEEDED;
 use crate::reconcile::presence::Presence;
-use crate::reconcile::rollout::reliance;
 use crate::reconcile::slot::{Occupant, Slot};
 
 impl<'a> GroupReconciler<'a> {
@@ -19,44 +20,55 @@ impl<'a> GroupReconciler<'a> {
         allocs: &[&'a Arc<Allocation>],
     ) -> (Vec<Occupant<'a>>, BTreeMap<u64, Occupant<'a>>) {
         let mut slots: Vec<Slot<'a>> = (0..self.group.count).map(|_| Slot::default()).collect();
-        let mut canaries: BTreeMap<u64, Slot<'a>> = BTreeMap::new();
-        let mut surplus = Vec::new();
-        let counts = self.earlier_counts(allocs);
+        let (mut canaries, mut beyond) = (BTreeMap::<u64, Slot<'a>>::new(), BTreeMap::<u64, Slot<'a>>::new());
+        let (counts, is_promoted) = (self.earlier_counts(allocs), !self.rollout.awaits_promotion());
         for alloc in allocs.iter().map(|alloc| &***alloc) {
-            let (index, presence) =
-                (alloc.index().unwrap_or(0), self.changes.follow_node(&self.input, alloc));
+            let (index, presence) = (self.slot_of(alloc), self.changes.follow_node(&self.input, alloc));
             let ours = self.rollout.owns(alloc);
             // A purge stops everything, also if its evaluation was superseded by that of a new job with the same id.
             let purged = alloc.job_create_index != self.job.create_index;
-            if alloc.is_canary() && ours && self.rollout.canarying && !self.rollout.has_failed() {
+            if alloc.is_canary() && ours && !is_promoted && self.rollout.gate != Gate::Failed {
                 canaries.entry(index).or_default().add(self.job, alloc, presence, 0);
-            } else if purged
-                || alloc.is_canary() && (!ours || self.rollout.canarying || presence == Presence::Gone)
-            {
+            } else if purged || alloc.is_canary() && (!ours || !is_promoted || presence == Presence::Gone) {
                 if presence != Presence::Gone {
-                    self.changes.stop_needless(&self.input, alloc, NOT_NEEDED);
+                    self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded);
                 }
             } else if let Some(slot) = slots.get_mut(index as usize) {
                 let unwanted = counts.iter().find(|(_, count)| *count <= index);
                 slot.add(self.job, alloc, presence, unwanted.map_or(0, |(until, _)| *until));
-            } else if presence != Presence::Gone {
-                surplus.push((alloc, presence));
+            } else if presence != Presence::Gone || alloc.is_of(self.job) && alloc.next_allocation.is_nil() {
+                beyond.entry(index).or_default().add(self.job, alloc, presence, 0);
             }
         }
-        // One that runs under a name beyond the count stands for a free slot until it is replaced. Stopping it at once
-        // would leave fewer than the count.
-        surplus.order_by_key(|(alloc, _)| (std::cmp::Reverse(reliance(alloc)), alloc.index()));
-        let mut free = slots.iter_mut().filter(|slot| slot.is_free(self.job));
-        for (alloc, presence) in surplus {
-            match (presence == Presence::Here).then(|| free.next()).flatten() {
-                Some(slot) => slot.live.push((alloc, presence)),
-                None if self.input.spares(alloc) => {}
-                None => self.changes.stop_needless(&self.input, alloc, NOT_NEEDED),
-            }
-        }
+        self.keep_the_best(&mut slots, beyond.into_values().collect());
         let mut settle = |slot: Slot<'a>| slot.settle(&self.input, self.job, self.group, &mut self.changes);
         let occupants = slots.into_iter().map(&mut settle).collect();
         (occupants, canaries.into_iter().map(|(index, slot)| (index, settle(slot))).inserted())
+    }
+
+    /// An allocation with a name beyond the count belongs to the slot that its successor has got.
+    fn slot_of(&self, alloc: &Allocation) -> u64 {
+        let index = alloc.index().unwrap_or(0);
+        let is_beyond = index >= self.group.count.unsigned_abs() && !alloc.terminal();
+        let successor = is_beyond.then(|| self.input.state.alloc(alloc.next_allocation)).flatten();
+        successor.and_then(|next| next.index()).unwrap_or(index)
+    }
+
+    /// A lower count removes what works least. An allocation that stays keeps its name, and its successor gets the
+    /// slot's. Batch work and `per_alloc` volumes belong to their names, so those go by name.
+    fn keep_the_best(&mut self, slots: &mut [Slot<'a>], mut beyond: Vec<Slot<'a>>) {
+        let by_name = self.job.kind == JobType::Batch || self.group.volumes.values().any(|own| own.per_alloc);
+        if !by_name && !beyond.is_empty() {
+            let mut worst: Vec<_> = slots.iter_mut().rev().collect();
+            worst.order_by_cached_key(|slot| slot.worth(self.job));
+            beyond.order_by_cached_key(|slot| Reverse(slot.worth(self.job)));
+            for (extra, slot) in beyond.iter_mut().zip(worst) {
+                if extra.worth(self.job) > slot.worth(self.job) {
+                    std::mem::swap(extra, slot);
+                }
+            }
+        }
+        self.changes.surplus.extend(beyond.iter().flat_map(Slot::unstopped).map(|alloc| alloc.id));
     }
 
     /// The count that each earlier version asked for and until which index, newest first. What ended before a stop

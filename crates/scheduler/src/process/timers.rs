@@ -4,23 +4,25 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::plan::Mark;
-use model::{Allocation, EvalStatus, Trigger};
+use model::{EvalStatus, Trigger};
 use sorting::Inserted;
 
-use super::{FollowUp, GroupChanges, ReconcileInput};
+use crate::reconcile::reschedule::BATCH_NS;
+use crate::reconcile::{GroupChanges, ReconcileInput};
 
-/// Reschedules that are due within this window share one evaluation.
-pub(super) const BATCH_NS: i64 = 5_000_000_000;
+/// A request for a delayed evaluation.
+pub(super) struct FollowUp {
+    /// Due time, ns since 1970.
+    pub(super) at_ns: i64,
+    /// Why the evaluation is made.
+    pub(super) trigger: Trigger,
+    /// Updates to the allocations that wait for the evaluation.
+    pub(super) marks: Vec<Mark>,
+}
 
 impl GroupChanges {
-    /// Asks for an evaluation at this time, ns since 1970. Of an allocation's times only the earliest counts.
-    pub(super) fn look_again(&mut self, alloc: &Allocation, at_ns: i64, trigger: Trigger) {
-        let timer = self.timers.entry(alloc.id).or_insert((at_ns, trigger));
-        *timer = (at_ns, trigger).min(*timer);
-    }
-
     /// The evaluations for the allocations that have none yet that comes in time.
-    pub(crate) fn follow_ups(&self, input: &ReconcileInput<'_>) -> Vec<FollowUp> {
+    pub(super) fn follow_ups(&self, input: &ReconcileInput<'_>) -> Vec<FollowUp> {
         let mut due: BTreeMap<(Trigger, i64), Vec<Mark>> = BTreeMap::new();
         let marked: BTreeSet<_> = self.marks.iter().map(|mark| mark.alloc_id).inserted();
         for (&alloc_id, &(at_ns, trigger)) in &self.timers {

@@ -1,0 +1,74 @@
+//! When an update gets canaries.
+//!
+//! A group with `update.canary` gets them if any of its allocations calls for them. A deployment has canaries from its
+//! beginning or not at all, so an allocation that may be in the way only later counts too.
+
+/// How far the new version has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Stage {
+    /// It can begin now.
+    Due,
+    /// It has to wait for another job or another region. Until then, allocations are replaced in their old version.
+    Waiting,
+    /// It has a deployment, or has had a successful one.
+    Begun,
+}
+
+/// What the new version means for an allocation of an older one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Difference {
+    /// Its tasks have to be started anew.
+    Tasks,
+    /// The new version rules its node out.
+    ThisNode,
+    /// It can be updated in place, but the new version may rule out nodes that its own allows.
+    OtherNodes,
+    /// It can be updated in place, wherever it runs.
+    Harmless,
+}
+
+/// What becomes of that allocation without the update.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outlook {
+    /// It runs, or may still run on a node that is away.
+    Stays,
+    /// It has failed or was told to migrate, and may get a successor of its own version.
+    Ends,
+    /// It is gone, and leaves nothing to protect.
+    Gone,
+}
+
+pub(crate) fn calls_for_canaries(stage: Stage, difference: Difference, outlook: Outlook) -> bool {
+    match (stage, difference, outlook) {
+        (Stage::Begun, ..) | (_, Difference::Harmless, _) => false,
+        // By the time that it begins, the old version may run in this slot again, and on any of its nodes.
+        (Stage::Waiting, ..) => true,
+        (Stage::Due, Difference::Tasks, Outlook::Stays | Outlook::Ends) => true,
+        (Stage::Due, Difference::ThisNode, Outlook::Stays) => true,
+        (Stage::Due, ..) => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rule_is_this_table() {
+        let differences =
+            [Difference::Tasks, Difference::ThisNode, Difference::OtherNodes, Difference::Harmless];
+        // One word for each difference, and in it one letter for each outlook.
+        for (stage, row) in [
+            (Stage::Due, "yyn ynn nnn nnn"),
+            (Stage::Waiting, "yyy yyy yyy nnn"),
+            (Stage::Begun, "nnn nnn nnn nnn"),
+        ] {
+            let letter =
+                |difference, outlook| if calls_for_canaries(stage, difference, outlook) { 'y' } else { 'n' };
+            let word = |own| {
+                String::from_iter([Outlook::Stays, Outlook::Ends, Outlook::Gone].map(|to| letter(own, to)))
+            };
+            assert_eq!(differences.map(word).join(" "), row, "{stage:?}");
+        }
+    }
+}
