@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use futures::future::{BoxFuture, FutureExt};
 use runtime::Background;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -33,6 +33,9 @@ pub use controllers::heartbeat::HeartbeatTimes;
 pub use raft::{
     Options as RaftOptions, SnapshotArchive, SnapshotError, SnapshotInfo, TableInfo as SnapshotTable,
 };
+
+/// Connections that may wait to be accepted. The kernel's own limit may be lower.
+const BACKLOG: u32 = 4_096;
 
 /// A running server.
 pub struct Server {
@@ -69,11 +72,14 @@ impl Server {
         let tasks = TaskTracker::new();
         let http_app = http::HttpApp::new(app.clone(), http_options);
         for listener in listeners.rpc {
-            tasks.spawn(rpc::serve(http_app.clone(), listener, cancel.clone()).boxed());
+            tasks.spawn(runtime::task::vital("rpc", rpc::serve(http_app.clone(), listener, cancel.clone())));
         }
         app.start_tasks(&tasks, &background, &cancel);
         for listener in listeners.http {
-            tasks.spawn(http::serve::serve(http_app.clone(), listener, cancel.clone()).boxed());
+            tasks.spawn(runtime::task::vital(
+                "http",
+                http::serve::serve(http_app.clone(), listener, cancel.clone()),
+            ));
         }
         tasks.close();
         Ok(Server { app, tasks, cancel, _background: background })
@@ -105,10 +111,20 @@ impl Server {
     }
 }
 
-/// Binds a listener, with an error that names what it was for.
+/// Binds a listener, with an error that names what it was for. `::` stands for all addresses of both families.
 ///
 /// # Errors
 /// [`StartError::Bind`] with purpose and address, for example when the port is in use.
-pub async fn bind(purpose: &'static str, address: SocketAddr) -> Result<TcpListener, StartError> {
-    TcpListener::bind(address).await.map_err(|source| StartError::Bind { purpose, address, source })
+pub fn bind(purpose: &'static str, address: SocketAddr) -> Result<TcpListener, StartError> {
+    let listen = || {
+        let socket = if address.is_ipv6() { TcpSocket::new_v6()? } else { TcpSocket::new_v4()? };
+        if address.is_ipv6() {
+            // The system's default may be IPv6 alone.
+            socket2::SockRef::from(&socket).set_only_v6(false)?;
+        }
+        socket.set_reuseaddr(true)?;
+        socket.bind(address)?;
+        socket.listen(BACKLOG)
+    };
+    listen().map_err(|source| StartError::Bind { purpose, address, source })
 }

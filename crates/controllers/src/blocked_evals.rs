@@ -12,7 +12,7 @@ use std::sync::Arc;
 use model::id::{EvalId, NodeId};
 use model::{EvalStatus, Evaluation, Trigger};
 use sorting::Inserted;
-use state::VOLUMES_CLASS;
+use state::{State, Table, VOLUMES_CLASS};
 
 use crate::redelivery::RedeliveryQueue;
 
@@ -142,6 +142,12 @@ impl BlockedEvals {
     pub fn count(&self) -> usize {
         self.blocked.len() + self.woken.len()
     }
+}
+
+/// True if room or quota that it could use has become free since the evaluation was last processed.
+pub(crate) fn has_missed_room(state: &State, eval: &Evaluation) -> bool {
+    state.capacity_freed().any(|(class, index)| index > eval.snapshot_index && may_fit(eval, class))
+        || waits_for_quota(eval) && state.table_index(Table::Namespaces) > eval.snapshot_index
 }
 
 fn waits_for_quota(eval: &Evaluation) -> bool {

@@ -165,6 +165,15 @@ impl EvalBroker {
         self.put(id, At::Paused { until_ms });
     }
 
+    /// Like [`EvalBroker::nack`], but it is delivered again after the next tick, and this delivery does not count.
+    pub fn postpone(&mut self, delivery: &Delivery) {
+        let id = delivery.eval.id;
+        let Some((until_ms, known)) = self.is_out(delivery).zip(self.known.get_mut(&id)) else { return };
+        (known.deliveries, known.at) = (known.deliveries - 1, At::Paused { until_ms: 0 });
+        self.out.remove(&(until_ms, id));
+        self.paused.insert((0, id));
+    }
+
     /// The deadline of a delivery that is still outstanding.
     fn is_out(&self, delivery: &Delivery) -> Option<u64> {
         match self.known.get(&delivery.eval.id)?.at {

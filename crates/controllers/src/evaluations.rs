@@ -77,3 +77,10 @@ pub fn undeliverable(eval: &Evaluation, follow_up: EvalId, due_ns: i64) -> Vec<E
     };
     vec![follow_up, failed]
 }
+
+/// Fails an evaluation at which the scheduler has panicked. It gets no follow-up, which would only do the same.
+pub fn crashed(eval: &Evaluation, panic: &str) -> Evaluation {
+    let status_description =
+        format!("the scheduler had an internal error ({})", String::from_iter(panic.chars().take(200)));
+    Evaluation { status: EvalStatus::Failed, status_description, ..eval.clone() }
+}

@@ -4,9 +4,9 @@ mod row_clock;
 
 use std::collections::BTreeSet;
 
-use model::{Allocation, Evaluation, FeatureLevel, JobType};
+use model::{Allocation, Evaluation, JobType};
 use sorting::Inserted;
-use state::{Collect, State};
+use state::{Collect, Rule, State};
 
 pub use row_clock::Ages;
 
@@ -78,7 +78,7 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
     for (key, ..) in finished.take(COLLECT_MAX) {
         collect.jobs.push(key.clone());
         // At level 0, apply removes only what is listed.
-        if !state.has_level(FeatureLevel::PROMISES) && collect.allocs.len() < COLLECT_MAX {
+        if !state.has_rule(Rule::CollectionKeepsWhatDecides) && collect.allocs.len() < COLLECT_MAX {
             collect.allocs.extend(state.allocs_of_job(key).map(|alloc| alloc.id));
             collect.evals.extend(state.allocs_of_job(key).map(|alloc| alloc.eval_id));
         }

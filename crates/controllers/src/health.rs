@@ -6,7 +6,7 @@ use std::fmt;
 use model::AutopilotConfiguration;
 
 /// Time without a leader or a majority that counts as a fault, ms: longer than an election takes.
-pub const CUT_OFF_MS: u64 = 1_500;
+const CUT_OFF_MS: u64 = 1_500;
 
 /// A server's report about itself.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -130,7 +130,7 @@ impl Heartbeats {
     }
 
     /// Extends all deadlines after the leader itself could not receive heartbeats.
-    pub fn postpone(&mut self, now_ms: u64) {
+    fn postpone(&mut self, now_ms: u64) {
         for (node, deadline) in self.deadline.clone() {
             self.renew(node, now_ms, self.times.failover_ms.max(deadline.saturating_sub(now_ms)));
         }

@@ -15,6 +15,7 @@ pub mod evaluations;
 pub mod gc;
 pub mod health;
 pub mod heartbeat;
+pub mod leader;
 pub mod periodic;
 pub mod plan_check;
 mod redelivery;

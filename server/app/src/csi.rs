@@ -14,6 +14,7 @@ use model::csi::{ControllerInfo, Trouble};
 use proto::MESSAGE_MAX;
 use proto::v1::VolumeCall;
 use state::Table;
+use transport::Lane;
 
 use super::Csi;
 use super::exec_stream::next_hop;
@@ -123,7 +124,8 @@ impl Csi<'_> {
     async fn send(self, node: NodeId, body: Bytes) -> Result<Bytes, String> {
         let holder = next_hop(self.app, node, 0).filter(|_| !self.app.sessions.holds(node));
         let Some(holder) = holder else { return self.send_here(node, body).await };
-        let mut client = self.app.peers.client(&holder.rpc_addr).map_err(|error| error.to_string())?;
+        let mut client =
+            self.app.peers.client(&holder.rpc_addr, Lane::Requests).map_err(|error| error.to_string())?;
         let answer = client.call_about_volume(VolumeCall { node_id: node.text(), body }).await;
         answer.map(|answer| answer.into_inner().body).map_err(|status| status.message().to_owned())
     }

@@ -9,6 +9,7 @@ use futures::stream::FuturesUnordered;
 use proto::v1::{RootKeyMaterial, RootKeyRequest};
 use state::{Command, Table};
 use tokio_util::sync::CancellationToken;
+use transport::Lane;
 
 use super::{App, Keys};
 use crate::error::ApiError;
@@ -71,9 +72,10 @@ impl Keys<'_> {
             .other_servers()
             .into_iter()
             .map(|address| async move {
-                let mut client = self.app.peers.client(&address).ok()?;
+                let mut client = self.app.peers.client(&address, Lane::Requests).ok()?;
                 let request = client.fetch_root_key(RootKeyRequest { key_id: id.to_owned() });
-                let reply = tokio::time::timeout(PEER_TIMEOUT, request).await.ok()?.ok()?;
+                let reply =
+                    tokio::time::timeout(self.app.raft.stretched(PEER_TIMEOUT), request).await.ok()?.ok()?;
                 Some(reply.into_inner().file).filter(|file| !file.is_empty())
             })
             .collect();
@@ -121,9 +123,9 @@ impl Keys<'_> {
             .map(|address| {
                 let file = secrets.file().to_vec();
                 async move {
-                    let mut client = self.app.peers.client(&address).ok()?;
+                    let mut client = self.app.peers.client(&address, Lane::Requests).ok()?;
                     let request = client.store_root_key(RootKeyMaterial { file: file.into() });
-                    tokio::time::timeout(PEER_TIMEOUT, request).await.ok()?.ok()
+                    tokio::time::timeout(self.app.raft.stretched(PEER_TIMEOUT), request).await.ok()?.ok()
                 }
             })
             .collect();

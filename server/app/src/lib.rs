@@ -103,8 +103,6 @@ pub struct LeaderState {
     pub(crate) backlog: backlog::Backlog,
     /// The last raft term in which this server, as the leader, has tried to raise the feature level.
     pub(crate) level_tried_in: Sender<u64>,
-    /// Held by a worker from reading the state until its plan is applied; exclusively after a conflict.
-    pub(crate) planning: tokio::sync::RwLock<()>,
     pub replication: parking_lot::Mutex<api::replication::ReplicationStatus>,
     /// Why the last scheduled backup failed; empty if it did not.
     pub backup_failure: parking_lot::Mutex<String>,
@@ -171,7 +169,6 @@ impl App {
                 liveness: Liveness::new(raft.server_id()),
                 backlog: backlog::Backlog::new(options.limits.eval_backlog_max),
                 level_tried_in: Sender::new(0),
-                planning: tokio::sync::RwLock::default(),
                 replication: parking_lot::Mutex::default(),
                 backup_failure: parking_lot::Mutex::default(),
             },

@@ -4,6 +4,7 @@ use model::Node;
 use proto::v1::{RegisterNodeRequest, WriteReply};
 use sha2::{Digest, Sha256};
 use state::{Command, Outcome, Refusal};
+use transport::Lane;
 
 use super::{App, CommandError};
 
@@ -33,7 +34,7 @@ impl App {
                     Err(CommandError::NotLeader) => {}
                     decided => return decided.map(drop),
                 }
-            } else if let Some(mut leader) = self.leader_client() {
+            } else if let Some(mut leader) = self.leader_client(Lane::Requests) {
                 match leader.register_node(message.clone()).await {
                     Ok(reply) => match from_reply(reply.into_inner()) {
                         Err(CommandError::NotLeader) => {}
@@ -64,12 +65,13 @@ impl App {
     /// A gRPC client for the leader. `None` if no leader is known or this server leads.
     pub(crate) fn leader_client(
         &self,
+        lane: Lane,
     ) -> Option<proto::v1::server_client::ServerClient<tonic::transport::Channel>> {
         let leader = self.leadership.borrow().leader.clone()?;
         if leader.id == self.raft.server_id() {
             return None;
         }
-        self.peers.client(&leader.rpc_addr).ok()
+        self.peers.client(&leader.rpc_addr, lane).ok()
     }
 }
 

@@ -25,7 +25,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("api", &["gotext", "model"]),
     ("state", &["model"]),
     ("scheduler", &["gotext", "model", "state"]),
-    ("controllers", &["model", "state"]),
+    ("controllers", &["model", "scheduler", "state"]),
     ("catalog", &["api", "filter", "gotext", "model", "state"]),
     ("ui", &["acl", "api", "model", "scheduler", "state"]),
     ("runtime", &[]),

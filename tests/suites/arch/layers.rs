@@ -1,4 +1,4 @@
-//! Checks that no layer of the client agent uses a higher one.
+//! Checks that no layer of the client agent uses a higher one, and that the state asks for levels in one place.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -15,7 +15,7 @@ const LAYERS: [&str; 9] = ["clock", "options", "peers", "node", "task", "alloc",
 fn named_from_root(code: &str, depth: usize) -> BTreeSet<String> {
     let (outside_tests, tests) = code.split_once("\nmod tests {").unwrap_or((code, ""));
     let names = |code: &str, depth: usize| -> Vec<String> {
-        let path = Regex::new(&format!(r"(?:\bcrate::arch::|(?:super::){{{depth},}})(\w+|\{{|\*)")).unwrap();
+        let path = Regex::new(&format!(r"(?:\bcrate::|(?:super::){{{depth},}})(\w+|\{{|\*)")).unwrap();
         path.captures_iter(code).map(|found| found[1].to_owned()).collect()
     };
     names(outside_tests, depth).into_iter().chain(names(tests, depth + 1)).collect()
@@ -32,15 +32,14 @@ fn no_layer_of_the_client_agent_uses_a_higher_one() {
         let allowed = &LAYERS[..=height.unwrap_or_else(|| panic!("{layer} is not in the list of layers"))];
         let named = named_from_root(&fs::read_to_string(&path).unwrap(), inner.iter().count());
         let refused = named.into_iter().filter(|name| !allowed.contains(&name.as_str()));
-        upwards.extend(refused.map(|name| format!("{} uses crate::arch::{name}", inner.display())));
+        upwards.extend(refused.map(|name| format!("{} uses crate::{name}", inner.display())));
     }
     assert!(upwards.is_empty(), "{upwards:#?}");
 }
 
 #[test]
 fn every_way_to_name_a_layer_is_seen() {
-    let code =
-        "use crate::arch::api::x; use super::super::alloc::y; use super::z; use crate::arch::{agent, task};";
+    let code = "use crate::api::x; use super::super::alloc::y; use super::z; use crate::{agent, task};";
     assert_eq!(named_from_root(code, 2), ["alloc", "api", "{"].map(str::to_owned).into());
 }
 
@@ -48,4 +47,13 @@ fn every_way_to_name_a_layer_is_seen() {
 fn the_client_agent_has_a_dozen_entries_at_most() {
     let entries = fs::read_dir(root().join("client-agent/src")).unwrap().count();
     assert!(entries <= 12, "client-agent/src has {entries} entries");
+}
+
+#[test]
+fn only_the_rules_of_the_state_ask_for_a_feature_level() {
+    let top = root().join("crates/state/src");
+    let asks = |path: &&std::path::PathBuf| fs::read_to_string(path).unwrap().contains("has_level(");
+    let sources = sources();
+    let asking: Vec<_> = sources.iter().filter(|path| path.starts_with(&top)).filter(asks).collect();
+    assert_eq!(asking, [&top.join("rules.rs")]);
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::id::AllocId;
 use model::job::MigrateStrategy;
-use model::{Allocation, ClientStatus, DeploymentStatus, Job, TaskGroup};
+use model::{Allocation, ClientStatus, Job, TaskGroup};
 use sorting::Inserted;
 use state::State;
 
@@ -64,16 +64,8 @@ fn filled(group: &TaskGroup, allocs: &[&Allocation], judged: &BTreeSet<u64>) -> 
 
 /// How many allocations the group should have now. A deployment that waits or has failed places no new names.
 fn expected(state: &State, job: &Job, group: &TaskGroup, allocs: &[&Allocation]) -> usize {
-    let (key, count) = (job.key(), usize::try_from(group.count).unwrap_or(0));
-    let held = state.deployments_of_job(&key).filter(|own| own.is_of(job)).any(|own| match own.status {
-        DeploymentStatus::Running => {
-            own.task_groups.get(&group.name).is_some_and(|own| own.awaits_promotion())
-        }
-        status => {
-            matches!(status, DeploymentStatus::Pending | DeploymentStatus::Paused | DeploymentStatus::Failed)
-        }
-    });
-    if !held && !job.holds(group) {
+    let count = usize::try_from(group.count).unwrap_or(0);
+    if state.gate(job, group, state.open_deployment(job)).advances() {
         return count;
     }
     let taken_away = |alloc: &Allocation| {

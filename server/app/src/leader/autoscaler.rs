@@ -11,9 +11,9 @@ use std::time::Duration;
 
 use api::job_actions::ScaleRequest;
 use controllers::autoscale::{self, Policy};
-use futures::FutureExt;
 use model::job::ScalingEvent;
 use model::{Job, JobKey};
+use runtime::task::restarting;
 use state::Table;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, MissedTickBehavior};
@@ -48,8 +48,12 @@ pub(super) async fn run(app: Arc<App>) {
         let mut before = std::mem::take(&mut followed);
         for target in targets(&app) {
             let task = before.remove(&target).filter(|task| !task.is_finished());
-            let task = task
-                .unwrap_or_else(|| tasks.spawn(follow(app.clone(), sources.clone(), target.clone()).boxed()));
+            let task = task.unwrap_or_else(|| {
+                let (app, sources, target) = (app.clone(), sources.clone(), target.clone());
+                tasks.spawn(restarting("scaling-policy", move || {
+                    follow(app.clone(), sources.clone(), target.clone())
+                }))
+            });
             followed.insert(target, task);
         }
         before.values().for_each(AbortHandle::abort);

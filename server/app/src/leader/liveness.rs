@@ -9,7 +9,7 @@ use tokio::sync::Notify;
 
 /// Servers report twice within this time. The rest of a longer gap does not count as the silence of their nodes.
 const REPORT_GAP_MS: u64 = 500;
-/// A server that does not report for this long has lost its sessions, because its agents give up a second earlier.
+/// A server that does not report for this long has lost its sessions: on a good link its agents give up a second earlier.
 const SERVER_SILENCE_MS: u64 = 5_000;
 
 /// The reports since the start of the tenure.

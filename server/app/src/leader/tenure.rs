@@ -1,24 +1,19 @@
-//! A tenure is one run of the leader's controllers. It starts with `BeginTenure`, feeds them events in order, and drops
-//! all their state when it ends.
+//! A tenure is one run of the leader's controllers. It starts with `BeginTenure`, drives [`Leader`], and drops all its
+//! state and its tasks when it ends.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use controllers::blocked_evals::BlockedEvals;
-use controllers::deployment::Deployments;
-use controllers::eval_broker::{Delivery, EvalBroker};
-use controllers::evaluations;
-use futures::FutureExt;
-use model::{Evaluation, Node};
-use raft::Batch;
+use controllers::leader::{Assignment, Leader, Now, Order, Settings, Topic, Verdict};
+use futures::future::{BoxFuture, FutureExt};
 use runtime::Ticks;
+use runtime::task::restarting;
 use state::{Command, Event, Outcome, State};
-use tokio::sync::mpsc;
+use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use super::node_status::NodeStatuses;
 use super::turns::Turns;
-use super::worker::{self, Verdict};
+use super::{node_status, orders, worker};
 use crate::metrics::timers;
 use crate::{App, CommandError};
 
@@ -29,6 +24,26 @@ const TICK: Duration = Duration::from_millis(100);
 /// Batching window for a burst of evaluations, because each wake-up takes CPU from the next request. One or two
 /// isolated evaluations are handled at once.
 const BATCH_WINDOW: Duration = Duration::from_millis(4);
+
+/// The longest pause after a tick that took long, as for a large drain.
+const TICK_MAX: Duration = Duration::from_secs(1);
+/// Delay of the follow-up to an evaluation that reached its delivery limit, ns.
+const FOLLOW_UP_NS: i64 = 60_000_000_000;
+
+type Start = fn(Arc<App>, u64) -> BoxFuture<'static, ()>;
+
+/// The leader's tasks that wait for other things than events and ticks. Each is given the tenure.
+const TASKS: [(&str, Start); 9] = [
+    ("collection", |app, tenure| super::gc::run(app, tenure).boxed()),
+    ("feature-level", |app, tenure| super::feature_level::run(app, tenure).boxed()),
+    ("key-rotation", |app, _| super::keys::run(app).boxed()),
+    ("locks", |app, tenure| super::locks::run(app, tenure).boxed()),
+    ("volumes", |app, tenure| super::volumes::run(app, tenure).boxed()),
+    ("autopilot", |app, _| super::autopilot::run(app).boxed()),
+    ("autoscaler", |app, _| super::autoscaler::run(app).boxed()),
+    ("backups", |app, _| super::backups::run(app).boxed()),
+    ("replication", |app, _| super::replication::run(app).boxed()),
+];
 
 /// Follows the leadership until the server stops; runs a tenure whenever this server leads.
 pub(crate) async fn watch_leadership(app: Arc<App>, cancel: CancellationToken) {
@@ -94,39 +109,18 @@ async fn begin(app: &Arc<App>, term: u64) -> Result<u64, CommandError> {
     }
 }
 
-/// Commits a controller's command. Retries while the queue is full, because controllers report an unblocked evaluation
-/// only once.
-pub(super) async fn commit(app: Arc<App>, command: Command, what: &'static str) {
-    loop {
-        match app.propose(command.clone()).await {
-            // The next leader re-examines the whole state.
-            Ok(_) | Err(CommandError::NotLeader) => return,
-            Err(CommandError::Busy) => tokio::time::sleep(TICK).await,
-            Err(error) => {
-                tracing::warn!(%error, what, "failed to commit controller command");
-                return;
-            }
-        }
-    }
+/// The end of a piece of the tenure's work.
+enum Finished {
+    Order(Option<Topic>),
+    Assignment(Assignment, Verdict),
 }
 
 struct Tenure<'a> {
     app: &'a Arc<App>,
-    tenure: u64,
-    broker: EvalBroker,
-    blocked: BlockedEvals,
-    nodes: NodeStatuses,
-    deployments: Deployments,
-    turns: Turns,
-    /// The state after the last batch that the controllers were fed.
-    seen: Arc<State>,
-    /// Number of evaluations that workers are processing.
-    busy: usize,
-    /// When evaluations were last ready for delivery.
+    leader: Leader,
+    /// When evaluations were last ready for a worker.
     last_ready: Ticks,
-    done: mpsc::UnboundedSender<(Delivery, Verdict)>,
-    /// Background tasks, aborted when the tenure ends.
-    work: tokio::task::JoinSet<()>,
+    work: JoinSet<Finished>,
 }
 
 impl Drop for Tenure<'_> {
@@ -143,20 +137,14 @@ impl<'a> Tenure<'a> {
             // A snapshot was restored after the tenure began.
             return;
         }
-        let (done, mut verdicts) = mpsc::unbounded_channel();
-        let mut tenure = Tenure::rebuilt(app, number, batches.start(), done);
-        tenure.work.spawn(super::gc::run(app.clone(), number).boxed());
-        tenure.work.spawn(super::feature_level::run(app.clone(), number).boxed());
-        tenure.work.spawn(super::keys::run(app.clone()).boxed());
-        tenure.work.spawn(super::locks::run(app.clone(), number).boxed());
-        tenure.work.spawn(super::periodic::run(app.clone(), number).boxed());
-        tenure.work.spawn(super::drainer::run(app.clone(), number).boxed());
-        tenure.work.spawn(super::volumes::run(app.clone(), number).boxed());
-        tenure.work.spawn(super::autopilot::run(app.clone()).boxed());
-        tenure.work.spawn(super::autoscaler::run(app.clone()).boxed());
-        tenure.work.spawn(super::backups::run(app.clone()).boxed());
-        tenure.work.spawn(super::replication::run(app.clone()).boxed());
-        tenure.work.spawn(super::turns::run(app.clone(), number, tenure.turns.subscribe()).boxed());
+        app.leader.liveness.clear();
+        let settings =
+            Settings { heartbeats: app.options.heartbeats, follow_up_ns: FOLLOW_UP_NS, seed: app.seed() };
+        let leader = timers::REBUILD.time(|| Leader::new(batches.start(), settings, now(app)));
+        let mut tenure = Tenure { app, leader, last_ready: app.clock.ticks(), work: JoinSet::new() };
+        let turns = Turns::default();
+        batches.start().deployments().for_each(|deployment| turns.note(deployment));
+        let _tasks = start_tasks(app, number, &turns);
         let mut interval = tokio::time::interval(TICK);
         interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
         let mut is_idle = false;
@@ -164,105 +152,45 @@ impl<'a> Tenure<'a> {
             // Any other event may start a timer, so only a tick can find that there is none.
             let is_ticking = !std::mem::take(&mut is_idle);
             tokio::select! {
-                batch = batches.next() => match batch {
-                    Ok(batch) => {
-                        tenure.on_batch(&batch);
-                        if tenure.broker.ready_count() > 0 && tenure.in_burst() {
-                            batches.pause(BATCH_WINDOW);
+                batch = batches.next() => {
+                    let Ok(batch) = batch else { return };
+                    for (_, event) in &batch.events {
+                        if let Event::Deployment(deployment) = event {
+                            turns.note(deployment);
                         }
                     }
+                    let events = batch.events.iter().map(|(index, event)| (*index, event));
+                    let was_draining = tenure.leader.is_draining();
+                    tenure.leader.on_events(&batch.state, events, now(app));
+                    // A script that drains an empty node finds the drain complete with its next command.
+                    if tenure.leader.is_draining() && !was_draining {
+                        interval.reset_immediately();
+                    }
+                    if tenure.leader.ready_count() > 0 && tenure.in_burst() {
+                        batches.pause(BATCH_WINDOW);
+                    }
+                }
+                Some(finished) = tenure.work.join_next() => match finished {
+                    Ok(Finished::Order(None)) => {}
+                    Ok(Finished::Order(Some(topic))) => tenure.leader.on_done(topic, app.state().index()),
+                    Ok(Finished::Assignment(own, verdict)) => tenure.leader.on_verdict(own, verdict, now(app)),
+                    // The leader would wait for that work for ever, so the panic ends this tenure too.
+                    Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
                     Err(_) => return,
                 },
-                verdict = verdicts.recv() => if let Some((delivery, verdict)) = verdict { tenure.on_verdict(&delivery, verdict) },
                 _ = interval.tick(), if is_ticking => {
-                    tenure.on_tick();
-                    is_idle = tenure.is_idle();
+                    // The scheduler needs this thread too.
+                    let pause = 4 * tenure.tick(batches.start());
+                    if pause > TICK {
+                        interval.reset_after(pause.min(TICK_MAX));
+                    }
+                    is_idle = tenure.leader.is_idle(batches.start()) && app.leader.liveness.is_empty();
                 }
                 () = app.leader.liveness.reported(), if !is_ticking => {}
             }
-            tenure.settle_evals();
-            tenure.deliver();
-            app.leader.backlog.note(tenure.seen.index(), tenure.broker.ready_count());
-            while tenure.work.try_join_next().is_some() {}
+            tenure.start_work(batches.start());
+            app.leader.backlog.note(batches.start().index(), tenure.leader.ready_count());
         }
-    }
-
-    fn rebuilt(
-        app: &'a Arc<App>,
-        number: u64,
-        state: &Arc<State>,
-        done: mpsc::UnboundedSender<(Delivery, Verdict)>,
-    ) -> Self {
-        let _timing = timers::REBUILD.start();
-        let mut tenure = Tenure {
-            app,
-            tenure: number,
-            broker: EvalBroker::default(),
-            blocked: BlockedEvals::new(state.capacity_freed(), state.index()),
-            nodes: NodeStatuses::new(app.clone(), number, state),
-            deployments: Deployments::default(),
-            turns: Turns::default(),
-            seen: state.clone(),
-            busy: 0,
-            last_ready: app.clock.ticks(),
-            done,
-            work: tokio::task::JoinSet::new(),
-        };
-        let now_ns = app.clock.now_ns();
-        for eval in state.evals() {
-            tenure.broker.note(eval, now_ns);
-            // The state records when capacity was freed, so only evaluations that missed it are unblocked.
-            tenure.blocked.note(eval);
-        }
-        for deployment in state.deployments() {
-            tenure.deployments.note(deployment, now_ns, app.clock.ticks().as_ns());
-            tenure.turns.note(deployment);
-        }
-        tenure
-    }
-
-    fn now_ms(&self) -> u64 {
-        self.app.now_ms()
-    }
-
-    fn on_batch(&mut self, batch: &Batch) {
-        self.seen = batch.state.clone();
-        self.blocked.note_quotas(batch.state.table_index(state::Table::Namespaces));
-        self.blocked.note_volumes(batch.state.volumes_freed_index());
-        for (index, event) in &batch.events {
-            match event {
-                Event::Eval(eval) => self.on_eval(eval),
-                Event::Node(node) => self.on_node(node, *index),
-                Event::Alloc { alloc, freed: true, .. } => {
-                    let class = batch.state.node(alloc.node_id).map(|node| node.computed_class.clone());
-                    self.blocked.freed(&class.unwrap_or_default(), alloc.node_id, *index);
-                }
-                Event::Deployment(deployment) => {
-                    let written_ns = match deployment.modify_time_ns {
-                        0 => deployment.create_time_ns,
-                        modified => modified,
-                    };
-                    self.deployments.note(deployment, written_ns, self.app.clock.ticks().as_ns());
-                    self.turns.note(deployment);
-                }
-                Event::NodeRemoved(node) => {
-                    self.blocked.node_removed(node.id);
-                    self.nodes.forget(node.id);
-                }
-                Event::Alloc { .. }
-                | Event::AllocRemoved(_)
-                | Event::Job { .. }
-                | Event::Launched(_)
-                | Event::NodePool { .. }
-                | Event::Acl { .. }
-                | Event::Service { .. }
-                | Event::Volume { .. }
-                | Event::VolumeUse { .. }
-                | Event::Plugin { .. }
-                | Event::Tenure(_) => {}
-            }
-        }
-        self.end_deployments();
     }
 
     /// Records that evaluations are ready. Returns true if others were ready just before.
@@ -271,103 +199,51 @@ impl<'a> Tenure<'a> {
         self.last_ready.since(before) < 2 * BATCH_WINDOW
     }
 
-    fn on_eval(&mut self, eval: &Arc<Evaluation>) {
-        self.broker.note(eval, self.app.clock.now_ns());
-        self.blocked.note(eval);
+    /// Returns how long it took.
+    fn tick(&mut self, state: &State) -> Duration {
+        let (app, leader) = (self.app, &mut self.leader);
+        let (began, now, doubted) = (app.clock.ticks(), now(app), leader.heartbeats.doubts_itself());
+        node_status::report(&app.leader.liveness, leader, state, now);
+        leader.on_tick(state, now);
+        node_status::log_doubt(doubted, leader.heartbeats.doubts_itself());
+        leader.gauges().into_iter().for_each(|(name, value)| app.metrics.gauge(name, &[]).set(value as f64));
+        app.clock.ticks().since(began)
     }
 
-    fn on_node(&mut self, node: &Node, index: u64) {
-        self.nodes.note(node);
-        if node.ready() {
-            self.blocked.freed(&node.computed_class, node.id, index);
-        }
-    }
-
-    /// Makes unblocked evaluations pending and cancels superseded ones. The broker sees both once they are applied.
-    fn settle_evals(&mut self) {
-        let now_ms = self.now_ms();
-        while let Some(evals) = evaluations::settle(&mut self.blocked, &mut self.broker, now_ms) {
-            self.spawn_command(
-                Command::UpdateEvals { tenure: self.tenure, evals },
-                "unblock or cancel evaluations",
+    fn start_work(&mut self, state: &State) {
+        let now = now(self.app);
+        for Order { command, topic } in self.leader.take_orders(state, now) {
+            let app = self.app.clone();
+            self.work.spawn(
+                async move { orders::commit(&app, command).map(|()| Finished::Order(topic)).await }.boxed(),
             );
-        }
-    }
-
-    fn on_verdict(&mut self, delivery: &Delivery, verdict: Verdict) {
-        self.busy -= 1;
-        match verdict {
-            Verdict::Done => self.broker.ack(delivery),
-            Verdict::Again => self.broker.nack(delivery, self.now_ms()),
-        }
-    }
-
-    /// Hands out evaluations as long as workers are free.
-    fn deliver(&mut self) {
-        if self.app.state().scheduler_configuration().pause_eval_broker {
-            return;
         }
         let workers = self.app.leader.workers.borrow();
-        while self.busy < workers.count {
-            let Some(delivery) =
-                self.broker.deliver_if(self.now_ms(), |eval| workers.take(eval.kind.as_str()))
-            else {
-                return;
+        while let Some(own) =
+            self.leader.assign(state, workers.count, |eval| workers.take(eval.kind.as_str()), now)
+        {
+            let app = self.app.clone();
+            let work = async move {
+                let verdict = worker::work(&app, &own).await;
+                Finished::Assignment(own, verdict)
             };
-            self.busy += 1;
-            let (app, tenure, done) = (self.app.clone(), self.tenure, self.done.clone());
-            self.work.spawn(
-                async move {
-                    let eval = delivery.eval.clone();
-                    let verdict = match delivery.exhausted {
-                        true => worker::fail(app, tenure, eval).await,
-                        false => worker::process(app, tenure, eval).await,
-                    };
-                    // The receiver is gone once the tenure has ended.
-                    let _ = done.send((delivery, verdict));
-                }
-                .boxed(),
-            );
+            self.work.spawn(work.boxed());
         }
     }
+}
 
-    fn on_tick(&mut self) {
-        let now_ms = self.now_ms();
-        self.broker.tick(now_ms, self.app.clock.now_ns());
-        self.blocked.tick(now_ms);
-        self.nodes.tick(now_ms);
-        self.end_deployments();
-        self.publish_gauges();
+/// They end when the set is dropped.
+fn start_tasks(app: &Arc<App>, tenure: u64, turns: &Turns) -> JoinSet<()> {
+    let mut tasks = JoinSet::new();
+    for (name, start) in TASKS {
+        let app = app.clone();
+        tasks.spawn(restarting(name, move || start(app.clone(), tenure)));
     }
+    let (app, active) = (app.clone(), turns.subscribe());
+    tasks.spawn(restarting("turns", move || super::turns::run(app.clone(), tenure, active.clone())));
+    tasks
+}
 
-    /// True if no controller has anything that time alone could change.
-    fn is_idle(&self) -> bool {
-        self.broker.known_count() + self.blocked.count() + self.deployments.count() == 0
-            && self.seen.nodes().next().is_none()
-            && self.app.leader.liveness.is_empty()
-    }
-
-    fn end_deployments(&mut self) {
-        for effect in self.deployments.tick(&self.seen, self.app.clock.ticks().as_ns()) {
-            let command = effect.command(self.tenure, self.app.seed());
-            self.spawn_command(command, "advance a deployment");
-        }
-    }
-
-    /// Commits a command in the background.
-    fn spawn_command(&mut self, command: Command, what: &'static str) {
-        self.work.spawn(commit(self.app.clone(), command, what).boxed());
-    }
-
-    fn publish_gauges(&self) {
-        let gauge = |name: &str, value: usize| self.app.metrics.gauge(name, &[]).set(value as f64);
-        gauge("nomad.broker.total_ready", self.broker.ready_count());
-        gauge("nomad.broker.total_unacked", self.busy);
-        gauge("nomad.broker.total_pending", self.broker.behind_count());
-        gauge("nomad.broker.total_waiting", self.broker.later_count());
-        gauge("nomad.broker.total_cancelable", self.broker.overtaken_count());
-        gauge("nomad.blocked_evals.total_blocked", self.blocked.count());
-        gauge("nomad.heartbeat.mass_silence", self.nodes.doubts_itself().into());
-        gauge("nomad.deployments.active", self.deployments.count());
-    }
+fn now(app: &App) -> Now {
+    Now { ticks_ns: app.clock.ticks().as_ns(), wall_ns: app.clock.now_ns() }
 }

@@ -13,7 +13,7 @@ use sorting::Inserted;
 use state::{Command, Operation, Standing};
 use tokio::sync::watch;
 
-use super::tenure::commit;
+use super::orders::commit;
 use crate::App;
 
 const EVERY: Duration = Duration::from_millis(250);
@@ -75,11 +75,7 @@ async fn advance(app: &Arc<App>, tenure: u64, rollouts: &[(Arc<Deployment>, Arc<
         if let Some(step) = controllers::turns::step(job, deployment, standing) {
             let operation =
                 Operation::TakeTurn { tenure, id: deployment.id, step, eval_id: EvalId(app.mint.uuid()) };
-            steps.push(commit(
-                app.clone(),
-                Command::Operate { operation },
-                "advance a multiregion deployment",
-            ));
+            steps.push(commit(app, Command::Operate { operation }));
         }
     }
     futures::future::join_all(steps).await;

@@ -1,0 +1,117 @@
+//! Turns what the controllers decide into commands. A command can be lost, so they ask again until the state shows it.
+
+use std::sync::Arc;
+
+use model::id::{JobKey, NodeId, Seed};
+use model::node::{Eligibility, NodeEvent};
+use model::{Node, NodeStatus};
+use state::{Command, JobOperation, MoveSteps, Operation, State};
+
+use super::{Leader, Now};
+use crate::drain::Drains;
+use crate::evaluations;
+use crate::heartbeat::HeartbeatEffect;
+
+/// The most allocations that one command migrates.
+const MOVES_MAX: usize = 4_096;
+/// The most periodic jobs that launch in one tick.
+const LAUNCHES_MAX: usize = 256;
+
+/// A command to propose.
+#[derive(Debug)]
+pub struct Order {
+    pub command: Command,
+    /// If set, [`Leader::on_done`] has to be called when the proposal is over, whatever became of it.
+    pub topic: Option<Topic>,
+}
+
+/// A subject that has at most one order under way, so that slow commits do not make more commands.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Topic {
+    Node(NodeId),
+    Drains,
+    Moves,
+    Launch(JobKey),
+}
+
+impl Leader {
+    /// The orders that have become due. Call it after each of the other calls.
+    pub fn take_orders(&mut self, state: &State, now: Now) -> Vec<Order> {
+        let tenure = self.tenure;
+        while let Some(evals) = evaluations::settle(&mut self.blocked, &mut self.workers.broker, now.ms()) {
+            self.orders.push(Order { command: Command::UpdateEvals { tenure, evals }, topic: None });
+        }
+        for effect in self.deployments.tick(state, now.ticks_ns) {
+            let command = effect.command(tenure, self.next_seed());
+            self.orders.push(Order { command, topic: None });
+        }
+        std::mem::take(&mut self.orders)
+    }
+
+    /// The proposal of an order is over. `index` is that of a state which shows its result, if it has one.
+    pub fn on_done(&mut self, topic: Topic, index: u64) {
+        self.under_way.insert(topic, index);
+    }
+
+    pub(super) fn order_what_time_brings(&mut self, state: &State, now: Now) {
+        let tenure = self.tenure;
+        for effect in self.heartbeats.tick(now.ms(), |node| is_given_up(state, node)) {
+            self.order_status(effect);
+        }
+        // A decision counts the allocations that are moving, so it has to see the last one.
+        if [Topic::Drains, Topic::Moves].iter().all(|topic| !self.under_way.contains_key(topic)) {
+            let Drains { allocs, nodes, moves } = self.drainer.decide(state, now.wall_ns, MOVES_MAX);
+            if !allocs.is_empty() || !nodes.is_empty() {
+                let operation = Operation::AdvanceDrains { tenure, allocs, nodes, seed: self.next_seed() };
+                self.order(Topic::Drains, Command::Operate { operation });
+            }
+            if moves != MoveSteps::default() {
+                self.order(
+                    Topic::Moves,
+                    Command::Operate { operation: Operation::AdvanceMoves { tenure, steps: moves } },
+                );
+            }
+        }
+        for launch in self.periodic.tick(now.wall_ns, LAUNCHES_MAX) {
+            let (job, launch_ns, eval_id) =
+                (launch.job.clone(), launch.launch_ns, self.next_seed().eval_id(0));
+            let operation = JobOperation::LaunchPeriodic { tenure: Some(tenure), job, launch_ns, eval_id };
+            self.order(Topic::Launch(launch.job), Command::OperateJob { operation });
+        }
+    }
+
+    pub(super) fn order_status(&mut self, effect: HeartbeatEffect) {
+        let (node_id, status, message) = match effect {
+            HeartbeatEffect::Down(node) => (node, NodeStatus::Down, "Node heartbeat missed"),
+            HeartbeatEffect::Back(node) => (node, NodeStatus::Ready, "Node reregistered by heartbeat"),
+        };
+        let event = NodeEvent {
+            message: message.to_owned(),
+            subsystem: "Cluster".to_owned(),
+            ..NodeEvent::default()
+        };
+        let (tenure, seed) = (self.tenure, self.next_seed());
+        self.order(Topic::Node(node_id), Command::SetNodeStatus { tenure, node_id, status, event, seed });
+    }
+
+    fn order(&mut self, topic: Topic, command: Command) {
+        if !self.under_way.contains_key(&topic) {
+            self.under_way.insert(topic.clone(), u64::MAX);
+            self.orders.push(Order { command, topic: Some(topic) });
+        }
+    }
+
+    /// Commands number their ids from zero, so the next seed comes from the other end.
+    fn next_seed(&mut self) -> Seed {
+        self.seed = Seed(self.seed.uuid(u64::MAX));
+        self.seed
+    }
+}
+
+/// True if an operator has taken the node out of service, and an allocation that has to leave it has not ended. Its
+/// replacement waits until the node is down.
+fn is_given_up(state: &State, node: NodeId) -> bool {
+    let out_of_service = |node: &Arc<Node>| node.eligibility == Eligibility::Ineligible;
+    state.node(node).is_some_and(out_of_service)
+        && state.allocs_of_node(node).any(|alloc| alloc.terminal() && alloc.occupies())
+}
