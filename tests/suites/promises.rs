@@ -5,13 +5,16 @@
 mod canaries;
 mod collection;
 mod commands;
+mod counts;
 mod disconnects;
 mod drains;
 mod job_file;
 mod launches;
 mod pacing;
 mod reasons;
+mod room;
 mod seen;
 mod site;
 mod system_jobs;
 mod updates;
+mod versions;

@@ -3,6 +3,7 @@
 
 mod availability;
 mod convergence;
+mod counts;
 mod disconnects;
 mod doubles;
 mod finality;
@@ -10,6 +11,7 @@ mod hangs;
 mod holds;
 mod moves;
 mod restarts;
+mod room;
 mod success;
 mod turn;
 
@@ -97,7 +99,8 @@ impl Checker {
         self.finality.abandoned.extend(state.allocs_of_job(job).map(|alloc| alloc.id));
     }
 
-    pub(crate) fn asked_to_replace(&mut self, alloc: &Allocation, now_ns: i64) {
+    pub(crate) fn asked_to_replace(&mut self, alloc: &Allocation, by_policy: bool, now_ns: i64) {
+        self.finality.interrupted.insert(alloc.id, by_policy && !alloc.terminal());
         self.given_up.entry(alloc.id).or_insert(now_ns);
         self.asked_to_run(&alloc.job_id);
     }
@@ -106,6 +109,9 @@ impl Checker {
     pub(crate) fn before_plan(&mut self, state: &State, plan: &Plan) {
         self.note_plan(state, plan);
         self.update_stops_few(state, plan);
+        self.lower_count_is_careful(state, plan);
+        self.priority_comes_first(state, plan);
+        self.preferences_count(state, plan);
         self.nothing_changes_before_the_turn(state, plan);
         self.reconnection_keeps_the_right_one(state, plan);
     }
@@ -140,6 +146,7 @@ impl Checker {
                     if success::waits_for_promotion(state, deployment) {
                         self.were_promotable.insert(deployment.job_id.clone());
                     }
+                    self.count_is_not_reverted(state, deployment);
                     self.claims_are_true(state, before.as_deref(), deployment, now_ns);
                 }
                 Event::Job { key, job } => self.note_job(key, job.as_deref()),

@@ -44,7 +44,7 @@ pub(crate) fn tell<'a>(
     lines: impl Iterator<Item = &'a str>,
     verbose: bool,
 ) -> Result<(), Breach> {
-    let worlds = (0..count).map(|_| World::new(verbose)).collect();
+    let worlds = (0..count).map(|_| World::new(verbose, model::FeatureLevel::KNOWN)).collect();
     let mut all = Federation { worlds, ..Federation::default() };
     for line in lines {
         all.step(line)?;

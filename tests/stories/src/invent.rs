@@ -15,7 +15,7 @@ const KINDS: [&str; 12] = [
 ];
 const RUNS: [&str; 10] =
     ["good", "good", "good", "good", "crash", "crash", "late", "flaky", "deaf", "deaf-on-n2"];
-const VERBS: [&str; 30] = [
+const VERBS: [&str; 33] = [
     "update",
     "update",
     "update",
@@ -42,6 +42,9 @@ const VERBS: [&str; 30] = [
     "node",
     "eligibility",
     "hog",
+    "crowd",
+    "interrupt",
+    "shrink",
     "gc",
     "eval",
     "leader",
@@ -78,7 +81,7 @@ pub fn invent(seed: u64) -> String {
             seconds => author.lines.push(format!("wait {seconds}")),
         }
     }
-    author.lines.join("\n")
+    author.story()
 }
 
 struct Author {
@@ -91,6 +94,16 @@ struct Author {
 }
 
 impl Author {
+    /// One story in eight begins before the last upgrade.
+    fn story(mut self) -> String {
+        if self.random.percent(12) {
+            let at = self.random.between(0, self.lines.len() as u64) as usize;
+            self.lines.insert(at, "raise".to_owned());
+            self.lines.insert(0, "level 4".to_owned());
+        }
+        self.lines.join("\n")
+    }
+
     fn node(&mut self) {
         self.nodes += 1;
         let rack = self.random.between(1, 3);
@@ -110,7 +123,7 @@ impl Author {
         if ["service", "batch"].contains(&kind) {
             maybe(85, &["count=2", "count=2", "count=3", "count=3", "count=4"]);
             maybe(50, &["reschedule=never", "reschedule=once"]);
-            maybe(35, &["distinct_hosts", "distinct_racks", "likes=n1", "likes=n2"]);
+            maybe(35, &["distinct_hosts", "distinct_racks", "likes=n1", "likes=n2", "hardly_likes=n2"]);
         }
         if kind == "service" {
             maybe(40, &["canary=1", "canary=2", "canary=1 auto_promote", "canary=2 auto_promote"]);
@@ -143,13 +156,24 @@ impl Author {
         let line = match verb {
             "update" | "tweak" => self.update(job, &policies, verb == "update"),
             "node" => return self.node(),
-            "scale" | "stop-alloc" | "crash" => format!("{verb} {job} {number}"),
+            "scale" | "stop-alloc" | "interrupt" | "crash" => format!("{verb} {job} {number}"),
             "drain" => format!("drain n{node} {}", self.random.pick(&[-1, 10, 60, 60, 0])),
             "undrain" | "silence" | "back" | "die" => format!("{verb} n{node}"),
             "eligibility" => {
                 format!("{} n{node}", self.random.pick(&["ineligible", "ineligible", "eligible"]))
             }
             "hog" => format!("job hog count={} priority=90 cpu=900", self.random.between(1, 2)),
+            "crowd" => {
+                let mut work = |name| {
+                    format!("job w{name} type=batch cpu=700 priority={}", self.random.pick(&[45, 52, 58]))
+                };
+                Vec::from_iter((0..number + 2).map(&mut work)).join("\n")
+            }
+            "shrink" if !policies.contains("type=sys") => {
+                let is_release = self.random.percent(50);
+                format!("{} count={}", self.update(job, &policies, is_release), self.random.between(1, 2))
+            }
+            "shrink" => format!("scale {job} 0"),
             "gc" => format!("{}\neval {job}", self.random.pick(&["gc", "gc allocs"])),
             "leader" => verb.to_owned(),
             "rare" if self.random.percent(25) => format!("purge-node n{node}"),

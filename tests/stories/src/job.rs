@@ -2,7 +2,7 @@
 
 use model::job::{
     Affinity, ChangeMode, Constraint, Dependency, Disconnect, MigrateStrategy, ParameterizedJob,
-    ReschedulePolicy, Resources, Spread, Template, UpdateStrategy, VolumeRequest,
+    ReschedulePolicy, Resources, Spread, SpreadTarget, Template, UpdateStrategy, VolumeRequest,
 };
 use model::wire::Ns;
 use model::{Job, JobType, PeriodicConfig, Task, TaskGroup};
@@ -108,7 +108,15 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
                 .templates
                 .push(Template { change_mode: Some(ChangeMode::Rolling), ..Template::default() });
         }
-        "spread" => group.spreads.push(Spread { attribute: "${meta.rack}".into(), ..Spread::default() }),
+        "spread" => {
+            let half = (!value.is_empty()).then(|| SpreadTarget { value: value.into(), percent: 50 });
+            let spread_target = Vec::from_iter(half).into();
+            group.spreads.push(Spread {
+                attribute: "${meta.rack}".into(),
+                spread_target,
+                ..Spread::default()
+            });
+        }
         "restarts" => group.restart_policy.attempts = number(value),
         "reschedule" => {
             let policy = group.reschedule_policy.get_or_insert_default();
@@ -117,10 +125,8 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
         "avoid" => constrain(NODE_NAME, "!=", value),
         "distinct_hosts" => constrain("", "distinct_hosts", "true"),
         "distinct_racks" => constrain("${meta.rack}", "distinct_property", ""),
-        "likes" => {
-            let (l_target, operand, r_target) = (NODE_NAME.into(), "=".into(), value.into());
-            group.affinities = vec![Affinity { l_target, operand, r_target, weight: Some(100) }].into();
-        }
+        "likes" => group.affinities = vec![liking(value, 100)].into(),
+        "hardly_likes" => group.affinities = vec![liking("none", 100), liking(value, 5)].into(),
         "lost_after" => disconnect(group).lost_after = Some(Ns(seconds())),
         "stop_after" => disconnect(group).stop_on_client_after = Some(Ns(seconds())),
         "replace" => disconnect(group).replace = Some(value == "true"),
@@ -137,6 +143,10 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
         "release" | "run" | "shutdown" => drop(group.tasks[0].env.insert(key.into(), value.into())),
         other => panic!("no word of a job: {other}"),
     }
+}
+
+fn liking(node: &str, weight: i64) -> Affinity {
+    Affinity { l_target: NODE_NAME.into(), operand: "=".into(), r_target: node.into(), weight: Some(weight) }
 }
 
 /// From `JOB:CONDITION`.

@@ -1,86 +1,38 @@
-//! Does what `server/app/src/leader` does: feeds the controllers, runs the scheduler and proposes their commands.
+//! Drives the leader, its workers and its autoscaler. Any of their commands may be late.
 
-use controllers::blocked_evals::BlockedEvals;
-use controllers::deployment::Deployments;
-use controllers::drain::{Drainer, Drains};
-use controllers::eval_broker::{Delivery, EvalBroker};
-use controllers::heartbeat::{HeartbeatEffect, HeartbeatTimes, Heartbeats};
-use controllers::periodic::PeriodicJobs;
-use controllers::{evaluations, plan_check};
-use model::NodeStatus;
-use model::node::NodeEvent;
-use state::{Command, Event, JobOperation, MoveSteps, Operation, State};
+use controllers::heartbeat::HeartbeatTimes;
+use controllers::leader::{Assignment, Leader, Now, Order, Settings, Topic, Verdict};
+use model::EvalStatus;
+use model::id::Seed;
+use state::{Command, Operation, State};
 
+use crate::SECOND_NS;
 use crate::world::World;
 
 const HEARTBEATS: HeartbeatTimes = HeartbeatTimes { ttl_ms: 1_000, grace_ms: 2_000, failover_ms: 4_000 };
+const WORKERS: usize = 32;
 /// More rounds than this within one second mean that evaluations beget each other.
 const ROUNDS_MAX: usize = 200;
 
-pub(crate) struct Leader {
-    broker: EvalBroker,
-    blocked: BlockedEvals,
-    heartbeats: Heartbeats,
-    deployments: Deployments,
-    drainer: Drainer,
-    periodic: PeriodicJobs,
-}
-
 /// A command on its way into the log.
 pub(crate) struct Proposal {
-    pub(crate) command: Command,
-    /// For a plan: the evaluation, the worker's tenure, and the number of nodes that were trimmed.
-    pub(crate) worker: Option<(Delivery, u64, usize)>,
+    command: Command,
+    tenure: u64,
+    sender: Sender,
 }
 
-impl Leader {
-    pub(crate) fn new(state: &State, now_ns: i64) -> Self {
-        let ids =
-            |down: bool| state.nodes().filter(move |node| node.is_unreachable() == down).map(|node| node.id);
-        let mut leader = Leader {
-            broker: EvalBroker::default(),
-            blocked: BlockedEvals::new(state.capacity_freed(), state.index()),
-            heartbeats: Heartbeats::new(HEARTBEATS, ids(false), ids(true), ms(now_ns)),
-            deployments: Deployments::default(),
-            drainer: Drainer::new(state),
-            periodic: PeriodicJobs::new(state, now_ns),
-        };
-        let evals = state.evals().cloned().map(Event::Eval);
-        let events: Vec<_> = evals.chain(state.deployments().cloned().map(Event::Deployment)).collect();
-        leader.follow(state, &events, now_ns);
-        leader
-    }
+enum Sender {
+    Order(Option<Topic>),
+    Worker(Assignment),
+}
 
-    pub(crate) fn follow(&mut self, state: &State, events: &[Event], now_ns: i64) {
-        self.blocked.note_volumes(state.volumes_freed_index());
-        for event in events {
-            match event {
-                Event::Eval(eval) => {
-                    self.broker.note(eval, now_ns);
-                    self.blocked.note(eval);
-                }
-                Event::Node(node) => {
-                    self.heartbeats.note(node.id, node.is_unreachable(), ms(now_ns));
-                    self.drainer.note(node);
-                    if node.ready() {
-                        self.blocked.freed(&node.computed_class, node.id, state.index());
-                    }
-                }
-                Event::NodeRemoved(node) => {
-                    self.blocked.node_removed(node.id);
-                    self.drainer.forget(node.id);
-                    self.heartbeats.forget(node.id);
-                }
-                Event::Alloc { alloc, freed: true, .. } => {
-                    let class = state.node(alloc.node_id).map_or("", |node| &node.computed_class);
-                    self.blocked.freed(class, alloc.node_id, state.index());
-                }
-                Event::Deployment(deployment) => self.deployments.note(deployment, now_ns, now_ns),
-                Event::Job { key, .. } | Event::Launched(key) => self.periodic.note(state, key, now_ns),
-                _ => {}
-            }
-        }
-    }
+pub(crate) fn new_leader(state: &State, seed: Seed, now_ns: i64) -> Leader {
+    Leader::new(state, Settings { heartbeats: HEARTBEATS, follow_up_ns: 60 * SECOND_NS, seed }, at(now_ns))
+}
+
+/// The stories have one clock.
+pub(crate) fn at(time_ns: i64) -> Now {
+    Now { ticks_ns: time_ns, wall_ns: time_ns }
 }
 
 impl World {
@@ -89,98 +41,78 @@ impl World {
         for proposal in std::mem::take(&mut self.late) {
             self.commit(proposal);
         }
-        self.timers();
+        let now = at(self.now_ns);
+        for machine in self.machines.iter().filter(|machine| machine.connected()) {
+            self.leader.on_heard(machine.id, now);
+        }
+        self.leader.on_tick(&self.state, now);
+        self.carry_out_orders();
+        self.autoscale();
         for _ in 0..ROUNDS_MAX {
-            let (index, tenure, now_ms) = (self.state.index(), self.state.tenure(), ms(self.now_ns));
-            while let Some(evals) =
-                evaluations::settle(&mut self.leader.blocked, &mut self.leader.broker, now_ms)
-            {
-                self.apply(Command::UpdateEvals { tenure, evals });
-            }
-            for effect in self.leader.deployments.tick(&self.state, self.now_ns) {
-                let command = effect.command(tenure, self.seed());
-                self.propose(command);
-            }
+            let index = self.state.index();
+            self.carry_out_orders();
             self.lead_volumes();
-            if let Some(delivery) = self.leader.broker.deliver(now_ms) {
-                self.schedule(delivery);
-            } else if index == self.state.index() {
-                return;
+            match self.leader.assign(&self.state, WORKERS, |_| true, now) {
+                Some(assignment) => self.work(assignment),
+                None if index == self.state.index() => return,
+                None => {}
             }
         }
         self.checker.broken("NoChurn", "evaluations without end", String::new());
     }
 
-    fn timers(&mut self) {
-        let (tenure, now_ms) = (self.state.tenure(), ms(self.now_ns));
-        self.leader.broker.tick(now_ms, self.now_ns);
-        self.leader.blocked.tick(now_ms);
-        let heard = self.machines.iter().filter(|machine| machine.connected());
-        let mut effects: Vec<_> =
-            heard.filter_map(|machine| self.leader.heartbeats.alive(machine.id, now_ms)).collect();
-        effects.extend(self.leader.heartbeats.tick(now_ms, |_| false));
-        for effect in effects {
-            let (node_id, status) = match effect {
-                HeartbeatEffect::Down(node) => (node, NodeStatus::Down),
-                HeartbeatEffect::Back(node) => (node, NodeStatus::Ready),
-            };
-            let seed = self.seed();
-            self.apply(Command::SetNodeStatus { tenure, node_id, status, event: NodeEvent::default(), seed });
+    fn carry_out_orders(&mut self) {
+        let orders = self.leader.take_orders(&self.state, at(self.now_ns));
+        for order in &orders {
+            match &order.command {
+                Command::Operate { operation: Operation::AdvanceDrains { allocs, .. } } => {
+                    self.checker.before_drain(&self.state, allocs, &self.machines, self.now_ns);
+                }
+                Command::Operate { operation: Operation::AdvanceMoves { steps, .. } } => {
+                    self.checker.before_moves(&self.state, steps, &self.machines);
+                }
+                _ => {}
+            }
         }
-        let Drains { allocs, nodes, moves } = self.leader.drainer.decide(&self.state, self.now_ns, 1_024);
-        self.checker.before_moves(&self.state, &moves, &self.machines);
-        if !allocs.is_empty() || !nodes.is_empty() {
-            self.checker.before_drain(&self.state, &allocs, &self.machines, self.now_ns);
-            let operation = Operation::AdvanceDrains { tenure, allocs, nodes, seed: self.seed() };
-            self.propose(Command::Operate { operation });
-        }
-        if moves != MoveSteps::default() {
-            self.propose(Command::Operate { operation: Operation::AdvanceMoves { tenure, steps: moves } });
-        }
-        self.autoscale();
-        for launch in self.leader.periodic.tick(self.now_ns, 16) {
-            let (job, launch_ns, eval_id) = (launch.job, launch.launch_ns, self.seed().eval_id(0));
-            let operation = JobOperation::LaunchPeriodic { tenure: Some(tenure), job, launch_ns, eval_id };
-            self.propose(Command::OperateJob { operation });
-        }
+        orders.into_iter().for_each(|Order { command, topic }| self.send(command, Sender::Order(topic)));
     }
 
-    fn schedule(&mut self, delivery: Delivery) {
-        let Some(eval) = self.state.eval(delivery.eval.id).filter(|eval| !eval.terminal()).cloned() else {
-            return self.leader.broker.ack(&delivery);
-        };
+    fn work(&mut self, assignment: Assignment) {
         let context = scheduler::Context { now_ns: self.now_ns, seed: self.seed() };
-        let (plan, evals) = scheduler::process(&self.state, &eval, &context).into_parts();
-        self.checker.before_plan(&self.state, &plan);
-        let tenure = self.state.tenure();
-        match plan_check::step(&self.state, tenure, plan, evals) {
-            Some(step) if step.trimmed == 0 => {
-                self.send(Proposal { command: step.command, worker: Some((delivery, tenure, step.trimmed)) });
-            }
-            _ => self.checker.broken("Capacity", "a plan does not fit its own snapshot", eval.job_id.clone()),
+        let draft = match assignment.draft(&self.state, &context) {
+            Ok(draft) => draft,
+            Err(verdict) => return self.leader.on_verdict(assignment, verdict, at(self.now_ns)),
+        };
+        let job = assignment.eval().job_id.clone();
+        if draft.evals.iter().any(|own| own.status == EvalStatus::Failed && own.blocked_eval.is_nil()) {
+            self.checker.broken("Convergence", "an evaluation fails", job.clone());
+        }
+        self.checker.before_plan(&self.state, &draft.plan);
+        match assignment.check(draft, &self.state) {
+            Ok(step) if step.trimmed == 0 => self.send(step.command, Sender::Worker(assignment)),
+            _ => self.checker.broken("Capacity", "a plan does not fit its own snapshot", job),
         }
     }
 
     pub(crate) fn propose(&mut self, command: Command) {
-        self.send(Proposal { command, worker: None });
+        self.send(command, Sender::Order(None));
     }
 
-    fn send(&mut self, proposal: Proposal) {
-        if self.is_late() { self.late.push(proposal) } else { self.commit(proposal) }
+    fn send(&mut self, command: Command, sender: Sender) {
+        // The server has a majority confirm it just before it writes a node's status.
+        let is_prompt = matches!(sender, Sender::Order(Some(Topic::Node(_))));
+        let proposal = Proposal { command, tenure: self.state.tenure(), sender };
+        if !is_prompt && self.is_late() { self.late.push(proposal) } else { self.commit(proposal) }
     }
 
     fn commit(&mut self, proposal: Proposal) {
         let outcome = self.apply(proposal.command);
-        match proposal.worker.filter(|(_, tenure, _)| *tenure == self.state.tenure()) {
-            Some((delivery, _, trimmed)) if plan_check::done(outcome, trimmed) == Ok(true) => {
-                self.leader.broker.ack(&delivery);
+        match proposal.sender {
+            _ if proposal.tenure != self.state.tenure() => {}
+            Sender::Worker(own) => self.leader.on_verdict(own, Verdict::of(outcome, 0), at(self.now_ns)),
+            Sender::Order(topic) => {
+                topic.into_iter().for_each(|own| self.leader.on_done(own, self.state.index()))
             }
-            Some((delivery, ..)) => self.schedule(delivery),
-            None => {}
         }
     }
-}
-
-pub(crate) fn ms(time_ns: i64) -> u64 {
-    (time_ns / 1_000_000).unsigned_abs()
 }

@@ -5,7 +5,8 @@
 //! and there is no raft.
 //!
 //! A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps. One whose
-//! first line is `volumes` is judged by the promises about volumes; `storage.rs` lists its steps.
+//! first line is `volumes` is judged by the promises about volumes; `storage.rs` lists its steps. One whose first
+//! line is `level N` begins at that feature level, until the step `raise`.
 
 mod check;
 mod ending;
@@ -28,6 +29,7 @@ pub use invent::{invent, invent_pacing, invent_regions};
 pub use shrink::shrink;
 pub use storage::invent_volumes;
 
+use model::FeatureLevel;
 use world::World;
 
 const SECOND_NS: i64 = 1_000_000_000;
@@ -45,7 +47,10 @@ pub fn tell(story: &str, verbose: bool) -> Result<(), Breach> {
     if let Some(count) = lines.peek().and_then(|line| line.strip_prefix("regions ")) {
         return federation::tell(job::number(count).unsigned_abs() as usize, lines.skip(1), verbose);
     }
-    let mut world = World::new(verbose);
+    let level =
+        lines.next_if(|line| line.starts_with("level ")).map(|line| job::number(&line["level ".len()..]));
+    let mut world =
+        World::new(verbose, level.map_or(FeatureLevel::KNOWN, |level| FeatureLevel(level as u32)));
     world.checker.volumes_only = lines.next_if_eq(&"volumes").is_some();
     for line in lines {
         world.step(line);

@@ -15,8 +15,9 @@ pub fn shrink(story: &str, breach: &Breach) -> String {
 
 /// Every story that is one cut simpler, the larger cuts first.
 fn simpler(lines: &[String]) -> Vec<Vec<String>> {
-    let steps =
-        (0..lines.len()).rev().filter(|at| !lines[*at].starts_with("regions ") && lines[*at] != "volumes");
+    let steps = (0..lines.len())
+        .rev()
+        .filter(|at| !lines[*at].starts_with("regions ") && !["volumes", "raise"].contains(&&*lines[*at]));
     let without_line = steps.map(|at| [&lines[..at], &lines[at + 1..]].concat());
     let mut candidates: Vec<Vec<String>> = without_line.collect();
     let described = |line: &&String| ["job ", "node ", "rollout "].iter().any(|verb| line.starts_with(verb));

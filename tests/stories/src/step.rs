@@ -7,7 +7,9 @@ use controllers::gc::{Ages, Thresholds, candidates};
 use model::alloc::DesiredTransition;
 use model::id::{JobKey, RolloutId};
 use model::node::Eligibility;
-use model::{Allocation, ClientStatus, DrainStrategy, Evaluation, Job, JobType, NodeId, Trigger};
+use model::{
+    Allocation, ClientStatus, DrainStrategy, Evaluation, FeatureLevel, Job, JobType, NodeId, Trigger,
+};
 use state::{Command, DeploymentAction, JobOperation, Operation};
 
 use crate::SECOND_NS;
@@ -25,6 +27,12 @@ impl World {
             "wait" => return (0..number(name)).for_each(|_| self.tick()),
             "delays" => self.delays = Some(Random::new(number(name).unsigned_abs())),
             "leader" => self.elect(),
+            "raise" => {
+                self.apply(Command::RaiseFeatureLevel {
+                    tenure: self.state.tenure(),
+                    level: FeatureLevel::KNOWN,
+                });
+            }
             "gc" => self.collect(name == "allocs"),
             "volume" | "break" | "mend" | "controller" | "delete" => {
                 self.change_storage(verb, name, words.next().unwrap_or_default())
@@ -131,7 +139,9 @@ impl World {
             "fail" => DeploymentAction::Fail,
             "unblock" => DeploymentAction::Unblock,
             "force" | "dispatch" | "secret" | "load" => return self.change_paced(verb, job, number),
-            "stop-alloc" | "crash" | "reschedule" => return self.change_allocs(verb, job, number),
+            "stop-alloc" | "interrupt" | "crash" | "reschedule" => {
+                return self.change_allocs(verb, job, number);
+            }
             _ => return self.rewrite_job(verb, job, number, deployment.is_some()),
         };
         if let Some(id) = deployment {
@@ -190,11 +200,12 @@ impl World {
                 DesiredTransition { force_reschedule: Some(true), ..DesiredTransition::default() }
             }
             _ => {
-                let (migrate, reschedule, no_shutdown_delay) = (Some(true), Some(false), Some(false));
+                let (migrate, reschedule, no_shutdown_delay) =
+                    (Some(true), Some(verb == "interrupt"), Some(false));
                 DesiredTransition { migrate, reschedule, no_shutdown_delay, ..DesiredTransition::default() }
             }
         };
-        self.checker.asked_to_replace(alloc, self.now_ns);
+        self.checker.asked_to_replace(alloc, verb == "interrupt", self.now_ns);
         let evals = vec![self.eval(job, Trigger::AllocStop)];
         self.apply(Command::TransitionAllocs { transitions: vec![(alloc.id, transition)], evals });
     }

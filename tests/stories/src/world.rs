@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use controllers::leader::Leader;
 use model::id::Seed;
 use model::{FeatureLevel, SchedulerConfiguration};
 use state::{Command, Envelope, Event, Operation, Outcome, State};
@@ -9,7 +10,7 @@ use uuid::Uuid;
 
 use crate::SECOND_NS;
 use crate::check::Checker;
-use crate::leader::{Leader, Proposal};
+use crate::leader::{Proposal, at, new_leader};
 use crate::machine::Machine;
 use crate::pacing::Outside;
 use crate::random::Random;
@@ -36,10 +37,10 @@ pub(crate) struct World {
 }
 
 impl World {
-    pub(crate) fn new(verbose: bool) -> Self {
+    pub(crate) fn new(verbose: bool, level: FeatureLevel) -> Self {
         let state = State::new();
         let mut world = World {
-            leader: Leader::new(&state, START_NS),
+            leader: new_leader(&state, Seed(Uuid::nil()), START_NS),
             state,
             now_ns: START_NS,
             machines: Vec::new(),
@@ -53,7 +54,7 @@ impl World {
             verbose,
         };
         world.elect();
-        world.apply(Command::RaiseFeatureLevel { tenure: 1, level: FeatureLevel::KNOWN });
+        world.apply(Command::RaiseFeatureLevel { tenure: 1, level });
         let mut config = Box::new(SchedulerConfiguration::initial());
         config.preemption.service = true;
         world.apply(Command::Operate {
@@ -65,7 +66,8 @@ impl World {
     /// A new leader knows only the state. The late commands of the one before may still arrive.
     pub(crate) fn elect(&mut self) {
         self.apply(Command::BeginTenure { tenure: self.state.tenure() + 1 });
-        self.leader = Leader::new(&self.state, self.now_ns);
+        let seed = self.seed();
+        self.leader = new_leader(&self.state, seed, self.now_ns);
         self.storage.volumes = controllers::volumes::Volumes::new(&self.state);
     }
 
@@ -84,7 +86,8 @@ impl World {
             envelope = Envelope::decode(&envelope.encode()).expect("a command can be read back");
         }
         let applied = self.state.apply(envelope);
-        self.leader.follow(&self.state, &applied.events, self.now_ns);
+        let events = applied.events.iter().map(|event| (applied.index, event));
+        self.leader.on_events(&self.state, events, at(self.now_ns));
         applied.events.iter().for_each(|event| self.storage.volumes.note(&self.state, event));
         if self.verbose {
             applied.events.iter().filter_map(describe).for_each(|line| self.say(&format!("    {line}")));

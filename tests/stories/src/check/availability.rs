@@ -166,6 +166,10 @@ impl Checker {
         }
         let marked = Allocation::is_moving;
         let draining = state.node(alloc.node_id).is_some_and(|node| node.drain.is_some());
+        if draining && marked(alloc) && verdict(alloc) == Some(true) {
+            // It may be in a rolling restart, and not answer at this moment.
+            self.availability.drained_jobs.insert(job.id.clone());
+        }
         if self.serves(state, alloc, machines) {
             if !marked(alloc) {
                 self.availability.moved.remove(&place(alloc));

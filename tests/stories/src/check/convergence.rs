@@ -58,7 +58,7 @@ impl Checker {
             let failed = |own: &Allocation| {
                 own.desired_status == DesiredStatus::Run && own.client_status == ClientStatus::Failed
             };
-            let has_extra = allocs().any(|own| is_wanted(own) && is_surplus(job, own));
+            let has_extra = allocs().any(|own| (is_wanted(own) || failed(own)) && is_surplus(job, own));
             let mut owed = self.convergence.owed.iter().filter(|(_, of)| **of == version(job) && !has_extra);
             if let Some((name, _)) = owed
                 .find(|(name, _)| !allocs().any(|own| own.name == **name && (is_wanted(own) || failed(own))))

@@ -56,8 +56,9 @@ impl Checker {
                 allocs.iter().find(|own| own.name == first.name && own.create_index > first.create_index);
             let Some(second) = later.filter(|own| is_of(job, own) && rivals.count() == 2) else { continue };
             let group = &job.task_groups[0];
-            let liked =
-                |alloc: &Allocation| group.affinities.iter().any(|own| own.r_target == alloc.node_name);
+            let liked = |alloc: &Allocation| {
+                group.affinities.iter().any(|own| own.r_target == alloc.node_name && own.weight == Some(100))
+            };
             let started =
                 |alloc: &Allocation| alloc.task_states.values().map(|task| task.started_at_ns).max();
             let first_stays = match group.disconnect.as_ref().and_then(|block| block.reconcile.as_deref()) {

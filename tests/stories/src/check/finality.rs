@@ -15,6 +15,8 @@ pub(super) struct Ledger {
     /// The jobs that an operator has stopped or purged at some time, and the allocations that they had then.
     pub(super) stopped: BTreeSet<String>,
     pub(super) abandoned: BTreeSet<AllocId>,
+    /// Whether an operator's last stop of each of these has left a replacement to the `reschedule` block.
+    pub(super) interrupted: BTreeMap<AllocId, bool>,
     /// The allocations that a plan stops for an update, by the state that it was made from.
     planned_updates: BTreeSet<AllocId>,
     kinds: BTreeMap<String, JobType>,
@@ -37,6 +39,19 @@ impl Checker {
         for alloc in plan.stops.iter().filter_map(|stop| state.alloc(stop.alloc_id)) {
             if self.only_an_update_stops(state, job, alloc) {
                 self.finality.planned_updates.insert(alloc.id);
+            }
+        }
+        let policy = job.task_groups[0].reschedule_policy.as_ref();
+        let runs_once =
+            job.kind == JobType::Batch && policy.is_some_and(|own| !own.unlimited && own.attempts == 0);
+        let replaced = plan.placements.iter().filter_map(|placement| state.alloc(placement.previous));
+        for alloc in replaced.filter(|alloc| runs_once && is_of(job, alloc)) {
+            if self.finality.interrupted.get(&alloc.id) == Some(&true) {
+                self.broken(
+                    "FailedStaysFailed",
+                    "stopped work runs again with rescheduling off",
+                    describe(alloc),
+                );
             }
         }
     }

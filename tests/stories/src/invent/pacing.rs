@@ -53,7 +53,7 @@ pub fn invent_pacing(seed: u64) -> String {
         }
     }
     // A constraint keeps rolling templates off older agents.
-    let story = author.lines.join("\n");
+    let story = author.story();
     if story.contains("rolling") { story.replace(" old-agent", "") } else { story }
 }
 
@@ -70,7 +70,7 @@ impl Author {
         };
         for (applies, chance, choices) in [
             (service, 50, &["surge", "surge", "surge count=1"][..]),
-            (service, 50, &["spread"]),
+            (service, 50, &["spread", "spread", "spread=1"]),
             (service, 25, &["autoscale"]),
             (!batch, 50, &["rolling"]),
             (queues, 50, &["max_running=1", "max_running=2"]),

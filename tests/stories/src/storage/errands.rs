@@ -6,7 +6,7 @@ use model::csi::Trouble;
 use model::csi::call::{Answer, Call, ControllerCall, Reply};
 use state::{Command, Operation};
 
-use crate::leader::ms;
+use crate::leader::at;
 use crate::world::World;
 
 pub(super) struct UnderWay {
@@ -26,7 +26,7 @@ enum Stage {
 
 impl World {
     pub(crate) fn lead_volumes(&mut self) {
-        let (tenure, now_ms) = (self.state.tenure(), ms(self.now_ns));
+        let (tenure, now_ms) = (self.state.tenure(), at(self.now_ns).ms());
         let work = self.storage.volumes.take(&self.state, now_ms);
         if !work.writes.is_empty() {
             let operation = Operation::ChangeAttachments { tenure, changes: work.writes.clone() };
@@ -77,7 +77,7 @@ impl World {
                         &self.state,
                         own.errand.place(),
                         succeeded,
-                        ms(self.now_ns),
+                        at(self.now_ns).ms(),
                     );
                 }
                 return None;

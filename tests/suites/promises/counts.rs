@@ -1,0 +1,81 @@
+//! CountIsNoRelease: what a higher or a lower count does to the allocations that run.
+
+use serde_json::json;
+
+use crate::promises::job_file::{NEVER, NO_RESTART, block, service, update};
+use crate::promises::seen::{Alloc, Seen};
+use crate::promises::site::Site;
+
+fn ids(allocs: Vec<&Alloc>) -> Vec<String> {
+    allocs.into_iter().map(|alloc| alloc.id.clone()).collect()
+}
+
+pub(super) async fn scale(site: &Site, job: &str, count: u64) {
+    site.put(&format!("/v1/job/{job}/scale"), json!({ "Count": count, "Target": { "Group": "g" } })).await;
+}
+
+#[tokio::test]
+async fn a_lower_count_that_comes_with_canaries_waits_for_their_promotion() {
+    let site = Site::start(1).await;
+    let web =
+        service("web").count(3).with(update("canary = 1, max_parallel = 3")).with(NO_RESTART).with(NEVER);
+    let before = ids(site.deploy(&web).await.live());
+    site.run(&web.count(1).runs("exit 1")).await;
+    site.until("web", "the failure", |web| web.deployment(1) == "failed").await;
+    assert_eq!(ids(site.evaluated("web").await.live()), before);
+
+    site.run(&web.count(1).changed()).await;
+    let seen = site.until("web", "a healthy canary", |web| web.healthy(2).len() == 1).await;
+    assert_eq!(ids(seen.live_of(0)), before);
+    site.promote("web").await.unwrap();
+    site.until("web", "the lower count", |web| web.live().len() == 1 && web.deployment(2) == "successful")
+        .await;
+}
+
+#[tokio::test]
+async fn a_lower_count_removes_the_failed_allocation_and_keeps_the_healthy_ones() {
+    let site = Site::start(1).await;
+    let script = format!("until [ -e {}$NOMAD_ALLOC_INDEX ]; do sleep 0.1; done; exit 1", site.file("die"));
+    site.deploy(
+        &service("web").count(3).with(update("max_parallel = 3")).with(NO_RESTART).with(NEVER).runs(script),
+    )
+    .await;
+    site.write("die0", "");
+    let healthy = ids(site.until("web", "the failure", |web| web.count("failed") == 1).await.live());
+    scale(&site, "web", 2).await;
+    site.until("web", "the new count", |web| web.deployment(1) == "successful").await;
+    let seen = site.evaluated("web").await;
+    assert_eq!((ids(seen.live()), seen.allocs.len()), (healthy, 3), "{seen:?}");
+}
+
+#[tokio::test]
+async fn a_count_that_finds_no_room_is_not_reverted_and_is_filled_later() {
+    let mut site = Site::start(2).await;
+    let rules =
+        update(r#"auto_revert = true, max_parallel = 3, healthy_deadline = "4s", progress_deadline = "5s""#);
+    site.deploy(&service("web").with(rules).with(block("constraint", "distinct_hosts = true"))).await;
+    scale(&site, "web", 3).await;
+    let has_failed = |web: &Seen| web.deployment(1) == "failed" && web.live().len() == 2;
+    site.until("web", "the deadline", has_failed).await;
+    assert_eq!(site.get("/v1/job/web").await["Version"], 1);
+    site.prints("job explain web", 0, "the missing allocations still start when there is room").await;
+    site.add_node("").await;
+    let seen = site.until("web", "the third", |web| web.live().len() == 3).await;
+    assert_eq!(seen.allocs.len(), 3, "{seen:?}");
+}
+
+#[tokio::test]
+async fn a_release_that_began_without_allocations_is_scaled_like_any_other() {
+    let mut site = Site::start(1).await;
+    let rules =
+        update(r#"auto_revert = true, max_parallel = 3, healthy_deadline = "4s", progress_deadline = "5s""#);
+    let web = service("web").with(rules).with(block("constraint", "distinct_hosts = true"));
+    site.deploy(&web).await;
+    site.run(&web.count(0).changed()).await;
+    site.until("web", "no allocation", |web| web.live().is_empty()).await;
+    scale(&site, "web", 2).await;
+    site.until("web", "the deadline", |web| web.deployment(2) == "failed" && web.live().len() == 1).await;
+    assert_eq!(site.get("/v1/job/web").await["Version"], 2);
+    site.add_node("").await;
+    site.until("web", "the second", |web| web.live_of(2).len() == 2).await;
+}

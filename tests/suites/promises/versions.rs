@@ -1,0 +1,53 @@
+//! A job's history: releases stay in it, and each version has its own source and tag.
+
+use serde_json::Value;
+
+use crate::promises::counts::scale;
+use crate::promises::job_file::{NEVER, NO_RESTART, service, update};
+use crate::promises::site::Site;
+
+async fn versions(site: &Site, job: &str) -> Vec<Value> {
+    serde_json::from_value(site.get(&format!("/v1/job/{job}/versions")).await["Versions"].take()).unwrap()
+}
+
+#[tokio::test]
+async fn counts_push_no_release_out_and_a_revert_goes_back_one_release_with_the_present_counts() {
+    let site = Site::start(0).await;
+    let web = service("web").with(update("max_parallel = 0"));
+    site.run(&web).await;
+    site.prints("job revert -detach web", 1, "no earlier release").await;
+    site.run(&web.changed()).await;
+    for count in 2..6 {
+        scale(&site, "web", count).await;
+        site.run(&web.changed().count(count + 10)).await;
+    }
+    let kept: Vec<_> = versions(&site, "web").await.iter().map(|job| job["Version"].clone()).collect();
+    assert_eq!(kept, [9, 8, 7, 6, 5, 4, 1, 0]);
+    site.prints("job revert -detach web", 0, "").await;
+    let group = &site.get("/v1/job/web").await["TaskGroups"][0];
+    assert_eq!((&group["Count"], &group["Tasks"][0]["Env"]["RELEASE"]), (&15.into(), &"0".into()));
+}
+
+#[tokio::test]
+async fn derived_versions_have_the_right_source_and_no_tag() {
+    let site = Site::start(1).await;
+    let web = service("web").with(update("auto_revert = true")).with(NO_RESTART).with(NEVER);
+    site.write("good.hcl", &web.text());
+    site.write("bad.hcl", &web.runs("exit 1").text());
+    site.prints("job run good.hcl", 0, "successful").await;
+    site.prints("job tag apply -name good web", 0, "").await;
+    site.prints("job run -detach bad.hcl", 0, "").await;
+    site.until("web", "the revert", |web| web.deployment(2) == "successful").await;
+    site.prints("job inspect -hcl web", 0, "sleep 3600").await;
+    site.prints("job revert -detach web", 1, "no earlier release in its history that has not failed").await;
+    site.prints("job tag apply -name back web", 0, "").await;
+    site.stop("web").await;
+    site.prints("job inspect -hcl web", 0, "sleep 3600").await;
+    let tags: Vec<_> =
+        versions(&site, "web").await.iter().map(|job| job["VersionTag"]["Name"].clone()).collect();
+    assert_eq!(tags, [Value::Null, "back".into(), Value::Null, "good".into()]);
+    site.prints("job revert -detach web back", 0, "").await;
+
+    site.run(&web.changed()).await;
+    site.prints("job inspect -hcl web", 1, "was not kept").await;
+}
