@@ -18,6 +18,9 @@ use crate::world::{CLIENTS, SERVERS, World};
 /// Reconciliation interval.
 const PERIOD_MS: u64 = 350;
 
+/// A server whose reports no leader has taken for this long closes its sessions.
+const UNREPORTED_MS: u64 = 10_000;
+
 /// The processes on the nodes, which survive their agents.
 #[derive(Debug, Default)]
 pub(crate) struct Machines {
@@ -65,6 +68,8 @@ struct Agent {
     store: Store,
     /// The connected server. A new server must first pass a read barrier.
     session: Option<usize>,
+    /// When a leader last took a report of that server, ms.
+    reported_at_ms: u64,
     /// A delayed desired set.
     late: Option<Set>,
 }
@@ -73,7 +78,7 @@ struct Agent {
 pub(crate) async fn run(world: Arc<World>, number: usize) {
     let (id, draws) = (NodeId(world.mint()), Draws::new(world.draw()));
     let store = Store::default();
-    let mut agent = Agent { world, number, id, draws, store, session: None, late: None };
+    let mut agent = Agent { world, number, id, draws, store, session: None, reported_at_ms: 0, late: None };
     agent.register().await;
     loop {
         tokio::time::sleep(Duration::from_millis(PERIOD_MS)).await;
@@ -153,7 +158,8 @@ impl Agent {
 
     /// Fetches the node's desired set. The first of a session is a consistent read.
     async fn fetch(&mut self) -> Option<Set> {
-        let (server, fresh) = match self.session.filter(|_| self.draws.below(12) > 0) {
+        let calm = self.world.calm.load(std::sync::atomic::Ordering::Acquire);
+        let (server, fresh) = match self.session.filter(|_| calm || self.draws.below(12) > 0) {
             Some(server) => (server, false),
             None => (self.any_server(), true),
         };
@@ -164,8 +170,10 @@ impl Agent {
         };
         self.session = Some(server);
         self.world.turn(CLIENTS + self.number).await;
-        self.send_heartbeat(server).await;
-        Some(self.set_of(&state))
+        if self.send_heartbeat(server).await.is_some() || fresh {
+            self.reported_at_ms = self.world.now_ms();
+        }
+        (self.world.now_ms() < self.reported_at_ms + UNREPORTED_MS).then(|| self.set_of(&state))
     }
 
     fn set_of(&self, state: &State) -> Set {
@@ -182,19 +190,19 @@ impl Agent {
         set
     }
 
-    /// The session's server forwards the heartbeat to the leader.
-    async fn send_heartbeat(&self, server: usize) {
-        let Some(up) = self.world.up(server) else { return };
-        let leader = up.raft.leadership().borrow().leader.clone();
-        let Some(leader) = leader.and_then(|leader| self.world.server_at(&leader.rpc_addr)) else { return };
+    /// The session's server forwards the heartbeat to the leader. Returns `None` if it does not arrive.
+    async fn send_heartbeat(&self, server: usize) -> Option<()> {
+        let leader = self.world.up(server)?.raft.leadership().borrow().leader.clone()?;
+        let leader = self.world.server_at(&leader.rpc_addr)?;
         if leader != server {
             let way = self.world.network.cross(server, leader);
             tokio::time::sleep(Duration::from_millis(way.delay_ms)).await;
             if way.lost {
-                return;
+                return None;
             }
         }
         self.world.slots[leader].heard.lock().insert(self.id);
+        Some(())
     }
 
     /// Reconciles the node with a desired set.

@@ -152,10 +152,11 @@ impl Client {
         let path = format!("v/{}", self.draws.below(VARIABLES));
         let value = self.value();
         let cas = self.condition(&path);
+        let padding = if self.draws.below(4) == 0 { self.draws.below(20_000) } else { 0 };
         let variable = Variable {
             namespace: "default".into(),
             path: path.clone(),
-            data: value.to_le_bytes().to_vec(),
+            data: [&value.to_le_bytes()[..], &crate::slow::noise(value, padding)].concat(),
             ..Variable::default()
         };
         let operation = Operation::PutVariable { variable: Box::new(variable), cas, acquire: false };

@@ -1,165 +1,24 @@
 //! Faults drawn from the seed: crashes at any step, power losses, torn sectors, flipped bits, full disks, failing
-//! syncs, lost, duplicated and reordered messages, one-way partitions, slow leaders, slow disks, clock jumps, silent
-//! nodes and late commands.
+//! syncs, lost, duplicated and reordered messages, slow links, connections that die in silence, one-way partitions,
+//! slow leaders, slow disks, clock jumps, silent nodes and late commands.
+
+mod counts;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use raft::simulation::{DiskCounts, Draws, PowerLoss};
+use raft::simulation::{Draws, PowerLoss};
 use state::{Outcome, Refusal};
 
+pub use self::counts::FaultCounts;
+use crate::network::Link;
 use crate::promise::Promise;
 use crate::server::propose;
 use crate::world::{Damage, End, NODES, SERVERS, World};
 
 /// The longest pause between two faults, ms.
 const PAUSE_MS: u64 = 900;
-
-/// How often each fault or event occurred.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct FaultCounts {
-    /// Processes killed.
-    pub kills: u64,
-    /// Processes that lost their power.
-    pub power_losses: u64,
-    /// Power losses of all servers at once.
-    pub blackouts: u64,
-    /// Unsynced writes hit by a power loss or a failed sync.
-    pub unsynced_writes: u64,
-    /// Sectors lost from those writes.
-    pub lost_sectors: u64,
-    /// Sectors that a power loss tore.
-    pub torn_sectors: u64,
-    /// Torn tails that a start dropped.
-    pub torn_tails: u64,
-    /// Bits flipped.
-    pub flipped_bits: u64,
-    /// Times that a disk was full.
-    pub full_disks: u64,
-    /// Writes refused because the disk was full.
-    pub refused_writes: u64,
-    /// Syncs that failed.
-    pub failed_syncs: u64,
-    /// Servers wiped after they refused to start.
-    pub wipes: u64,
-    /// Snapshots that a leader sent and a follower installed.
-    pub snapshots: u64,
-    /// Messages between servers.
-    pub messages: u64,
-    /// Messages lost at random or to a partition.
-    pub lost: u64,
-    /// Duplicated messages.
-    pub twice: u64,
-    /// Links cut in one direction.
-    pub one_way_cuts: u64,
-    /// Servers cut off altogether.
-    pub isolations: u64,
-    /// Leaders that applied later than their followers.
-    pub slow_leaders: u64,
-    /// Leaders whose disk was slow before they ended.
-    pub slow_disks: u64,
-    /// Jumps of a server's clock.
-    pub clock_jumps: u64,
-    /// Nodes that fell silent.
-    pub silent_nodes: u64,
-    /// Client agents that died.
-    pub agents_killed: u64,
-    /// Desired sets that reached an agent after newer ones.
-    pub older_sets: u64,
-    /// Commands of a tenure that had ended.
-    pub stragglers: u64,
-    /// Elections won.
-    pub leaders: u64,
-    /// Plans that apply trimmed.
-    pub trimmed: u64,
-    /// Evaluations that a worker handed back.
-    pub handed_back: u64,
-}
-
-impl FaultCounts {
-    /// All counters with their labels.
-    pub fn table(&self) -> [(&'static str, u64); 28] {
-        [
-            ("processes killed", self.kills),
-            ("power losses", self.power_losses),
-            ("blackouts of all servers", self.blackouts),
-            ("unsynced writes affected", self.unsynced_writes),
-            ("sectors lost", self.lost_sectors),
-            ("sectors torn", self.torn_sectors),
-            ("torn tails dropped", self.torn_tails),
-            ("bits flipped", self.flipped_bits),
-            ("full disks", self.full_disks),
-            ("writes refused", self.refused_writes),
-            ("syncs failed", self.failed_syncs),
-            ("servers wiped", self.wipes),
-            ("snapshots installed", self.snapshots),
-            ("messages", self.messages),
-            ("messages lost", self.lost),
-            ("messages twice", self.twice),
-            ("one-way cuts", self.one_way_cuts),
-            ("servers cut off", self.isolations),
-            ("leaders that apply slowly", self.slow_leaders),
-            ("leaders crashed with a slow disk", self.slow_disks),
-            ("clock jumps", self.clock_jumps),
-            ("nodes silent", self.silent_nodes),
-            ("agents killed", self.agents_killed),
-            ("older sets", self.older_sets),
-            ("stragglers", self.stragglers),
-            ("elections", self.leaders),
-            ("plans trimmed", self.trimmed),
-            ("evaluations handed back", self.handed_back),
-        ]
-    }
-
-    /// Adds another run's counts.
-    pub fn add(&mut self, other: &FaultCounts) {
-        for (mine, (_, theirs)) in self.fields().into_iter().zip(other.table()) {
-            *mine += theirs;
-        }
-    }
-
-    fn fields(&mut self) -> [&mut u64; 28] {
-        [
-            &mut self.kills,
-            &mut self.power_losses,
-            &mut self.blackouts,
-            &mut self.unsynced_writes,
-            &mut self.lost_sectors,
-            &mut self.torn_sectors,
-            &mut self.torn_tails,
-            &mut self.flipped_bits,
-            &mut self.full_disks,
-            &mut self.refused_writes,
-            &mut self.failed_syncs,
-            &mut self.wipes,
-            &mut self.snapshots,
-            &mut self.messages,
-            &mut self.lost,
-            &mut self.twice,
-            &mut self.one_way_cuts,
-            &mut self.isolations,
-            &mut self.slow_leaders,
-            &mut self.slow_disks,
-            &mut self.clock_jumps,
-            &mut self.silent_nodes,
-            &mut self.agents_killed,
-            &mut self.older_sets,
-            &mut self.stragglers,
-            &mut self.leaders,
-            &mut self.trimmed,
-            &mut self.handed_back,
-        ]
-    }
-
-    pub(crate) fn disk(&mut self, counts: &DiskCounts) {
-        self.unsynced_writes += counts.unsynced_writes;
-        self.lost_sectors += counts.lost_sectors;
-        self.torn_sectors += counts.torn_sectors;
-        self.refused_writes += counts.full;
-        self.failed_syncs += counts.failed_syncs;
-    }
-}
 
 struct FaultInjector {
     world: Arc<World>,
@@ -184,7 +43,7 @@ pub(crate) async fn run(world: Arc<World>, for_ms: u64) {
 impl FaultInjector {
     async fn make(&mut self) {
         let server = usize::try_from(self.draws.below(SERVERS as u64)).unwrap_or(0);
-        match self.draws.below(26) {
+        match self.draws.below(29) {
             0..=2 => self.end(server, End::Killed),
             3..=5 => self.end_with_power(server),
             6 => self.blackout(),
@@ -200,6 +59,8 @@ impl FaultInjector {
             21 => self.isolate_leader(),
             22 => self.slow_leader(),
             23 => self.slow_disk(),
+            24..=25 => self.slow_link(server),
+            26 => self.dead_connections(server),
             _ => self.straggler().await,
         }
     }
@@ -283,6 +144,19 @@ impl FaultInjector {
         let (lost, twice, slowest) = (self.draws.below(120), self.draws.below(80), 2 + self.draws.below(40));
         self.world.network.set(lost, twice, slowest);
         self.world.note(|| format!("network: {lost} lost, {twice} twice, {slowest} ms"));
+    }
+
+    fn slow_link(&mut self, server: usize) {
+        let link = Link::draw(&mut self.draws);
+        self.world.fault(|faults| faults.slow_links += 1);
+        self.world.network.set_link(server, link);
+        self.world.note(|| format!("the link of s{server} has {link}"));
+    }
+
+    fn dead_connections(&mut self, server: usize) {
+        self.world.fault(|faults| faults.dead_connections += 1);
+        self.world.network.forget_connections(server);
+        self.world.note(|| format!("the connections of s{server} die in silence"));
     }
 
     fn one_way_cut(&mut self, from: usize) {

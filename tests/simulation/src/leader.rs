@@ -1,4 +1,4 @@
-//! Replaces the I/O code of `server/leader`: runs each tenure and feeds events to the real controllers in order.
+//! Drives the leader on a simulated server, as `server/app/src/leader` does on a real one.
 //!
 //! As in the server, work in progress ends with its tenure. Commands already sent may still reach a later leader, which
 //! must reject them by their tenure.
@@ -8,23 +8,19 @@ mod worker;
 use std::sync::Arc;
 use std::time::Duration;
 
-use controllers::blocked_evals::BlockedEvals;
-use controllers::eval_broker::{Delivery, EvalBroker};
-use controllers::evaluations;
-use controllers::heartbeat::{HeartbeatEffect, HeartbeatTimes, Heartbeats};
-use model::node::NodeEvent;
+use controllers::leader::{Assignment, Leader, Now, Order, Settings, Topic, Verdict};
 use model::{FeatureLevel, NodeStatus};
-use raft::{Batch, Raft};
-use state::{Command, Event, Outcome, State};
+use raft::Raft;
+use state::{Command, Outcome};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use crate::server::{Committed, NoOutcome, propose};
 use crate::world::World;
-use worker::Verdict;
 
 const TICK: Duration = Duration::from_millis(100);
 const WORKERS: usize = 2;
+const FOLLOW_UP_NS: i64 = 5_000_000_000;
 /// Number of commands kept for late delivery.
 const KEPT: usize = 8;
 
@@ -41,8 +37,8 @@ impl LeaderContext {
         propose(&self.raft, self.world.envelope(self.number, command)).await
     }
 
-    fn now_ns(&self) -> i64 {
-        self.world.wall_ns(self.number)
+    fn now(&self) -> Now {
+        Now { ticks_ns: self.world.now_ms() as i64 * 1_000_000, wall_ns: self.world.wall_ns(self.number) }
     }
 
     fn keep_for_stragglers(&self, command: &Command) {
@@ -86,7 +82,7 @@ async fn serve_term(leader_context: &LeaderContext, term: u64) {
         match leader_context.propose(Command::BeginTenure { tenure }).await {
             Ok((_, Outcome::Done)) => {
                 raise_feature_level(leader_context, tenure).await;
-                Tenure::run(leader_context, tenure).await;
+                run_tenure(leader_context, tenure).await;
             }
             _ => tokio::time::sleep(TICK).await,
         }
@@ -105,172 +101,72 @@ async fn raise_feature_level(leader_context: &LeaderContext, tenure: u64) {
     }
 }
 
-struct Tenure<'a> {
-    leader_context: &'a LeaderContext,
-    tenure: u64,
-    broker: EvalBroker,
-    blocked: BlockedEvals,
-    heartbeats: Heartbeats,
-    busy: usize,
-    done: mpsc::UnboundedSender<(Delivery, Verdict)>,
-    work: JoinSet<()>,
+enum Finished {
+    Order(Option<Topic>),
+    Assignment(Assignment, Verdict),
 }
 
-impl<'a> Tenure<'a> {
-    /// Runs until the controllers miss events from Raft.
-    async fn run(leader_context: &'a LeaderContext, number: u64) {
-        let mut batches = leader_context.raft.subscribe(16_384);
-        if batches.start().tenure() != number {
-            return;
-        }
-        let (done, mut verdicts) = mpsc::unbounded_channel();
-        let start = Arc::clone(batches.start());
-        let mut tenure = Tenure::rebuilt(leader_context, number, &start, done);
-        let mut interval = tokio::time::interval(TICK);
-        interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
-        loop {
-            tokio::select! {
-                biased;
-                batch = batches.next() => match batch {
-                    Ok(batch) => tenure.on_batch(&batch),
-                    Err(_) => return,
-                },
-                verdict = verdicts.recv() => if let Some((delivery, verdict)) = verdict {
-                    tenure.on_verdict(&delivery, verdict);
-                },
-                _ = interval.tick() => tenure.on_tick(),
+/// Runs until it has missed events from Raft.
+async fn run_tenure(context: &LeaderContext, tenure: u64) {
+    let (world, mut batches) = (&context.world, context.raft.subscribe(16_384));
+    if batches.start().tenure() != tenure {
+        return;
+    }
+    let heard = &world.slots[context.number].heard;
+    heard.lock().clear();
+    let settings = Settings {
+        heartbeats: world.story.heartbeat_times(),
+        follow_up_ns: FOLLOW_UP_NS,
+        seed: world.seed(),
+    };
+    let mut leader = Leader::new(batches.start(), settings, context.now());
+    // The order of a channel follows from the seed, and that of a `JoinSet` may not.
+    let ((done, mut finished), mut work) = (mpsc::unbounded_channel(), JoinSet::new());
+    let mut interval = tokio::time::interval(TICK);
+    interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
+    loop {
+        tokio::select! {
+            biased;
+            batch = batches.next() => {
+                let Ok(batch) = batch else { return };
+                leader.on_events(&batch.state, batch.events.iter().map(|(index, event)| (*index, event)), context.now());
             }
-            tenure.settle_evals();
-            tenure.deliver();
-            while tenure.work.try_join_next().is_some() {}
-        }
-    }
-
-    fn rebuilt(
-        leader_context: &'a LeaderContext,
-        number: u64,
-        state: &State,
-        done: mpsc::UnboundedSender<(Delivery, Verdict)>,
-    ) -> Self {
-        leader_context.world.slots[leader_context.number].heard.lock().clear();
-        let ids =
-            |down: bool| state.nodes().filter(move |node| node.is_unreachable() == down).map(|node| node.id);
-        let mut tenure = Tenure {
-            leader_context,
-            tenure: number,
-            broker: EvalBroker::default(),
-            blocked: BlockedEvals::new(state.capacity_freed(), state.index()),
-            heartbeats: Heartbeats::new(
-                // Short, so that nodes come and go many times in a run.
-                HeartbeatTimes { ttl_ms: 1_000, grace_ms: 2_000, failover_ms: 5_000 },
-                ids(false),
-                ids(true),
-                leader_context.world.now_ms(),
-            ),
-            busy: 0,
-            done,
-            work: JoinSet::new(),
-        };
-        for eval in state.evals() {
-            tenure.broker.note(eval, leader_context.now_ns());
-            tenure.blocked.note(eval);
-        }
-        tenure
-    }
-
-    fn now_ms(&self) -> u64 {
-        self.leader_context.world.now_ms()
-    }
-
-    fn on_batch(&mut self, batch: &Batch) {
-        for (index, event) in &batch.events {
-            match event {
-                Event::Eval(eval) => {
-                    self.broker.note(eval, self.leader_context.now_ns());
-                    self.blocked.note(eval);
+            Some(finished) = finished.recv() => match finished {
+                Finished::Order(None) => {}
+                Finished::Order(Some(topic)) => leader.on_done(topic, context.raft.state().index()),
+                Finished::Assignment(assignment, verdict) => {
+                    world.fault(|faults| faults.handed_back += u64::from(verdict == Verdict::Lost));
+                    leader.on_verdict(assignment, verdict, context.now());
                 }
-                Event::Node(node) => {
-                    self.heartbeats.note(node.id, node.is_unreachable(), self.now_ms());
-                    if node.ready() {
-                        self.blocked.freed(&node.computed_class, node.id, *index);
-                    }
-                }
-                Event::Alloc { alloc, freed: true, .. } => {
-                    let class = batch.state.node(alloc.node_id).map(|node| node.computed_class.clone());
-                    self.blocked.freed(&class.unwrap_or_default(), alloc.node_id, *index);
-                }
-                _ => {}
+            },
+            _ = interval.tick() => {
+                std::mem::take(&mut *heard.lock()).into_iter().for_each(|node| leader.on_heard(node, context.now()));
+                leader.on_tick(batches.start(), context.now());
             }
         }
-    }
-
-    fn settle_evals(&mut self) {
-        let now_ms = self.now_ms();
-        while let Some(evals) = evaluations::settle(&mut self.blocked, &mut self.broker, now_ms) {
-            self.spawn_command(Command::UpdateEvals { tenure: self.tenure, evals });
+        let Some(up) = world.up(context.number) else { return std::future::pending().await };
+        for order in leader.take_orders(batches.start(), context.now()) {
+            let (context, done) = (context.clone(), done.clone());
+            work.spawn(up.process.live(async move { drop(done.send(carry_out(&context, order).await)) }));
         }
-    }
-
-    fn on_verdict(&mut self, delivery: &Delivery, verdict: Verdict) {
-        self.busy -= 1;
-        match verdict {
-            Verdict::Done => self.broker.ack(delivery),
-            Verdict::Again => {
-                self.leader_context.world.fault(|faults| faults.handed_back += 1);
-                self.broker.nack(delivery, self.now_ms());
-            }
+        while let Some(assignment) = leader.assign(batches.start(), WORKERS, |_| true, context.now()) {
+            let (context, done) = (context.clone(), done.clone());
+            work.spawn(up.process.live(async move {
+                let verdict = worker::attempt(&context, &assignment).await.unwrap_or_else(|verdict| verdict);
+                drop(done.send(Finished::Assignment(assignment, verdict)));
+            }));
         }
+        while work.try_join_next().is_some() {}
     }
+}
 
-    fn deliver(&mut self) {
-        while self.busy < WORKERS {
-            let Some(delivery) = self.broker.deliver(self.now_ms()) else { return };
-            self.busy += 1;
-            let (leader_context, tenure, done) =
-                (self.leader_context.clone(), self.tenure, self.done.clone());
-            self.spawn(async move {
-                let eval = Arc::clone(&delivery.eval);
-                let verdict = match delivery.exhausted {
-                    true => worker::fail(&leader_context, tenure, &eval).await,
-                    false => worker::process(&leader_context, tenure, &eval).await,
-                };
-                // The receiver is gone if the tenure has ended.
-                let _ = done.send((delivery, verdict));
-            });
-        }
+async fn carry_out(context: &LeaderContext, Order { command, topic }: Order) -> Finished {
+    if let Command::SetNodeStatus { node_id, status, .. } = &command {
+        context.world.note(|| format!("node {node_id} is {}", status.as_str()));
+        context.world.fault(|faults| faults.nodes_down += u64::from(*status == NodeStatus::Down));
     }
-
-    fn on_tick(&mut self) {
-        let now_ms = self.now_ms();
-        self.broker.tick(now_ms, self.leader_context.now_ns());
-        self.blocked.tick(now_ms);
-        let heard =
-            std::mem::take(&mut *self.leader_context.world.slots[self.leader_context.number].heard.lock());
-        let back: Vec<_> = heard.iter().filter_map(|node| self.heartbeats.alive(*node, now_ms)).collect();
-        for effect in back.into_iter().chain(self.heartbeats.tick(now_ms, |_| false)) {
-            let (node_id, status) = match effect {
-                HeartbeatEffect::Down(node) => (node, NodeStatus::Down),
-                HeartbeatEffect::Back(node) => (node, NodeStatus::Ready),
-            };
-            self.leader_context.world.note(|| format!("node {node_id} is {}", status.as_str()));
-            let (tenure, seed) = (self.tenure, self.leader_context.world.seed());
-            let event = NodeEvent::default();
-            self.spawn_command(Command::SetNodeStatus { tenure, node_id, status, event, seed });
-        }
-    }
-
-    fn spawn_command(&mut self, command: Command) {
-        self.leader_context.keep_for_stragglers(&command);
-        let leader_context = self.leader_context.clone();
-        self.spawn(async move {
-            // On failure, the controller asks again or a new tenure rebuilds its state.
-            let _ = leader_context.propose(command).await;
-        });
-    }
-
-    fn spawn(&mut self, work: impl Future<Output = ()> + Send + 'static) {
-        if let Some(up) = self.leader_context.world.up(self.leader_context.number) {
-            self.work.spawn(up.process.live(work));
-        }
-    }
+    context.keep_for_stragglers(&command);
+    // On failure, the controller asks again or a new tenure rebuilds its state.
+    let _ = context.propose(command).await;
+    Finished::Order(topic)
 }

@@ -14,6 +14,8 @@ mod network;
 pub mod promise;
 mod server;
 mod settle;
+mod slow;
+mod story;
 mod world;
 
 use std::sync::Arc;
@@ -21,6 +23,7 @@ use std::time::Duration;
 
 pub use faults::FaultCounts;
 pub use promise::{Broken, Promise};
+use story::Story;
 use world::World;
 
 /// Duration of the fault phase in simulated time.
@@ -64,6 +67,10 @@ async fn simulate(seed: u64, keep: bool) -> Arc<World> {
     let world = World::new(seed, keep);
     for number in 0..world.slots.len() {
         tokio::spawn(server::run(Arc::clone(&world), number));
+    }
+    if let Story::Slow(plan) = world.story {
+        slow::run(&world, plan).await;
+        return world;
     }
     if tokio::time::timeout(FORMING, world.leader()).await.is_err() {
         world.break_promise(Promise::ServerRestart, "no cluster formed although nothing went wrong".into());

@@ -17,7 +17,7 @@ pub struct Broken {
 }
 
 /// The planted bugs that the simulation must find. The processes level finds those in processes, tables and HTTP.
-pub const BUGS: [Bug; 12] = [
+pub const BUGS: [Bug; 13] = [
     Bug::AcknowledgeBeforeSync,
     Bug::CommitBeforeSync,
     Bug::VoteBeforeSync,
@@ -30,4 +30,5 @@ pub const BUGS: [Bug; 12] = [
     Bug::ReadBehindFollowers,
     Bug::SnapshotSectionDropped,
     Bug::OlderSetAccepted,
+    Bug::AppendTimeLimit,
 ];

@@ -6,14 +6,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures::FutureExt;
-use proto::v1::Payload;
-use raft::simulation::{Carrier, DiskCounts, Method, Process, Simulated};
+use raft::simulation::{DiskCounts, Process, Simulated};
 use raft::{Options, Raft, StartError};
 use state::{Command, Outcome};
-use tonic::Status;
 
 use crate::leader;
+use crate::network::carrier;
 use crate::promise::Promise;
 use crate::world::{Damage, End, SERVERS, Up, World};
 
@@ -38,6 +36,9 @@ pub(crate) enum NoOutcome {
 pub(crate) async fn run(world: Arc<World>, number: usize) {
     loop {
         let process = Process::new(world.draw());
+        if let Some(speed) = world.story.disk_speed() {
+            process.set_disk_speed(speed);
+        }
         world.begins(number);
         let met = world.slots[number].disk.counts();
         *world.slots[number].process.lock() = Some(process.clone());
@@ -92,12 +93,6 @@ fn options(world: &Arc<World>, number: usize, process: &Process) -> Options {
         http_advertise: server_slot.addr.clone(),
         bootstrap_expect: SERVERS,
         retry_join: world.slots.iter().map(|server_slot| server_slot.addr.clone()).collect(),
-        segment_bytes: 64 << 10,
-        snapshot_after_entries: 40,
-        keep_entries: 10,
-        log_cache_bytes: 16 << 10,
-        propose_timeout_ms: 5_000,
-        read_timeout_ms: 3_000,
         fatal: Arc::new(move |reason| {
             noted.note(|| format!("s{number} ends itself: {reason}"));
             fatal.kill();
@@ -106,7 +101,7 @@ fn options(world: &Arc<World>, number: usize, process: &Process) -> Options {
             disk: server_slot.disk.clone(),
             carrier: carrier(Arc::clone(world), number),
         }),
-        ..Options::default()
+        ..world.story.options()
     }
 }
 
@@ -209,60 +204,6 @@ async fn observe(world: Arc<World>, number: usize, raft: Raft) {
         }
         tokio::task::yield_now().await;
     }
-}
-
-/// Delivers Raft messages to the other servers.
-fn carrier(world: Arc<World>, from: usize) -> Carrier {
-    Arc::new(move |addr: String, method: Method, payload: Payload| {
-        let world = Arc::clone(&world);
-        async move {
-            let Some(to) = world.server_at(&addr) else { return Err(Status::unknown("no such address")) };
-            let way = world.network.cross(from, to);
-            if let Some(again_ms) = way.again_ms {
-                let (world, payload) = (Arc::clone(&world), payload.clone());
-                // The response to a duplicate is discarded.
-                tokio::spawn(async move {
-                    tokio::time::sleep(Duration::from_millis(way.delay_ms + again_ms)).await;
-                    drop(hand_over(&world, from, to, (method, payload)).await);
-                });
-            }
-            tokio::time::sleep(Duration::from_millis(way.delay_ms)).await;
-            if way.lost {
-                return futures::future::pending().await;
-            }
-            let answer = hand_over(&world, from, to, (method, payload)).await;
-            let back = world.network.cross(to, from);
-            tokio::time::sleep(Duration::from_millis(back.delay_ms)).await;
-            if back.lost {
-                return futures::future::pending().await;
-            }
-            answer
-        }
-        .boxed()
-    })
-}
-
-/// The receiver handles a message in its own task, which continues if the sender dies.
-async fn hand_over(
-    world: &World,
-    from: usize,
-    to: usize,
-    (method, payload): (Method, Payload),
-) -> Result<Payload, Status> {
-    // openraft makes a random choice after an "unreachable" error, so use another status to stay deterministic.
-    let no_response = || Status::unknown("no response");
-    if world.network.is_cut(from, to) {
-        return futures::future::pending().await;
-    }
-    let up = world.up(to).ok_or_else(no_response)?;
-    let raft = up.raft.clone();
-    let task = tokio::spawn(up.process.live(async move { raft.receive(method, payload).await }));
-    let answer = tokio::select! {
-        biased;
-        () = up.process.died() => return Err(no_response()),
-        answer = task => answer.map_err(|_panicked| no_response())?,
-    };
-    answer.map_err(|status| Status::unknown(status.message().to_owned()))
 }
 
 impl World {

@@ -10,6 +10,7 @@ use state::State;
 
 use crate::client::{JOBS, job_key, register_value};
 use crate::history::{Operation, OperationKind};
+use crate::network::Link;
 use crate::promise::Promise;
 use crate::world::{CLIENTS, SERVERS, World};
 
@@ -60,6 +61,7 @@ fn heal(world: &World) {
     world.calm.store(true, Ordering::Release);
     world.network.heal();
     world.network.set(0, 0, 3);
+    world.network.set_links(Link::LAN);
     world.muted.lock().clear();
     for server_slot in &world.slots {
         server_slot.disk.heal();

@@ -19,6 +19,7 @@ use crate::faults::FaultCounts;
 use crate::history::History;
 use crate::network::Network;
 use crate::promise::{Broken, Promise};
+use crate::story::Story;
 
 pub(crate) const SERVERS: usize = 3;
 pub(crate) const NODES: usize = 3;
@@ -83,6 +84,7 @@ pub(crate) enum Damage {
 
 pub(crate) struct World {
     pub(crate) seed: u64,
+    pub(crate) story: Story,
     pub(crate) slots: Vec<ServerSlot>,
     pub(crate) network: Network,
     pub(crate) history: Mutex<History>,
@@ -138,9 +140,15 @@ impl World {
             shown: AtomicU64::new(0),
             served: AtomicU64::new(0),
         };
-        let log = Log { hash: 0xCBF2_9CE4_8422_2325, events: Vec::new(), checked: [0; 10], broken: None };
+        let log = Log {
+            hash: 0xCBF2_9CE4_8422_2325,
+            events: Vec::new(),
+            checked: [0; Promise::COUNT],
+            broken: None,
+        };
         Arc::new(World {
             seed,
+            story: Story::draw(seed, &mut draws),
             slots: (0..SERVERS).map(server_slot).collect(),
             network,
             history: Mutex::default(),
@@ -259,7 +267,8 @@ impl World {
                 self.break_promise(Promise::Capacity, format!("at index {index}: {why}"));
             }
         }
-        if index.is_multiple_of(HASH_EVERY) {
+        // A slow story has megabytes of rows, and compares them once at its end.
+        if matches!(self.story, Story::Faults) && index.is_multiple_of(HASH_EVERY) {
             self.compare(server, state);
         }
         self.note(|| format!("s{server} applied {index}"));
@@ -329,6 +338,7 @@ impl World {
         let network = self.network.counts();
         (faults.lost, faults.twice, faults.messages) =
             (network.lost + network.cut, network.twice, network.sent);
+        faults.packets_lost = network.packets_lost;
         for server_slot in &self.slots {
             faults.disk(&server_slot.disk.counts());
         }

@@ -27,6 +27,6 @@ fn the_same_seed_gives_the_same_events() {
         let (one, other) = (run(seed, true), run(seed, true));
         assert_eq!(one.events, other.events, "seed {seed}");
         assert_eq!(one.trace, other.trace, "seed {seed}");
-        assert!(one.acknowledged > 0, "seed {seed} did nothing");
+        assert!(one.checked.iter().any(|times| *times > 0), "seed {seed} checked nothing");
     }
 }

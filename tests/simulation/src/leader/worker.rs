@@ -1,95 +1,35 @@
-//! Processes one evaluation like `server/leader/worker.rs`: snapshot, decision, plan, result.
+//! A worker that takes time, and sometimes loses its assignment.
 
-use controllers::evaluations;
-use controllers::plan_check::{self, Step};
-use model::{Evaluation, PlanResult};
-use state::{Command, Outcome, State};
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use controllers::leader::{Assignment, Verdict};
+use controllers::plan_check::Step;
+use model::PlanResult;
+use state::Outcome;
 
 use super::LeaderContext;
-use crate::server::NoOutcome;
 
-const FOLLOW_UP_WAIT_NS: i64 = 5_000_000_000;
 /// During the fault phase, one in this many attempts fails.
 const FAILS_ONE_IN: u64 = 30;
 /// Maximum simulated scheduling time.
 const SCHEDULING_MS: u64 = 12;
 
-/// The result of processing an evaluation.
-pub(super) enum Verdict {
-    Done,
-    /// The evaluation must be redelivered.
-    Again,
-}
-
-pub(super) async fn process(leader_context: &LeaderContext, tenure: u64, eval: &Evaluation) -> Verdict {
-    let calm = leader_context.world.calm.load(std::sync::atomic::Ordering::Acquire);
-    if !calm && leader_context.world.draw().is_multiple_of(FAILS_ONE_IN) {
-        return Verdict::Again;
+/// The error is the verdict of an attempt that ends without an outcome.
+pub(super) async fn attempt(context: &LeaderContext, assignment: &Assignment) -> Result<Verdict, Verdict> {
+    let LeaderContext { world, raft, .. } = context;
+    if !world.calm.load(Ordering::Acquire) && world.draw().is_multiple_of(FAILS_ONE_IN) {
+        return Err(Verdict::Lost);
     }
-    match attempt_all(leader_context, tenure, eval).await {
-        Ok(()) => Verdict::Done,
-        Err(_) => Verdict::Again,
-    }
-}
-
-async fn attempt_all(
-    leader_context: &LeaderContext,
-    tenure: u64,
-    eval: &Evaluation,
-) -> Result<(), NoOutcome> {
-    for _ in 0..evaluations::attempts(&eval.kind) {
-        let state = leader_context.raft.state();
-        let Some(newest) = state.eval(eval.id).filter(|eval| !eval.terminal()).cloned() else {
-            return Ok(());
-        };
-        if attempt(leader_context, tenure, &state, &newest).await? {
-            return Ok(());
-        }
-    }
-    let evals = evaluations::given_up(
-        eval,
-        leader_context.world.seed().eval_id(0),
-        leader_context.raft.state().index(),
-    );
-    let (_, outcome) = leader_context.propose(Command::UpdateEvals { tenure, evals }).await?;
-    done(outcome, 0).map(|_done| ())
-}
-
-/// Schedules on one snapshot. Returns `false` if the plan was trimmed and needs a retry on a newer snapshot.
-async fn attempt(
-    leader_context: &LeaderContext,
-    tenure: u64,
-    state: &State,
-    eval: &Evaluation,
-) -> Result<bool, NoOutcome> {
-    let context = scheduler::Context { now_ns: leader_context.now_ns(), seed: leader_context.world.seed() };
-    let decision = scheduler::process(state, eval, &context);
+    let inputs = scheduler::Context { now_ns: context.now().wall_ns, seed: world.seed() };
+    let draft = assignment.draft(&raft.state(), &inputs)?;
     // Meanwhile another worker decides on the same snapshot.
-    let scheduling_ms = leader_context.world.draw() % SCHEDULING_MS;
-    tokio::time::sleep(std::time::Duration::from_millis(scheduling_ms)).await;
-    let (plan, evals) = decision.into_parts();
-    let Some(Step { command, trimmed }) = plan_check::step(&leader_context.raft.state(), tenure, plan, evals)
-    else {
-        return Ok(false);
-    };
-    leader_context.keep_for_stragglers(&command);
-    let (_, outcome) = leader_context.propose(command).await?;
+    tokio::time::sleep(Duration::from_millis(world.draw() % SCHEDULING_MS)).await;
+    let Step { command, trimmed } = assignment.check(draft, &raft.state())?;
+    context.keep_for_stragglers(&command);
+    let (_, outcome) = context.propose(command).await.map_err(|_| Verdict::Lost)?;
     if let Outcome::Plan(PlanResult { trimmed: late, .. }) = &outcome {
-        leader_context.world.fault(|faults| faults.trimmed += u64::from(!late.is_empty()));
+        world.fault(|faults| faults.trimmed += u64::from(!late.is_empty()));
     }
-    done(outcome, trimmed)
-}
-
-fn done(outcome: Outcome, trimmed: usize) -> Result<bool, NoOutcome> {
-    plan_check::done(outcome, trimmed).map_err(|_refusal| NoOutcome::Nothing)
-}
-
-/// Fails an evaluation that no worker could finish, and makes one that tries again later.
-pub(super) async fn fail(leader_context: &LeaderContext, tenure: u64, eval: &Evaluation) -> Verdict {
-    let due_ns = leader_context.now_ns().saturating_add(FOLLOW_UP_WAIT_NS);
-    let evals = evaluations::undeliverable(eval, leader_context.world.seed().eval_id(0), due_ns);
-    match leader_context.propose(Command::UpdateEvals { tenure, evals }).await {
-        Ok(_) => Verdict::Done,
-        Err(_) => Verdict::Again,
-    }
+    Ok(Verdict::of(outcome, trimmed))
 }
