@@ -21,10 +21,16 @@ fn main() -> ExitCode {
         return ExitCode::from(u8::try_from(status).unwrap_or(1));
     }
     if let Ok(name) = std::env::var("DROVER_PLANTED")
-        && !model::injected_faults::plant_named(&name)
+        && !plant(&name)
     {
         eprintln!("there is no bug {name} in this build");
         return ExitCode::FAILURE;
     }
     commands::run(&command::root(), words)
+}
+
+/// `panic-in-TASK` makes that task panic once.
+fn plant(name: &str) -> bool {
+    let task = name.strip_prefix("panic-in-").filter(|_| model::injected_faults::can_plant());
+    task.map(runtime::task::plant_panic).is_some() || model::injected_faults::plant_named(name)
 }

@@ -19,17 +19,19 @@ mod update;
 pub use command::command;
 
 use crate::command::DemoArgs;
+use api::explain::JobExplanation;
 use cluster::Cluster;
 use commands::console::{Console, Failure};
 use commands::http::ApiClient;
 use overview::Overview;
 use printer::Printer;
-use runtime::shutdown::{self, Reason};
+use runtime::shutdown::Reason;
 use runtime::{Clock, Shutdown};
 use screen::Screen;
 use serde_json::Value;
 use std::convert::Infallible;
 use std::time::Duration;
+use tokio::signal::unix::{SignalKind, signal};
 
 /// Startup timeout.
 const LIMIT: Duration = Duration::from_secs(60);
@@ -40,18 +42,9 @@ const PAUSE: Duration = Duration::from_millis(400);
 pub(crate) async fn run(args: &DemoArgs) -> u8 {
     let console = Console::of(&commands::args::General::default());
     let shutdown = Shutdown::new();
-    let hangups = shutdown::reloads();
-    if let Err(error) = shutdown.end_on_signals() {
+    if let Err(error) = end_on_signals(&shutdown) {
         console.error(format!("Error listening for signals: {error}"));
         return 1;
-    }
-    if let Ok(mut hangups) = hangups {
-        // Closing the terminal must not leave a cluster running.
-        let shutdown = shutdown.clone();
-        runtime::task::spawn(async move {
-            hangups.next().await;
-            shutdown.trigger(Reason::Terminate);
-        });
     }
     let mut cluster = match Cluster::start() {
         Ok(cluster) => cluster,
@@ -64,8 +57,8 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
     let shown = tokio::select! {
         shown = show(&mut cluster, Screen::new(printer.clone(), args.verbose), args.exit) => shown,
         // An interrupt is the normal end of the demo, except with `-exit`.
-        reason = shutdown.triggered() => match args.exit {
-            true => Err(Failure::new(format!("Interrupted ({reason:?}) before the demo had ended."))),
+        _ = shutdown.triggered() => match args.exit {
+            true => Err(Failure::new("Interrupted before the demo had ended.")),
             false => Ok(()),
         },
     };
@@ -74,13 +67,28 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
         Ok(()) => 0,
         Err(failure) => {
             console.error(&failure.message);
-            console.error(cluster.log_tail());
+            if !shutdown.is_triggered() {
+                console.error(cluster.log_tail());
+            }
             failure.exit
         }
     };
     printer.line("\nEnding the cluster: tasks, agents, directories.");
     cluster.stop().await;
     status
+}
+
+/// Ctrl-C, SIGTERM and a closed terminal end the demo. Further signals do nothing, because the agents would stay, and
+/// the wait for them has its own limit.
+fn end_on_signals(shutdown: &Shutdown) -> std::io::Result<()> {
+    for kind in [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()] {
+        let (mut signals, shutdown) = (signal(kind)?, shutdown.clone());
+        runtime::task::spawn(async move {
+            signals.recv().await;
+            shutdown.trigger(Reason::Requested);
+        });
+    }
+    Ok(())
 }
 
 /// Registers the jobs, shows the update and keeps displaying the cluster. Returns successfully only with `exit`.
@@ -95,7 +103,12 @@ async fn show(cluster: &mut Cluster, mut screen: Screen, exit: bool) -> Result<(
     ));
     // Suggestions are useless if the cluster is about to stop.
     let mut display = Display { cluster, screen, hints: !exit };
-    let ready = tokio::time::timeout(LIMIT, display.until(Overview::is_ready)).await.map_err(|_| late())?;
+    let settled = display.until(|overview| overview.is_ready() || overview.ended_agent().is_some());
+    let late = format!("The cluster did not become ready within {} s.", LIMIT.as_secs());
+    let ready = tokio::time::timeout(LIMIT, settled).await.map_err(|_| Failure::new(late))?;
+    if let Some(name) = ready.ended_agent() {
+        return Err(Failure::new(format!("{name} could not start. The end of its log says why.")));
+    }
     display.screen.say(&format!("{} leads, and both nodes are ready.", ready.leader().unwrap_or_default()));
     let client = register(&ready, &mut display.screen, exit).await?;
     let updated = match tokio::time::timeout(LIMIT, display.until(Overview::is_done)).await {
@@ -107,7 +120,7 @@ async fn show(cluster: &mut Cluster, mut screen: Screen, exit: bool) -> Result<(
                 .say(&format!("{service} is healthy and {} is complete, after {seconds:.1} s.", jobs::BATCH));
             show_update(&mut display, &client).await
         }
-        Err(_) => Err(late()),
+        Err(_) => Err(jobs_are_late(&client).await),
     };
     match updated {
         _ if exit => return updated,
@@ -164,8 +177,19 @@ impl Display<'_> {
     }
 }
 
-fn late() -> Failure {
-    Failure::new(format!("The cluster did not become ready within {} s.", LIMIT.as_secs()))
+/// Says what the servers know of the reason, such as a disk without room.
+async fn jobs_are_late(client: &ApiClient) -> Failure {
+    let mut message = format!("The jobs did not run within {} s.", LIMIT.as_secs());
+    for id in [jobs::SERVICE, jobs::BATCH] {
+        let Ok((job, _)) = client.get_typed::<JobExplanation>(&format!("/v1/job/{id}/explain"), &[]).await
+        else {
+            continue;
+        };
+        for group in &job.groups {
+            message += &format!("\n{id}: {}", group.summarize(&job.halted));
+        }
+    }
+    Failure::new(message)
 }
 
 /// Registers the example jobs through a follower, which forwards them to the leader. Returns its client.

@@ -91,6 +91,12 @@ impl Overview {
             && self.clients.keys().all(|name| self.node_is_ready(name))
     }
 
+    /// The name of an agent that does not run.
+    pub(super) fn ended_agent(&self) -> Option<&String> {
+        let servers = self.servers.iter().map(|server| (&server.name, &server.pid));
+        servers.chain(&self.clients).find(|(_, pid)| pid.is_none()).map(|(name, _)| name)
+    }
+
     fn node_is_ready(&self, name: &str) -> bool {
         self.nodes.iter().any(|node| node.name == *name && node.status == "ready")
     }

@@ -46,6 +46,8 @@ fn tasks_of_a_killed_agent_end_even_if_a_build_has_replaced_the_program() {
     run(kill_client);
     assert!(lines.any(|line| line == "--> client-1 has stopped."));
     run(&format!("kill -INT {}", demo.id()));
+    assert!(lines.any(|line| line.starts_with("Ending the cluster")));
+    run(&format!("kill -INT {}", demo.id()));
     assert!(demo.wait().unwrap().success());
     let processes = std::fs::read_dir("/proc").unwrap().flatten();
     let mut commands =

@@ -11,7 +11,9 @@ fn running(agent: &Agent) -> String {
     eventually("a running task with its file", || {
         let all: Value = serde_json::from_str(&agent.run(&["job", "allocs", "-json", "in"]).ok()).ok()?;
         let id = all[0]["ID"].as_str()?.to_owned();
-        (agent.run(&["alloc", "fs", &id, "t/local/f.txt"]).exit() == Some(0)).then_some(id)
+        // The task prints after it has written the file. `-job` needs the servers to know that it runs.
+        let printed = agent.run(&["alloc", "logs", &id]).text() == "begun\n";
+        (all[0]["ClientStatus"] == "running" && printed).then_some(id)
     })
 }
 
