@@ -76,6 +76,12 @@ pub enum Kind {
     AgentAway,
     /// All servers are wiped and get a backup, while tasks run. It undoes writes, so it comes after the load.
     Restore,
+    /// The links between servers carry 10 Mbit/s while a job of 1 MB is registered.
+    SlowLink,
+    /// A follower is 300 ms away from the other servers.
+    FarServer,
+    /// The leader is cut off from the servers, but not from its nodes, for longer than a node may be away.
+    LongCut,
 }
 
 impl fmt::Display for Kind {

@@ -2,6 +2,7 @@
 
 mod acl;
 mod machine;
+mod proxied;
 mod setup;
 
 use std::fs;

@@ -6,3 +6,4 @@ pub mod namespace;
 pub mod owner;
 pub mod process;
 pub mod proxy;
+pub mod relay;

@@ -26,3 +26,14 @@ pub fn unplaceable(id: &str) -> Value {
     body["Job"]["Datacenters"] = json!(["nowhere"]);
     body
 }
+
+/// An unplaceable job with a template of about that many bytes, which do not compress.
+pub fn of_size(id: &str, bytes: usize) -> Value {
+    let mint = runtime::Mint::random();
+    let text: String =
+        (0..bytes).map(|_| char::from(b'0' + u8::try_from(mint.below(64)).unwrap_or(0))).collect();
+    let mut body = unplaceable(id);
+    body["Job"]["TaskGroups"][0]["Tasks"][0]["Templates"] =
+        json!([{ "DestPath": "local/data", "EmbeddedTmpl": text }]);
+    body
+}

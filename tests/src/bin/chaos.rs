@@ -83,6 +83,9 @@ struct Arguments {
     /// Containers level: a command that recreates the service `{}` with an empty volume.
     #[arg(long, default_value = "")]
     wipe_command: String,
+    /// Containers level: be the relay in a server's container, and nothing else.
+    #[arg(long, exclusive = true)]
+    relay: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -123,6 +126,9 @@ async fn asked_to_end() -> anyhow::Result<()> {
 }
 
 async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
+    if arguments.relay {
+        return tests::fault::relay::run().await.map(|()| ExitCode::SUCCESS);
+    }
     let planted = arguments.bugs || arguments.planted.is_some();
     ensure!(
         !planted || model::injected_faults::plant(None),

@@ -1,6 +1,8 @@
 //! The containers level: the shipped compose cluster, with faults injected through `docker`. Client agents run real
 //! tasks, and killing a client's container kills its tasks too.
 
+mod links;
+
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -29,6 +31,9 @@ pub const KINDS: &[Kind] = &[
     Kind::Rolling,
     Kind::KillFollower,
     Kind::LoseQuorum,
+    Kind::SlowLink,
+    Kind::FarServer,
+    Kind::LongCut,
 ];
 
 /// All promises except `DamageTolerance`, which needs a server's files, and `TaskSurvival`, which needs to kill an
@@ -42,12 +47,14 @@ const PROMISES: &[Promise] = &[
     Promise::ServerRestart,
     Promise::MinorityRefusal,
     Promise::ReplicaEquality,
+    Promise::SlowIsNotDead,
 ];
 
 /// Whether one of these faults leads to a check of the promise.
 pub fn can_check(kinds: &[Kind], promise: Promise) -> bool {
     let needs_one_of: &[Kind] = match promise {
         Promise::MinorityRefusal => &[Kind::MinorityLeads, Kind::MajorityLeads],
+        Promise::SlowIsNotDead => &[Kind::SlowLink, Kind::FarServer, Kind::LongCut],
         Promise::ServerRestart => &[
             Kind::KillLeader,
             Kind::KillFollower,
@@ -198,6 +205,20 @@ impl Containers {
         Ok(())
     }
 
+    /// The tasks' processes that have a word with this prefix in their command line, by the rest of that word.
+    async fn processes_marked(&self, mark: &str) -> Copies {
+        let mut copies: Copies = BTreeMap::new();
+        for client in &self.clients {
+            let Ok(processes) = docker(&["top", client, "-eo", "pid,args"]).await else { continue };
+            for process in processes.lines() {
+                if let Some(name) = process.split_whitespace().find_map(|word| word.strip_prefix(mark)) {
+                    copies.entry(name.to_owned()).or_default().push(format!("{client}: {process}"));
+                }
+            }
+        }
+        copies
+    }
+
     async fn kill_client(&self, context: &FaultContext, away: Duration) -> anyhow::Result<()> {
         let client = &self.clients[context.choose(self.clients.len())];
         docker(&["kill", client]).await?;
@@ -236,8 +257,8 @@ impl Site for Containers {
         KINDS
     }
 
-    fn promises(&self) -> &'static [Promise] {
-        PROMISES
+    fn promises(&self) -> Vec<Promise> {
+        PROMISES.to_vec()
     }
 
     fn addresses(&self) -> Vec<String> {
@@ -267,6 +288,9 @@ impl Site for Containers {
                 Ok(())
             }
             Kind::KillAgent => self.kill_client(context, length).await,
+            Kind::SlowLink => self.slow_link(context, leader, follower).await,
+            Kind::FarServer => self.far_server(context, leader, follower).await,
+            Kind::LongCut => self.long_cut(context, leader, &followers).await,
             other => anyhow::bail!("{other} is not supported at this level"),
         }
     }
@@ -286,17 +310,7 @@ impl Site for Containers {
     }
 
     async fn copies(&self) -> Copies {
-        let mut copies: Copies = BTreeMap::new();
-        for client in &self.clients {
-            let Ok(processes) = docker(&["top", client, "-eo", "pid,args"]).await else { continue };
-            for process in processes.lines() {
-                let name = process.split_whitespace().find_map(|word| word.strip_prefix(services::MARK));
-                if let Some(name) = name {
-                    copies.entry(name.to_owned()).or_default().push(format!("{client}: {process}"));
-                }
-            }
-        }
-        copies
+        self.processes_marked(services::MARK).await
     }
 
     async fn check_tasks(&mut self, _scene: &FaultContext) {}

@@ -13,7 +13,6 @@ use std::time::Instant;
 
 use anyhow::Context;
 use require::require_some;
-use tokio::net::TcpListener;
 
 use super::health::{self, PAUSE, TIMEOUT};
 use super::site::{FaultContext, Site};
@@ -21,7 +20,7 @@ use super::{Kind, Step};
 use crate::cluster::{Cluster, Setup, Times};
 use crate::fault::host::BadHosts;
 use crate::fault::namespace::Hosts;
-use crate::fault::proxy::{End, Links};
+use crate::fault::proxy::End;
 use crate::invariant::Promise;
 use crate::invariant::restarts::{self, Files, Start};
 use crate::invariant::settled::Copies;
@@ -227,23 +226,9 @@ impl Loopback {
 
 /// Servers that reach each other by proxies of this process only.
 async fn behind_proxies(options: &Options) -> anyhow::Result<(Net, Cluster)> {
-    let mut listeners = Vec::new();
-    for _ in 0..options.servers {
-        listeners.push(TcpListener::bind("127.0.0.1:0").await?);
-    }
-    let ports: Result<Vec<u16>, _> =
-        listeners.iter().map(|listener| listener.local_addr().map(|own| own.port())).collect();
-    let setup = Setup {
-        server_lines: SERVER_LINES.into(),
-        advertise: Some(ports?),
-        times: TIMES,
-        ..Setup::default()
-    };
-    let cluster = Cluster::prepare_with(&options.bin, &options.dir, options.servers, &setup)?;
-    let links = Links::default();
-    for (server, listener) in listeners.into_iter().enumerate() {
-        links.serve(server, listener, cluster.rpc_listens(server));
-    }
+    let setup = Setup { server_lines: SERVER_LINES.into(), times: TIMES, ..Setup::default() };
+    let (links, cluster) =
+        Cluster::prepare_behind_proxies(&options.bin, &options.dir, options.servers, setup).await?;
     Ok((Net::Proxy(links), cluster))
 }
 
@@ -290,8 +275,9 @@ impl Site for Loopback {
         if matches!(self.net, Net::Kernel(_)) { HOST_KINDS } else { KINDS }
     }
 
-    fn promises(&self) -> &'static [Promise] {
-        &Promise::ALL
+    fn promises(&self) -> Vec<Promise> {
+        // The nodes' timers are short here, and that promise is about the default ones.
+        Promise::ALL.into_iter().filter(|promise| *promise != Promise::SlowIsNotDead).collect()
     }
 
     fn addresses(&self) -> Vec<String> {

@@ -42,7 +42,7 @@ pub async fn run<S: Site>(site: &mut S, plan: &Plan) -> anyhow::Result<Outcome> 
     let began = Instant::now();
     let context =
         FaultContext { mint: Mint::seeded(plan.seed ^ 1), verdict: Verdict::default(), http: Http::new()? };
-    let (promises, verdict) = (site.promises().to_vec(), context.verdict.clone());
+    let (promises, verdict) = (site.promises(), context.verdict.clone());
     let mut outcome = Outcome { promises, verdict, ..Outcome::default() };
     let addresses = site.addresses();
     let workload = Workload::start(load(addresses.clone(), plan))?;

@@ -35,7 +35,7 @@ pub trait Site {
     /// The supported faults.
     fn kinds(&self) -> &'static [Kind];
     /// The promises that can be checked here.
-    fn promises(&self) -> &'static [Promise];
+    fn promises(&self) -> Vec<Promise>;
     /// HTTP addresses of the servers.
     fn addresses(&self) -> Vec<String>;
     /// Injects one fault and heals it. Afterwards all processes run and all links work.

@@ -1,10 +1,10 @@
-//! A proxy for all traffic to each server's RPC port. Links can be delayed or cut, in one or both directions.
+//! A proxy for all traffic to each server's RPC port. Links can be delayed, slowed or cut, in one or both directions.
 //!
 //! A cut link holds data back instead of dropping it, like TCP retransmission. As on a real network, a short cut
 //! appears as a delay and a long one triggers keepalive timeouts.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,8 +19,8 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use super::owner::{self, Owner};
 
 /// Limits on the data in flight per direction.
-const CHUNK: usize = 64 << 10;
-const CHUNKS: usize = 64;
+const CHUNK: usize = 16 << 10;
+const CHUNKS: usize = 256;
 /// Keeps connections to a killed server from hanging.
 const CONNECT_LIMIT: Duration = Duration::from_secs(1);
 /// Timeout for identifying a caller. Socket lookups can race with changes, and a process may connect before it is
@@ -35,23 +35,43 @@ pub enum End {
     Server(usize),
     /// Client agents, all of them.
     Clients,
+    /// A caller of [`Links::between_hosts`].
+    Host(IpAddr),
 }
 
 /// Source and destination.
 pub type Link = (End, End);
 
-/// The current cuts and delays.
+/// The current cuts, delays and rates.
 #[derive(Debug, Clone, Default)]
 struct LinkFaults {
     cut: BTreeSet<Link>,
     delay: BTreeMap<Link, Duration>,
+    rate: BTreeMap<Link, Arc<Bottleneck>>,
+}
+
+/// What the connections of a slow link share.
+#[derive(Debug)]
+struct Bottleneck {
+    bits_per_second: f64,
+    busy_until: Mutex<Instant>,
+}
+
+impl Bottleneck {
+    /// When that many bytes will have passed.
+    fn reserve(&self, bytes: usize) -> Instant {
+        let mut busy_until = self.busy_until.lock();
+        let needed = Duration::from_secs_f64(bytes as f64 * 8.0 / self.bits_per_second);
+        *busy_until = Instant::now().max(*busy_until) + needed;
+        *busy_until
+    }
 }
 
 /// All links of a cluster. Clones share them.
 #[derive(Clone)]
 pub struct Links {
     link_faults: Arc<watch::Sender<LinkFaults>>,
-    /// The endpoint of each process.
+    /// The endpoint of each process. If it is empty, callers are known by their addresses.
     processes: Arc<Mutex<BTreeMap<u32, End>>>,
     /// Cancelled to close all current connections.
     resets: Arc<Mutex<CancellationToken>>,
@@ -74,6 +94,11 @@ impl Default for Links {
 }
 
 impl Links {
+    /// Links whose callers run on other hosts. Each is an [`End::Host`].
+    pub fn between_hosts() -> Links {
+        Links { processes: Arc::default(), ..Links::default() }
+    }
+
     /// Forwards connections from `listener` to `to` until the last clone is dropped.
     pub fn serve(&self, server: usize, listener: TcpListener, to: SocketAddr) {
         let (links, end) = (self.parts(), self.end.clone());
@@ -112,6 +137,14 @@ impl Links {
     pub fn delay(&self, links: impl IntoIterator<Item = Link>, by: Duration) {
         let delayed = links.into_iter().map(|link| (link, by));
         self.link_faults.send_modify(|link_faults| link_faults.delay.extend(delayed));
+    }
+
+    /// Gives each of the links a rate, which its connections share.
+    pub fn slow(&self, links: impl IntoIterator<Item = Link>, mbit_per_second: u32) {
+        let bits_per_second = f64::from(mbit_per_second) * 1e6;
+        let bottleneck = || Arc::new(Bottleneck { bits_per_second, busy_until: Mutex::new(Instant::now()) });
+        let slowed = links.into_iter().map(|link| (link, bottleneck()));
+        self.link_faults.send_modify(|link_faults| link_faults.rate.extend(slowed));
     }
 
     /// Restores all links.
@@ -169,6 +202,9 @@ impl Parts {
 
     /// Identifies the caller. Unknown callers are dropped, because a misidentified server could bypass a cut link.
     async fn caller(&self, stream: &TcpStream, address: SocketAddr) -> Option<End> {
+        if self.processes.lock().is_empty() {
+            return Some(End::Host(address.ip()));
+        }
         let here = stream.local_addr().ok()?;
         let deadline = Instant::now() + CALLER_LIMIT;
         loop {
@@ -201,6 +237,10 @@ async fn pump(
             let mut bytes = vec![0; CHUNK];
             let Ok(count @ 1..) = from.read(&mut bytes).await else { return };
             bytes.truncate(count);
+            let passed = delays.borrow().rate.get(&link).map(|bottleneck| bottleneck.reserve(count));
+            if let Some(passed) = passed {
+                sleep_until(passed).await;
+            }
             let delay = delays.borrow().delay.get(&link).copied().unwrap_or_default();
             if queue.send((Instant::now() + delay, bytes)).await.is_err() {
                 return;

@@ -15,10 +15,11 @@ pub enum Promise {
     DamageTolerance,
     MinorityRefusal,
     ReplicaEquality,
+    SlowIsNotDead,
 }
 
 impl Promise {
-    pub const COUNT: usize = 10;
+    pub const COUNT: usize = 11;
     /// All promises in declaration order, so `promise as usize` indexes this array.
     pub const ALL: [Promise; Promise::COUNT] = [
         Promise::Durability,
@@ -31,6 +32,7 @@ impl Promise {
         Promise::DamageTolerance,
         Promise::MinorityRefusal,
         Promise::ReplicaEquality,
+        Promise::SlowIsNotDead,
     ];
 
     pub fn meaning(self) -> &'static str {
@@ -53,6 +55,9 @@ impl Promise {
             }
             Promise::MinorityRefusal => "A minority serves no write and no consistent read",
             Promise::ReplicaEquality => "Replicas are equal at equal indexes",
+            Promise::SlowIsNotDead => {
+                "A slow, far or lossy link costs no leader and no write, and a cut-off server costs no task"
+            }
         }
     }
 }

@@ -12,14 +12,16 @@ use sha2::{Digest, Sha256};
 use tests::cluster::{Cluster, Setup, Times};
 use tests::eventually::eventually;
 use tests::invariant::{Promise, Verdict, replicas};
+use tests::job::unplaceable;
 
-use super::feature_level::never_replaced;
 use super::mixed::previous;
 use super::tasks::until;
 use super::{attempt, bin, id_of, logged, voters};
 
 const SERVERS: usize = 3;
 const CLIENTS: usize = 2;
+/// The level of the previous release.
+const PREVIOUS: FeatureLevel = FeatureLevel::PACING;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn running_work_survives_an_upgrade_in_any_order() {
@@ -44,14 +46,12 @@ async fn running_work_survives_an_upgrade_in_any_order() {
             }
             work::use_the_previous_features(&cluster, &format!("stage{stage}-leader{leader}")).await;
         }
-        let level = if older.is_empty() { FeatureLevel::KNOWN } else { FeatureLevel::FIRST };
+        let level = if older.is_empty() { FeatureLevel::KNOWN } else { PREVIOUS };
         replicas_are_equal_at(&cluster, level).await;
         none_has_ended(&mut cluster);
     }
 
     work::finish(&cluster).await;
-    eventually("the new feature", async || cluster.put(0, "/v1/jobs", &never_replaced("in-time")).await)
-        .await;
     replicas_are_equal_at(&cluster, FeatureLevel::KNOWN).await;
     none_has_ended(&mut cluster);
     older_servers_stay_out(&mut cluster, &previous).await;
@@ -67,7 +67,7 @@ fn shuffled(count: usize, seed: &str) -> Vec<usize> {
 /// Saves the state of a new cluster, which has the newest level.
 async fn backup_of_this_build(dir: &Path) -> PathBuf {
     let (cluster, file) = (super::servers(1).await, dir.join("newer.snap"));
-    cluster.put(0, "/v1/jobs", &never_replaced("saved")).await.unwrap();
+    cluster.put(0, "/v1/jobs", &unplaceable("saved")).await.unwrap();
     let backup = reqwest::get(format!("{}/v1/operator/snapshot", cluster.address(0))).await.unwrap();
     std::fs::write(&file, backup.error_for_status().unwrap().bytes().await.unwrap()).unwrap();
     file
@@ -106,27 +106,12 @@ async fn lead(cluster: &Cluster, server: usize) {
 /// Tries what needs the new level while the servers in `older` lack it.
 async fn too_early(cluster: &Cluster, leader: usize, older: &BTreeSet<usize>, backup: &Path) {
     let names: Vec<String> = older.iter().map(|server| format!("server{server}")).collect();
-    let remedy = format!("the cluster is at level 0; upgrade these servers first: {}", names.join(", "));
+    let remedy =
+        format!("the cluster is at level {PREVIOUS}; upgrade these servers first: {}", names.join(", "));
     let restore = ["operator", "snapshot", "restore", backup.to_str().unwrap()];
     let refusal = attempt(cluster, leader, &restore).unwrap_err();
-    if older.contains(&leader) {
-        assert!(refusal.contains("a format that this version does not know"), "{refusal}");
-        // An older leader accepts the job, as its release does. The replicas must still agree.
-        eventually("the older leader's answer", async || {
-            cluster.put(leader, "/v1/jobs", &never_replaced("early")).await
-        })
-        .await;
-        return;
-    }
-    assert!(refusal.contains(&remedy), "{refusal}");
-    for asked in 0..SERVERS {
-        let refusal = cluster.put(asked, "/v1/jobs", &never_replaced("refused")).await.unwrap_err();
-        assert!(refusal.to_string().contains(&remedy), "{refusal}");
-    }
-    let task = serde_json::json!({ "Name": "t", "Driver": "raw_exec", "Config": { "command": "true" } });
-    let waiting = serde_json::json!({ "ID": "waits", "DependsOn": [{ "Job": "db" }], "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
-    let refusal = cluster.put(leader, "/v1/jobs", &serde_json::json!({ "Job": waiting })).await.unwrap_err();
-    assert!(refusal.to_string().contains(&remedy), "{refusal}");
+    let expected = if older.contains(&leader) { "a format that this version does not know" } else { &remedy };
+    assert!(refusal.contains(expected), "{refusal}");
 }
 
 async fn replicas_are_equal_at(cluster: &Cluster, level: FeatureLevel) {
@@ -149,7 +134,7 @@ fn none_has_ended(cluster: &mut Cluster) {
 async fn older_servers_stay_out(cluster: &mut Cluster, previous: &Path) {
     // A new server runs the program that the cluster was started with.
     let late = cluster.add_server().unwrap();
-    logged(cluster, late, &format!("server server{late} knows only level 0; upgrade it")).await;
+    logged(cluster, late, &format!("server server{late} knows only level {PREVIOUS}; upgrade it")).await;
     voters(cluster, &[0, 1, 2]).await;
 
     // A member that is given the older program again ends at once, and leaves its data as they are.

@@ -83,6 +83,9 @@ impl Loopback {
             Kind::Restore => self.restore(context, leader).await,
             Kind::RestartSwarm => self.restart_swarm(length).await,
             Kind::ClockJump => self.wrong_clock(context, leader, length).await,
+            Kind::SlowLink | Kind::FarServer | Kind::LongCut => {
+                anyhow::bail!("{} is not supported at this level", step.kind)
+            }
             Kind::FullDisk => match &self.net {
                 Net::Proxy(_) => self.disk(context, leader, Disk::IsFull, length).await,
                 Net::Kernel(hosts) => {

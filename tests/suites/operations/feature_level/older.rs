@@ -57,7 +57,7 @@ impl Older {
         let listener = TcpListener::bind(cluster.rpc_listens(number)).await.unwrap();
         let plain = transport::Acceptor::new(Default::default(), transport::Port::Rpc, Default::default());
         let closing = CancellationToken::new();
-        let served = raft::tune(tonic::transport::Server::builder())
+        let served = transport::grpc_server()
             .add_service(raft.service())
             .add_service(ServerServer::new(release))
             .serve_with_incoming_shutdown(

@@ -6,13 +6,13 @@ use std::time::Duration;
 use prost::Message;
 use proto::peer_connection::{PeerConnection, Topic};
 use proto::v1::Subject;
-use tests::eventually::{TIMEOUT, eventually};
-use tonic::transport::{Channel, Endpoint};
-use transport::{Port, Settings, Transport};
+use tests::eventually::eventually;
+use tonic::transport::Channel;
+use transport::{Lane, Port, Settings, Transport};
 
 use super::{ALL_ON, Authority, CA, bin, logged, output};
 
-const FOR_CLIENTS: [&str; 5] = ["Session", "Identify", "Forward", "ForwardUpload", "Converse"];
+const FOR_CLIENTS: [&str; 6] = ["Session", "Answer", "Identify", "Forward", "ForwardUpload", "Converse"];
 const FOR_OTHER_REGIONS: [&str; 7] =
     ["Forward", "ForwardUpload", "Converse", "Exchange", "Follow", "Users", "Standings"];
 
@@ -56,9 +56,7 @@ fn caller(trusted: &Authority, stem: &str) -> Transport {
 }
 
 fn channel(caller: &Transport, address: &str) -> Channel {
-    Endpoint::from_shared(format!("http://{address}"))
-        .unwrap()
-        .connect_with_connector_lazy(caller.grpc_connector(TIMEOUT))
+    caller.channel(address, Lane::Requests).unwrap()
 }
 
 /// Calls a method with an empty message.

@@ -33,13 +33,22 @@ pub(super) async fn begin(cluster: &Cluster) {
     }
 }
 
-/// Writes what the previous release has, and runs a batch job to its end. `name` must be new.
+/// Writes what the previous release has, runs a batch job to its end, and lowers a count, which the new level stores in
+/// another way. `name` must be new.
 pub(super) async fn use_the_previous_features(cluster: &Cluster, name: &str) {
     let (path, quota) = (format!("/v1/quota/{name}"), json!({ "Name": name }));
     eventually("a quota", || cluster.put(0, &path, &quota)).await;
     register(cluster, &raw_exec(name, "batch", 1, "/bin/true", &[])).await;
     until(cluster, &format!("/v1/job/{name}/allocations"), |allocs| allocs[0]["ClientStatus"] == "complete")
         .await;
+    let id = format!("{name}-scaled");
+    register(cluster, &job(cluster, &id, "service", 2, "first")).await;
+    processes_are(cluster, &id, "first", (2, 2)).await;
+    let path = format!("/v1/job/{id}/scale");
+    let group = until(cluster, &format!("/v1/job/{id}"), |_| true).await["TaskGroups"][0]["Name"].clone();
+    let body = json!({ "Count": 0, "Target": { "Group": group } });
+    eventually("a lower count", || cluster.put(0, &path, &body)).await;
+    processes_are(cluster, &id, "first", (2, 0)).await;
 }
 
 /// Lets both deployments succeed, and checks that no process was started twice or ended without an update.

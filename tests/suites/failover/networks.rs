@@ -1,0 +1,111 @@
+//! Real agents on slow, far and cut links behind TCP proxies. `tests/networks` has the cases that need packets.
+
+use std::time::Duration;
+
+use serde_json::Value;
+use tests::bin;
+use tests::cluster::{Cluster, Setup, Times};
+use tests::eventually::eventually;
+use tests::fault::proxy::{End, Link, Links};
+use tests::job;
+
+const SERVERS: usize = 3;
+const HEALTH: &str = "/v1/operator/autopilot/health";
+
+struct Site {
+    cluster: Cluster,
+    links: Links,
+}
+
+impl Site {
+    async fn prepare(times: Times) -> Site {
+        let (setup, dir) = (Setup { times, ..Setup::default() }, std::env::temp_dir());
+        let (links, cluster) = Cluster::prepare_behind_proxies(bin(), &dir, SERVERS, setup).await.unwrap();
+        Site { cluster, links }
+    }
+
+    fn spawn(&mut self, server: usize) {
+        self.cluster.spawn(server).unwrap();
+        self.links.assign(self.cluster.pid(server).unwrap(), End::Server(server));
+    }
+
+    /// Returns the leader, once all servers vote.
+    async fn form(&mut self) -> usize {
+        (0..SERVERS).for_each(|server| self.spawn(server));
+        self.until(0, HEALTH, |health| health["FailureTolerance"] == 1).await;
+        self.cluster.leader().await.unwrap()
+    }
+
+    async fn until(&self, server: usize, path: &str, holds: impl Fn(&Value) -> bool) -> Value {
+        eventually(path, async || match self.cluster.get(server, path).await {
+            Ok(answer) if holds(&answer) => Ok(answer),
+            other => Err(other),
+        })
+        .await
+    }
+}
+
+/// Both directions between each of `ends` and each of the servers.
+fn between(ends: &[End], servers: &[usize]) -> Vec<Link> {
+    let pairs = ends.iter().flat_map(|end| servers.iter().map(|server| (*end, End::Server(*server))));
+    pairs.flat_map(|(one, other)| [(one, other), (other, one)]).collect()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn far_servers_on_slow_links_form_a_cluster_take_large_jobs_and_catch_up() {
+    let mut site = Site::prepare(Times::USUAL).await;
+    let all = between(&[0, 1, 2].map(End::Server), &[0, 1, 2]);
+    site.links.delay(all.clone(), Duration::from_millis(100));
+    site.links.slow(all, 5);
+    let leader = site.form().await;
+    let (away, near) = ((leader + 1) % SERVERS, (leader + 2) % SERVERS);
+    let term = async |site: &Site| {
+        site.cluster.get(leader, "/v1/agent/self").await.unwrap()["stats"]["raft"]["term"].clone()
+    };
+    let first_term = term(&site).await;
+
+    site.cluster.kill(away).unwrap();
+    site.cluster.put(near, "/v1/jobs", &job::of_size("large", 1_000_000)).await.unwrap();
+    let of_away = |health: &Value| {
+        let mut servers = health["Servers"].as_array().unwrap().iter();
+        servers.find(|server| server["Name"] == format!("server{away}.global")).unwrap().clone()
+    };
+    let health = site.until(leader, HEALTH, |health| of_away(health)["Progress"] == "not gaining").await;
+    assert!(of_away(&health)["Warning"].as_str().unwrap().contains("does not answer"), "{health}");
+    assert!(of_away(&health)["EntriesBehind"].as_u64() > Some(0), "{health}");
+
+    site.spawn(away);
+    site.until(away, "/v1/jobs?stale", |jobs| jobs[0]["ID"] == "large").await;
+    let health = site.until(leader, HEALTH, |health| of_away(health)["Progress"] == "current").await;
+    assert_ne!(of_away(&health)["RoundTrip"], "0s", "{health}");
+    assert_eq!(term(&site).await, first_term);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_leaves_a_leader_that_is_cut_off_although_a_log_is_followed() {
+    let times = Times { away_ms: 15_000, ..Times::USUAL };
+    let mut site = Site::prepare(times).await;
+    let leader = site.form().await;
+    let rest = [(leader + 1) % SERVERS, (leader + 2) % SERVERS];
+    site.links.cut(between(&[End::Clients], &rest));
+    let node = site.cluster.add_client("").unwrap();
+    site.links.assign(site.cluster.pid(node).unwrap(), End::Clients);
+    let talker = job::raw_exec("talker", "service", 1, "/bin/sh", &["-c", "echo hello; exec sleep 600"]);
+    site.cluster.put(leader, "/v1/jobs", &talker).await.unwrap();
+    let runs = |allocs: &Value| allocs[0]["ClientStatus"] == "running";
+    let alloc = site.until(leader, "/v1/job/talker/allocations", runs).await[0]["ID"].clone();
+    let logs = format!("/v1/client/fs/logs/{}?task=main&type=stdout&follow=true", alloc.as_str().unwrap());
+    let mut followed = site.cluster.client().get(site.cluster.address(leader) + &logs).send().await.unwrap();
+    assert!(followed.chunk().await.unwrap().is_some());
+
+    site.links.heal();
+    site.links.cut(between(&[End::Server(leader)], &rest));
+    site.until(leader, "/v1/agent/self", |own| own["stats"]["nomad"]["leader"] == "false").await;
+    let later = job::raw_exec("later", "service", 1, "/bin/sleep", &["600"]);
+    eventually("a write without the old leader", || site.cluster.put(rest[0], "/v1/jobs", &later)).await;
+    site.until(rest[0], "/v1/job/later/allocations", runs).await;
+
+    let allocs = site.cluster.get(rest[0], "/v1/job/talker/allocations").await.unwrap();
+    assert!(allocs[0]["ID"] == alloc && runs(&allocs) && allocs[1].is_null(), "{allocs}");
+    assert_eq!(site.cluster.nodes_marked_down(), 0);
+}
