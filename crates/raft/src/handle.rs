@@ -91,10 +91,15 @@ impl Raft {
         self.inner.machine.publisher.state()
     }
 
-    /// The time since this server heard from the leader, or since its start. A leader returns zero, and one that has
-    /// given way the time since a majority answered.
+    /// The time since this server heard from the leader, or since its start. A leader returns zero during its lease,
+    /// and after it the time since a majority answered, because the others may have a new leader before it gives way.
     pub fn last_contact(&self) -> Duration {
-        if self.inner.leads() { Duration::ZERO } else { self.inner.contact.elapsed() }
+        // The core's own figure stands still while the core waits for its disk.
+        let since = self.inner.contact.elapsed();
+        let alone =
+            self.inner.core.metrics().borrow().membership_config.membership().voter_ids().count() == 1;
+        let lease = Duration::from_millis(self.inner.options.election_max_ms);
+        if self.inner.leads() && (alone || since <= lease) { Duration::ZERO } else { since }
     }
 
     /// The time limit for a small call to a member: `on_a_lan`, and what the slowest link to one needs beyond that.
@@ -135,13 +140,21 @@ impl Raft {
     /// # Errors
     /// See [`ReadError`]. Nothing was changed; it may be tried again.
     pub async fn read_barrier(&self) -> Result<u64, ReadError> {
+        self.read_barrier_within(Duration::MAX).await
+    }
+
+    /// Like [`Raft::read_barrier`], for a caller that can turn to the leader instead.
+    ///
+    /// # Errors
+    /// [`ReadError::Behind`] if this server needs longer than `catching_up` once the leader has answered.
+    pub async fn read_barrier_within(&self, catching_up: Duration) -> Result<u64, ReadError> {
         if self.inner.peers.is_handing_over() {
             return Err(ReadError::NoLeader);
         }
         if injected_faults::is_active(Bug::ReadWithoutBarrier) {
             return Ok(self.state().index());
         }
-        self.inner.reads.barrier(self.inner.machine.publisher.progress()).await
+        self.inner.reads.barrier(self.inner.machine.publisher.progress(), catching_up).await
     }
 
     /// Watches the leadership.

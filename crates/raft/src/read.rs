@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use crate::options::Options;
 use tokio::sync::{mpsc, oneshot, watch};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use crate::network::frame::ReadReply;
 use crate::network::method::Method;
@@ -35,9 +35,12 @@ pub enum ReadError {
     /// The leader cannot reach a quorum.
     #[error("leader has no quorum")]
     NoQuorum,
-    /// The leader did not answer, or this server did not catch up in time.
+    /// The leader did not answer in time.
     #[error("read point was not reached in time")]
     Timeout,
+    /// The leader has answered, but this server did not catch up with it in time.
+    #[error("this server is still catching up with the leader")]
+    Behind,
     /// Too many reads wait.
     #[error("read queue is full")]
     Full,
@@ -82,13 +85,17 @@ impl Reads {
     }
 
     /// Waits until this server has applied everything that was committed before the call. Returns the state's index.
-    pub(crate) async fn barrier(&self, mut progress: watch::Receiver<Progress>) -> Result<u64, ReadError> {
-        let reached = async {
-            let point = self.point().await?;
-            let reached = progress.wait_for(|progress| progress.applied >= point).await;
-            reached.map(|progress| progress.state.index()).map_err(|_closed| ReadError::Stopped)
-        };
-        tokio::time::timeout(self.timeout, reached).await.unwrap_or(Err(ReadError::Timeout))
+    pub(crate) async fn barrier(
+        &self,
+        mut progress: watch::Receiver<Progress>,
+        catching_up: Duration,
+    ) -> Result<u64, ReadError> {
+        let began = Instant::now();
+        let point = timeout(self.timeout, self.point()).await.unwrap_or(Err(ReadError::Timeout))?;
+        let limit = catching_up.min(self.timeout.saturating_sub(began.elapsed()));
+        let reached = timeout(limit, progress.wait_for(|progress| progress.applied >= point)).await;
+        let reached = reached.map_err(|_late| ReadError::Behind)?;
+        reached.map(|progress| progress.state.index()).map_err(|_closed| ReadError::Stopped)
     }
 
     /// The raft index that a server must have applied before it serves a read.

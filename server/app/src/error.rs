@@ -28,7 +28,7 @@ pub enum ApiError {
     Internal(String),
     /// No leader was elected while the request waited.
     NoLeader,
-    /// This server is not the leader, so the request must go to another. Never reaches a client.
+    /// This server is not the leader, or is far behind it, so the request must go to another.
     NotLeader,
     /// The write may or may not have happened.
     OutcomeUnknown(String),
@@ -106,6 +106,7 @@ impl From<ReadError> for ApiError {
             ReadError::NoLeader | ReadError::NoQuorum | ReadError::Timeout | ReadError::Stopped => {
                 ApiError::NoLeader
             }
+            ReadError::Behind => ApiError::NotLeader,
             ReadError::Full => ApiError::Busy,
         }
     }

@@ -110,10 +110,12 @@ impl App {
     /// This server's own health report.
     pub fn condition(&self) -> Condition {
         let stats = self.raft.stats();
+        // A long transfer holds up the answers that count as a leader's contact. One without a majority gives way.
+        let last_contact = if self.leads() { Duration::ZERO } else { self.raft.last_contact() };
         Condition {
             term: stats.term,
             applied: stats.applied_log_index.unwrap_or(0),
-            last_contact_ms: u64::try_from(self.raft.last_contact().as_millis()).unwrap_or(u64::MAX),
+            last_contact_ms: u64::try_from(last_contact.as_millis()).unwrap_or(u64::MAX),
             disk_full: self.raft.is_disk_full(),
             serf_port: self.options.serf_port.into(),
             backup_failure: self.leader.backup_failure.lock().clone(),

@@ -114,10 +114,13 @@ async fn read_as<T>(
 }
 
 /// Waits until this server has applied every acknowledged write. Retries for a while if there is no leader.
+/// A follower that is far behind returns [`ApiError::NotLeader`], on which the router passes the read to the leader.
 pub(super) async fn barrier(app: &HttpApp) -> Result<(), ApiError> {
+    const FOLLOWER_CATCHES_UP: Duration = Duration::from_secs(2);
     let deadline = Instant::now() + NO_LEADER_LIMIT;
     loop {
-        match app.raft.read_barrier().await {
+        let catching_up = if app.leads() { Duration::MAX } else { FOLLOWER_CATCHES_UP };
+        match app.raft.read_barrier_within(catching_up).await {
             Ok(_) => return Ok(()),
             Err(error) => {
                 let error = ApiError::from(error);

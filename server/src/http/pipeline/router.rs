@@ -41,7 +41,10 @@ pub(crate) async fn dispatch(app: &Arc<HttpApp>, mut request: Request) -> Result
 pub(super) async fn run(app: &Arc<HttpApp>, request: &Request, route: &Route) -> Result<Response, ApiError> {
     match route.row.access {
         Access::Write => write(app, request, route).await,
-        Access::Read | Access::Local | Access::Session => route.answer(app, request).await,
+        Access::Read | Access::Local | Access::Session => match route.answer(app, request).await {
+            Err(ApiError::NotLeader) if request.hops == 0 => Box::pin(app.forward_to_leader(request)).await,
+            answered => answered,
+        },
     }
 }
 
