@@ -57,6 +57,8 @@ pub(crate) struct Sight {
     pub(crate) answers: bool,
     /// When it was last receiving entries or a snapshot.
     pub(crate) receiving: Option<Instant>,
+    /// When it last failed to store what it had received.
+    pub(crate) failed_to_store: Option<Instant>,
 }
 
 /// The recent past of one follower.
@@ -97,7 +99,9 @@ impl Trend {
         if is_current || has_moved {
             self.moved_at = now;
         }
-        let active_at = sight.receiving.map_or(self.moved_at, |at| at.max(self.moved_at));
+        // A transfer that is begun again after a failure counts only once something of it is stored.
+        let receiving = sight.receiving.filter(|_| sight.failed_to_store < Some(self.moved_at));
+        let active_at = receiving.map_or(self.moved_at, |at| at.max(self.moved_at));
         match () {
             () if !sight.answers => Following::NotGaining(Obstacle::Silent),
             () if is_current => Following::Current,
@@ -118,7 +122,8 @@ mod tests {
         for second in 0..30 {
             tokio::time::advance(Duration::from_secs(1)).await;
             let (ours, theirs) = (1_000 + 10 * second, 1_000 - lag + stored_each_second * second);
-            verdict = trend.judge(Sight { ours, theirs, answers, receiving: receives.then(Instant::now) });
+            let receiving = receives.then(Instant::now);
+            verdict = trend.judge(Sight { ours, theirs, answers, receiving, failed_to_store: None });
         }
         verdict
     }
@@ -131,5 +136,18 @@ mod tests {
         assert_eq!(after(0, 5, true, true).await, Following::NotGaining(Obstacle::TooSlow));
         assert_eq!(after(0, 0, true, false).await, Following::NotGaining(Obstacle::StoresNothing));
         assert_eq!(after(0, 0, false, false).await, Following::NotGaining(Obstacle::Silent));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_snapshot_that_is_sent_again_and_again_is_no_gain() {
+        let mut trend = Trend::new();
+        let failed_to_store = Some(Instant::now());
+        let mut judge = async |theirs| {
+            tokio::time::advance(STUCK).await;
+            let receiving = Some(Instant::now());
+            trend.judge(Sight { ours: 1_000, theirs, answers: true, receiving, failed_to_store })
+        };
+        assert_eq!(judge(0).await, Following::NotGaining(Obstacle::StoresNothing));
+        assert_eq!([judge(500).await, judge(500).await], [Following::Gaining; 2]);
     }
 }

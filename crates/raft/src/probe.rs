@@ -18,6 +18,7 @@ use crate::inner::Inner;
 use crate::leadership::members_of;
 use crate::log_types::Vote;
 use crate::member::Member;
+use crate::network::links::Events;
 use crate::network::method::Method;
 use crate::network::peers::call;
 use crate::voters::Voters;
@@ -115,7 +116,8 @@ impl Term {
         let heard = events.confirmed.max(events.refused).max(Some(self.listening_since));
         // On a far link a peer stays in contact for longer than it takes to count as stuck.
         let answers = links.is_recent(id, heard) && heard.is_some_and(|at| at.elapsed() < STUCK - 2 * EVERY);
-        let sight = Sight { ours, theirs, answers, receiving: events.receiving };
+        let Events { receiving, failed_to_store, .. } = events;
+        let sight = Sight { ours, theirs, answers, receiving, failed_to_store };
         let following = self.trends.entry(id).or_insert_with(Trend::new).judge(sight);
         let is_news =
             !inner.followers.lock().iter().any(|before| before.id == id && before.following == following);

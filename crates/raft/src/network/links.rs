@@ -42,6 +42,8 @@ pub(crate) struct Events {
     pub(crate) refused: Option<Instant>,
     /// It was ready for entries or a snapshot that were still on their way.
     pub(crate) receiving: Option<Instant>,
+    /// It could not write a part of a snapshot.
+    pub(crate) failed_to_store: Option<Instant>,
 }
 
 impl Links {

@@ -1,6 +1,8 @@
 //! Sends a snapshot, and leaves out what the follower already has of it.
 
-use openraft::error::{InstallSnapshotError, RPCError};
+use std::time::Duration;
+
+use openraft::error::{InstallSnapshotError, RPCError, RaftError, RemoteError};
 use openraft::raft::{AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse};
 
 use super::heartbeats::{Cargo, empty};
@@ -8,6 +10,9 @@ use super::method::Method;
 use super::replication::{Failure, Peer};
 use crate::log_types::{LogId, Vote};
 use crate::type_config::TypeConfig;
+
+/// A follower that could not write a snapshot gets the next one after this time, so that it does not fill the link.
+const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(5);
 
 impl Peer {
     /// Whether the follower has all that a snapshot ending with `last` holds. An earlier sender may have finished it.
@@ -49,7 +54,12 @@ impl Peer {
             }
             answer
         };
-        self.with_heartbeats(vote, cargo(last), sending).await
+        let answer = self.with_heartbeats(vote, cargo(last), sending).await;
+        if let Err(RPCError::RemoteError(RemoteError { source: RaftError::Fatal(_), .. })) = &answer {
+            self.peers.links.note(self.id, |events| &mut events.failed_to_store);
+            self.with_heartbeats(vote, Cargo::Nothing, tokio::time::sleep(PAUSE_AFTER_FAILURE)).await;
+        }
+        answer
     }
 }
 
