@@ -179,7 +179,7 @@ fn advertised(
         let ip = found.ok_or(EndpointError::NothingToAdvertise)?;
         return Ok(SocketAddr::new(ip, port).to_string());
     }
-    if let Ok(ip) = word.parse::<IpAddr>() {
+    if let Ok(ip) = word.trim_matches(['[', ']']).parse::<IpAddr>() {
         return Ok(SocketAddr::new(ip, port).to_string());
     }
     match word.rsplit_once(':') {
@@ -205,6 +205,13 @@ fn outward_ip() -> Option<IpAddr> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_advertised_ipv6_address_may_stand_in_brackets() {
+        for word in ["fd09::2", "[fd09::2]", "[fd09::2]:4647"] {
+            assert_eq!(advertised("advertise.rpc", word, None, 4647).unwrap(), "[fd09::2]:4647");
+        }
+    }
 
     #[test]
     fn the_default_opens_ipv6_only_where_it_is_advertised_or_guarded() {
