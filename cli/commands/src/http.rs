@@ -17,9 +17,11 @@ pub use raw::{Answer, Request};
 pub use socket::Socket;
 
 use crate::args::Connection;
+use crate::frames::{Frame, Frames};
 use agents::{Agent, Agents};
 use futures::future::BoxFuture;
-use futures::{Stream, StreamExt};
+use futures::stream::BoxStream;
+use futures::{Stream, StreamExt, TryStreamExt};
 use http::{HeaderMap, HeaderValue, Method};
 use http_body_util::BodyExt;
 use request::Response;
@@ -163,6 +165,21 @@ impl ApiClient {
         let (response, call) = self.send(Method::GET, path, query, None).await?;
         let chunks = response.into_data_stream();
         Ok(chunks.map(move |chunk| chunk.map(|bytes| bytes.to_vec()).map_err(|e| call.broken(&e))))
+    }
+
+    /// Sends a GET and streams the frames of a file or a log. Unlike plain text, they have heartbeats, which keep a proxy
+    /// from closing an idle stream.
+    pub async fn frames(
+        &self,
+        path: &str,
+        query: Query<'_>,
+    ) -> Result<BoxStream<'static, Result<Frame, HttpError>>, HttpError> {
+        let mut decoder = Frames::default();
+        let decoded = self.stream(path, query).await?.map(move |chunk| {
+            let frames = decoder.push(&chunk?).map_err(|reason| HttpError::Body { reason })?;
+            Ok(futures::stream::iter(frames).map(Ok))
+        });
+        Ok(decoded.try_flatten().boxed())
     }
 
     async fn json<T: DeserializeOwned>(

@@ -2,7 +2,7 @@
 //!
 //! A short answer travels in the session. A long one, such as a log, takes a second connection, so that heartbeats and
 //! status updates do not wait behind it. If the server is of 0.2, or no such connection leads to it, the answer takes
-//! the session too.
+//! the session too. An answer on the second connection goes on when the session ends.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
@@ -16,6 +16,7 @@ use proto::v1::node_agent_client::NodeAgentClient;
 use proto::v1::{AnswerEnd, AnswerPart, HttpChunkFrame, HttpRequestFrame};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
+use tokio_util::sync::CancellationToken;
 use tonic::transport::Channel;
 use tonic::{Code, Streaming};
 use transport::{Lane, Transport};
@@ -31,6 +32,8 @@ const CONNECTIONS_MAX: usize = 16;
 /// The two ways to the server of one session.
 pub(super) struct Ways {
     pub(super) session: Outgoing,
+    /// Cancelled when the session ends.
+    pub(super) ended: CancellationToken,
     transport: Transport,
     server: SocketAddr,
     /// The second connection, which closes with the last long answer.
@@ -39,7 +42,13 @@ pub(super) struct Ways {
 
 impl Ways {
     pub(super) fn new(transport: &Transport, server: SocketAddr, session: &Outgoing) -> Ways {
-        Ways { session: session.clone(), transport: transport.clone(), server, bulk: Mutex::default() }
+        Ways {
+            session: session.clone(),
+            ended: CancellationToken::new(),
+            transport: transport.clone(),
+            server,
+            bulk: Mutex::default(),
+        }
     }
 
     /// Returns when the answer is delivered, or the server wants no more of it.
@@ -76,9 +85,12 @@ impl Ways {
     }
 
     async fn over_session(&self, mut frames: BoxStream<'_, HttpChunkFrame>) {
-        while let Some(frame) = frames.next().await
-            && self.session.send(message(AgentBody::Http(frame))).await.is_ok()
-        {}
+        let sending = async {
+            while let Some(frame) = frames.next().await
+                && self.session.send(message(AgentBody::Http(frame))).await.is_ok()
+            {}
+        };
+        self.ended.run_until_cancelled(sending).await;
     }
 
     /// Begins a call of `Answer`; `None` if the server does not take it.

@@ -18,12 +18,11 @@ use crate::api::http::{HttpAnswer, answer, csi, open_stream};
 /// Limit on concurrent requests; further ones are rejected.
 const REQUESTS_MAX: usize = 64;
 
-/// The requests of one session; they end with it.
+/// The requests of one session. They end with it, but for an answer that has a connection of its own.
 pub(super) struct Requests {
     responder: Arc<Responder>,
     ways: Arc<Ways>,
     open: Arc<Mutex<BTreeMap<u64, Open>>>,
-    all: CancellationToken,
     _end: DropGuard,
 }
 
@@ -36,13 +35,11 @@ struct Open {
 
 impl Requests {
     pub(super) fn new(responder: &Arc<Responder>, ways: Ways) -> Self {
-        let all = responder.cancel.child_token();
         Requests {
             responder: Arc::clone(responder),
+            _end: ways.ended.clone().drop_guard(),
             ways: Arc::new(ways),
             open: Arc::default(),
-            _end: all.clone().drop_guard(),
-            all,
         }
     }
 
@@ -56,7 +53,7 @@ impl Requests {
             return;
         }
         let crowded = open.len() >= REQUESTS_MAX;
-        let cancel = self.all.child_token();
+        let cancel = self.responder.cancel.child_token();
         let (sender, said) = mpsc::channel(INPUT_WINDOW);
         let input = frame.conversation.then_some(sender);
         open.insert(frame.request, Open { cancel: cancel.clone(), input });
@@ -65,8 +62,8 @@ impl Requests {
             (Arc::clone(&self.responder), Arc::clone(&self.ways), Arc::clone(&self.open));
         runtime::task::spawn(async move {
             let number = frame.request;
-            let work = async {
-                let answered = match (crowded, frame.conversation) {
+            let answering = async {
+                match (crowded, frame.conversation) {
                     _ if !responder.access.accepts(&frame) => HttpAnswer::text(403, "Permission denied"),
                     (true, _) => HttpAnswer::text(429, "too many requests at this client agent"),
                     (false, true) => {
@@ -77,8 +74,13 @@ impl Requests {
                         csi::answer(&responder, &frame.method, &frame.body).await
                     }
                     (false, false) => answer(&responder, &frame.method, &frame.target, &frame.body).await,
-                };
-                ways.deliver(&frame, answered).await;
+                }
+            };
+            let work = async {
+                let answered = ways.ended.run_until_cancelled(answering).await?;
+                // Input comes through the session.
+                let needed = if frame.conversation { &ways.ended } else { &cancel };
+                needed.run_until_cancelled(ways.deliver(&frame, answered)).await
             };
             // Cancellation drops the handler; no response is expected.
             let _ = cancel.run_until_cancelled(work).await;

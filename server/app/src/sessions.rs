@@ -13,7 +13,7 @@ use proto::v1::{
     HttpChunkFrame, HttpInputAck, HttpInputFrame, HttpRequestFrame, ServerMessage, server_message,
 };
 use tokio::sync::{Notify, Semaphore, mpsc};
-use tokio_util::sync::CancellationToken;
+use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::App;
 use crate::access::signed::SessionSigner;
@@ -49,6 +49,11 @@ enum SessionEvent {
 /// A request that an agent is answering.
 struct PendingRequest {
     node: NodeId,
+    /// The session with which it ends. `None` once the answer has a connection of its own, unless it takes input.
+    session: Option<u64>,
+    takes_input: bool,
+    /// Cancels its token when the request is removed.
+    wanted: DropGuard,
     /// Allows the agent to answer outside its session; `None` once it has begun to.
     ticket: Option<String>,
     frames: mpsc::Sender<HttpChunkFrame>,
@@ -147,8 +152,15 @@ impl Sessions {
         let Session { to_agent, signer, .. } = {
             let mut inner = self.inner.lock();
             let session = inner.by_node.get(&node)?.clone();
-            let pending =
-                PendingRequest { node, ticket: Some(ticket.clone()), frames: sender, window: window.clone() };
+            let pending = PendingRequest {
+                node,
+                session: Some(session.number),
+                takes_input: agent_request.conversation,
+                wanted: CancellationToken::new().drop_guard(),
+                ticket: Some(ticket.clone()),
+                frames: sender,
+                window: window.clone(),
+            };
             inner.answers.insert(request, pending);
             session
         };
@@ -163,7 +175,8 @@ impl Sessions {
             signature: String::new(),
         };
         frame.signature = signer.map(|signer| signer.sign(&frame)).unwrap_or_default();
-        let answer = AgentResponse { sessions: self, request, frames, window, to_agent: to_agent.clone() };
+        let answer =
+            AgentResponse { sessions: self, request, frames, window, to_agent: to_agent.downgrade() };
         to_agent.send(message(server_message::Body::Http(frame))).await.ok()?;
         Some(answer)
     }
@@ -177,11 +190,14 @@ impl Sessions {
         }
     }
 
-    /// Takes a request's ticket, and returns the node whose agent was given it.
-    pub fn redeem(&self, request: u64, ticket: &str) -> Option<NodeId> {
+    /// Takes a request's ticket. Returns the node whose agent was given it, and a token that is cancelled when no more
+    /// frames are wanted.
+    pub fn redeem(&self, request: u64, ticket: &str) -> Option<(NodeId, CancellationToken)> {
         let mut inner = self.inner.lock();
         let pending = inner.answers.get_mut(&request)?;
-        pending.ticket.take_if(|own| own == ticket).map(|_| pending.node)
+        pending.ticket.take_if(|own| own == ticket)?;
+        pending.session = pending.session.filter(|_| pending.takes_input);
+        Some((pending.node, pending.wanted.token().clone()))
     }
 
     /// Tells the reader of a request that no more frames will come.
@@ -225,7 +241,8 @@ pub struct AgentResponse<'a> {
     request: u64,
     pub(crate) frames: mpsc::Receiver<HttpChunkFrame>,
     window: Arc<Semaphore>,
-    to_agent: mpsc::Sender<ServerMessage>,
+    /// Weak, because the agent learns of its session's end only when the last sender is gone.
+    to_agent: mpsc::WeakSender<ServerMessage>,
 }
 
 impl AgentResponse<'_> {
@@ -238,7 +255,7 @@ impl AgentResponse<'_> {
 pub(crate) struct ExecInput {
     request: u64,
     window: Arc<Semaphore>,
-    to_agent: mpsc::Sender<ServerMessage>,
+    to_agent: mpsc::WeakSender<ServerMessage>,
 }
 
 impl ExecInput {
@@ -248,18 +265,19 @@ impl ExecInput {
         // The agent's acknowledgement returns the permit.
         permit.forget();
         let frame = HttpInputFrame { request: self.request, body };
-        self.to_agent.send(message(server_message::Body::Input(frame))).await.is_ok()
+        let Some(to_agent) = self.to_agent.upgrade() else { return false };
+        to_agent.send(message(server_message::Body::Input(frame))).await.is_ok()
     }
 }
 
 impl Drop for AgentResponse<'_> {
     fn drop(&mut self) {
         let open = self.sessions.inner.lock().answers.remove(&self.request).is_some();
-        if open {
+        if open && let Some(to_agent) = self.to_agent.upgrade() {
             let cancel =
                 HttpRequestFrame { request: self.request, cancel: true, ..HttpRequestFrame::default() };
             // If the queue is full, the cancellation is lost and the request ends with the session at the latest.
-            let _ = self.to_agent.try_send(message(server_message::Body::Http(cancel)));
+            let _ = to_agent.try_send(message(server_message::Body::Http(cancel)));
         }
     }
 }
@@ -271,6 +289,6 @@ impl Drop for SessionGuard {
             inner.by_node.remove(&self.node);
             inner.unreported.insert(self.node, SessionEvent::Ended);
         }
-        inner.answers.retain(|_, pending| pending.node != self.node);
+        inner.answers.retain(|_, pending| pending.session != Some(self.number));
     }
 }

@@ -82,7 +82,7 @@ async fn far_servers_on_slow_links_form_a_cluster_take_large_jobs_and_catch_up()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_leaves_a_leader_that_is_cut_off_although_a_log_is_followed() {
+async fn a_node_leaves_a_leader_that_is_cut_off_and_a_followed_log_goes_on() {
     let times = Times { away_ms: 15_000, ..Times::USUAL };
     let mut site = Site::prepare(times).await;
     let leader = site.form().await;
@@ -90,13 +90,20 @@ async fn a_node_leaves_a_leader_that_is_cut_off_although_a_log_is_followed() {
     site.links.cut(between(&[End::Clients], &rest));
     let node = site.cluster.add_client("").unwrap();
     site.links.assign(site.cluster.pid(node).unwrap(), End::Clients);
-    let talker = job::raw_exec("talker", "service", 1, "/bin/sh", &["-c", "echo hello; exec sleep 600"]);
+    let dir = tempfile::tempdir().unwrap();
+    let moved = dir.path().join("moved");
+    let script =
+        format!("echo hello; until [ -e {moved:?} ]; do sleep 0.2; done; echo again; exec sleep 600");
+    let talker = job::raw_exec("talker", "service", 1, "/bin/sh", &["-c", &script]);
     site.cluster.put(leader, "/v1/jobs", &talker).await.unwrap();
     let runs = |allocs: &Value| allocs[0]["ClientStatus"] == "running";
     let alloc = site.until(leader, "/v1/job/talker/allocations", runs).await[0]["ID"].clone();
-    let logs = format!("/v1/client/fs/logs/{}?task=main&type=stdout&follow=true", alloc.as_str().unwrap());
+    let logs = format!(
+        "/v1/client/fs/logs/{}?task=main&type=stdout&follow=true&plain=true",
+        alloc.as_str().unwrap()
+    );
     let mut followed = site.cluster.client().get(site.cluster.address(leader) + &logs).send().await.unwrap();
-    assert!(followed.chunk().await.unwrap().is_some());
+    assert_eq!(followed.chunk().await.unwrap().unwrap(), "hello\n");
 
     site.links.heal();
     site.links.cut(between(&[End::Server(leader)], &rest));
@@ -108,4 +115,22 @@ async fn a_node_leaves_a_leader_that_is_cut_off_although_a_log_is_followed() {
     let allocs = site.cluster.get(rest[0], "/v1/job/talker/allocations").await.unwrap();
     assert!(allocs[0]["ID"] == alloc && runs(&allocs) && allocs[1].is_null(), "{allocs}");
     assert_eq!(site.cluster.nodes_marked_down(), 0);
+    std::fs::write(moved, "").unwrap();
+    assert_eq!(followed.chunk().await.unwrap().unwrap(), "again\n");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_follower_that_is_catching_up_passes_reads_to_the_leader() {
+    let mut site = Site::prepare(Times::USUAL).await;
+    let leader = site.form().await;
+    let away = (leader + 1) % SERVERS;
+    site.cluster.kill(away).unwrap();
+    for name in ["first", "second", "third", "last"] {
+        site.cluster.put(leader, "/v1/jobs", &job::of_size(name, 1_000_000)).await.unwrap();
+    }
+    site.links.slow(between(&[End::Server(away)], &[0, 1, 2]), 1);
+    site.spawn(away);
+    site.until(away, "/v1/job/last/summary", |summary| summary["JobID"] == "last").await;
+    let own = site.cluster.get(away, "/v1/job/last/summary?stale").await;
+    assert!(own.is_err(), "the read has waited for the whole transfer: {own:?}");
 }

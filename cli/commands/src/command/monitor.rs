@@ -35,7 +35,7 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &Monitor, console: Console) -> Result<u8, Failure> {
     let level = args.log_level.as_deref().filter(|level| !level.is_empty()).unwrap_or("INFO");
-    let mut query = vec![("log_level", level), ("plain", "true")];
+    let mut query = vec![("log_level", level)];
     if args.json {
         query.push(("log_json", "true"));
     }
@@ -58,14 +58,13 @@ async fn print(
         node = find::node(&client, prefix).await.map_err(find::or_id)?.id;
         query.push(("node_id", &node));
     }
-    let stream = client.stream(path, &query).await;
-    let mut stream = std::pin::pin!(stream.map_err(|e| Failure::because(error_prefix, &e))?);
+    let mut stream = client.frames(path, &query).await.map_err(|e| Failure::because(error_prefix, &e))?;
     loop {
         tokio::select! {
             // Ctrl-C is the normal way to stop monitoring.
             _ = tokio::signal::ctrl_c() => return Ok(0),
             piece = stream.next() => match piece {
-                Some(piece) => console.write(&piece.map_err(|e| Failure::because("Error monitoring logs", &e))?),
+                Some(piece) => console.write(&piece.map_err(|e| Failure::because("Error monitoring logs", &e))?.data),
                 None => return Ok(0),
             },
         }

@@ -21,10 +21,12 @@ pub(super) async fn receive(
     let AnswerPart { request, ticket, .. } =
         first.map_err(|_| Status::deadline_exceeded("no ticket"))??.unwrap_or_default();
     // A load balancer may have led this connection to another server than the session.
-    let node = app.sessions.redeem(request, &ticket).ok_or_else(|| Status::not_found("no such request"))?;
+    let (node, unwanted) =
+        app.sessions.redeem(request, &ticket).ok_or_else(|| Status::not_found("no such request"))?;
     let (open, ended) = mpsc::channel(1);
     runtime::task::spawn(cancel.run_until_cancelled_owned(async move {
-        while let Ok(Some(AnswerPart { frame: Some(frame), .. })) = parts.message().await
+        while let Some(Ok(Some(AnswerPart { frame: Some(frame), .. }))) =
+            unwanted.run_until_cancelled(parts.message()).await
             && app.sessions.frame(node, HttpChunkFrame { request, ..frame }).await
         {}
         app.sessions.abandon(request);

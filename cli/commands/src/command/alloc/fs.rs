@@ -7,7 +7,6 @@ use crate::command::shared::usage_error;
 use crate::console::{Console, Failure, client};
 use crate::definition::Command;
 use crate::flags;
-use crate::frames::Frames;
 use crate::http::{ApiClient, HttpError, path_segment};
 use crate::view;
 use crate::view::files::Entry;
@@ -128,22 +127,19 @@ impl Files<'_> {
         let url = format!("/v1/client/fs/stream/{}", self.alloc);
         let offset = offset.to_string();
         let query = [("path", self.path), ("offset", &offset), ("origin", origin), ("follow", "true")];
-        let chunks = self.client.stream(&url, &query).await.map_err(|e| read_error(&e))?;
-        let mut chunks = std::pin::pin!(chunks);
-        let mut frames = Frames::default();
+        let mut frames = self.client.frames(&url, &query).await.map_err(|e| read_error(&e))?;
         let mut tail = (lines > 0).then(|| Tail::of(lines));
-        while let Some(chunk) = chunks.next().await {
-            for frame in frames.push(&chunk.map_err(|e| read_error(&e))?).map_err(Failure::new)? {
-                match tail.take() {
-                    Some(mut first) => {
-                        first.push(&frame.data);
-                        self.console.write(&first.into_bytes());
-                    }
-                    None => self.console.write(&frame.data),
+        while let Some(frame) = frames.next().await {
+            let frame = frame.map_err(|e| read_error(&e))?;
+            match tail.take() {
+                Some(mut first) => {
+                    first.push(&frame.data);
+                    self.console.write(&first.into_bytes());
                 }
-                if !frame.event.is_empty() {
-                    self.console.error(format!("{}: {:?}", crate::args::PROGRAM, frame.event));
-                }
+                None => self.console.write(&frame.data),
+            }
+            if !frame.event.is_empty() {
+                self.console.error(format!("{}: {:?}", crate::args::PROGRAM, frame.event));
             }
         }
         Ok(())

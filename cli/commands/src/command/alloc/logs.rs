@@ -116,15 +116,13 @@ async fn follow(reading: &Reading<'_>, stream: Stream, args: &AllocLogs) -> Resu
         ("follow", if part.f { "true" } else { "false" }),
         ("origin", if part.tail { "end" } else { "start" }),
         ("offset", &offset),
-        ("plain", "true"),
     ];
     let path = format!("/v1/client/fs/logs/{}", path_segment(reading.id));
-    let chunks = reading.client.stream(&path, &query).await.map_err(|e| failed(&e))?;
-    let mut chunks = std::pin::pin!(chunks);
+    let mut frames = reading.client.frames(&path, &query).await.map_err(|e| failed(&e))?;
     // When following, existing content arrives as the first chunk. Only that chunk is cut to the last lines.
     let mut tail = lines.map(|lines| Tail::new(usize::try_from(lines).unwrap_or(usize::MAX)));
-    while let Some(chunk) = chunks.next().await {
-        let chunk = chunk.map_err(|e| failed(&e))?;
+    while let Some(frame) = frames.next().await {
+        let chunk = frame.map_err(|e| failed(&e))?.data;
         match &mut tail {
             Some(held) if !part.f => held.push(&chunk),
             Some(held) => {

@@ -118,15 +118,13 @@ impl Source {
             ("follow", if args.part.f { "true" } else { "false" }),
             ("origin", if args.part.tail { "end" } else { "start" }),
             ("offset", &offset),
-            ("plain", "true"),
         ];
         let path = format!("/v1/client/fs/logs/{}", path_segment(&self.alloc));
-        let chunks = client.stream(&path, &query).await.map_err(|e| failed(&e))?;
-        let mut chunks = std::pin::pin!(chunks);
+        let mut frames = client.frames(&path, &query).await.map_err(|e| failed(&e))?;
         let mut tail = args.part.tail.then(|| Tail::of(lines));
         let mut text = Prefixed::new(&self.prefix);
-        while let Some(chunk) = chunks.next().await {
-            let chunk = chunk.map_err(|e| failed(&e))?;
+        while let Some(frame) = frames.next().await {
+            let chunk = frame.map_err(|e| failed(&e))?.data;
             match &mut tail {
                 Some(held) => held.push(&chunk),
                 None => console.write(&text.push(&chunk)),

@@ -29,7 +29,6 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &MonitorExport, console: Console) -> Result<u8, Failure> {
     let query = [
-        ("plain", "true"),
         ("on_disk", if args.on_disk { "true" } else { "false" }),
         ("service_name", args.service_name.as_deref().unwrap_or_default()),
         ("server_id", args.server_id.as_deref().unwrap_or_default()),
