@@ -68,6 +68,8 @@ struct Agent {
     store: Store,
     /// The connected server. A new server must first pass a read barrier.
     session: Option<usize>,
+    /// The server of the last session or attempt. As the real agent does, this one tries the others before it again.
+    left: usize,
     /// When a leader last took a report of that server, ms.
     reported_at_ms: u64,
     /// A delayed desired set.
@@ -78,7 +80,17 @@ struct Agent {
 pub(crate) async fn run(world: Arc<World>, number: usize) {
     let (id, draws) = (NodeId(world.mint()), Draws::new(world.draw()));
     let store = Store::default();
-    let mut agent = Agent { world, number, id, draws, store, session: None, reported_at_ms: 0, late: None };
+    let mut agent = Agent {
+        world,
+        number,
+        id,
+        draws,
+        store,
+        session: None,
+        left: number % SERVERS,
+        reported_at_ms: 0,
+        late: None,
+    };
     agent.register().await;
     loop {
         tokio::time::sleep(Duration::from_millis(PERIOD_MS)).await;
@@ -161,8 +173,9 @@ impl Agent {
         let calm = self.world.calm.load(std::sync::atomic::Ordering::Acquire);
         let (server, fresh) = match self.session.filter(|_| calm || self.draws.below(12) > 0) {
             Some(server) => (server, false),
-            None => (self.any_server(), true),
+            None => ((self.left + 1) % SERVERS, true),
         };
+        self.left = server;
         let up = self.world.up(server)?;
         let state = match fresh {
             true => self.world.read_at(server, &up).await?,

@@ -160,7 +160,11 @@ async fn run_tenure(context: &LeaderContext, tenure: u64) {
     }
 }
 
-async fn carry_out(context: &LeaderContext, Order { command, topic }: Order) -> Finished {
+async fn carry_out(context: &LeaderContext, order: Order) -> Finished {
+    if order.needs_confirmation() && context.raft.read_barrier().await.is_err() {
+        return Finished::Order(order.topic);
+    }
+    let Order { command, topic } = order;
     if let Command::SetNodeStatus { node_id, status, .. } = &command {
         context.world.note(|| format!("node {node_id} is {}", status.as_str()));
         context.world.fault(|faults| faults.nodes_down += u64::from(*status == NodeStatus::Down));

@@ -18,6 +18,8 @@ use crate::world::{CLIENTS, SERVERS, World};
 const SETTLE: Duration = Duration::from_secs(120);
 /// Overall limit. A leader whose clock was an hour ahead can delay an evaluation by that long.
 const SETTLE_MAX: Duration = Duration::from_secs(2 * 3_600);
+/// A connection that has died in silence is not healed, and a server may take this long to replace it.
+const SILENCE_MAX: Duration = Duration::from_secs(16);
 const POLL_INTERVAL: Duration = Duration::from_millis(400);
 
 /// Heals, waits, checks.
@@ -47,7 +49,7 @@ pub(crate) async fn run(world: &Arc<World>) {
             world.compare(server, &up.raft.state());
         }
     }
-    final_reads(world).await;
+    final_reads(world, healed + SILENCE_MAX).await;
     let verdict = world.history.lock().check();
     for (promise, times) in verdict.checked {
         world.checked(promise, times);
@@ -139,14 +141,20 @@ fn jobs_unsettled(world: &World, state: &State) -> Option<String> {
     None
 }
 
-/// Checks `Durability` with a consistent read of every register at every server.
-async fn final_reads(world: &Arc<World>) {
+/// Checks `Durability` with a consistent read of every register at every server. A read that fails is sent once
+/// more when all are `connected`.
+async fn final_reads(world: &Arc<World>, connected: tokio::time::Instant) {
     let jobs = (0..JOBS).map(|number| job_key(number).to_string());
     let registers: Vec<String> = jobs.chain((0..2).map(|number| format!("v/{number}"))).collect();
     for server in 0..SERVERS {
         let Some(up) = world.up(server) else { continue };
         let called = world.history.lock().tick();
-        let Some(state) = world.read_at(server, &up).await else {
+        let mut read = world.read_at(server, &up).await;
+        if read.is_none() {
+            tokio::time::sleep_until(connected).await;
+            read = world.read_at(server, &up).await;
+        }
+        let Some(state) = read else {
             return world.break_promise(
                 Promise::Durability,
                 format!("s{server} answers no read after all faults were healed"),

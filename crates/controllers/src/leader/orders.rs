@@ -25,6 +25,14 @@ pub struct Order {
     pub topic: Option<Topic>,
 }
 
+impl Order {
+    /// Whether a majority has to confirm this leader first. One that hears no other server hears no node either, and its
+    /// command could still reach their logs and be committed by the next leader.
+    pub fn needs_confirmation(&self) -> bool {
+        matches!(self.command, Command::SetNodeStatus { .. })
+    }
+}
+
 /// A subject that has at most one order under way, so that slow commits do not make more commands.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Topic {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use controllers::leader::Order;
 use model::NodeStatus;
 use state::{Command, JobOperation, Operation, Outcome, Refusal, State};
 
@@ -13,18 +14,21 @@ use crate::{App, CommandError};
 const CONFIRM_LIMIT: Duration = Duration::from_millis(1_500);
 const BUSY_PAUSE: Duration = Duration::from_millis(100);
 
-/// Tries again only while the queue is full. After any other failure, a controller asks again or a new leader does.
-pub(super) async fn commit(app: &App, command: Command) {
-    let mut _timing = None;
-    if let Command::SetNodeStatus { status, .. } = &command {
-        // Without a majority, the command could wait in the log and commit when it is outdated.
+pub(super) async fn carry_out(app: &App, order: Order) {
+    if order.needs_confirmation() {
         let confirmed =
             tokio::time::timeout(app.raft.stretched(CONFIRM_LIMIT), app.raft.read_barrier()).await;
         if !matches!(confirmed, Ok(Ok(_))) {
             return;
         }
-        _timing = (*status == NodeStatus::Down).then(|| timers::NODE_DOWN.start());
     }
+    let marks_down = matches!(order.command, Command::SetNodeStatus { status: NodeStatus::Down, .. });
+    let _timing = marks_down.then(|| timers::NODE_DOWN.start());
+    commit(app, order.command).await;
+}
+
+/// Tries again only while the queue is full. After any other failure, a controller asks again or a new leader does.
+pub(super) async fn commit(app: &App, command: Command) {
     loop {
         match app.propose(command.clone()).await {
             Ok(committed) => return log(&app.state(), &command, &committed.outcome),

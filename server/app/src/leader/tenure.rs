@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use controllers::leader::{Assignment, Leader, Now, Order, Settings, Topic, Verdict};
+use controllers::leader::{Assignment, Leader, Now, Settings, Topic, Verdict};
 use futures::future::{BoxFuture, FutureExt};
 use runtime::Ticks;
 use runtime::task::restarting;
@@ -212,10 +212,10 @@ impl<'a> Tenure<'a> {
 
     fn start_work(&mut self, state: &State) {
         let now = now(self.app);
-        for Order { command, topic } in self.leader.take_orders(state, now) {
-            let app = self.app.clone();
+        for order in self.leader.take_orders(state, now) {
+            let (app, topic) = (self.app.clone(), order.topic.clone());
             self.work.spawn(
-                async move { orders::commit(&app, command).map(|()| Finished::Order(topic)).await }.boxed(),
+                async move { orders::carry_out(&app, order).map(|()| Finished::Order(topic)).await }.boxed(),
             );
         }
         let workers = self.app.leader.workers.borrow();
