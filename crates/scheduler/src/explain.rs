@@ -122,8 +122,9 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
         (choice.is_some(), choice.and_then(|choice| quota_rule(state, job, group, &choice.given)));
     let best =
         stack.placed().filter(|_| over_quota.is_none()).map(|metric| metric.scores).unwrap_or_default();
+    let allowed = || open().filter(|(node, _)| !stack.is_excluded_by_siblings(*node));
+    let nearest = if found { Vec::new() } else { nearest(state, group, allowed()) };
     let room = stack.leave_group().unwrap_or_default();
-    let nearest = if found { Vec::new() } else { nearest(state, group, open()) };
     funnel.by_count(&room.constraint_filtered, &told);
     funnel.by_count(&room.dimension_exhausted, &BTreeMap::new());
     if let Some(rule) = over_quota {

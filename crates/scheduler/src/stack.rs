@@ -135,6 +135,11 @@ impl<'a> Stack<'a> {
         self.current.as_ref().is_some_and(|current| current.is_candidate(&self.cluster, node))
     }
 
+    /// Whether `distinct_hosts` or `distinct_property` keeps the present group from the node.
+    pub(crate) fn is_excluded_by_siblings(&self, node: NodeId) -> bool {
+        self.current.as_ref().is_some_and(|current| current.is_excluded_by_siblings(&self.cluster, node))
+    }
+
     pub(crate) fn job(&self) -> &'a Job {
         self.cluster.job()
     }

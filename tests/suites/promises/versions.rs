@@ -29,6 +29,16 @@ async fn counts_push_no_release_out_and_a_revert_goes_back_one_release_with_the_
 }
 
 #[tokio::test]
+async fn a_revert_keeps_the_count_within_the_limits_of_the_earlier_release() {
+    let site = Site::start(0).await;
+    let web = service("web").with(update("max_parallel = 0"));
+    site.run(&web.with("scaling {\n max = 3\n }")).await;
+    site.run(&web.changed().count(8)).await;
+    site.prints("job revert -detach web", 0, "").await;
+    assert_eq!(site.get("/v1/job/web").await["TaskGroups"][0]["Count"], 3);
+}
+
+#[tokio::test]
 async fn derived_versions_have_the_right_source_and_no_tag() {
     let site = Site::start(1).await;
     let web = service("web").with(update("auto_revert = true")).with(NO_RESTART).with(NEVER);

@@ -42,6 +42,10 @@ impl<'a> GroupPlacement<'a> {
         self.nodes.find(cluster, node).is_some()
     }
 
+    pub(super) fn is_excluded_by_siblings(&self, cluster: &ClusterView<'a>, node: NodeId) -> bool {
+        self.nodes.find(cluster, node).is_some_and(|at| self.nodes.excluded_by_siblings(at))
+    }
+
     pub(super) fn metrics(&mut self) -> &mut GroupMetrics {
         &mut self.metrics
     }

@@ -92,6 +92,16 @@ fn a_system_job_is_told_which_node_lacks_room() {
 }
 
 #[test]
+fn a_node_that_distinct_hosts_excludes_is_not_said_to_lack_room() {
+    let mut cluster = Cluster::with_one_node();
+    let group = json!({"Name": "g", "Count": 2, "Tasks": [{"Name": "t", "Driver": "raw_exec"}]});
+    let apart = json!({"ID": "apart", "Constraints": [{"Operand": "distinct_hosts"}], "TaskGroups": [group]});
+    let key = cluster.register(job(&apart).unwrap());
+    let group = scheduler::explain::explain(&cluster.state, cluster.state.job(&key).unwrap()).remove(0);
+    assert!(group.nearest.is_empty() && group.rules.last().unwrap().rule == "distinct_hosts", "{group:?}");
+}
+
+#[test]
 fn the_autoscaler_does_not_run_finished_work_again() {
     let mut cluster = Cluster::with_one_node();
     let mut load = batch("load", &[]);
