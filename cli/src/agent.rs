@@ -45,6 +45,9 @@ use transport::Transport;
 pub(crate) async fn run(args: &AgentArgs) -> u8 {
     let console = Console::plain();
     client_agent::raise_open_files();
+    if let Err(error) = demo::end_with_the_demo() {
+        console.error(format!("==> This agent may outlive its demo: {error}"));
+    }
     match until_ended(args, console).await {
         Ok(()) => 0,
         Err(error) => {

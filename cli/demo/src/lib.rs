@@ -17,6 +17,7 @@ mod tables;
 mod update;
 
 pub use command::command;
+pub use process::end_with_the_demo;
 
 use crate::command::DemoArgs;
 use api::explain::JobExplanation;

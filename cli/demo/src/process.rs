@@ -9,6 +9,8 @@ use std::process::Stdio;
 use std::time::Duration;
 use tokio::process::{Child, Command};
 
+/// Holds the demo's process id in the environment of its agents.
+const DEMO_PID: &str = "DROVER_DEMO_PID";
 /// Name of an agent's configuration in its directory.
 const CONFIG: &str = "agent.json";
 const LOG: &str = "agent.log";
@@ -83,12 +85,24 @@ impl Process {
     }
 }
 
+/// Makes an agent that a demo has started end with that demo, also after `kill -9`. Does nothing in any other agent.
+///
+/// # Errors
+/// The kernel refuses the request.
+pub fn end_with_the_demo() -> io::Result<()> {
+    if std::env::var(DEMO_PID).is_ok_and(|pid| pid == Pid::parent().to_string()) {
+        nix::sys::prctl::set_pdeathsig(Signal::SIGTERM)?;
+    }
+    Ok(())
+}
+
 fn spawn(dir: &std::path::Path) -> io::Result<Child> {
     let log = File::options().create(true).append(true).open(dir.join(LOG))?;
     Command::new(std::env::current_exe()?)
         .arg("agent")
         .arg("-config")
         .arg(dir.join(CONFIG))
+        .env(DEMO_PID, Pid::this().to_string())
         .stdin(Stdio::null())
         .stdout(log.try_clone()?)
         .stderr(log)

@@ -3,7 +3,27 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
+use tests::eventually::eventually;
+
 use crate::commands::agent::{Done, drover};
+
+/// The command line of a process that names `dir`.
+fn process_in(dir: &std::path::Path) -> Option<String> {
+    let processes = std::fs::read_dir("/proc").unwrap().flatten();
+    let mut commands =
+        processes.filter_map(|process| std::fs::read_to_string(process.path().join("cmdline")).ok());
+    commands.find(|command| command.contains(dir.to_str().unwrap()))
+}
+
+#[tokio::test]
+async fn a_killed_demo_leaves_no_process() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut demo = drover(dir.path()).arg("demo").stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(demo.stdout.take().unwrap()).lines().map_while(Result::ok);
+    assert!(lines.any(|line| line.contains("demo-service is healthy")) && process_in(dir.path()).is_some());
+    demo.kill().and_then(|()| demo.wait()).unwrap();
+    eventually("the end of all agents and tasks", async || process_in(dir.path()).map_or(Ok(()), Err)).await;
+}
 
 #[test]
 fn the_demo_exits_and_cleans_up() {
@@ -49,10 +69,7 @@ fn tasks_of_a_killed_agent_end_even_if_a_build_has_replaced_the_program() {
     assert!(lines.any(|line| line.starts_with("Ending the cluster")));
     run(&format!("kill -INT {}", demo.id()));
     assert!(demo.wait().unwrap().success());
-    let processes = std::fs::read_dir("/proc").unwrap().flatten();
-    let mut commands =
-        processes.filter_map(|process| std::fs::read_to_string(process.path().join("cmdline")).ok());
-    assert_eq!(commands.find(|command| command.contains(dir.path().to_str().unwrap())), None);
+    assert_eq!(process_in(dir.path()), None);
 }
 
 #[test]
