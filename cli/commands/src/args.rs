@@ -106,11 +106,11 @@ fn missing_subcommand(root: &Command, group: &Found<'_>) -> Refusal {
 }
 
 fn parse_flags(found: &Found<'_>) -> Result<Line, Refusal> {
-    // A help flag also counts after arguments, but not after `--`.
-    if found.rest.iter().take_while(|word| *word != "--").any(|word| is_help(word)) {
+    let line = go_flags::split(found);
+    if go_flags::own_words(found, line.as_ref().ok()).any(|word| is_help(word)) {
         return Err(Refusal::help(help::text(found), 0));
     }
-    let line = go_flags::split(found)?;
+    let line = line?;
     let order = go_flags::check_order(found, &line);
     for rule in &found.command.arity {
         // Nomad counts a late flag as an argument, and scripts get what Nomad prints.
@@ -132,4 +132,26 @@ fn is_help(word: &str) -> bool {
 pub(crate) fn parsed<A: Flags>(line: &str) -> A {
     let words = line.split_whitespace().map(|word| OsString::from(if word == "''" { "" } else { word }));
     parse(&crate::command::root(Default::default()), words).expect(line).line.read()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_help_flag_counts_unless_it_is_a_value_or_belongs_to_another_program() {
+        let root = crate::command::root(Default::default());
+        for (line, is_help) in [
+            ("job status -h", true),
+            ("job status web -help", true),
+            ("job status -unknown -h", true),
+            ("alloc exec -h", true),
+            ("job status -- -h", false),
+            ("alloc exec abcd df -h", false),
+            ("var lock path psql -h host", false),
+            ("namespace apply -description -h team", false),
+        ] {
+            assert_eq!(parse(&root, line.split(' ').map(OsString::from)).is_err(), is_help, "{line}");
+        }
+    }
 }

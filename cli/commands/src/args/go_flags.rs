@@ -76,11 +76,25 @@ pub(super) fn split(found: &Found<'_>) -> Result<Line, Refusal> {
     Ok(line)
 }
 
+/// The words that may ask for help: all before `--`, but of a `line` that could be split only the arguments, and none
+/// that belong to another program.
+pub(super) fn own_words<'a>(found: &'a Found<'_>, line: Option<&Line>) -> impl Iterator<Item = &'a String> {
+    let first = match line {
+        Some(_) if passes_words_on(found) => found.rest.len(),
+        Some(line) => found.rest.len() - line.arguments.len(),
+        None => 0,
+    };
+    found.rest.iter().take_while(|word| *word != "--").skip(first)
+}
+
+fn passes_words_on(found: &Found<'_>) -> bool {
+    found.path.last().is_some_and(|name| PASS_WORDS_ON.contains(name))
+}
+
 /// Refuses one of the command's flags after an argument. Go takes it for another argument, so that `job stop web -purge`
 /// would stop the job without purging it.
 pub(super) fn check_order(found: &Found<'_>, line: &Line) -> Result<(), Refusal> {
-    let passes_on = found.path.last().is_some_and(|name| PASS_WORDS_ON.contains(name));
-    if passes_on || found.rest.iter().any(|word| word == "--") {
+    if passes_words_on(found) || found.rest.iter().any(|word| word == "--") {
         return Ok(());
     }
     let is_flag = |word: &&String| {
