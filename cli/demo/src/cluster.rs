@@ -83,11 +83,18 @@ impl Cluster {
         let (server, address) = overview.contact()?;
         let address = format!("http://{address}");
         let program = program();
+        // The user's shell may be set up for another cluster.
+        let mut flags = format!("-address {address}");
+        for (variable, flag) in
+            [("NOMAD_NAMESPACE", " -namespace default"), ("NOMAD_REGION", " -region global")]
+        {
+            flags.extend(std::env::var_os(variable).map(|_| flag));
+        }
         let mut hints = vec![
-            format!("{program} job status -address {address} {}", super::jobs::SERVICE),
-            format!("{program} alloc logs -address {address} -f -job {}", super::jobs::SERVICE),
-            format!("{program} node status -address {address}"),
-            format!("{program} server members -address {address}"),
+            format!("{program} job status {flags} {}", super::jobs::SERVICE),
+            format!("{program} alloc logs {flags} -f -job {}", super::jobs::SERVICE),
+            format!("{program} node status {flags}"),
+            format!("{program} server members {flags}"),
             format!("curl -s '{address}/v1/jobs?pretty'"),
         ];
         // Suggest killing only processes that the cluster can still afford to lose.

@@ -79,10 +79,10 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
     status
 }
 
-/// Ctrl-C, SIGTERM and a closed terminal end the demo. Further signals do nothing, because the agents would stay, and
+/// Ctrl-C, SIGTERM, SIGQUIT and a closed terminal end the demo. Further signals do nothing, because the agents would stay, and
 /// the wait for them has its own limit.
 fn end_on_signals(shutdown: &Shutdown) -> std::io::Result<()> {
-    for kind in [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()] {
+    for kind in [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup(), SignalKind::quit()] {
         let (mut signals, shutdown) = (signal(kind)?, shutdown.clone());
         runtime::task::spawn(async move {
             signals.recv().await;
@@ -108,7 +108,9 @@ async fn show(cluster: &mut Cluster, mut screen: Screen, exit: bool) -> Result<(
     let late = format!("The cluster did not become ready within {} s.", LIMIT.as_secs());
     let ready = tokio::time::timeout(LIMIT, settled).await.map_err(|_| Failure::new(late))?;
     if let Some(name) = ready.ended_agent() {
-        return Err(Failure::new(format!("{name} could not start. The end of its log says why.")));
+        let dir = display.cluster.dir().display();
+        let why = format!("The end of its log says why. If that is empty, the disk of {dir} is full.");
+        return Err(Failure::new(format!("{name} could not start. {why}")));
     }
     display.screen.say(&format!("{} leads, and both nodes are ready.", ready.leader().unwrap_or_default()));
     let client = register(&ready, &mut display.screen, exit).await?;

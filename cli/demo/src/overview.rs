@@ -55,8 +55,8 @@ impl Overview {
                 pid: process.pid(),
                 ..ServerView::default()
             };
-            if view.pid.is_some()
-                && let Ok(client) = ApiClient::at(&process.http)
+            // The user may have started a killed server again.
+            if let Ok(client) = ApiClient::at(&process.http)
                 && let Some(own) = ask::<serde_json::Value>(&client, "/v1/agent/self").await
             {
                 view.answers = true;

@@ -6,7 +6,7 @@
 //! `chaos --bugs` plants each bug in turn and exits with 1 if one is not found. It needs a build of the whole workspace
 //! or the `planted` feature.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -138,6 +138,14 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
         arguments.faults.is_empty() || arguments.level == Level::Containers,
         "--faults needs --level containers"
     );
+    if let Some(path) = &arguments.report {
+        let in_a_directory = std::path::absolute(path)?.parent().is_some_and(Path::is_dir);
+        ensure!(
+            in_a_directory && !path.is_dir(),
+            "--report needs a file in a directory, not {}",
+            path.display()
+        );
+    }
     if arguments.check_options {
         return Ok(ExitCode::SUCCESS);
     }
@@ -191,7 +199,8 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
         println!("{failure}");
     }
     if let Some(path) = &arguments.report {
-        std::fs::write(path, report(level, &all, &failed))?;
+        std::fs::write(path, report(level, &all, &failed))
+            .with_context(|| format!("cannot write {}", path.display()))?;
         println!("\nThe whole report is in {}", path.display());
     }
     Ok(if failed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })

@@ -13,7 +13,8 @@ impl Overview {
         for (name, _) in servers.chain(&self.clients).filter(|(_, pid)| pid.is_none()) {
             facts.insert(format!("agent {name}"), format!("{name} has stopped."));
         }
-        if self.servers.iter().filter(|server| server.pid.is_some()).count() <= SERVERS / 2 {
+        if self.servers.iter().filter(|server| server.pid.is_some() || server.answers).count() <= SERVERS / 2
+        {
             facts.insert("leader".to_owned(), "Too few servers are left to elect a leader.".to_owned());
         } else if let Some(leader) = self.leader() {
             facts.insert("leader".to_owned(), format!("{leader} leads."));
