@@ -2,7 +2,7 @@
 
 use crate::args::{ByteTailFlags, General, JobSelector};
 use crate::command::shared::alloc_target::Target;
-use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail};
+use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail, last_lines};
 use crate::command::shared::usage_error;
 use crate::console::{Console, Failure, client};
 use crate::definition::Command;
@@ -128,16 +128,12 @@ impl Files<'_> {
         let offset = offset.to_string();
         let query = [("path", self.path), ("offset", &offset), ("origin", origin), ("follow", "true")];
         let mut frames = self.client.frames(&url, &query).await.map_err(|e| read_error(&e))?;
-        let mut tail = (lines > 0).then(|| Tail::of(lines));
+        if lines > 0 {
+            frames = last_lines(frames, lines, true).await;
+        }
         while let Some(frame) = frames.next().await {
             let frame = frame.map_err(|e| read_error(&e))?;
-            match tail.take() {
-                Some(mut first) => {
-                    first.push(&frame.data);
-                    self.console.write(&first.into_bytes());
-                }
-                None => self.console.write(&frame.data),
-            }
+            self.console.write(&frame.data);
             if !frame.event.is_empty() {
                 self.console.error(format!("{}: {:?}", crate::args::PROGRAM, frame.event));
             }

@@ -2,7 +2,7 @@
 
 use crate::args::{ByteTailFlags, General, JobSelector};
 use crate::command::shared::alloc_target::{Target, only_task};
-use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail};
+use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, last_lines};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
@@ -119,23 +119,11 @@ async fn follow(reading: &Reading<'_>, stream: Stream, args: &AllocLogs) -> Resu
     ];
     let path = format!("/v1/client/fs/logs/{}", path_segment(reading.id));
     let mut frames = reading.client.frames(&path, &query).await.map_err(|e| failed(&e))?;
-    // When following, existing content arrives as the first chunk. Only that chunk is cut to the last lines.
-    let mut tail = lines.map(|lines| Tail::new(usize::try_from(lines).unwrap_or(usize::MAX)));
-    while let Some(frame) = frames.next().await {
-        let chunk = frame.map_err(|e| failed(&e))?.data;
-        match &mut tail {
-            Some(held) if !part.f => held.push(&chunk),
-            Some(held) => {
-                held.push(&chunk);
-                let first = std::mem::replace(held, Tail::new(0)).into_bytes();
-                tail = None;
-                reading.print(stream, &first);
-            }
-            None => reading.print(stream, &chunk),
-        }
+    if let Some(lines) = lines {
+        frames = last_lines(frames, lines, part.f).await;
     }
-    if let Some(held) = tail {
-        reading.print(stream, &held.into_bytes());
+    while let Some(frame) = frames.next().await {
+        reading.print(stream, &frame.map_err(|e| failed(&e))?.data);
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use crate::args::{General, TailFlags};
 use crate::command::shared::alloc_target::{fetch_alloc, tasks};
-use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail};
+use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, last_lines};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
@@ -121,23 +121,12 @@ impl Source {
         ];
         let path = format!("/v1/client/fs/logs/{}", path_segment(&self.alloc));
         let mut frames = client.frames(&path, &query).await.map_err(|e| failed(&e))?;
-        let mut tail = args.part.tail.then(|| Tail::of(lines));
+        if args.part.tail {
+            frames = last_lines(frames, lines, args.part.f).await;
+        }
         let mut text = Prefixed::new(&self.prefix);
         while let Some(frame) = frames.next().await {
-            let chunk = frame.map_err(|e| failed(&e))?.data;
-            match &mut tail {
-                Some(held) => held.push(&chunk),
-                None => console.write(&text.push(&chunk)),
-            }
-            // Existing content arrives as the first chunk.
-            if args.part.f
-                && let Some(held) = tail.take()
-            {
-                console.write(&text.push(&held.into_bytes()));
-            }
-        }
-        if let Some(held) = tail {
-            console.write(&text.push(&held.into_bytes()));
+            console.write(&text.push(&frame.map_err(|e| failed(&e))?.data));
         }
         console.write(&text.end());
         Ok(())
