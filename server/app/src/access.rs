@@ -65,9 +65,15 @@ impl Access<'_> {
         let decide = |request: &Request| rule.decide(&self.app.state(), &request.caller, request, subject);
         let mut verdict = decide(request);
         // A follower may not have the policy or the object yet.
-        if verdict != Verdict::Allowed && !self.app.leads() && Box::pin(self.catch_up()).await.is_ok() {
-            request.caller = self.resolve(request.secret())?;
-            verdict = decide(request);
+        if verdict != Verdict::Allowed && !self.app.leads() {
+            match Box::pin(self.catch_up()).await {
+                Ok(()) => {
+                    request.caller = self.resolve(request.secret())?;
+                    verdict = decide(request);
+                }
+                Err(Denial::Behind) => return Err(Denial::Behind),
+                Err(_) => {}
+            }
         }
         if verdict == Verdict::Denied { Err(Denial::Forbidden) } else { Ok(verdict) }
     }

@@ -53,6 +53,7 @@ mod whatif;
 pub mod workers;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use raft::{Committed, Leadership, ProposeError, Raft};
 use runtime::{Clock, Metrics, Mint};
@@ -209,6 +210,15 @@ impl App {
     /// True while this server leads and has caught up.
     pub fn leads(&self) -> bool {
         self.leadership.borrow().is_leader
+    }
+
+    /// Waits until this server has applied every acknowledged write, for a request that the leader could answer too.
+    ///
+    /// # Errors
+    /// [`raft::ReadError::Behind`] if this is a follower that would need more than two seconds for that.
+    pub async fn catch_up(&self) -> Result<u64, raft::ReadError> {
+        let patience = if self.leads() { Duration::MAX } else { Duration::from_secs(2) };
+        self.raft.read_barrier_within(patience).await
     }
 
     pub fn acls_enabled(&self) -> bool {

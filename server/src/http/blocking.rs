@@ -97,9 +97,19 @@ async fn read_as<T>(
         ControlFlow::Break(response) => return Ok(response),
         ControlFlow::Continue(unchanged) => unchanged,
     };
-    let place = app.equal_queries.join(request);
+    let (place, mut leadership) = (app.equal_queries.join(request), app.leadership.clone());
+    leadership.mark_unchanged();
     loop {
-        app.tables.changed(tables, unchanged.tables_index, deadline).await;
+        tokio::select! {
+            () = app.tables.changed(tables, unchanged.tables_index, deadline) => {}
+            // A server that is cut off would see no change, and its caller should turn to another.
+            Ok(()) = leadership.changed(), if !options.stale => {
+                if app.known_leader().is_none() {
+                    Box::pin(barrier(app)).await?;
+                }
+                continue;
+            }
+        }
         let newest = app.state().index();
         let step = match Instant::now() < deadline {
             true => place.run_once(unchanged, newest, || run(false)).await,
@@ -116,11 +126,9 @@ async fn read_as<T>(
 /// Waits until this server has applied every acknowledged write. Retries for a while if there is no leader.
 /// A follower that is far behind returns [`ApiError::NotLeader`], on which the router passes the read to the leader.
 pub(super) async fn barrier(app: &HttpApp) -> Result<(), ApiError> {
-    const FOLLOWER_CATCHES_UP: Duration = Duration::from_secs(2);
     let deadline = Instant::now() + NO_LEADER_LIMIT;
     loop {
-        let catching_up = if app.leads() { Duration::MAX } else { FOLLOWER_CATCHES_UP };
-        match app.raft.read_barrier_within(catching_up).await {
+        match app.catch_up().await {
             Ok(_) => return Ok(()),
             Err(error) => {
                 let error = ApiError::from(error);

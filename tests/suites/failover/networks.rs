@@ -105,6 +105,10 @@ async fn a_node_leaves_a_leader_that_is_cut_off_and_a_followed_log_goes_on() {
     let mut followed = site.cluster.client().get(site.cluster.address(leader) + &logs).send().await.unwrap();
     assert_eq!(followed.chunk().await.unwrap().unwrap(), "hello\n");
 
+    let watch = site.cluster.address(leader) + "/v1/namespaces?index=1000000&wait=10m";
+    let watch = tokio::spawn(site.cluster.client().get(watch).send());
+    site.until(leader, "/v1/job/talker/allocations", runs).await;
+
     site.links.heal();
     site.links.cut(between(&[End::Server(leader)], &rest));
     site.until(leader, "/v1/agent/self", |own| own["stats"]["nomad"]["leader"] == "false").await;
@@ -115,6 +119,7 @@ async fn a_node_leaves_a_leader_that_is_cut_off_and_a_followed_log_goes_on() {
     let allocs = site.cluster.get(rest[0], "/v1/job/talker/allocations").await.unwrap();
     assert!(allocs[0]["ID"] == alloc && runs(&allocs) && allocs[1].is_null(), "{allocs}");
     assert_eq!(site.cluster.nodes_marked_down(), 0);
+    assert_eq!(watch.await.unwrap().unwrap().text().await.unwrap(), "No cluster leader");
     std::fs::write(moved, "").unwrap();
     assert_eq!(followed.chunk().await.unwrap().unwrap(), "again\n");
 }

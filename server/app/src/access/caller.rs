@@ -67,12 +67,15 @@ pub enum Denial {
     Invalid(&'static str),
     #[error("this server cannot confirm its tokens with a leader")]
     CutOff,
+    #[error("this server is still catching up with the leader")]
+    Behind,
 }
 
 impl From<Denial> for ApiError {
     fn from(denial: Denial) -> Self {
         match denial {
             Denial::CutOff => ApiError::NoLeader,
+            Denial::Behind => ApiError::NotLeader,
             _ => ApiError::Forbidden("Permission denied".to_owned()),
         }
     }

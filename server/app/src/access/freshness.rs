@@ -32,7 +32,10 @@ impl Access<'_> {
     /// Waits until this server has applied every acknowledged write.
     pub(super) async fn catch_up(self) -> Result<(), Denial> {
         let began_ms = self.app.now_ms();
-        self.app.raft.read_barrier().await.map_err(|_| Denial::CutOff)?;
+        self.app.catch_up().await.map_err(|error| match error {
+            raft::ReadError::Behind => Denial::Behind,
+            _ => Denial::CutOff,
+        })?;
         self.app.freshness.confirmed_ms.fetch_max(began_ms, Ordering::Relaxed);
         Ok(())
     }

@@ -30,7 +30,10 @@ pub(crate) async fn fs(
     id: &str,
 ) -> Result<Response, ApiError> {
     let answered = match FsRequest::read(what, id, |name| request.param(name)) {
-        Ok(_) => of_alloc(app, request, id).await.unwrap_or_else(ApiError::into_response),
+        Ok(_) => match of_alloc(app, request, id).await {
+            Err(ApiError::NotLeader) => return Err(ApiError::NotLeader),
+            answered => answered.unwrap_or_else(ApiError::into_response),
+        },
         Err(error) => {
             let status = StatusCode::from_u16(error.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
             Response::text(status, error.text)
@@ -245,6 +248,15 @@ pub(crate) async fn open_exec_stream(app: &Arc<HttpApp>, request: &Request) -> R
     if let Some(region) = destination::asked_for(app, request) {
         return app.open_stream_in_region(region, request).await;
     }
+    match (open_exec_stream_here(app, request).await, app.known_leader()) {
+        (Err(ApiError::NotLeader), Some(leader)) if request.hops == 0 => {
+            app::exec_stream::open_via_server(&app.peers, &leader.rpc_addr, request, 1).await
+        }
+        (opened, _) => opened,
+    }
+}
+
+async fn open_exec_stream_here(app: &Arc<HttpApp>, request: &Request) -> Result<ExecStream, ApiError> {
     let path = api::query::percent_decode(&request.path, false);
     let id = exec_alloc(&path).ok_or_else(|| ApiError::NotFound("resource not found".into()))?;
     let request = &mut request.clone();

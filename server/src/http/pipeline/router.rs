@@ -30,21 +30,35 @@ pub(crate) async fn dispatch(app: &Arc<HttpApp>, mut request: Request) -> Result
     if let Some(region) = destination::of(app, &request, &route).await? {
         return Box::pin(app.forward_to_region(&region, &request, route.row.changes(), None)).await;
     }
-    if app.acls_enabled() {
-        return guard::answer(app, &mut request, &route).await;
+    let answered = if app.acls_enabled() {
+        guard::answer(app, &mut request, &route).await
+    } else {
+        request.caller = Caller::UNCHECKED;
+        run(app, &request, &route).await
+    };
+    match answered {
+        // This server is too far behind to answer.
+        Err(ApiError::NotLeader) if request.hops == 0 && !is_about_this_agent(&route) => {
+            Box::pin(app.forward_to_leader(&request)).await
+        }
+        answered => answered,
     }
-    request.caller = Caller::UNCHECKED;
-    run(app, &request, &route).await
+}
+
+/// A request to a node that names no allocation may mean the client agent in this process.
+fn is_about_this_agent(route: &Route) -> bool {
+    match route.row.access {
+        Access::Read | Access::Write => false,
+        Access::Session => !route.row.path.contains(":alloc"),
+        Access::Local => true,
+    }
 }
 
 /// Answers a request that its caller may make.
 pub(super) async fn run(app: &Arc<HttpApp>, request: &Request, route: &Route) -> Result<Response, ApiError> {
     match route.row.access {
         Access::Write => write(app, request, route).await,
-        Access::Read | Access::Local | Access::Session => match route.answer(app, request).await {
-            Err(ApiError::NotLeader) if request.hops == 0 => Box::pin(app.forward_to_leader(request)).await,
-            answered => answered,
-        },
+        Access::Read | Access::Local | Access::Session => route.answer(app, request).await,
     }
 }
 

@@ -48,7 +48,7 @@ impl Viewer {
             Ok(_) if !self.app.acls_enabled() => Session::Open,
             Ok(_) if self.secret.is_empty() => Session::Anonymous,
             Ok(_) => Session::SignedIn,
-            Err(Denial::CutOff) => Session::Unconfirmed,
+            Err(Denial::CutOff | Denial::Behind) => Session::Unconfirmed,
             Err(_) => Session::Expired,
         };
         Rights { granted: caller.unwrap_or_default().rights, session }

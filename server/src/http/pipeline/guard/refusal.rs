@@ -24,6 +24,7 @@ pub(crate) fn log_refusal(request: &Request, denial: Denial) {
             name = request.caller.name(),
             "permission denied"
         ),
+        Denial::Behind => {}
         _ => tracing::warn!(method, path, reason = %denial, "refused a token"),
     }
 }
@@ -39,6 +40,7 @@ pub(super) fn answer(
     let denied = ApiError::from(denial).into_response();
     match (route.row.path, denial) {
         (_, Denial::CutOff) => Ok(denied),
+        (_, Denial::Behind) => Err(denial.into()),
         ("/v1/acl/token/self", Denial::Invalid(why)) => Err(ApiError::Server(why.to_owned())),
         ("/v1/agent/self" | "/v1/jobs/parse", Denial::Invalid(why)) => {
             Err(ApiError::Server(format!("ACL token not found or invalid workload identity: {why}")))
