@@ -60,9 +60,12 @@ async fn ask(inner: &Inner, peer: Member) -> u64 {
     let addr = peers.address_of(peer.id, &peer.rpc_addr);
     if let Ok(confirms) = call::<_, bool>(peers, &addr, peer.id, Method::Confirm, vote, LIMIT).await {
         peers.links.measured(peer.id, sent.elapsed());
-        peers
-            .links
-            .note(peer.id, |events| if confirms { &mut events.confirmed } else { &mut events.refused });
+        // An answer about an earlier vote says nothing about this one.
+        if inner.vote.get().unwrap_or_default() == vote {
+            peers
+                .links
+                .note(peer.id, |events| if confirms { &mut events.confirmed } else { &mut events.refused });
+        }
     }
     peer.id
 }
@@ -83,7 +86,12 @@ impl Term {
 
     fn check(&mut self, inner: &Inner, others: &[Member]) {
         let links = &inner.peers.links;
-        let confirms = |id| links.is_recent(id, links.events(id).confirmed.max(Some(self.listening_since)));
+        let confirms = |id| {
+            let Events { confirmed, refused, .. } = links.events(id);
+            let confirmed = confirmed.max(Some(self.listening_since));
+            // A refusal needs no waiting, which on a far link would use up the time that the nodes have to move.
+            refused <= confirmed && links.is_recent(id, confirmed)
+        };
         let with_me =
             others.iter().map(|peer| peer.id).filter(|id| confirms(*id)).chain([inner.me.id]).inserted();
         let voters = Voters::of(inner.core.metrics().borrow().membership_config.membership(), inner.me.id);
