@@ -32,7 +32,7 @@ pub use current::{current, is_broken, is_restarting, runs_everywhere, sort_livin
 pub use drivers::missing_drivers;
 pub use failure::{Failure, failures};
 pub use next_attempt::{NextAttempt, NoAttempt};
-pub use outcome::{failed_deployment, halted};
+pub use outcome::{failed_deployment, failed_evaluation, halted};
 pub use paced::{Notice, dependencies, paced};
 pub use volumes::volume_waits;
 pub use waiting::{awaits_promotion, deployment_wait, drain_waits};

@@ -48,6 +48,12 @@ async fn a_panic_in_the_scheduler_fails_only_its_evaluation() {
     let says_why =
         |own: &Value| own["Halted"].as_str().is_some_and(|why| why.contains("internal error (planted)"));
     until(&cluster, SERVER, "/v1/job/panic32/explain", says_why).await;
+    cluster
+        .put(SERVER, "/v1/job/panic32/scale", &serde_json::json!({"Count": 0, "Target": {"Group": "g"}}))
+        .await
+        .unwrap();
+    let is_told = |own: &Value| own["Waits"].to_string().contains("internal error (planted)");
+    until(&cluster, SERVER, "/v1/job/panic32/explain", is_told).await;
     next_job_runs(&cluster, "next").await;
 }
 

@@ -20,12 +20,8 @@ pub fn halted(state: &State, job: &Job) -> Option<String> {
     if job.launches_children() {
         return Some("The job launches other jobs and has no allocations of its own.".to_owned());
     }
-    let key = job.key();
-    let last =
-        state.evals_of_job(&key).max_by_key(|eval| (eval.modify_index, eval.status != EvalStatus::Failed));
-    if let Some(eval) = last.filter(|eval| eval.status == EvalStatus::Failed) {
-        let (id, why) = (eval.id.short(), &eval.status_description);
-        return Some(format!("Evaluation {id} has failed: {why}. `drover job eval` tries again."));
+    if let Some(why) = failed_evaluation(state, job) {
+        return Some(why);
     }
     if gate(state, job) >= Gate::Failed {
         return deployment_wait(state, job);
@@ -33,6 +29,16 @@ pub fn halted(state: &State, job: &Job) -> Option<String> {
     // An allocation of an older version is replaced by the update, whatever its own policy says.
     let mut present = failures(state, job).filter(|failure| failure.job_version == job.version);
     present.find(|failure| matches!(failure.next, NextAttempt::Never(_))).map(|failure| failure.reason())
+}
+
+/// Says why the job's last evaluation has failed, if it has. What it was made for has then not happened.
+pub fn failed_evaluation(state: &State, job: &Job) -> Option<String> {
+    let key = job.key();
+    let last =
+        state.evals_of_job(&key).max_by_key(|eval| (eval.modify_index, eval.status != EvalStatus::Failed));
+    let eval = last.filter(|eval| eval.status == EvalStatus::Failed)?;
+    let (id, why) = (eval.id.short(), &eval.status_description);
+    Some(format!("Evaluation {id} has failed: {why}. `drover job eval` tries again."))
 }
 
 /// The failed deployment of the present version or of the one before it, which `auto_revert` may have just replaced.

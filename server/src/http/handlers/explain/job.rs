@@ -24,6 +24,10 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         shown.summary = shown.summarize(if is_held { "The group has to wait." } else { &halted });
         shown
     });
+    let groups: Vec<_> = groups.collect();
+    // A summary names it only for a group that lacks allocations.
+    let failed_evaluation = explain::failed_evaluation(state, job)
+        .filter(|why| !groups.iter().any(|group| group.summary.contains(why)));
     let failed_deployment = explain::failed_deployment(state, job).map(|(own, failures)| FailedDeployment {
         failures: listed(failures.iter()),
         id: own.id.text(),
@@ -35,14 +39,19 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
     let paced = explain::paced(state, job).into_iter().map(|notice| notice.text);
     JobExplanation {
         failed_deployment,
-        groups: groups.collect(),
+        groups,
         halted,
         id: job.id.clone(),
         index: state.index(),
         namespace: job.namespace.clone(),
         status: job.reported_status().as_str().to_owned(),
         version: job.version,
-        waits: paced.chain(explain::deployment_wait(state, job)).chain(volumes).chain(drains).collect(),
+        waits: paced
+            .chain(failed_evaluation)
+            .chain(explain::deployment_wait(state, job))
+            .chain(volumes)
+            .chain(drains)
+            .collect(),
     }
 }
 
