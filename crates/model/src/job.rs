@@ -198,8 +198,10 @@ pub struct Job {
     pub stable: bool,
     /// Counts changes of the specification, from 0.
     pub version: u64,
-    /// True if this version differs from the one before it only in its counts, and so is no release.
+    /// True if this version only changes the counts of a release that is rolled out, and so is no release.
     pub only_counts: bool,
+    /// True if a deployment of this version has failed.
+    pub has_failed: bool,
     /// When it was registered, ns since 1970.
     pub submit_time_ns: i64,
     /// Index of the first registration. It identifies the job's incarnation: a job that is purged and registered again
@@ -279,6 +281,7 @@ impl Job {
             stable: false,
             version: 0,
             only_counts: false,
+            has_failed: false,
             submit_time_ns: 0,
             create_index: 0,
             modify_index: 0,

@@ -64,6 +64,8 @@ pub enum Rule {
     CountsAreNoReleases,
     /// A new version has no tag, and has a source only if that describes it. Before, it took over both.
     VersionsBorrowNothing,
+    /// A version stores that its deployment has failed. Before, only the deployment did.
+    VersionsRememberFailures,
 }
 
 impl Rule {
@@ -93,7 +95,9 @@ impl Rule {
             | FinishedSysbatchStaysDead
             | OpenVerdictsAreStored
             | LastCountStaysInEvents => FeatureLevel::PACING,
-            LeavingIsStored | CountsAreNoReleases | VersionsBorrowNothing => FeatureLevel::RELEASE_0_3,
+            LeavingIsStored | CountsAreNoReleases | VersionsBorrowNothing | VersionsRememberFailures => {
+                FeatureLevel::RELEASE_0_3
+            }
         }
     }
 }

@@ -70,7 +70,10 @@ impl Jobs<'_> {
         let mut version = request.job_version;
         if request.previous_release {
             let versions = state.job_versions(key);
-            let has_failed = |job: &Job| state.open_deployment(job).is_some_and(|own| !own.status.active());
+            // A version from before feature level 5 does not store it.
+            let has_failed = |job: &Job| {
+                job.has_failed || state.open_deployment(job).is_some_and(|own| !own.status.active())
+            };
             let is_bad = |job: &Job| {
                 let alike = || versions.iter().filter(|own| own.same_release(job));
                 alike().any(|own| has_failed(own)) && !alike().any(|own| own.stable)

@@ -1,6 +1,7 @@
 //! A job's history: releases stay in it, and each version has its own source and tag.
 
 use serde_json::Value;
+use tests::eventually::eventually;
 
 use crate::promises::counts::scale;
 use crate::promises::job_file::{NEVER, NO_RESTART, service, update};
@@ -36,6 +37,26 @@ async fn a_revert_keeps_the_count_within_the_limits_of_the_earlier_release() {
     site.run(&web.changed().count(8)).await;
     site.prints("job revert -detach web", 0, "").await;
     assert_eq!(site.get("/v1/job/web").await["TaskGroups"][0]["Count"], 3);
+}
+
+#[tokio::test]
+async fn a_revert_skips_a_failed_release_whose_deployment_is_collected() {
+    let site = Site::start(1).await;
+    let web = service("web").with(update("max_parallel = 1")).with(NO_RESTART).with(NEVER);
+    site.deploy(&web).await;
+    site.run(&web.runs("exit 1")).await;
+    site.until("web", "the failure", |web| web.deployment(1) == "failed").await;
+    site.deploy(&web.changed()).await;
+    eventually("the collection", async || {
+        site.prints("system gc", 0, "").await;
+        let left = site.get("/v1/job/web/deployments").await;
+        if left.as_array().unwrap().iter().any(|own| own["JobVersion"] == 1) { Err(left) } else { Ok(()) }
+    })
+    .await;
+    site.prints("job revert -detach web", 0, "").await;
+    let task = |job: &Value| job["TaskGroups"][0]["Tasks"][0].clone();
+    let all = versions(&site, "web").await;
+    assert_eq!(task(&all[0]), task(&all[3]));
 }
 
 #[tokio::test]

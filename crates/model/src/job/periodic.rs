@@ -112,6 +112,7 @@ impl Job {
             parent_id: self.id.clone(),
             version: 0,
             only_counts: false,
+            has_failed: false,
             version_tag: None,
             multiregion: None,
             rollout_id: RolloutId::NIL,

@@ -67,7 +67,7 @@ impl Tx<'_> {
             () if self.has_rule(Rule::CountsAreNoReleases) && stable.same_release(current) => {
                 Rollback::SameRelease(stable.version)
             }
-            () if self.state.only_scales(current) => return (None, None),
+            () if current.only_counts => return (None, None),
             () if self.forbids(target).is_some() => Rollback::Forbidden(target.version),
             () => return (Some(Arc::clone(target)), Some(Rollback::To(target.version))),
         };

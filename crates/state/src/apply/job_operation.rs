@@ -130,6 +130,8 @@ impl Tx<'_> {
             let mut job = Job {
                 version: job.version + 1,
                 stable: false,
+                has_failed: false,
+                only_counts: self.may_be_scaled(&job),
                 version_tag: None,
                 rollout_id: RolloutId::NIL,
                 submit_time_ns: self.now_ns,
@@ -141,7 +143,6 @@ impl Tx<'_> {
             if let Some(group) = job.task_groups.iter_mut().find(|own| own.name == group) {
                 group.count = count;
             }
-            job.only_counts = self.has_rule(Rule::CountsAreNoReleases);
             let starts = (!job.stop || self.has_rule(Rule::StopsAreVersions)) && !job.launches_children();
             self.put_job(job);
             self.keep_submission(key, None);

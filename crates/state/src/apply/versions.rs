@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use model::Job;
 use model::id::JobKey;
 use model::job::{JobSubmission, VersionTag};
+use model::{Deployment, Job};
 
 use super::Tx;
 use crate::Rule;
@@ -14,10 +14,33 @@ impl Tx<'_> {
     /// The value for [`Job::only_counts`] of a registered version.
     pub(super) fn changes_only_counts(&self, before: &Job, job: &Job) -> bool {
         let mut groups = before.task_groups.iter().zip(&job.task_groups);
-        self.has_rule(Rule::CountsAreNoReleases)
-            && before.stop == job.stop
+        before.stop == job.stop
             && groups.any(|(old, new)| old.count != new.count)
             && job.same_release(before)
+            && self.may_be_scaled(before)
+    }
+
+    /// False for a release that has not yet taken the place of a stable one. A new count then goes on with that release,
+    /// and can be reverted as it can.
+    pub(super) fn may_be_scaled(&self, job: &Job) -> bool {
+        let displaces = || {
+            let stable = self.state.job_versions(&job.key()).into_iter().find(|own| own.stable);
+            stable.is_some_and(|stable| !stable.same_release(job))
+        };
+        let runs_nothing = job.task_groups.iter().all(|group| group.count == 0);
+        self.has_rule(Rule::CountsAreNoReleases) && (job.only_counts || runs_nothing || !displaces())
+    }
+
+    /// Stores in a version that its deployment has failed, because a collection removes the deployment.
+    pub(super) fn mark_failed(&mut self, deployment: &Deployment) {
+        let job = self.state.job_version(
+            &deployment.job_key(),
+            deployment.job_create_index,
+            deployment.job_version,
+        );
+        if let Some(job) = job.filter(|_| self.has_rule(Rule::VersionsRememberFailures)) {
+            self.put_version(Job { has_failed: true, ..(**job).clone() });
+        }
     }
 
     /// The tag of a version that is made from `job`.

@@ -67,24 +67,11 @@ impl State {
             Some((_, true)) => Gate::Turn,
             _ if job.is_queued() => Gate::Queue,
             _ if job.holds(group) => Gate::Dependency,
-            Some((DeploymentStatus::Failed, _)) if self.only_scales(job) => Gate::Short,
+            Some((DeploymentStatus::Failed, _)) if job.only_counts => Gate::Short,
             Some((DeploymentStatus::Failed, _)) => Gate::Failed,
             Some((DeploymentStatus::Paused, _)) => Gate::Paused,
             _ if progress.is_some_and(GroupDeployment::awaits_promotion) => Gate::Canaries,
             _ => Gate::Open,
         }
-    }
-
-    /// True if the present version only changes the counts of a release that is rolled out. One without allocations
-    /// had nothing to roll out, and so never became stable.
-    pub(crate) fn only_scales(&self, job: &Job) -> bool {
-        let is_rolled_out = || {
-            let versions = self.job_versions(&job.key());
-            let (stable, release) =
-                (versions.iter().find(|own| own.stable), versions.iter().find(|own| !own.only_counts));
-            stable.is_some_and(|stable| stable.same_release(job))
-                || release.is_some_and(|release| release.task_groups.iter().all(|group| group.count == 0))
-        };
-        job.only_counts && is_rolled_out()
     }
 }
