@@ -82,6 +82,12 @@ impl Deployment {
         (self.job_create_index, self.job_version) == (job.create_index, job.version)
     }
 
+    /// True before its region's turn and before its canaries are promoted. Its version may still be given up, so what
+    /// is beyond that version's counts stays.
+    pub fn keeps_surplus(&self) -> bool {
+        self.awaits_turn || self.task_groups.values().any(GroupDeployment::awaits_promotion)
+    }
+
     /// The description with which the deployment begins to run.
     pub fn opening_description(&self) -> &'static str {
         let mut canarying = self.task_groups.values().filter(|group| group.desired_canaries > 0).peekable();

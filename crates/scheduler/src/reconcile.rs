@@ -106,11 +106,6 @@ impl GroupChanges {
         let timer = self.timers.entry(alloc.id).or_insert((at_ns, trigger));
         *timer = (at_ns, trigger).min(*timer);
     }
-
-    fn awaits_promotion(&self, deployment: Option<&Deployment>) -> bool {
-        self.canaries > 0
-            && !deployment.and_then(|own| own.task_groups.get(&self.name)).is_some_and(|own| own.promoted)
-    }
 }
 
 #[derive(Clone, Copy)]
@@ -152,6 +147,12 @@ impl<'a> ReconcileInput<'a> {
 
 /// Compares a job with its existing allocations.
 pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
+    let changes = compare(input, input.deployment.is_some_and(Deployment::keeps_surplus));
+    let begins_with_canaries = input.deployment.is_none() && changes.iter().any(|group| group.canaries > 0);
+    if begins_with_canaries { compare(input, true) } else { changes }
+}
+
+fn compare(input: &ReconcileInput<'_>, keeps_surplus: bool) -> Vec<GroupChanges> {
     let mut existing: BTreeMap<&str, Vec<&Arc<Allocation>>> = BTreeMap::new();
     for alloc in input.state.allocs_of_job(input.key) {
         existing.entry(&alloc.task_group).or_default().push(alloc);
@@ -173,7 +174,7 @@ pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
                 JobType::System | JobType::Sysbatch => {
                     kind::system::reconcile(input, rollout, &allocs, &mut staying)
                 }
-                _ => group::reconcile(input, rollout, &allocs, &mut staying, canaries_max),
+                _ => group::reconcile(input, rollout, &allocs, &mut staying, canaries_max, keeps_surplus),
             });
         }
     }
@@ -185,12 +186,9 @@ pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
         group.updates.stop = group.stops.len() as u64;
         changes.push(group);
     }
-    // A version takes nothing away before its region's turn, or before its canaries are promoted.
-    let waits = input.deployment.is_some_and(|deployment| deployment.awaits_turn)
-        || changes.iter().any(|group| group.awaits_promotion(input.deployment));
     for group in &mut changes {
         for alloc in std::mem::take(&mut group.surplus).into_iter().filter_map(|id| input.state.alloc(id)) {
-            if !waits || !input.may_run_on(alloc) {
+            if !keeps_surplus || !input.may_run_on(alloc) {
                 group.stop_needless(input, alloc, Leaving::NotNeeded);
             }
         }

@@ -75,7 +75,10 @@ impl World {
         }
         let distinct = |job: &&Job| job.task_groups[0].constraints.iter().any(|own| own.operand != "!=");
         let needs = |job: &Job| {
-            job.task_groups[0].count + job.task_groups[0].update.as_ref().map_or(0, |own| own.canary)
+            // What is beyond a lower count stays until the canaries are promoted.
+            let named = self.state.allocs_of_job(&job.key()).filter_map(|alloc| alloc.index()).max();
+            job.task_groups[0].count.max(named.map_or(0, |last| last as i64 + 1))
+                + job.task_groups[0].update.as_ref().map_or(0, |own| own.canary)
         };
         let counted = jobs.iter().filter(|job| matches!(job.kind, JobType::Service | JobType::Batch));
         for number in 0..counted.filter(distinct).map(needs).max().unwrap_or(0).max(1) {

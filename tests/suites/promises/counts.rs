@@ -23,6 +23,9 @@ async fn a_lower_count_that_comes_with_canaries_waits_for_their_promotion() {
     site.run(&web.count(1).runs("exit 1")).await;
     site.until("web", "the failure", |web| web.deployment(1) == "failed").await;
     assert_eq!(ids(site.evaluated("web").await.live()), before);
+    site.prints(&format!("alloc stop -detach {}", before[0]), 0, "").await;
+    let is_replaced = |web: &Seen| web.live_of(0).len() == 3 && ids(web.live_of(0)) != before;
+    let before = ids(site.until("web", "a replacement", is_replaced).await.live_of(0));
 
     site.run(&web.count(1).changed()).await;
     let seen = site.until("web", "a healthy canary", |web| web.healthy(2).len() == 1).await;
@@ -78,4 +81,16 @@ async fn a_release_that_began_without_allocations_is_scaled_like_any_other() {
     assert_eq!(site.get("/v1/job/web").await["Version"], 2);
     site.add_node("").await;
     site.until("web", "the second", |web| web.live_of(2).len() == 2).await;
+}
+
+#[tokio::test]
+async fn a_first_release_that_never_fitted_is_filled_after_a_new_count() {
+    let mut site = Site::start(1).await;
+    let rules = update(r#"max_parallel = 3, healthy_deadline = "4s", progress_deadline = "5s""#);
+    site.run(&service("web").count(3).with(rules).with(block("constraint", "distinct_hosts = true"))).await;
+    site.until("web", "the deadline", |web| web.deployment(0) == "failed").await;
+    scale(&site, "web", 2).await;
+    site.until("web", "the next deadline", |web| web.deployment(1) == "failed").await;
+    site.add_node("").await;
+    site.until("web", "the second", |web| web.live().len() == 2).await;
 }

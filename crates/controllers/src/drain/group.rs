@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::id::AllocId;
 use model::job::MigrateStrategy;
-use model::{Allocation, ClientStatus, Job, TaskGroup};
+use model::{Allocation, ClientStatus, Deployment, Job, TaskGroup};
 use sorting::Inserted;
 use state::State;
 
@@ -45,7 +45,7 @@ pub(super) fn leaving(
                 usize::from(replaces_healthy(state, alloc) || outlasts_healthy(state, alloc, &allocs));
         }
     }
-    let open = expected(state, job, group, &allocs).saturating_sub(filled(group, &allocs, &judged));
+    let open = open_slots(state, job, group, &allocs, &judged);
     let room = usize::try_from(migrate.max_parallel).unwrap_or(0).saturating_sub(open);
     let room_for_healthy = room.saturating_sub(unhealthy.len() + failed_moves);
     leaving.extend(unhealthy.into_iter().take(room).chain(healthy.into_iter().take(room_for_healthy)));
@@ -62,12 +62,16 @@ fn filled(group: &TaskGroup, allocs: &[&Allocation], judged: &BTreeSet<u64>) -> 
     judged.range(..count).count() + judged.range(count..).count().min(count as usize - taken.len())
 }
 
-/// How many allocations the group should have now. A deployment that waits or has failed places no new names.
-fn expected(state: &State, job: &Job, group: &TaskGroup, allocs: &[&Allocation]) -> usize {
-    let count = usize::try_from(group.count).unwrap_or(0);
-    if state.gate(job, group, state.open_deployment(job)).advances() {
-        return count;
-    }
+/// How many of the slots that the group should have now lack a judged allocation. A deployment that waits or has failed
+/// places no new names, and one that keeps the surplus replaces it too.
+fn open_slots(
+    state: &State,
+    job: &Job,
+    group: &TaskGroup,
+    allocs: &[&Allocation],
+    judged: &BTreeSet<u64>,
+) -> usize {
+    let (count, deployment) = (group.count.unsigned_abs(), state.open_deployment(job));
     let taken_away = |alloc: &Allocation| {
         alloc.desired_transition.should_migrate()
             || !matches!(
@@ -76,7 +80,18 @@ fn expected(state: &State, job: &Job, group: &TaskGroup, allocs: &[&Allocation])
             )
     };
     let placed = allocs.iter().filter(|alloc| !alloc.is_canary() && (!alloc.terminal() || taken_away(alloc)));
-    count.min(placed.map(|alloc| &alloc.name).inserted::<BTreeSet<_>>().len())
+    if deployment.is_some_and(Deployment::keeps_surplus) {
+        let is_kept = |alloc: &&&Allocation| {
+            alloc.index() < Some(count) || !alloc.terminal() || alloc.modify_index >= job.job_modify_index
+        };
+        let slots: BTreeSet<u64> = placed.filter(is_kept).filter_map(|alloc| alloc.index()).inserted();
+        return slots.difference(judged).count();
+    }
+    let expected = match state.gate(job, group, deployment).advances() {
+        true => count as usize,
+        false => (count as usize).min(placed.map(|alloc| &alloc.name).inserted::<BTreeSet<_>>().len()),
+    };
+    expected.saturating_sub(filled(group, allocs, judged))
 }
 
 /// True if the allocation has come back with its node, after a drain that still goes on has moved its healthy stand-in.

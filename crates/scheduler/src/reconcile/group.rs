@@ -6,7 +6,7 @@ mod sort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{AllocId, Allocation, Job, TaskGroup};
+use model::{AllocId, Allocation, ClientStatus, Job, TaskGroup};
 use sorting::SliceOrder;
 
 use super::canaries::{Difference, Outlook, Stage, calls_for_canaries};
@@ -37,22 +37,30 @@ pub(super) fn reconcile<'a>(
     allocs: &[&'a Arc<Allocation>],
     staying: &mut Staying<'a>,
     canaries_max: i64,
+    keeps_surplus: bool,
 ) -> GroupChanges {
     let (job, group) = (rollout.job, rollout.group);
     let changes = GroupChanges { total: group.count, ..GroupChanges::new(&group.name) };
     let trusted = allocs.iter().any(|alloc| alloc.is_of(job) && alloc.serves());
     let mut work =
         GroupReconciler { input: *input, job, group, rollout, changes, trusted, in_place: BTreeSet::new() };
-    let (occupants, canaries) = work.sort(allocs);
+    let (occupants, canaries, surplus) = work.sort(allocs, keeps_surplus);
     let (mut outdated, mut older) = work.compare_versions(&occupants, staying);
     let is_first = work.rollout.stage != Stage::Begun && !allocs.iter().any(|alloc| alloc.is_of(job));
     let has_work =
         group.count > 0 && (is_first || older.iter().any(|(_, outlook)| *outlook != Outlook::Gone));
-    // One that surges runs beside its slot, and takes it again if its replacement is lost.
-    let surging = allocs.iter().filter(|alloc| alloc.surges() && !alloc.terminal());
-    older.extend(
-        surging.filter(|own| needs_replacing(own, job, group)).map(|_| (Difference::Tasks, Outlook::Stays)),
-    );
+    // These have no slot below the count now, but may get one later.
+    let beside = allocs.iter().map(|own| &***own).filter(|own| {
+        (own.surges() || own.client_status == ClientStatus::Unknown && !own.next_allocation.is_nil())
+            && !own.terminal()
+    });
+    let beyond = surplus.values().filter_map(|occupant| occupant.outlook());
+    for (alloc, outlook) in beside.map(|alloc| (alloc, Outlook::Stays)).chain(beyond) {
+        older.extend(match () {
+            () if needs_replacing(alloc, job, group) => Some((Difference::Tasks, outlook)),
+            () => has_other_nodes(alloc, job, group).then_some((Difference::ThisNode, outlook)),
+        });
+    }
     let tries = older
         .iter()
         .any(|(difference, outlook)| calls_for_canaries(work.rollout.stage, *difference, *outlook));
@@ -72,6 +80,11 @@ pub(super) fn reconcile<'a>(
     for (index, alloc) in outdated {
         let update = work.update(index, alloc);
         work.changes.wanted.push(update);
+    }
+    // The surplus is replaced in its own version.
+    work.rollout.gate = work.rollout.gate.max(state::Gate::Canaries);
+    for (index, occupant) in surplus.into_iter().filter(|(_, own)| own.outlook().is_some()) {
+        work.tend(index, occupant, false);
     }
     // `tend` has counted those too that are updated in place.
     let updates = &mut work.changes.updates;

@@ -30,8 +30,9 @@ pub(super) enum Occupant<'a> {
 impl<'a> Occupant<'a> {
     pub(super) fn outlook(self) -> Option<(&'a Allocation, Outlook)> {
         Some(match self {
-            Occupant::Present(own) if own.desired_transition.should_migrate() => (own, Outlook::Ends),
-            Occupant::Awaited(own) if own.desired_transition.should_migrate() => (own, Outlook::Gone),
+            Occupant::Present(own) | Occupant::Awaited(own) if own.desired_transition.should_migrate() => {
+                (own, Outlook::Ends)
+            }
             Occupant::Present(own) | Occupant::Away(own, _) | Occupant::Awaited(own) => (own, Outlook::Stays),
             Occupant::Failed(own) => (own, Outlook::Ends),
             Occupant::Vacated(own) => (own, Outlook::Gone),

@@ -161,7 +161,9 @@ impl Checker {
         let Some(job) = state.job(&alloc.job_key()) else { return };
         let stopped =
             before.filter(|before| is_wanted(before) && alloc.desired_status == DesiredStatus::Stop);
-        if stopped.is_some_and(|before| self.only_an_update_stops(state, job, before)) {
+        // The old allocations that promoted canaries replace may be stopped after the success, which settles them too.
+        let is_settled = job.stable && state.open_deployment(job).is_none();
+        if !is_settled && stopped.is_some_and(|before| self.only_an_update_stops(state, job, before)) {
             self.availability.updated.entry(version(job)).or_default().insert(place(alloc));
         }
         let marked = Allocation::is_moving;

@@ -43,7 +43,13 @@ impl Checker {
             || alloc.desired_transition.migrate == Some(true) && !is_needless;
         if before.is_none() {
             self.convergence.owed.remove(&alloc.name);
-            if is_surplus(job, alloc) {
+            // Until a version may take something away, what is beyond its count is replaced like any other. Such a
+            // plan may be applied just after the promotion.
+            let waits = job.takes_turns()
+                || self
+                    .deployments_of(job)
+                    .any(|own| own.task_groups.values().any(|own| own.desired_canaries > 0));
+            if is_surplus(job, alloc) && (!waits || alloc.previous_allocation.is_nil()) {
                 self.broken("Convergence", "an allocation gets an index beyond the count", describe(alloc));
             }
         } else if taken_away && !is_surplus(job, alloc) && alloc.next_allocation.is_nil() {

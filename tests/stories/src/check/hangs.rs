@@ -82,7 +82,12 @@ impl Checker {
                     .any(|own| !own.previous_allocation.is_nil() && super::verdict(own) != Some(true));
             // A surge waits for room, and for a healthy replacement.
             let surges = allocs_of(state, job.key()).any(|own| own.surges() && is_wanted(own));
-            if whole && !may_wait && !surges {
+            // The group is larger than its count until the promotion, and the drain waits for room for all of it.
+            let lacks_surplus = is_blocked(state, job)
+                && self
+                    .deployments_of(job)
+                    .any(|own| own.task_groups.values().any(|own| own.desired_canaries > 0 && !own.promoted));
+            if whole && !may_wait && !surges && !lacks_surplus {
                 facts.push((STANDS, format!("{} v{} {running:?}", job.id, job.version)));
             }
         }

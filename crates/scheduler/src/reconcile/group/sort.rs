@@ -13,17 +13,23 @@ use super::GroupReconciler;
 use crate::reconcile::presence::Presence;
 use crate::reconcile::slot::{Occupant, Slot};
 
+type ByIndex<'a> = BTreeMap<u64, Occupant<'a>>;
+
 impl<'a> GroupReconciler<'a> {
-    /// Returns the occupant of each index below the count, and those of the canaries' slots, which are in addition.
+    /// Returns the occupant of each index below the count, those of the canaries' slots, which are in addition, and
+    /// those beyond the count if the group `keeps_surplus`.
     pub(super) fn sort(
         &mut self,
         allocs: &[&'a Arc<Allocation>],
-    ) -> (Vec<Occupant<'a>>, BTreeMap<u64, Occupant<'a>>) {
+        keeps_surplus: bool,
+    ) -> (Vec<Occupant<'a>>, ByIndex<'a>, ByIndex<'a>) {
         let mut slots: Vec<Slot<'a>> = (0..self.group.count).map(|_| Slot::default()).collect();
         let (mut canaries, mut beyond) = (BTreeMap::<u64, Slot<'a>>::new(), BTreeMap::<u64, Slot<'a>>::new());
         let (counts, is_promoted) = (self.earlier_counts(allocs), !self.rollout.awaits_promotion());
         for alloc in allocs.iter().map(|alloc| &***alloc) {
             let (index, presence) = (self.slot_of(alloc), self.changes.follow_node(&self.input, alloc));
+            let wanted_since =
+                counts.iter().find(|(_, count)| *count <= index).map_or(0, |(until, _)| *until);
             let ours = self.rollout.owns(alloc);
             // A purge stops everything, also if its evaluation was superseded by that of a new job with the same id.
             let purged = alloc.job_create_index != self.job.create_index;
@@ -34,16 +40,21 @@ impl<'a> GroupReconciler<'a> {
                     self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded);
                 }
             } else if let Some(slot) = slots.get_mut(index as usize) {
-                let unwanted = counts.iter().find(|(_, count)| *count <= index);
-                slot.add(self.job, alloc, presence, unwanted.map_or(0, |(until, _)| *until));
+                slot.add(self.job, alloc, presence, wanted_since);
+            } else if keeps_surplus {
+                beyond.entry(index).or_default().add(self.job, alloc, presence, wanted_since);
             } else if presence != Presence::Gone || alloc.is_of(self.job) && alloc.next_allocation.is_nil() {
                 beyond.entry(index).or_default().add(self.job, alloc, presence, 0);
             }
         }
-        self.keep_the_best(&mut slots, beyond.into_values().collect());
+        if !keeps_surplus {
+            self.keep_the_best(&mut slots, std::mem::take(&mut beyond).into_values().collect());
+        }
         let mut settle = |slot: Slot<'a>| slot.settle(&self.input, self.job, self.group, &mut self.changes);
         let occupants = slots.into_iter().map(&mut settle).collect();
-        (occupants, canaries.into_iter().map(|(index, slot)| (index, settle(slot))).inserted())
+        let [canaries, surplus] = [canaries, beyond]
+            .map(|own| own.into_iter().map(|(index, slot)| (index, settle(slot))).inserted());
+        (occupants, canaries, surplus)
     }
 
     /// An allocation with a name beyond the count belongs to the slot that its successor has got.
