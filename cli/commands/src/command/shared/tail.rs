@@ -1,7 +1,6 @@
 //! Keeps the last lines of a stream, for `-tail`.
 
 use std::collections::VecDeque;
-use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
@@ -9,8 +8,8 @@ use futures::stream::{self, BoxStream};
 use crate::frames::Frame;
 use crate::http::HttpError;
 
-/// A followed file has sent all that it had once no frame has come for this long.
-const PAUSE: Duration = Duration::from_millis(300);
+/// An agent fills its frames to this many bytes until it has reached the end of the file.
+const FULL_FRAME: usize = 64 << 10;
 
 /// Lines of `-tail` without `-n`.
 pub(crate) const TAIL_LINES: i64 = 10;
@@ -18,23 +17,20 @@ pub(crate) const TAIL_LINES: i64 = 10;
 /// Bytes read from the end for each line of `-tail`; a line is rarely longer.
 pub(crate) const BYTES_PER_LINE: i64 = 120;
 
-/// Cuts what a file had when it was opened to its last `lines` lines, and passes the rest on. The `frames` begin
-/// [`BYTES_PER_LINE`] for each line before the end.
+/// Cuts what a file had when it was opened to its last `lines` lines, and passes the rest on.
 pub(crate) async fn last_lines(
     mut frames: BoxStream<'static, Result<Frame, HttpError>>,
     lines: i64,
     follows: bool,
 ) -> BoxStream<'static, Result<Frame, HttpError>> {
-    let (mut tail, mut left, mut rest) = (Tail::of(lines), lines.saturating_mul(BYTES_PER_LINE), None);
-    let mut limit = Duration::MAX;
-    while (left > 0 || !follows)
-        && let Ok(next) = tokio::time::timeout(limit, frames.next()).await
-    {
-        match next {
+    let (mut tail, mut rest) = (Tail::of(lines), None);
+    loop {
+        match frames.next().await {
             Some(Ok(frame)) if frame.event.is_empty() => {
                 tail.push(&frame.data);
-                left -= frame.data.len() as i64;
-                limit = if follows { PAUSE } else { Duration::MAX };
+                if follows && frame.data.len() < FULL_FRAME {
+                    break;
+                }
             }
             None => return stream::iter([Ok(tail.into_frame())]).boxed(),
             other => {
@@ -97,11 +93,9 @@ mod tests {
     #[tokio::test]
     async fn all_frames_of_what_a_followed_file_had_are_cut() {
         let frame = |text: &str| Ok(Frame { data: text.into(), ..Frame::default() });
-        let (sender, later) = futures::channel::mpsc::unbounded();
-        let frames = stream::iter(["a\nb\n", "c\n", "d\n"].map(frame)).chain(later).boxed();
+        let full = "a\n".repeat(FULL_FRAME / 2);
+        let frames = stream::iter([full.as_str(), "c\nd\n", "e\nf\ng\n"].map(frame)).boxed();
         let cut = last_lines(frames, 2, true).await;
-        sender.unbounded_send(frame("e\nf\ng\n")).unwrap();
-        drop(sender);
         assert_eq!(cut.map(|frame| frame.unwrap().data).concat().await, b"c\nd\ne\nf\ng\n");
     }
 
