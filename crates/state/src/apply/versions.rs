@@ -27,8 +27,10 @@ impl Tx<'_> {
             let stable = self.state.job_versions(&job.key()).into_iter().find(|own| own.stable);
             stable.is_some_and(|stable| !stable.same_release(job))
         };
-        let runs_nothing = job.task_groups.iter().all(|group| group.count == 0);
-        self.has_rule(Rule::CountsAreNoReleases) && (job.only_counts || runs_nothing || !displaces())
+        // A release that needs no deployment never becomes stable.
+        let is_deployed =
+            job.task_groups.iter().any(|group| group.count > 0 && group.rolling_update().is_some());
+        self.has_rule(Rule::CountsAreNoReleases) && (job.only_counts || !is_deployed || !displaces())
     }
 
     /// Stores in a version that its deployment has failed, because a collection removes the deployment.

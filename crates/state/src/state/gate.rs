@@ -67,7 +67,12 @@ impl State {
             Some((_, true)) => Gate::Turn,
             _ if job.is_queued() => Gate::Queue,
             _ if job.holds(group) => Gate::Dependency,
-            Some((DeploymentStatus::Failed, _)) if job.only_counts => Gate::Short,
+            // With canaries it has tried to replace an older release, although none was stable.
+            Some((DeploymentStatus::Failed, _))
+                if job.only_counts && !deployment.is_some_and(Deployment::keeps_surplus) =>
+            {
+                Gate::Short
+            }
             Some((DeploymentStatus::Failed, _)) => Gate::Failed,
             Some((DeploymentStatus::Paused, _)) => Gate::Paused,
             _ if progress.is_some_and(GroupDeployment::awaits_promotion) => Gate::Canaries,
