@@ -110,7 +110,7 @@ async fn too_early(cluster: &Cluster, leader: usize, older: &BTreeSet<usize>, ba
         format!("the cluster is at level {PREVIOUS}; upgrade these servers first: {}", names.join(", "));
     let restore = ["operator", "snapshot", "restore", backup.to_str().unwrap()];
     let refusal = attempt(cluster, leader, &restore).unwrap_err();
-    let expected = if older.contains(&leader) { "a format that this version does not know" } else { &remedy };
+    let expected = if older.contains(&leader) { "this program knows only level 4" } else { &remedy };
     assert!(refusal.contains(expected), "{refusal}");
 }
 
