@@ -26,10 +26,7 @@ pub(crate) struct CheckSpec {
 impl CheckSpec {
     /// `host:port`, with brackets around an IPv6 address.
     pub(crate) fn authority(&self) -> String {
-        match self.address.contains(':') {
-            true => format!("[{}]:{}", self.address, self.port),
-            false => format!("{}:{}", self.address, self.port),
-        }
+        gotext::host_port(&self.address, self.port)
     }
 }
 

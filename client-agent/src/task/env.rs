@@ -195,10 +195,7 @@ fn ports(env: &mut BTreeMap<String, String>, alloc: &Allocation, task: &str, inn
         let label = clean(&port.label);
         // In the host's network a task listens on the host's port unless it is mapped, which needs a bridge.
         let inside = if port.to > 0 { port.to } else { i64::from(port.value) };
-        let address = |number: i64| match port.host_ip.contains(':') {
-            true => format!("[{}]:{number}", port.host_ip),
-            false => format!("{}:{number}", port.host_ip),
-        };
+        let address = |number: i64| gotext::host_port(&port.host_ip, number);
         let host = i64::from(port.value);
         if let Some(other) = owner.filter(|owner| *owner != task) {
             let label = format!("{}_{label}", clean(other));

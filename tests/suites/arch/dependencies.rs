@@ -27,7 +27,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("scheduler", &["gotext", "model", "state"]),
     ("controllers", &["model", "scheduler", "state"]),
     ("catalog", &["api", "filter", "gotext", "model", "state"]),
-    ("ui", &["acl", "api", "model", "scheduler", "state"]),
+    ("ui", &["acl", "api", "gotext", "model", "scheduler", "state"]),
     ("runtime", &[]),
     ("config", &["gotext", "hcl1", "model", "runtime"]),
     ("disk", &[]),

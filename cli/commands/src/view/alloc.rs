@@ -142,7 +142,7 @@ pub fn addresses(alloc: &Allocation) -> Option<String> {
         rows.push([
             format!("*{}", port.label),
             "yes".to_owned(),
-            format!("{}:{}{inside}", port.host_ip, port.value),
+            gotext::host_port(&port.host_ip, port.value) + &inside,
         ]);
     }
     let mode = network_mode(alloc);

@@ -64,11 +64,7 @@ pub fn block(one: &ServiceRegistration) -> String {
 
 /// Formats the address with its port, if any. An IPv6 address gets brackets before a port.
 fn address(one: &ServiceRegistration) -> String {
-    match (one.port, one.address.contains(':')) {
-        (port, _) if port <= 0 => one.address.clone(),
-        (port, true) => format!("[{}]:{port}", one.address),
-        (port, false) => format!("{}:{port}", one.address),
-    }
+    if one.port > 0 { gotext::host_port(&one.address, one.port) } else { one.address.clone() }
 }
 
 #[cfg(test)]

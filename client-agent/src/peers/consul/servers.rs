@@ -66,7 +66,7 @@ impl ServerDirectory {
             listed.as_array().into_iter().flatten().filter(|own| own["ServiceMeta"]["region"] == self.region);
         let address = |own: &Value| {
             let (host, port) = (own["ServiceAddress"].as_str()?, own["ServicePort"].as_u64()?);
-            Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
+            Some(gotext::host_port(host, port))
         };
         Ok(ours.filter_map(address).take(SERVERS_MAX).inserted())
     }

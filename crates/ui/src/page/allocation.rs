@@ -87,8 +87,11 @@ fn actions(cx: &Context, alloc: &Allocation, task: Option<&str>) -> Markup {
 
 pub(crate) fn overview(cx: &Context, alloc: &Allocation, task: Option<&str>) -> Markup {
     let placed = cx.state.eval(alloc.eval_id).and_then(|eval| eval.placed_metrics.get(&alloc.task_group));
-    let ports =
-        alloc.resources.ports.iter().map(|port| format!("{} {}:{}", port.label, port.host_ip, port.value));
+    let ports = alloc
+        .resources
+        .ports
+        .iter()
+        .map(|port| format!("{} {}", port.label, gotext::host_port(&port.host_ip, port.value)));
     let group = format!("{}/{}", url::job(&alloc.job_key()), url::encode(&alloc.task_group));
     let details = facts(&[
         ("Allocation", &html! { code { (alloc.id) } }),

@@ -127,7 +127,7 @@ fn page_in_its_region(member: &Member) -> String {
 }
 
 fn address(member: &Member) -> String {
-    format!("{}:{}", member.addr, tag(member, "port"))
+    gotext::host_port(&member.addr, tag(member, "port"))
 }
 
 fn tag<'a>(member: &'a Member, name: &str) -> &'a str {
