@@ -10,6 +10,7 @@ use http::StatusCode;
 use model::injected_faults::{self, Bug};
 use serde::Serialize;
 use state::{State, Table};
+use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::pipeline::router::NO_LEADER_LIMIT;
@@ -137,6 +138,17 @@ pub(super) async fn barrier(app: &HttpApp) -> Result<(), ApiError> {
                 }
                 tokio::time::sleep(Duration::from_millis(25)).await;
             }
+        }
+    }
+}
+
+/// Ends once this server has known no leader for as long as a request waits for one. A server that is cut off sees no
+/// change, so a stream of changes ends then, and its caller turns to another server.
+pub(super) async fn leaderless(mut leadership: watch::Receiver<raft::Leadership>) {
+    while leadership.wait_for(|now| now.leader.is_none()).await.is_ok() {
+        let elected = leadership.wait_for(|now| now.leader.is_some());
+        if !matches!(tokio::time::timeout(NO_LEADER_LIMIT, elected).await, Ok(Ok(_))) {
+            return;
         }
     }
 }

@@ -33,7 +33,9 @@ pub(super) enum Access {
     Write,
     /// Any server, after a read barrier unless `stale` is set.
     Read,
-    /// The server that received the request.
+    /// Any server, from what it knows without a read barrier.
+    Any,
+    /// Only the server that received the request, because the answer is about that server.
     Local,
     /// The server that holds the session of the node in question.
     Session,

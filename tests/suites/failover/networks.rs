@@ -36,6 +36,18 @@ impl Site {
         self.cluster.leader().await.unwrap()
     }
 
+    /// Returns a follower that lacks the job `last`, and needs half a minute to get it.
+    async fn fall_behind(&mut self, leader: usize) -> usize {
+        let away = (leader + 1) % SERVERS;
+        self.cluster.kill(away).unwrap();
+        for name in ["first", "second", "third", "last"] {
+            self.cluster.put(leader, "/v1/jobs", &job::of_size(name, 1_000_000)).await.unwrap();
+        }
+        self.links.slow(between(&[End::Server(away)], &[0, 1, 2]), 1);
+        self.spawn(away);
+        away
+    }
+
     async fn until(&self, server: usize, path: &str, holds: impl Fn(&Value) -> bool) -> Value {
         eventually(path, async || match self.cluster.get(server, path).await {
             Ok(answer) if holds(&answer) => Ok(answer),
@@ -107,6 +119,8 @@ async fn a_node_leaves_a_leader_that_is_cut_off_and_a_followed_log_goes_on() {
 
     let watch = site.cluster.address(leader) + "/v1/namespaces?index=1000000&wait=10m";
     let watch = tokio::spawn(site.cluster.client().get(watch).send());
+    let events = site.cluster.address(leader) + "/v1/event/stream";
+    let events = tokio::spawn(site.cluster.client().get(events).send().await.unwrap().text());
     site.until(leader, "/v1/job/talker/allocations", runs).await;
 
     site.links.heal();
@@ -120,6 +134,11 @@ async fn a_node_leaves_a_leader_that_is_cut_off_and_a_followed_log_goes_on() {
     assert!(allocs[0]["ID"] == alloc && runs(&allocs) && allocs[1].is_null(), "{allocs}");
     assert_eq!(site.cluster.nodes_marked_down(), 0);
     assert_eq!(watch.await.unwrap().unwrap().text().await.unwrap(), "No cluster leader");
+    eventually("the end of the event stream", async || {
+        events.is_finished().then_some(()).ok_or("it is open")
+    })
+    .await;
+    assert!(events.await.unwrap().unwrap().contains("JobRegistered"));
     std::fs::write(moved, "").unwrap();
     assert_eq!(followed.chunk().await.unwrap().unwrap(), "again\n");
 }
@@ -128,14 +147,25 @@ async fn a_node_leaves_a_leader_that_is_cut_off_and_a_followed_log_goes_on() {
 async fn a_follower_that_is_catching_up_passes_reads_to_the_leader() {
     let mut site = Site::prepare(Times::USUAL).await;
     let leader = site.form().await;
-    let away = (leader + 1) % SERVERS;
-    site.cluster.kill(away).unwrap();
-    for name in ["first", "second", "third", "last"] {
-        site.cluster.put(leader, "/v1/jobs", &job::of_size(name, 1_000_000)).await.unwrap();
-    }
-    site.links.slow(between(&[End::Server(away)], &[0, 1, 2]), 1);
-    site.spawn(away);
+    let away = site.fall_behind(leader).await;
     site.until(away, "/v1/job/last/summary", |summary| summary["JobID"] == "last").await;
     let own = site.cluster.get(away, "/v1/job/last/summary?stale").await;
     assert!(own.is_err(), "the read has waited for the whole transfer: {own:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_follower_that_is_too_far_behind_to_know_a_token_passes_its_requests_on() {
+    let mut site = Site::prepare(Times::USUAL).await;
+    site.form().await;
+    for server in 0..SERVERS {
+        site.cluster.restart_with(server, "acl { enabled = true }").await.unwrap();
+        site.links.assign(site.cluster.pid(server).unwrap(), End::Server(server));
+    }
+    site.cluster.bootstrap_acls().await.unwrap();
+    let leader = site.cluster.leader().await.unwrap();
+    let away = site.fall_behind(leader).await;
+    site.until(away, "/v1/acl/token/self", |token| token["Type"] == "management").await;
+    site.until(away, "/v1/operator/raft/configuration", |own| own["Servers"][2].is_object()).await;
+    let of_away = |server: &Value| server["EntriesBehind"].as_u64() > Some(0);
+    site.until(away, HEALTH, |health| health["Servers"].as_array().unwrap().iter().any(of_away)).await;
 }

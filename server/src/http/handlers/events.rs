@@ -17,7 +17,7 @@ use state::{Event, State};
 use tokio::time::Instant;
 
 use crate::csi_view;
-use crate::http::HttpApp;
+use crate::http::{HttpApp, blocking};
 use app::access::Denial;
 use app::error::ApiError;
 use app::events::CommandEvents;
@@ -109,7 +109,11 @@ pub(crate) async fn stream(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
         Some((Ok(line), subscriber))
     });
     let mut response = Response::typed(StatusCode::OK, "application/json", Bytes::new());
-    response.body = Body::Stream(lines.map(|line: io::Result<Bytes>| line).boxed());
+    let lines = lines.map(|line: io::Result<Bytes>| line);
+    response.body = Body::Stream(match request.params.get("stale") {
+        Some(_) => lines.boxed(),
+        None => lines.take_until(blocking::leaderless(app.leadership.clone())).boxed(),
+    });
     Ok(response)
 }
 

@@ -38,18 +38,21 @@ pub(crate) async fn dispatch(app: &Arc<HttpApp>, mut request: Request) -> Result
     };
     match answered {
         // This server is too far behind to answer.
-        Err(ApiError::NotLeader) if request.hops == 0 && !is_about_this_agent(&route) => {
+        Err(ApiError::NotLeader) if request.hops == 0 && !is_about_this_agent(app, &request, &route) => {
             Box::pin(app.forward_to_leader(&request)).await
         }
         answered => answered,
     }
 }
 
-/// A request to a node that names no allocation may mean the client agent in this process.
-fn is_about_this_agent(route: &Route) -> bool {
+fn is_about_this_agent(app: &HttpApp, request: &Request, route: &Route) -> bool {
     match route.row.access {
-        Access::Read | Access::Write => false,
-        Access::Session => !route.row.path.contains(":alloc"),
+        Access::Any | Access::Read | Access::Write => false,
+        // Without an allocation or a node, it means the client agent in this process.
+        Access::Session => {
+            let names_node = route.row.path.contains(":alloc") || !request.param("node_id").is_empty();
+            !names_node && app.options.local_agent.is_some()
+        }
         Access::Local => true,
     }
 }
@@ -58,7 +61,7 @@ fn is_about_this_agent(route: &Route) -> bool {
 pub(super) async fn run(app: &Arc<HttpApp>, request: &Request, route: &Route) -> Result<Response, ApiError> {
     match route.row.access {
         Access::Write => write(app, request, route).await,
-        Access::Read | Access::Local | Access::Session => route.answer(app, request).await,
+        Access::Any | Access::Read | Access::Local | Access::Session => route.answer(app, request).await,
     }
 }
 

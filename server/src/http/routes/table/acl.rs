@@ -23,7 +23,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Rights: A management token sees all policies, and another token its own.
     Get "/v1/acl/policies" Read [InHandler] => policies::list(),
         query("@read prefix").answers(&[Json(Vec::<PolicyStub>::schema)]);
-    Other "/v1/acl/policy" Local [Public] => policies::add_slash();
+    Other "/v1/acl/policy" Any [Public] => policies::add_slash();
     /// List the caller's policies
     ///
     /// A management token gets all policies.
@@ -63,7 +63,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Read the caller's token
     ///
     /// Rights: Needs any token or workload identity.
-    Get "/v1/acl/token/self" Local [InHandler] => tokens::own(),
+    Get "/v1/acl/token/self" Any [InHandler] => tokens::own(),
         no_query().answers(&[Json(Token::schema)]);
     /// Create a one-time token
     ///
@@ -206,7 +206,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// This also works while access control is off.
     ///
     /// - 400: `TTL` is negative.
-    Put "/v1/acl/identity/client-introduction-token" Local [NODE_WRITE] => keyring::introduction(),
+    Put "/v1/acl/identity/client-introduction-token" Any [NODE_WRITE] => keyring::introduction(),
         no_query().takes(IntroductionRequest::schema).answers(&[Json(Introduction::schema)]);
-    Other "/v1/acl/*rest" Local [Public] => unsupported::acl();
+    Other "/v1/acl/*rest" Any [Public] => unsupported::acl();
 };

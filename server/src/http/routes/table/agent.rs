@@ -29,12 +29,12 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Read the OpenAPI document
     ///
     /// Nomad does not have this endpoint.
-    Get "/v1/openapi.json" Local [Public] => openapi::document(),
+    Get "/v1/openapi.json" Any [Public] => openapi::document(),
         no_query().answers(&[Json(Value::schema)]);
     /// List regions
     ///
     /// The list has the regions with a live server, by name.
-    Get "/v1/regions" Local [Public] => operator::regions(),
+    Get "/v1/regions" Any [Public] => operator::regions(),
         no_query().answers(&[Json(Vec::<String>::schema)]);
     /// Read an agent's configuration and statistics
     Get "/v1/agent/self" Local [AGENT_READ] => agent::own(),
@@ -122,7 +122,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// - 400: A topic or the index is malformed.
     /// - 500: `server.enable_event_broker` is false.
-    Get "/v1/event/stream" Local [InHandler] => events::stream(),
+    Get "/v1/event/stream" Any [InHandler] => events::stream(),
         query("index topic namespace").answers(&[Lines(Batch::schema)]);
     /// Show a page of the web interface
     ///

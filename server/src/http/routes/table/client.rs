@@ -135,13 +135,13 @@ pub(super) const ROWS: &[Row] = rows! {
         => client::not_implemented(),
         no_query().always_fails();
     /// Answers 404 for every other path below an allocation.
-    Get "/v1/client/allocation/:alloc/:what" Local [Public] => client::no_resource(),
+    Get "/v1/client/allocation/:alloc/:what" Any [Public] => client::no_resource(),
         no_query().always_fails();
     /// Answers 404 for every other path below an allocation.
-    Put "/v1/client/allocation/:alloc/:what" Local [Public] => client::no_resource(),
+    Put "/v1/client/allocation/:alloc/:what" Any [Public] => client::no_resource(),
         no_query().always_fails();
     /// Answers 404. Read `/v1/allocation/{alloc}` instead.
-    Get "/v1/client/allocation/:alloc" Local [Public] => client::no_resource(),
+    Get "/v1/client/allocation/:alloc" Any [Public] => client::no_resource(),
         no_query().always_fails();
     /// Make a host volume on a node
     ///

@@ -186,7 +186,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 409: `cas` does not match, or the variable is locked. The body is the current variable.
     Delete "/v1/var/*variable" Write [Variable(Destroy)] => variables::delete(variable),
         query("namespace cas").with_status(204).other_responses(&[(409, JsonAsText(conflict))]);
-    Other "/v1/var/*variable" Local [Public] => variables::unknown_method();
+    Other "/v1/var/*variable" Any [Public] => variables::unknown_method();
 };
 
 /// The body of a conflicting variable write: the current variable, or a message.

@@ -49,7 +49,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 500: The volume is unknown, an allocation on the node should go on using it, or the controller fails.
     Delete "/v1/volume/csi/:volume/detach" Write [Both(&Namespace(&[CsiMountVolume]), &PLUGIN_READ)]
         => csi::detach(volume), query("namespace node");
-    Other "/v1/volume/csi/:volume/:endpoint" Local [Public] => unsupported::no_resource();
+    Other "/v1/volume/csi/:volume/:endpoint" Any [Public] => unsupported::no_resource();
     /// List a storage provider's volumes
     ///
     /// - 500: The plugin has no healthy controller, cannot list volumes, or fails.

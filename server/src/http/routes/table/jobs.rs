@@ -68,7 +68,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// available.
     ///
     /// - 400: The text is empty or has an error. The answer gives its line and column.
-    Put "/v1/jobs/parse" Local [Namespace(&[ParseJob, SubmitJob])] => parse::job_file(),
+    Put "/v1/jobs/parse" Any [Namespace(&[ParseJob, SubmitJob])] => parse::job_file(),
         query("namespace").takes(ParseRequest::schema).answers(&[Json(ParsedJob::schema)]);
     /// Count a job's allocations by status
     ///

@@ -18,22 +18,22 @@ use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {
     /// List the servers that replicate the log
-    Get "/v1/operator/raft/configuration" Local [Management] => operator::raft_configuration(),
+    Get "/v1/operator/raft/configuration" Any [Management] => operator::raft_configuration(),
         no_query().answers(&[Json(RaftConfiguration::schema)]);
-    Other "/v1/operator/raft/configuration" Local [Public] => unsupported::silent_wrong_method();
+    Other "/v1/operator/raft/configuration" Any [Public] => unsupported::silent_wrong_method();
     /// Remove a server from the cluster
     ///
     /// - 400: `id` is missing.
     Delete "/v1/operator/raft/peer" Write [Management] => system::remove_peer(),
         query("id");
-    Other "/v1/operator/raft/peer" Local [Public] => unsupported::not_found_method();
+    Other "/v1/operator/raft/peer" Any [Public] => unsupported::not_found_method();
     /// Make another server the leader
     ///
     /// - 400: The request has both `id` and `address`, or neither.
     Put "/v1/operator/raft/transfer-leadership" Write [Management] => system::transfer(),
         query("id address").answers(&[Json(Transferred::schema)]);
-    Other "/v1/operator/raft/transfer-leadership" Local [Public] => unsupported::wrong_method();
-    Other "/v1/operator/raft/*rest" Local [Public] => unsupported::not_found_method();
+    Other "/v1/operator/raft/transfer-leadership" Any [Public] => unsupported::wrong_method();
+    Other "/v1/operator/raft/*rest" Any [Public] => unsupported::not_found_method();
     /// Read how this region copies from the authoritative region
     ///
     /// Nomad does not have this endpoint.
@@ -42,17 +42,17 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Read the licence
     ///
     /// The answer is empty, because Drover needs no licence key.
-    Get "/v1/operator/license" Local [Public] => unsupported::license(),
+    Get "/v1/operator/license" Any [Public] => unsupported::license(),
         no_query().with_status(204);
     /// Answers 501, as Nomad's free edition does.
     ///
     /// - 501: Always.
-    Put "/v1/operator/license" Local [Public] => unsupported::enterprise(),
+    Put "/v1/operator/license" Any [Public] => unsupported::enterprise(),
         no_query().always_fails();
     /// Answers 501, as Nomad's free edition does.
     ///
     /// - 501: Always.
-    Put "/v1/operator/utilization" Local [Public] => unsupported::enterprise(),
+    Put "/v1/operator/utilization" Any [Public] => unsupported::enterprise(),
         no_query().always_fails();
     /// Collect garbage now
     ///
@@ -102,13 +102,13 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 400: The body or `cas` is invalid.
     Put "/v1/operator/autopilot/configuration" Write [OPERATOR_WRITE] => operator_config::set_autopilot(),
         query("cas").takes(Autopilot::schema).answers(&[Json(bool::schema)]);
-    Other "/v1/operator/autopilot/configuration" Local [Public] => operator_config::unknown_method();
+    Other "/v1/operator/autopilot/configuration" Any [Public] => operator_config::unknown_method();
     /// Read the health of the servers
     ///
     /// The status is 200 also when `Healthy` is false.
-    Get "/v1/operator/autopilot/health" Local [OPERATOR_READ] => operator_config::autopilot_health(),
+    Get "/v1/operator/autopilot/health" Any [OPERATOR_READ] => operator_config::autopilot_health(),
         no_query().answers(&[Json(AutopilotHealth::schema)]);
-    Other "/v1/operator/autopilot/health" Local [Public] => operator_config::unknown_method();
+    Other "/v1/operator/autopilot/health" Any [Public] => operator_config::unknown_method();
     /// Save a snapshot
     ///
     /// The snapshot has every acknowledged write, unless `stale` is set.
@@ -127,7 +127,7 @@ pub(super) const ROWS: &[Row] = rows! {
     Get "/.well-known/jwks.json" Read [Public] => keyring::jwks(),
         query("@read").answers(&[Json(Jwks::schema)]);
     /// Answers 404, because an issuer cannot be configured.
-    Get "/.well-known/openid-configuration" Local [Public] => keyring::discovery(),
+    Get "/.well-known/openid-configuration" Any [Public] => keyring::discovery(),
         no_query().always_fails();
     /// List the root keys
     Get "/v1/operator/keyring/keys" Read [Cluster(Scope::Operator, KeyringRead)] => keyring::list(),
@@ -144,5 +144,5 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 500: The key is unknown, active or still in use.
     Delete "/v1/operator/keyring/key/:key" Write [Cluster(Scope::Operator, KeyringDelete)] => keyring::delete(key),
         no_query();
-    Other "/v1/operator/keyring/*rest" Local [Public] => unsupported::wrong_method();
+    Other "/v1/operator/keyring/*rest" Any [Public] => unsupported::wrong_method();
 };

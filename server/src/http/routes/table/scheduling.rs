@@ -51,7 +51,7 @@ pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/allocation/:alloc/checks" Session [Alloc(&[ReadJob])] => allocations::checks(alloc),
         query("namespace").answers(&[Json(Option::<BTreeMap<String, CheckStatus>>::schema)]);
     /// Answers 404 for every other path below an allocation.
-    Get "/v1/allocation/:alloc/:what" Local [Public] => client::no_resource(),
+    Get "/v1/allocation/:alloc/:what" Any [Public] => client::no_resource(),
         no_query().always_fails();
     /// List evaluations
     Get "/v1/evaluations" Read [READ_JOB] => evaluations::list(),
