@@ -84,7 +84,9 @@ pub(super) fn own_words<'a>(found: &'a Found<'_>, line: Option<&Line>) -> impl I
         Some(line) => found.rest.len() - line.arguments.len(),
         None => 0,
     };
-    found.rest.iter().take_while(|word| *word != "--").skip(first)
+    // Where the split has failed, the other program's words cannot be told from ours, except in the first place.
+    let most = if passes_words_on(found) { 1 } else { usize::MAX };
+    found.rest.iter().take_while(|word| *word != "--").take(most).skip(first)
 }
 
 fn passes_words_on(found: &Found<'_>) -> bool {
@@ -94,14 +96,14 @@ fn passes_words_on(found: &Found<'_>) -> bool {
 /// Refuses one of the command's flags after an argument. Go takes it for another argument, so that `job stop web -purge`
 /// would stop the job without purging it.
 pub(super) fn check_order(found: &Found<'_>, line: &Line) -> Result<(), Refusal> {
-    if passes_words_on(found) || found.rest.iter().any(|word| word == "--") {
+    if passes_words_on(found) {
         return Ok(());
     }
     let is_flag = |word: &&String| {
         let name = word.trim_start_matches('-').split('=').next().unwrap_or_default();
         word.starts_with('-') && table::find(found.command.flags, name).is_some()
     };
-    match line.arguments.iter().find(is_flag) {
+    match own_words(found, Some(line)).find(is_flag) {
         Some(late) => Err(Refusal::error(format!(
             "Options come before the arguments: put {late:?} before {:?}",
             line.arguments[0]
