@@ -13,6 +13,9 @@ impl Overview {
         for (name, _) in servers.chain(&self.clients).filter(|(_, pid)| pid.is_none()) {
             facts.insert(format!("agent {name}"), format!("{name} has stopped."));
         }
+        for server in self.servers.iter().filter(|server| server.pid.is_none() && server.answers) {
+            facts.insert(format!("agent {}", server.name), format!("{} runs again.", server.name));
+        }
         if self.servers.iter().filter(|server| server.pid.is_some() || server.answers).count() <= SERVERS / 2
         {
             facts.insert("leader".to_owned(), "Too few servers are left to elect a leader.".to_owned());

@@ -96,7 +96,7 @@ fn experiments_are_told_in_sentences() {
         "n2 has stopped. s2 leads. The node n1 is ready. The node n2 is down. demo-service has 2 running, on n1."
     );
     (overview.servers[0].pid, overview.servers[2].pid) = (None, None);
-    assert!(said(&overview).contains("s2 leads"), "they were started again by hand");
+    assert!(said(&overview).contains("s1 runs again. s3 runs again. s2 leads."), "they were started by hand");
     (overview.servers[0].answers, overview.servers[2].answers) = (false, false);
     assert!(said(&overview).contains("s1 has stopped. s3 has stopped. Too few servers are left"));
 }
