@@ -45,7 +45,9 @@ impl Checker {
             self.convergence.owed.remove(&alloc.name);
             // Until a version may take something away, what is beyond its count is replaced like any other. Such a
             // plan may be applied just after the promotion.
+            let has_canaries = |group: &TaskGroup| group.update.as_ref().is_some_and(|own| own.canary > 0);
             let waits = job.takes_turns()
+                || !job.depends_on.is_empty() && job.task_groups.iter().any(has_canaries)
                 || self
                     .deployments_of(job)
                     .any(|own| own.task_groups.values().any(|own| own.desired_canaries > 0));
