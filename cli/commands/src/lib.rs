@@ -19,6 +19,7 @@ pub mod reasons;
 pub mod session;
 mod spelling;
 pub mod top;
+mod user_file;
 pub mod view;
 
 use console::Console;
@@ -61,12 +62,12 @@ fn refuse(refusal: &args::Refusal) -> ExitCode {
         }
     };
     if std::io::stdout().is_terminal() && std::io::stderr().is_terminal() {
-        console.write(refusal.stdout.as_bytes());
+        console.pass_on(console::Stream::Out, refusal.stdout.as_bytes());
         let error = format!("{}{}", refusal.stderr, refusal.for_terminal);
         complain(&if error.is_empty() || refusal.stdout.is_empty() { error } else { format!("\n{error}") });
     } else {
         complain(&refusal.stderr);
-        console.write(refusal.stdout.as_bytes());
+        console.pass_on(console::Stream::Out, refusal.stdout.as_bytes());
     }
     ExitCode::from(refusal.exit)
 }

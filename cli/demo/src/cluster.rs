@@ -175,6 +175,7 @@ fn free_ports(agents: usize) -> io::Result<Vec<Ports>> {
 
 /// The name under which the user ran this program, quoted for a shell.
 fn program() -> String {
-    let called = std::env::args().next().filter(|word| !word.is_empty());
+    let called =
+        std::env::args_os().next().and_then(|word| word.into_string().ok()).filter(|word| !word.is_empty());
     commands::output::shell::word(called.as_deref().unwrap_or(commands::args::PROGRAM))
 }

@@ -87,7 +87,10 @@ fn a_mistyped_command_gets_an_error_and_a_suggestion() {
         "Options come before the arguments: put \"-verbose\" before \"two\"\n"
     );
     assert!(refused("job status two -verbose --").for_terminal.starts_with("Options come before"));
-    assert_eq!((refused("alloc exec -bogus 1234 psql -h db").exit, refused("alloc exec -h").exit), (1, 0));
+    assert_eq!(
+        (refused("alloc exec -bogus 1234 psql -h db").exit, refused("alloc exec -task t -h").exit),
+        (1, 0)
+    );
     assert_eq!(refused("job frobnicate").for_terminal, "Unknown command \"drover job frobnicate\".\n");
     assert_eq!(
         refused("job run -detatch x").stderr,

@@ -93,3 +93,19 @@ fn habits_from_other_commands_work_or_get_a_true_answer() {
     eventually("the figures of the task", || detailed("-stats").then_some(()));
     assert!(!detailed("-verbose"));
 }
+
+#[test]
+fn a_full_disk_a_closed_pipe_and_a_foreign_environment_do_no_harm() {
+    let (dir, program) = (tempfile::tempdir().unwrap(), tests::bin());
+    let script = r#"
+        "$0" job init >/dev/null && OTHER=$(printf 'caf\351') "$0" job run -output example.nomad.hcl >/dev/null; echo $?
+        mkfifo pipe; exec 3<>pipe 4>pipe 3<&-; "$0" job stop -bogus web >&4 2>/dev/null; echo $?
+        { echo 'job "a" {'; seq -f 'k%g=1' 100 160; echo '}'; } >a.hcl; cp a.hcl before
+        trap '' XFSZ; ulimit -f 1
+        "$0" fmt a.hcl >/dev/null 2>&1; echo $?; cmp a.hcl before
+        "$0" job init new.hcl 2>/dev/null; echo $? new*
+    "#;
+    let output =
+        std::process::Command::new("sh").args(["-c", script]).arg(program).current_dir(&dir).output();
+    assert_eq!(String::from_utf8(output.unwrap().stdout).unwrap(), "0\n1\n1\n1 new*\n");
+}

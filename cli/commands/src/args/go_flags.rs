@@ -58,6 +58,9 @@ pub(super) fn split(found: &Found<'_>) -> Result<Line, Refusal> {
             None => (body, None),
         };
         let Some(flag) = table::find(found.command.flags, name) else {
+            if super::is_help(&word) {
+                return Err(Refusal::help(help::text(found), 0));
+            }
             let mut refusal = refuse(format!("flag provided but not defined: -{name}"));
             refusal.stderr.extend(suggest::flag(found.command, name).map(|question| question + "\n"));
             return Err(refusal);
@@ -80,13 +83,11 @@ pub(super) fn split(found: &Found<'_>) -> Result<Line, Refusal> {
 /// that belong to another program.
 pub(super) fn own_words<'a>(found: &'a Found<'_>, line: Option<&Line>) -> impl Iterator<Item = &'a String> {
     let first = match line {
-        Some(_) if passes_words_on(found) => found.rest.len(),
+        _ if passes_words_on(found) => found.rest.len(),
         Some(line) => found.rest.len() - line.arguments.len(),
         None => 0,
     };
-    // Where the split has failed, the other program's words cannot be told from ours, except in the first place.
-    let most = if passes_words_on(found) { 1 } else { usize::MAX };
-    found.rest.iter().take_while(|word| *word != "--").take(most).skip(first)
+    found.rest.iter().take_while(|word| *word != "--").skip(first)
 }
 
 fn passes_words_on(found: &Found<'_>) -> bool {
@@ -96,9 +97,6 @@ fn passes_words_on(found: &Found<'_>) -> bool {
 /// Refuses one of the command's flags after an argument. Go takes it for another argument, so that `job stop web -purge`
 /// would stop the job without purging it.
 pub(super) fn check_order(found: &Found<'_>, line: &Line) -> Result<(), Refusal> {
-    if passes_words_on(found) {
-        return Ok(());
-    }
     let is_flag = |word: &&String| {
         let name = word.trim_start_matches('-').split('=').next().unwrap_or_default();
         word.starts_with('-') && table::find(found.command.flags, name).is_some()

@@ -164,7 +164,7 @@ impl Formatter {
             }
             if self.write {
                 let failed = |error| format!("Failed to write file {}: {error}", path.display());
-                std::fs::write(path, &laid_out).map_err(failed)?;
+                crate::user_file::replace(path, laid_out.as_ref()).map_err(failed)?;
             }
             self.failed |= self.check;
         }

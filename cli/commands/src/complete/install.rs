@@ -2,6 +2,8 @@
 
 use crate::args::PROGRAM;
 use crate::console::{Console, Failure};
+use crate::output::shell::word;
+use crate::user_file;
 use std::path::{Path, PathBuf};
 
 /// A shell and its startup files.
@@ -32,11 +34,12 @@ const SHELLS: [Shell; 3] = [
 const ZSH_PREPARES: &str = "autoload -U +X bashcompinit && bashcompinit";
 
 fn bash(program: &str) -> String {
-    format!("complete -C {program} {PROGRAM}\n")
+    // The shell splits the line into words, and later the command that it names.
+    format!("complete -C {} {PROGRAM}\n", word(program))
 }
 
 fn zsh(program: &str) -> String {
-    format!("{ZSH_PREPARES}\ncomplete -o nospace -C {program} {PROGRAM}\n")
+    format!("{ZSH_PREPARES}\ncomplete -o nospace -C {} {PROGRAM}\n", word(program))
 }
 
 fn fish(program: &str) -> String {
@@ -62,29 +65,31 @@ fn change(home: &Path, program: &str, install: bool) -> Result<Vec<String>, Fail
     let (mut done, mut installed) = (Vec::new(), false);
     for shell in &SHELLS {
         let file = file_of(shell, home);
-        let text = (shell.text)(program);
+        let text = (shell.text)(&word(program)).into_bytes();
         let failed =
             |error: std::io::Error| Failure::new(format!("Failed to change {}: {error}", file.display()));
-        let before = match std::fs::read_to_string(&file) {
+        let before = match std::fs::read(&file) {
             Ok(before) => before,
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => String::new(),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),
             Err(error) => return Err(failed(error)),
         };
-        let there = before.contains(&text);
+        let place = before.windows(text.len()).position(|part| part == text);
+        let there = place.is_some();
         installed |= there;
         if install && !there && home.join(shell.sign).exists() {
             if let Some(directory) = file.parent() {
                 std::fs::create_dir_all(directory).map_err(failed)?;
             }
-            let gap = if before.is_empty() || before.ends_with('\n') { "" } else { "\n" };
-            let after = if shell.own { text } else { format!("{before}{gap}{text}") };
-            std::fs::write(&file, after).map_err(failed)?;
+            let gap = if before.is_empty() || before.ends_with(b"\n") { "" } else { "\n" };
+            let after = if shell.own { text } else { [&before, gap.as_bytes(), &text].concat() };
+            user_file::replace(&file, &after).map_err(failed)?;
             done.push(format!("Installed for {} in {}", shell.name, file.display()));
-        } else if !install && there {
+        } else if let Some(at) = place.filter(|_| !install) {
             if shell.own {
                 std::fs::remove_file(&file).map_err(failed)?;
             } else {
-                std::fs::write(&file, before.replacen(&text, "", 1)).map_err(failed)?;
+                user_file::replace(&file, &[&before[..at], &before[at + text.len()..]].concat())
+                    .map_err(failed)?;
             }
             done.push(format!("Uninstalled for {} from {}", shell.name, file.display()));
         }
@@ -95,7 +100,7 @@ fn change(home: &Path, program: &str, install: bool) -> Result<Vec<String>, Fail
             true => {
                 "Nothing to install: found none of ~/.bashrc, ~/.zshrc and ~/.config/fish; create that of your shell"
             }
-            false => "Nothing to uninstall: completion is not installed",
+            false => "Nothing to uninstall: completion is not installed for the program at this path",
         }));
     }
     Ok(done)
@@ -109,6 +114,20 @@ fn file_of(shell: &Shell, home: &Path) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_path_with_a_space_and_a_file_in_another_encoding_work() {
+        let home = tempfile::tempdir().unwrap();
+        let (program, file) = (home.path().join("my echo"), home.path().join(".bashrc"));
+        std::os::unix::fs::symlink("/bin/echo", &program).unwrap();
+        std::fs::write(&file, b"# caf\xe9\n").unwrap();
+        change(home.path(), program.to_str().unwrap(), true).unwrap();
+        let script = r#"complete() { eval "$2" works; }; . "$0""#;
+        let output = std::process::Command::new("sh").args(["-c", script]).arg(&file).output().unwrap();
+        assert_eq!(output.stdout, b"works\n");
+        change(home.path(), program.to_str().unwrap(), false).unwrap();
+        assert_eq!(std::fs::read(&file).unwrap(), b"# caf\xe9\n");
+    }
 
     #[test]
     fn completion_can_be_installed_and_removed() {

@@ -79,6 +79,19 @@ async fn ids(contexts: &[&str], words: &[String], prefix: &str) -> Vec<String> {
 
 /// Job files and directories with this prefix.
 fn files(prefix: &str) -> Vec<String> {
+    let mut found = beside(prefix);
+    found.retain(|path| path.starts_with(prefix));
+    // bash puts a space after a single offer, so a directory comes with what it holds.
+    if let [only] = found.as_slice()
+        && only.ends_with('/')
+    {
+        found.extend(beside(only));
+    }
+    found
+}
+
+/// Job files and directories in the directory that the prefix names.
+fn beside(prefix: &str) -> Vec<String> {
     let (directory, name) =
         prefix.rsplit_once('/').map_or(("", prefix), |(directory, name)| (directory, name));
     let at = match directory {
@@ -86,6 +99,8 @@ fn files(prefix: &str) -> Vec<String> {
         "" => Path::new("."),
         other => Path::new(other),
     };
+    let at =
+        at.strip_prefix("~").ok().zip(std::env::home_dir()).map_or(at.into(), |(rest, home)| home.join(rest));
     let before = &prefix[..prefix.len() - name.len()];
     let entries = std::fs::read_dir(at).into_iter().flatten().flatten();
     let offered = entries.filter_map(|entry| {
@@ -122,6 +137,8 @@ mod tests {
         let mut found = files(&prefix);
         found.sort();
         assert_eq!(found, [format!("{prefix}a.nomad.hcl"), format!("{prefix}sub/")]);
+        std::fs::write(dir.path().join("sub/b.hcl"), "").unwrap();
+        assert_eq!(files(&format!("{prefix}su")), [format!("{prefix}sub/"), format!("{prefix}sub/b.hcl")]);
         assert!(files("no/such/directory/").is_empty());
     }
 

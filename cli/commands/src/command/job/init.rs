@@ -6,7 +6,6 @@ use crate::args::General;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
 use crate::flags;
-use std::io::Write;
 
 const EXAMPLE: &str = r#"# A job runs groups of tasks; each group is placed on one node as a whole.
 job "example" {
@@ -95,8 +94,7 @@ async fn run(args: &JobInit, console: Console) -> Result<u8, Failure> {
         lines.map(|line| format!("{line}\n")).collect()
     };
     let text: String = template.unwrap_or_else(example);
-    let mut file = std::fs::File::create_new(name).map_err(failed)?;
-    file.write_all(text.as_bytes()).map_err(failed)?;
+    crate::user_file::create(name, text.as_bytes()).map_err(failed)?;
     console.line(format!("Example job file written to {name}"));
     Ok(0)
 }

@@ -3,7 +3,7 @@
 use super::job_file::reason;
 use crate::args::Example;
 use crate::console::{Console, Failure};
-use std::io::{Read, Write};
+use std::io::Read;
 
 /// Maximum file size in bytes.
 const SIZE_LIMIT: u64 = 4 * 1024 * 1024;
@@ -52,8 +52,7 @@ pub(crate) fn write(args: &Example, examples: &Examples) -> Result<u8, Failure> 
         std::io::ErrorKind::AlreadyExists => Failure::new(format!("File {name:?} already exists")),
         _ => Failure::new(format!("Failed to write {name:?}: {}", reason(&error))),
     };
-    let mut file = std::fs::File::create_new(&name).map_err(failed)?;
-    file.write_all(text.as_bytes()).map_err(failed)?;
+    crate::user_file::create(&name, text.as_bytes()).map_err(failed)?;
     if !args.quiet {
         Console::plain().line(format!("Example {} specification written to {name}", examples.noun));
     }

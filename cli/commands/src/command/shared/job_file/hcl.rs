@@ -32,12 +32,12 @@ pub(super) fn parse(text: &str, name: &str, source: &Source) -> Result<Value, St
 }
 
 fn given(source: &Source) -> Result<Vec<Given>, String> {
-    let mut given: Vec<Given> = std::env::vars()
-        .filter_map(|(name, value)| {
-            let name = name.strip_prefix(PREFIX)?.to_owned();
-            Some(Given::Environment { name, value })
-        })
-        .collect();
+    let mut given = Vec::new();
+    for (name, value) in std::env::vars_os() {
+        let Some(name) = name.to_str().and_then(|name| name.strip_prefix(PREFIX)) else { continue };
+        let value = value.into_string().map_err(|_| format!("the variable {PREFIX}{name} is not UTF-8"))?;
+        given.push(Given::Environment { name: name.to_owned(), value });
+    }
     given.order_by(|a, b| format!("{a:?}").cmp(&format!("{b:?}")));
     for (number, path) in source.var_file.iter().enumerate() {
         given.extend(arguments_after(source, number));

@@ -1,0 +1,28 @@
+//! Writes the user's files so that a full disk leaves them as they were.
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+
+/// Makes a file that does not exist. After an error there is none.
+pub(crate) fn create(path: impl AsRef<Path>, bytes: &[u8]) -> io::Result<()> {
+    File::create_new(&path)?.write_all(bytes).inspect_err(|_| drop(fs::remove_file(&path)))
+}
+
+/// Changes a file in place, which keeps its owner, its mode and the links to it. It takes the new room first.
+pub(crate) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let file = match File::options().write(true).open(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return create(path, bytes),
+        opened => opened?,
+    };
+    let before = fs::read(path)?;
+    let (over, beyond) = bytes.split_at(before.len().min(bytes.len()));
+    let written = file.write_all_at(beyond, over.len() as u64).and_then(|()| file.write_all_at(over, 0));
+    if written.is_err() {
+        // The first error says what is wrong.
+        let _ = file.set_len(before.len() as u64).and_then(|()| file.write_all_at(&before, 0));
+        return written;
+    }
+    file.set_len(bytes.len() as u64)
+}
