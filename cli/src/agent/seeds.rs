@@ -6,7 +6,6 @@ use config::Config;
 use runtime::Backoff;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::net::TcpStream;
 use tokio_util::sync::CancellationToken;
 
 /// Initial interval between probes. It grows, because a missing server usually has just not started yet.
@@ -66,7 +65,7 @@ async fn log_unreachable(seeds: &[String]) {
 
 async fn reach(seed: &str) -> Result<(), String> {
     let target = with_port(seed);
-    match tokio::time::timeout(TIMEOUT, TcpStream::connect(&target)).await {
+    match tokio::time::timeout(TIMEOUT, transport::dial(&target)).await {
         Ok(Ok(_stream)) => Ok(()),
         Ok(Err(error)) => Err(error.to_string()),
         Err(_elapsed) => Err(format!("no answer within {TIMEOUT:?}")),

@@ -125,11 +125,17 @@ impl Config {
     }
 }
 
-/// Without an address, or with a name, the machine's own address decides.
+/// A name counts as IPv6 if it has no other address. Without any address, the machine's own decides.
 fn advertises_ipv6(advertise: &str) -> bool {
-    let given =
-        advertised("advertise", advertise, None, 0).ok().and_then(|text| text.parse::<SocketAddr>().ok());
-    given.map(|given| given.ip()).or_else(own_ip).is_some_and(|ip| ip.is_ipv6())
+    let text = advertised("advertise", advertise, None, 0).unwrap_or_default();
+    // A machine's own name often stands for loopback, which says nothing about how others reach it.
+    let counts = |own: &SocketAddr| !own.ip().is_loopback() || text.parse::<SocketAddr>().is_ok();
+    let given: Vec<_> = text.to_socket_addrs().into_iter().flatten().filter(counts).collect();
+    if given.is_empty() {
+        own_ip().is_some_and(|ip| ip.is_ipv6())
+    } else {
+        given.iter().all(SocketAddr::is_ipv6)
+    }
 }
 
 fn own_ip() -> Option<IpAddr> {

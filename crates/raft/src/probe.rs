@@ -74,13 +74,20 @@ async fn ask(inner: &Inner, peer: Member) -> u64 {
 struct Term {
     vote: Vote,
     listening_since: Instant,
+    /// The length of the log when this server began to lead.
+    first_length: u64,
     trends: BTreeMap<u64, Trend>,
 }
 
 impl Term {
     fn now(inner: &Inner, before: Option<Term>) -> Option<Term> {
         let vote = inner.vote.get().filter(|vote| vote.committed && vote.leader_id.node_id == inner.me.id)?;
-        let new = || Term { vote, listening_since: Instant::now(), trends: BTreeMap::new() };
+        let new = || Term {
+            vote,
+            first_length: inner.core.metrics().borrow().last_log_index.unwrap_or(0),
+            listening_since: Instant::now(),
+            trends: BTreeMap::new(),
+        };
         Some(before.filter(|term| term.vote == vote).unwrap_or_else(new))
     }
 
@@ -137,7 +144,12 @@ impl Term {
         Follower {
             id,
             round_trip: links.usual_round_trip(id),
-            entries_behind: ours.saturating_sub(theirs),
+            // Of a server that has not answered this leader, only so much is known.
+            entries_behind: ours.saturating_sub(if events.confirmed.is_none() {
+                self.first_length
+            } else {
+                theirs
+            }),
             following,
         }
     }

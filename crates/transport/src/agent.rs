@@ -11,6 +11,7 @@ use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::credentials::Credentials;
+use crate::dial::dial;
 use crate::stream::Socket;
 use crate::{Role, Settings, Stream, TlsError, log_refusal};
 
@@ -147,13 +148,6 @@ impl fmt::Debug for Transport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Transport").finish_non_exhaustive()
     }
-}
-
-async fn dial(address: &str) -> io::Result<TcpStream> {
-    let tcp = TcpStream::connect(address).await?;
-    // Without this, a small message waits 40 ms for the other end's delayed ACK.
-    tcp.set_nodelay(true)?;
-    Ok(tcp)
 }
 
 /// Whether the peer closed the connection or answered in another protocol. A refused certificate is neither.

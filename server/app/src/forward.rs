@@ -23,7 +23,7 @@ use crate::upload::Upload;
 
 /// Maximum number of times that a request is forwarded.
 pub const HOPS_MAX: u32 = 3;
-/// How long to keep waiting for a response from a leader that has been replaced.
+/// How long to keep waiting for a response from a leader that has been replaced, on a LAN.
 const OLD_LEADER_GRACE: Duration = Duration::from_millis(200);
 /// For how long a client agent goes on to the next server after one has said that it has no leader. Each holds a request
 /// for five seconds, so the caller waits for two of them when the whole cluster has none.
@@ -95,7 +95,7 @@ impl App {
             let other = |now: &Leadership| now.leader.as_ref().is_some_and(|now| now.id != leader.id);
             // The channel closes when raft stops, which also ends the wait.
             let _ = leadership.wait_for(other).await;
-            tokio::time::sleep(OLD_LEADER_GRACE).await;
+            tokio::time::sleep(self.raft.stretched(OLD_LEADER_GRACE)).await;
         };
         let passed = tokio::select! {
             passed = self.forward_to(&leader, request) => passed?,
