@@ -82,6 +82,15 @@ impl Deployment {
         (self.job_create_index, self.job_version) == (job.create_index, job.version)
     }
 
+    /// True if it has failed, or was cancelled while a group had an unhealthy allocation, or only ones without a verdict.
+    pub fn went_wrong(&self) -> bool {
+        let is_unproven = |group: &GroupDeployment| {
+            group.unhealthy_allocs > 0 || group.placed_allocs > 0 && group.healthy_allocs == 0
+        };
+        self.status == DeploymentStatus::Failed
+            || self.status == DeploymentStatus::Cancelled && self.task_groups.values().any(is_unproven)
+    }
+
     /// True before its region's turn and before its canaries are promoted. Its version may still be given up, so what
     /// is beyond that version's counts stays.
     pub fn keeps_surplus(&self) -> bool {

@@ -200,7 +200,7 @@ pub struct Job {
     pub version: u64,
     /// True if this version only changes the counts of a release that is rolled out, and so is no release.
     pub only_counts: bool,
-    /// True if a deployment of this version has failed.
+    /// True if a deployment of this version [went wrong](crate::Deployment::went_wrong).
     pub has_failed: bool,
     /// When it was registered, ns since 1970.
     pub submit_time_ns: i64,

@@ -9,6 +9,7 @@ use model::job::ScalingEvent;
 use model::job::validate::count_fault;
 use model::job::warnings::warnings_text;
 use model::{Allocation, ClientStatus, Job, JobType, Trigger};
+use sorting::Inserted;
 use state::{Command, JobOperation, Outcome, Refusal};
 
 use super::Jobs;
@@ -118,7 +119,15 @@ impl Jobs<'_> {
         let mut job = Job { version_tag: None, rollout_id: RolloutId::NIL, ..(**job).clone() };
         if request.previous_release {
             job.take_counts_of(current);
+            // A lower count is not in force before its promotion.
+            let kept = state.open_deployment(current).filter(|own| own.keeps_surplus());
             for group in &mut job.task_groups {
+                let allocs =
+                    state.allocs_of_job(key).filter(|own| kept.is_some() && own.task_group == group.name);
+                let in_force =
+                    allocs.filter(|own| !own.is_canary() && (!own.terminal() || own.awaits_rescheduling()));
+                let names: std::collections::BTreeSet<_> = in_force.map(|own| &own.name).inserted();
+                group.count = group.count.max(names.len() as i64);
                 let Some(scaling) = &group.scaling else { continue };
                 group.count = group.count.min(scaling.max.unwrap_or(i64::MAX)).max(scaling.min.unwrap_or(0));
             }

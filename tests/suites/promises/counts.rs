@@ -94,3 +94,19 @@ async fn a_first_release_that_never_fitted_is_filled_after_a_new_count() {
     site.add_node("").await;
     site.until("web", "the second", |web| web.live().len() == 2).await;
 }
+
+#[tokio::test]
+async fn a_revert_passes_over_a_superseded_release_that_crashed_and_keeps_the_count_in_force() {
+    let site = Site::start(1).await;
+    let web = service("web").count(3).with(update("canary = 1, max_parallel = 3"));
+    let before = ids(site.deploy(&web).await.live());
+    site.run(&web.runs("exit 1")).await;
+    site.until("web", "the canary", |web| web.allocs.len() == 4).await;
+    site.run(&web.count(1).changed()).await;
+    site.until("web", "the next canary", |web| web.live_of(2).len() == 1).await;
+    site.prints("job revert -detach web", 0, "").await;
+    let seen = site
+        .until("web", "the revert", |web| web.deployment(3) == "successful" && web.live().len() == 3)
+        .await;
+    assert_eq!(ids(seen.live()), before);
+}

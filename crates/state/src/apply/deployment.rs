@@ -113,7 +113,7 @@ impl Tx<'_> {
         let mut deployment = (**deployment).clone();
         deployment.status = update.status;
         deployment.status_description.clone_from(&update.description);
-        if deployment.status == model::DeploymentStatus::Failed {
+        if deployment.went_wrong() {
             self.mark_failed(&deployment);
         }
         self.put_deployment(deployment);

@@ -33,14 +33,19 @@ impl Tx<'_> {
         self.has_rule(Rule::CountsAreNoReleases) && (job.only_counts || !is_deployed || !displaces())
     }
 
-    /// Stores in a version that its deployment has failed, because a collection removes the deployment.
+    /// Stores in a version that its deployment went wrong, because a collection removes the deployment.
     pub(super) fn mark_failed(&mut self, deployment: &Deployment) {
         let job = self.state.job_version(
             &deployment.job_key(),
             deployment.job_create_index,
             deployment.job_version,
         );
-        if let Some(job) = job.filter(|_| self.has_rule(Rule::VersionsRememberFailures)) {
+        // A purged job has no history, and its version must not take the place of a new job's with the same number.
+        let is_in_history = |job: &&Arc<Job>| {
+            self.state.job(&job.key()).is_some_and(|now| now.create_index == job.create_index)
+        };
+        if let Some(job) = job.filter(is_in_history).filter(|_| self.has_rule(Rule::VersionsRememberFailures))
+        {
             self.put_version(Job { has_failed: true, ..(**job).clone() });
         }
     }
