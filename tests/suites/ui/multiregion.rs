@@ -59,6 +59,15 @@ async fn a_rollout_is_followed_unblocked_and_stopped_in_all_regions() {
     }
 
     process::send(west.pid(0).unwrap(), Signal::Stop).unwrap();
+    // A busy machine may let its threads run on for a moment.
+    let threads = format!("/proc/{}/task", west.pid(0).unwrap());
+    let is_stopped = |thread: std::fs::DirEntry| {
+        std::fs::read_to_string(thread.path().join("stat")).is_ok_and(|stat| stat.contains(") T "))
+    };
+    tests::eventually::eventually("the stop", async || {
+        std::fs::read_dir(&threads).unwrap().flatten().all(is_stopped).then_some(()).ok_or("it runs")
+    })
+    .await;
     let began = Instant::now();
     visitor.get("jobs/shop").await.is(200, ">unreachable<");
     assert!(began.elapsed() < Duration::from_secs(5), "{:?}", began.elapsed());
