@@ -20,6 +20,7 @@ mod seeds;
 mod server;
 mod settings;
 mod sockets;
+mod systemd;
 mod telemetry;
 mod through_consul;
 pub(crate) mod tls;
@@ -31,6 +32,7 @@ use commands::console::Console;
 use data_dir::DataDir;
 use error::AgentError;
 use futures::FutureExt;
+use model::node::DrainStrategy;
 use proxy::Local;
 use reload::Reloader;
 use runtime::task::{restarting, vital};
@@ -109,12 +111,26 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     };
     let listening = runtime::task::spawn(vital("signals", on_signals(reloader, trace, shutdown.clone())));
     let reason = shutdown.triggered().await;
+    systemd::tell(systemd::STOPPING);
     tracing::info!(?reason, "agent is shutting down");
     let leaves = match reason {
         shutdown::Reason::Interrupt => config.leave_on_interrupt,
         shutdown::Reason::Terminate => config.leave_on_terminate,
         shutdown::Reason::Requested => false,
     };
+    if let Some((client, drain)) =
+        running.client.as_ref().zip(config.client.drain_on_shutdown.as_ref()).filter(|_| leaves)
+    {
+        let deadline_ns =
+            if drain.force { -1 } else { i64::try_from(drain.deadline.as_nanos()).unwrap_or(i64::MAX) };
+        client
+            .drain(DrainStrategy {
+                deadline_ns,
+                ignore_system_jobs: drain.ignore_system_jobs,
+                ..Default::default()
+            })
+            .await;
+    }
     running.stop(leaves).await;
     if let Ok(Some(trace)) = listening.await {
         trace.shutdown().await;
@@ -240,10 +256,16 @@ async fn on_signals(mut reloader: Reloader, trace: trace::Trace, end: Shutdown) 
             return Some(trace);
         }
     };
+    // Only now, because a reload's SIGHUP would have ended the process before.
+    systemd::tell(systemd::READY);
     loop {
         tokio::select! {
             _reason = end.triggered() => return Some(trace),
-            Some(()) = reloads.next() => reloader.reload(&trace),
+            Some(()) = reloads.next() => {
+                systemd::tell(systemd::RELOADING);
+                reloader.reload(&trace);
+                systemd::tell(systemd::READY);
+            }
             Some(()) = dumps.next() => {
                 Console::plain().error(Metrics::global().to_prometheus());
             }

@@ -1,8 +1,12 @@
 //! The public interface and the shutdown of the client agent.
 
+mod drain;
 pub(crate) mod end_tasks;
 mod lock;
+mod signals;
 mod start;
+#[cfg(test)]
+mod stories;
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -170,6 +174,12 @@ impl ClientAgent {
         }
     }
 
+    /// Has the servers drain the node, and waits for that. Call it before [`ClientAgent::shutdown`]. The node is
+    /// eligible again when its next agent registers.
+    pub fn drain(&self, drain: model::node::DrainStrategy) -> BoxFuture<'_, ()> {
+        drain::before_shutdown(&self.inner.allocs, drain).boxed()
+    }
+
     /// Stops the agent. Tasks keep running for the next agent to recover, except in development mode, which kills them
     /// first. Idempotent; every call waits for the shutdown to finish.
     pub async fn shutdown(&self) {
@@ -197,7 +207,7 @@ impl Inner {
         if kill && let Err(error) = end_tasks::unmount_all(&self.allocs.alloc_dir) {
             tracing::warn!(%error, "cannot unmount the secrets directories");
         }
-        if let Err(error) = self.responder.store.flush().await {
+        if let Err(error) = self.responder.store.heal().await.and(self.responder.store.flush().await) {
             tracing::error!(%error, "cannot flush the client state");
         }
         drop(self.lock.lock().take());

@@ -32,6 +32,7 @@ mod node {
     pub(crate) mod cores;
     pub(crate) mod csi;
     pub(crate) mod devices;
+    pub(crate) mod disk_watch;
     pub(crate) mod fingerprint;
     pub(crate) mod identity;
     pub(crate) mod live;
@@ -107,6 +108,7 @@ mod alloc {
     mod turn;
     mod volume_lease;
     mod wait_for_predecessors;
+    mod withdrawal;
 }
 
 /// What callers ask of a node: files, logs, exec, statistics, metrics and DNS.
@@ -140,7 +142,6 @@ pub use options::{
     QemuOptions, QemuSettings, RawExecSettings, UserRules, VolumeSettings,
 };
 pub use peers::consul::servers::ServerDirectory;
-pub use supervisor::open_files::raise_open_files;
-pub use supervisor::supervisor_main;
+pub use supervisor::{Rlimits, raise_open_files, supervisor_main};
 pub use task::unsupported_blocks::refusal as task_refusal;
 pub use workdir::mounts::detach_below;

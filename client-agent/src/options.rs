@@ -84,6 +84,11 @@ pub struct Options {
     pub devices: drivers::device_settings::Settings,
     /// Maximum concurrent allocations; 0 for no limit.
     pub max_allocs: u32,
+    /// The servers are to place nothing on a new node until an operator enables it.
+    pub begins_ineligible: bool,
+    /// Read the processor's speed from the firmware's tables if the kernel names none.
+    pub asks_firmware: bool,
+    pub task_rlimits: supervisor::Rlimits,
     /// Named networks that ports can be opened on.
     pub host_networks: BTreeMap<String, HostNetwork>,
     /// Lowest port that the scheduler may choose.
@@ -181,6 +186,7 @@ impl Options {
             state_dir: &self.state_dir,
             cgroup_parent: &self.cgroup_parent,
             supervisor_exe: &self.supervisor_exe,
+            rlimits: &self.task_rlimits,
             docker: &self.docker,
             podman: self.podman.as_ref(),
             raw_exec_enabled: self.raw_exec_enabled,
@@ -224,6 +230,9 @@ impl Default for Options {
             volumes: VolumeSettings::default(),
             devices: Default::default(),
             max_allocs: 0,
+            begins_ineligible: false,
+            asks_firmware: true,
+            task_rlimits: Default::default(),
             host_networks: BTreeMap::new(),
             min_dynamic_port: 20_000,
             max_dynamic_port: 32_000,

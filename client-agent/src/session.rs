@@ -164,7 +164,7 @@ impl Session {
         .await?;
         if self.cluster_id.is_empty() {
             let id = &established.welcome.cluster_id;
-            self.store.put_cluster_id(id).map_err(|error| HelloError::Store(error.to_string()))?;
+            self.store.put_cluster_id(id);
             self.store.flush().await.map_err(|error| HelloError::Store(error.to_string()))?;
             self.cluster_id = id.clone();
         }

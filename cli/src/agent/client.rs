@@ -52,6 +52,10 @@ pub(super) fn options(
         volumes: volume_settings(config, data_dir),
         devices: DeviceSettings::read(&config.plugin).map_err(|error| AgentError::Flag(error.to_string()))?,
         max_allocs: client.node_max_allocs,
+        begins_ineligible: client.default_ineligible,
+        asks_firmware: !client.cpu_disable_dmidecode,
+        task_rlimits: client_agent::Rlimits::read(&client.task_rlimits)
+            .map_err(|error| AgentError::Flag(error.to_string()))?,
         host_networks,
         min_dynamic_port: client.min_dynamic_port,
         max_dynamic_port: client.max_dynamic_port,

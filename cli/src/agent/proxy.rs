@@ -94,8 +94,8 @@ impl Local {
         let (ok, answer) = match asked {
             Some("server") => (false, json!({ "server": { "ok": false, "message": "server not enabled" } })),
             _ => {
-                let ok = self.healthy();
-                let message = if ok { "ok" } else { "no session with a server" };
+                let fault = self.fault();
+                let (ok, message) = (fault.is_none(), fault.as_deref().unwrap_or("ok"));
                 (ok, json!({ "client": { "ok": ok, "message": message } }))
             }
         };
@@ -109,8 +109,11 @@ impl Local {
 }
 
 impl LocalAgent for Local {
-    fn healthy(&self) -> bool {
-        self.agent.get().is_some_and(|agent| agent.stats().connected)
+    fn fault(&self) -> Option<String> {
+        match self.agent.get().filter(|agent| agent.stats().connected) {
+            Some(agent) => Some(agent.node().trouble.clone()).filter(|why| !why.is_empty()),
+            None => Some("no session with a server".to_owned()),
+        }
     }
 
     fn node_id(&self) -> Option<model::NodeId> {

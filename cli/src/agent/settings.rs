@@ -26,9 +26,16 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
     let mut warnings = loaded.warnings;
     warnings.extend(loaded.tolerated.iter().map(|fault| format!("{fault}; the key has no effect")));
     warnings.extend(config.warnings());
-    if (config.leave_on_interrupt || config.leave_on_terminate) && !config.server.enabled {
-        warnings
-            .push("leave_on_interrupt and leave_on_terminate have no effect on a client agent".to_owned());
+    let (leaves, drains) =
+        (config.leave_on_interrupt || config.leave_on_terminate, config.client.drain_on_shutdown.is_some());
+    if leaves && !drains && !config.server.enabled {
+        warnings.push("leave_on_interrupt and leave_on_terminate have no effect on a client agent without drain_on_shutdown".to_owned());
+    }
+    if drains && !leaves {
+        warnings.push(
+            "client.drain_on_shutdown has no effect without leave_on_interrupt or leave_on_terminate"
+                .to_owned(),
+        );
     }
     warnings.extend(args.encrypt.as_ref().map(|_| format!("-encrypt {}", config::NO_GOSSIP)));
     let joined = [&config.server.join(), &config.client.server_join];

@@ -26,6 +26,7 @@ use crate::clock::now_ns;
 use crate::node::access::Access;
 use crate::node::csi::Csi;
 use crate::node::devices::DeviceFinder;
+use crate::node::disk_watch::{self, Probe};
 use crate::node::fingerprint;
 use crate::node::identity::Identity;
 use crate::node::live::{DynamicMeta, LiveNode};
@@ -49,6 +50,7 @@ pub(super) async fn begin(
     mut options: Options,
     cancel: CancellationToken,
 ) -> Result<ClientAgent, StartError> {
+    super::signals::handle_ignored();
     make_directories(&mut options)?;
     let lock = take_lock(&options.state_dir).await?;
     let identity = Identity::load(&options.state_dir)?;
@@ -57,27 +59,21 @@ pub(super) async fn begin(
     // Before any task starts again, and before the servers hear of the node.
     let mut devices = DeviceFinder::new(options.devices.clone());
     devices.update(&node).await;
+    let dirs = [options.alloc_dir.clone(), options.state_dir.clone()];
+    let disk: Probe = Arc::new(move || dirs.iter().find_map(|dir| disk_watch::trouble_of(dir)));
+    disk_watch::look(&node, &store, &disk).await;
     tracing::info!(node = %node.id(), name = node.now().name, allocs = restored.allocs.len(), "starting client agent");
 
-    let consul = Arc::new(Consul::new(options.consul.clone()).map_err(StartError::Settings)?);
     let directory =
         options.servers_from_consul.then(|| ServerDirectory::new(&options.consul, &options.region));
     let directory = directory.transpose().map_err(StartError::Settings)?;
     let contact = watch::Sender::new(Some(now_ns()));
-    let allocs = Arc::new(AllocContext {
-        networks: Networks::new(drivers.docker(), options.bridge_network.clone(), &options.cni),
-        tasks: Arc::new(task_context(&options, node, drivers, store, &consul)?),
-        alloc_dir: options.alloc_dir.clone(),
-        consul,
-        registry: Arc::default(),
-        outbox: Arc::default(),
-        contact: contact.subscribe(),
-    });
+    let allocs = Arc::new(alloc_context(&options, node, drivers, store, contact.subscribe())?);
     let responder = Arc::new(responder(&options, &allocs).await);
 
     let tracker = TaskTracker::new();
     discovery::start(&allocs, options.dns, &tracker).await;
-    spawn_watchers(&options, &allocs, &responder, &tracker);
+    spawn_watchers(&options, &allocs, &responder, disk, &tracker);
     let watching = vital("devices", devices.watch(Arc::clone(&allocs.tasks.node)));
     tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());
     let cluster_id = std::mem::take(&mut restored.cluster_id);
@@ -131,6 +127,25 @@ async fn find_node(options: &Options, id: NodeId, meta: DynamicMeta) -> (Arc<Liv
     let drivers = Drivers::new(options.drivers(), NodeFacts { id, cpu_mhz: node.resources.cpu_shares });
     let node = fingerprint::drivers(node, &drivers).await;
     (Arc::new(LiveNode::new(node, options.region.clone(), meta)), drivers)
+}
+
+pub(super) fn alloc_context(
+    options: &Options,
+    node: Arc<LiveNode>,
+    drivers: Drivers,
+    store: Store,
+    contact: watch::Receiver<Option<i64>>,
+) -> Result<AllocContext, StartError> {
+    let consul = Arc::new(Consul::new(options.consul.clone()).map_err(StartError::Settings)?);
+    Ok(AllocContext {
+        networks: Networks::new(drivers.docker(), options.bridge_network.clone(), &options.cni),
+        tasks: Arc::new(task_context(options, node, drivers, store, &consul)?),
+        alloc_dir: options.alloc_dir.clone(),
+        consul,
+        registry: Arc::default(),
+        outbox: Arc::default(),
+        contact,
+    })
 }
 
 fn task_context(
@@ -204,11 +219,16 @@ fn spawn_watchers(
     options: &Options,
     allocs: &Arc<AllocContext>,
     responder: &Arc<Responder>,
+    disk: Probe,
     tracker: &TaskTracker,
 ) {
     let until_end =
         |work| drop(tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(work).boxed()));
     let (drivers, node) = (allocs.tasks.drivers.clone(), Arc::clone(&allocs.tasks.node));
+    let tasks = Arc::clone(&allocs.tasks);
+    until_end(restarting("disk-watch", move || {
+        disk_watch::watch(Arc::clone(&tasks.node), tasks.store.clone(), Arc::clone(&disk))
+    }));
     if let Some(docker) = drivers.docker() {
         until_end(restarting("image-collection", move || {
             let docker = docker.clone();

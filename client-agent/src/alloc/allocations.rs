@@ -21,10 +21,12 @@ use crate::alloc::context::AllocContext;
 use crate::alloc::reconcile::{Action, DesiredAlloc, KnownAlloc, acceptable, reconcile};
 use crate::alloc::runner::{self, SavedState};
 use crate::clock::now_ns;
-use crate::node::store::rows::{JobId, Restored};
+use crate::node::store::rows::{AllocRow, JobId, Restored};
 
 /// Ids asked for in one message.
 const WANT_MAX: usize = 256;
+/// Predecessors in a row that never started.
+const LINE_MAX: usize = 1_000;
 const QUEUE_MAX: usize = 64;
 /// How long tasks may take to end with the agent, on top of their kill timeout.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -48,6 +50,7 @@ struct Entry {
     stopping: bool,
     forgetting: bool,
     job: JobId,
+    previous: AllocId,
     /// `None` if the allocation was already stopped or terminal when it arrived.
     commands: Option<mpsc::Sender<AllocCommand>>,
 }
@@ -110,11 +113,14 @@ impl Allocations {
         };
         let mut alloc = std::mem::take(&mut row.alloc);
         alloc.job = job;
-        let forgetting = row.forget;
         self.context.outbox.acknowledged_before(found.acknowledged.clone());
-        let saved = SavedState { row, tasks: found.tasks, acknowledged: found.acknowledged };
         let mut entry = self.entry(&alloc);
-        entry.forgetting = forgetting;
+        if row.confirmed_in != self.context.tasks.store.life() {
+            // The next set then has it fetched again, which confirms it.
+            entry.alloc_modify_index = 0;
+        }
+        let saved =
+            SavedState { is_confirmed: false, row, tasks: found.tasks, acknowledged: found.acknowledged };
         entry.commands = Some(runner::begin(&self.context, &self.tracker, alloc, saved, self.gone.clone()));
         self.entries.insert(id, entry);
     }
@@ -125,6 +131,7 @@ impl Allocations {
             stopping: alloc.desired_status != DesiredStatus::Run,
             forgetting: false,
             job: JobId::of_alloc(alloc),
+            previous: alloc.previous_allocation,
             commands: None,
         }
     }
@@ -187,9 +194,7 @@ impl Allocations {
             return;
         }
         self.last_index = set.index;
-        if let Err(error) = self.context.tasks.store.put_last_index(set.index) {
-            tracing::error!(%error, "cannot save the index of the desired set");
-        }
+        self.context.tasks.store.put_last_index(set.index);
         self.desired = desired;
         self.pass_on_volumes(&set.volumes);
         self.waiting.retain(|id, _| self.desired.contains_key(id));
@@ -319,7 +324,10 @@ impl Allocations {
             }
         }
         let mut missing = BTreeSet::new();
-        for (id, mut alloc) in std::mem::take(&mut self.waiting) {
+        let mut arrived = Vec::from_iter(std::mem::take(&mut self.waiting));
+        // Predecessors come first, because their successors look them up.
+        arrived.order_by_key(|(_, alloc)| alloc.create_index);
+        for (id, mut alloc) in arrived {
             match self.jobs.get(&JobId::of_alloc(&alloc)) {
                 Some(job) => {
                     alloc.job = Arc::clone(job);
@@ -345,9 +353,7 @@ impl Allocations {
 
     fn add_job(&mut self, job: Job) {
         let id = JobId::of_job(&job);
-        if let Err(error) = self.context.tasks.store.put_job(&id, &without_mount_flags(&job)) {
-            tracing::error!(job = id.job_id, %error, "cannot save the job");
-        }
+        self.context.tasks.store.put_job(&id, &without_mount_flags(&job));
         // The servers send the job with each new allocation, which would otherwise keep a copy of its own.
         if self.jobs.get(&id).is_none_or(|known| known.job_modify_index != job.job_modify_index) {
             self.jobs.insert(id, Arc::new(job));
@@ -379,13 +385,10 @@ impl Allocations {
         }
         let ended = alloc.client_status.terminal();
         if !ended && alloc.desired_status == DesiredStatus::Run {
-            entry.commands = Some(runner::begin(
-                &self.context,
-                &self.tracker,
-                alloc,
-                SavedState::default(),
-                self.gone.clone(),
-            ));
+            let row = AllocRow { line: self.line(&alloc), ..AllocRow::default() };
+            let saved = SavedState { is_confirmed: true, row, ..SavedState::default() };
+            entry.commands =
+                Some(runner::begin(&self.context, &self.tracker, alloc, saved, self.gone.clone()));
         } else if !ended {
             let update = AllocUpdate {
                 id,
@@ -401,14 +404,28 @@ impl Allocations {
         self.entries.insert(id, entry);
     }
 
+    /// The value of [`AllocRow::line`].
+    fn line(&self, alloc: &Allocation) -> Vec<AllocId> {
+        let earlier = |id: &AllocId| {
+            self.entries
+                .get(id)
+                .filter(|_| !self.context.registry.has_started(*id))
+                .map(|entry| entry.previous)
+        };
+        std::iter::successors(Some(alloc.previous_allocation), earlier)
+            .filter(|id| !id.is_nil())
+            .take(LINE_MAX)
+            .collect()
+    }
+
     fn drop_jobs(&mut self) {
         let used: BTreeSet<JobId> = self.entries.values().map(|entry| entry.job.clone()).inserted();
         let waiting: BTreeSet<JobId> = self.waiting.values().map(JobId::of_alloc).inserted();
         let store = &self.context.tasks.store;
         self.jobs.retain(|id, _| {
             let keep = used.contains(id) || waiting.contains(id);
-            if !keep && let Err(error) = store.remove_job(id) {
-                tracing::warn!(job = id.job_id, %error, "cannot delete the job from the client state");
+            if !keep {
+                store.remove_job(id);
             }
             keep
         });

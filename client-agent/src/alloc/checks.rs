@@ -48,6 +48,8 @@ struct Held {
 pub(crate) struct Results {
     held: Mutex<BTreeMap<String, Held>>,
     changed: Notify,
+    /// The grace of a group's checks counts from this time, ns since 1970; `None` while a task is on its way.
+    group_up_since_ns: Mutex<Option<i64>>,
 }
 
 /// The combined state of the checks that count for deployment health.
@@ -60,6 +62,10 @@ pub(crate) enum CheckHealth {
 }
 
 impl Results {
+    pub(crate) fn set_group_up_since(&self, since_ns: Option<i64>) {
+        *self.group_up_since_ns.lock() = since_ns;
+    }
+
     /// Waits for a result to change.
     pub(crate) async fn changed(&self) {
         self.changed.notified().await;
@@ -263,7 +269,11 @@ impl Watch {
 
     fn grace_is_over(&self, since_ns: i64) -> bool {
         let grace = self.spec.check.check_restart.as_ref().and_then(|restart| restart.grace);
-        now_ns() >= since_ns.saturating_add(grace.map_or(1_000_000_000, |grace| grace.0))
+        let up_since_ns = if self.spec.of_group { *self.results.group_up_since_ns.lock() } else { Some(0) };
+        now_ns()
+            >= since_ns
+                .max(up_since_ns.unwrap_or(i64::MAX))
+                .saturating_add(grace.map_or(1_000_000_000, |grace| grace.0))
     }
 
     /// True for a status that counts toward `check_restart`.
@@ -281,7 +291,7 @@ impl Watch {
     async fn restart(&self) {
         let Some(commands) = self.commands.upgrade() else { return };
         let (reply, answer) = oneshot::channel();
-        let task = Some(self.spec.task.clone()).filter(|task| !task.is_empty());
+        let task = (!self.spec.of_group).then(|| self.spec.task.clone());
         let why = format!("healthcheck: check {:?} unhealthy", self.spec.check.name);
         let command = AllocCommand::Restart { task, why, failure: true, reply };
         if commands.send(command).await.is_ok() {

@@ -9,7 +9,7 @@ use bytes::{Buf, Bytes};
 use http::StatusCode;
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use model::Allocation;
+use model::{AllocId, Allocation};
 use serde::Deserialize;
 use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
@@ -47,20 +47,56 @@ struct Predecessor {
     client_status: String,
     #[serde(rename = "NodeName")]
     node_name: String,
+    #[serde(rename = "PreviousAllocation", default)]
+    previous: String,
+    #[serde(rename = "TaskStates", default)]
+    tasks: Option<serde_json::Map<String, serde_json::Value>>,
 }
 
-/// Downloads the disk. Both the success message and the error are user-facing.
+impl Predecessor {
+    /// The allocation before this one, if this one never started and so may not have got the data.
+    fn may_have_left_it_with(&self) -> Option<AllocId> {
+        let has_started = |task: &serde_json::Value| {
+            task["StartedAt"].as_str().is_some_and(|time| !time.starts_with("0001"))
+        };
+        self.previous.parse().ok().filter(|_| !self.tasks.iter().flatten().any(|(_, task)| has_started(task)))
+    }
+}
+
+/// Downloads the disk of `previous`, and of those before it that may still have it. Both the success message and the
+/// error are user-facing.
 pub(super) async fn fetch(
     context: &AllocContext,
     alloc: &Allocation,
+    mut previous: AllocId,
     root: &AllocDir,
 ) -> Result<String, String> {
-    let node = until_ended(context, alloc).await?;
+    loop {
+        let found = until_ended(context, alloc, previous).await?;
+        let node = &found.node_name;
+        let fetched = match found.client_status.as_str() {
+            "lost" | "unknown" => {
+                Err(format!("node {node} is gone, and the disk of the previous allocation with it"))
+            }
+            _ => fetch_from(context, alloc, (previous, node), root).await,
+        };
+        match found.may_have_left_it_with() {
+            Some(earlier) => previous = earlier,
+            None => return fetched,
+        }
+    }
+}
+
+async fn fetch_from(
+    context: &AllocContext,
+    alloc: &Allocation,
+    (previous, node): (AllocId, &str),
+    root: &AllocDir,
+) -> Result<String, String> {
+    let target = format!("/v1/client/allocation/{previous}/snapshot?namespace={}", alloc.namespace);
     let control = root.open_control().map_err(|error| format!("cannot prepare the download: {error}"))?;
-    let taken = match transfer_patiently(context, alloc, root).await {
-        Ok(arrived) => sticky_disk::take_over_from(arrived, alloc, root).await,
-        Err(why) => Err(why),
-    };
+    let arrived = transfer_patiently(context, alloc, &target, root).await;
+    let taken = arrived.and_then(|arrived| sticky_disk::take_over_from(&arrived, alloc, root));
     // Remove the download directory, whether or not the migration succeeded.
     let _ = runtime::task::spawn_blocking(move || control.remove_all(ARRIVING)).await;
     match taken {
@@ -71,22 +107,16 @@ pub(super) async fn fetch(
     }
 }
 
-/// Waits until the predecessor has ended and returns its node.
-async fn until_ended(context: &AllocContext, alloc: &Allocation) -> Result<String, String> {
-    let (id, namespace) = (alloc.previous_allocation, &alloc.namespace);
+/// Waits until a predecessor has ended, or its node is gone.
+async fn until_ended(context: &AllocContext, alloc: &Allocation, id: AllocId) -> Result<Predecessor, String> {
+    let namespace = &alloc.namespace;
     let (mut index, mut silences) = (0, 0);
     loop {
         let target = format!("/v1/allocation/{id}?namespace={namespace}&index={index}&wait=30s");
         let why = match query_predecessor(context, &target).await {
             Ok(None) => return Err("the servers do not know the previous allocation any more".to_owned()),
             Ok(Some((found, next))) => match found.client_status.as_str() {
-                "complete" | "failed" => return Ok(found.node_name),
-                "lost" | "unknown" => {
-                    return Err(format!(
-                        "node {} is gone, and the disk of the previous allocation with it",
-                        found.node_name
-                    ));
-                }
+                "complete" | "failed" | "lost" | "unknown" => return Ok(found),
                 _ => {
                     (index, silences) = (next, 0);
                     continue;
@@ -123,11 +153,12 @@ async fn query_predecessor(
 async fn transfer_patiently(
     context: &AllocContext,
     alloc: &Allocation,
+    target: &str,
     root: &AllocDir,
 ) -> Result<Dir, String> {
     let mut attempt = 1;
     loop {
-        match transfer(context, alloc, root).await {
+        match transfer(context, target, root).await {
             Ok(arrived) => return Ok(arrived),
             Err(Failure::Broken(why)) if attempt < ATTEMPTS => {
                 tracing::warn!(alloc = %alloc.id, attempt, why, "the migration of a disk has broken off; will retry");
@@ -139,12 +170,10 @@ async fn transfer_patiently(
     }
 }
 
-async fn transfer(context: &AllocContext, alloc: &Allocation, root: &AllocDir) -> Result<Dir, Failure> {
-    let target =
-        format!("/v1/client/allocation/{}/snapshot?namespace={}", alloc.previous_allocation, alloc.namespace);
+async fn transfer(context: &AllocContext, target: &str, root: &AllocDir) -> Result<Dir, Failure> {
     let token = context.tasks.access.token();
     let answer =
-        tokio::time::timeout(PAUSE_MAX, api_client::get(&context.tasks.http_address, &token, &target)).await;
+        tokio::time::timeout(PAUSE_MAX, api_client::get(&context.tasks.http_address, &token, target)).await;
     let answer = answer.unwrap_or_else(|_| Err(format!("no answer for {} s", PAUSE_MAX.as_secs())));
     let answer = answer.map_err(Failure::Broken)?;
     if answer.status != StatusCode::OK {

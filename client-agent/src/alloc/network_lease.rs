@@ -156,6 +156,6 @@ async fn provide(
     root: &AllocDir,
 ) -> Result<AllocNetwork, String> {
     let node = &context.tasks.node;
-    let names = network_names(alloc, &node.now(), node.region());
+    let names = network_names(alloc, root, &node.now(), node.region());
     context.networks.provide(alloc, root, names).await
 }

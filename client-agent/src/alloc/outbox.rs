@@ -26,7 +26,7 @@ struct Inner {
 }
 
 impl Outbox {
-    /// Queues an update, replacing any older one. Its state must already be flushed to the store.
+    /// Queues an update, replacing any older one. Its state must already be saved.
     pub(crate) fn put(&self, update: AllocUpdate, traceparent: String) {
         self.inner.lock().waiting.insert(update.id, (update, traceparent));
         self.filled.notify_one();

@@ -1,24 +1,23 @@
-//! The stored state of one allocation. Every async method returns only after its change is flushed.
+//! The stored state of one allocation. Every async method returns only after its change is flushed, or the disk has
+//! refused it.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use model::{Allocation, DesiredStatus};
+use model::{Allocation, ClientStatus, DesiredStatus};
 use tokio::sync::watch;
 
 use crate::clock::now_ns;
-use crate::node::store::rows::{AllocRow, HealthRow, RollingRow};
+use crate::node::store::rows::{AllocRow, HealthRow, RollingRow, WithdrawalRow};
 use crate::task::context::TaskContext;
 use crate::task::lifecycle::KillReason;
-
-/// Pause before a failed write is retried.
-const STORE_PAUSE: Duration = Duration::from_secs(1);
 
 pub(super) struct AllocRecord {
     context: Arc<TaskContext>,
     row: AllocRow,
     /// The allocation as the servers last sent it, shared with task runners and HTTP handlers.
     latest: watch::Sender<Arc<Allocation>>,
+    /// False until a server has spoken about the allocation in the store's present life. No task starts before.
+    confirmed: watch::Sender<bool>,
 }
 
 impl AllocRecord {
@@ -29,10 +28,18 @@ impl AllocRecord {
         if row.began_ns == 0 {
             row.began_ns = now_ns();
         }
-        if let Err(error) = context.store.put_alloc(&row) {
-            log_alloc!(error, alloc, %error, "cannot save the allocation");
+        let confirmed = watch::Sender::new(row.confirmed_in == context.store.life());
+        if !*confirmed.borrow() {
+            // The services may have come back since.
+            row.withdrawn = WithdrawalRow::default();
         }
-        AllocRecord { context: Arc::clone(context), row, latest: watch::Sender::new(Arc::new(alloc)) }
+        context.store.put_alloc(&row);
+        AllocRecord {
+            context: Arc::clone(context),
+            row,
+            latest: watch::Sender::new(Arc::new(alloc)),
+            confirmed,
+        }
     }
 
     pub(super) fn row(&self) -> &AllocRow {
@@ -45,6 +52,23 @@ impl AllocRecord {
 
     pub(super) fn subscribe(&self) -> watch::Receiver<Arc<Allocation>> {
         self.latest.subscribe()
+    }
+
+    pub(super) fn is_confirmed(&self) -> bool {
+        *self.confirmed.borrow()
+    }
+
+    pub(super) fn confirmation(&self) -> watch::Receiver<bool> {
+        self.confirmed.subscribe()
+    }
+
+    /// Notes that the row has what the servers want.
+    pub(super) fn confirm(&mut self) {
+        if !self.is_confirmed() {
+            self.context.store.life().clone_into(&mut self.row.confirmed_in);
+            self.context.store.put_alloc(&self.row);
+            self.confirmed.send_replace(true);
+        }
     }
 
     pub(super) fn stopping(&self) -> bool {
@@ -60,7 +84,10 @@ impl AllocRecord {
     }
 
     pub(super) async fn update(&mut self, alloc: Arc<Allocation>) {
-        let stopped = self.row.alloc.desired_status != DesiredStatus::Run;
+        let status = alloc.client_status;
+        self.row.may_have_ended |=
+            !self.is_confirmed() && matches!(status, ClientStatus::Complete | ClientStatus::Failed);
+        let stopped = self.row.may_have_ended || self.row.alloc.desired_status != DesiredStatus::Run;
         self.row.alloc = (*alloc).clone();
         if stopped && self.row.alloc.desired_status == DesiredStatus::Run {
             // A stop is final: the tasks are already being killed.
@@ -82,6 +109,7 @@ impl AllocRecord {
 
     pub(super) async fn mark_for_removal(&mut self) {
         self.row.forget = true;
+        self.row.may_have_ended |= !self.is_confirmed();
         self.save().await;
     }
 
@@ -107,19 +135,16 @@ impl AllocRecord {
         }
     }
 
-    /// Writes and flushes the row, retrying until that succeeds or the agent shuts down.
-    pub(super) async fn save(&self) {
-        loop {
-            let saved = match self.context.store.put_alloc(&self.row) {
-                Ok(()) => self.context.store.flush().await,
-                Err(error) => Err(error),
-            };
-            let Err(error) = saved else { return };
-            log_alloc!(error, self.row.alloc, %error, "cannot save the allocation; retrying");
-            tokio::select! {
-                () = tokio::time::sleep(STORE_PAUSE) => {}
-                () = self.context.cancel.cancelled() => return,
-            }
+    pub(super) async fn set_withdrawn(&mut self, withdrawn: WithdrawalRow) {
+        if self.row.withdrawn != withdrawn {
+            self.row.withdrawn = withdrawn;
+            self.save().await;
         }
+    }
+
+    pub(super) async fn save(&self) {
+        self.context.store.put_alloc(&self.row);
+        // The store keeps what it could not write, and the node reports the trouble.
+        let _ = self.context.store.flush().await;
     }
 }

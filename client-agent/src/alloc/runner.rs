@@ -1,6 +1,6 @@
 //! The event loop of one allocation, from its arrival to its removal.
 //!
-//! It reports only flushed state, and keeps the allocation's record for as long as the servers list it.
+//! While the disk works, it reports only flushed state. It keeps the allocation's record for as long as the servers list it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,10 +22,11 @@ use super::service_registrations::ServiceRegistrations;
 use super::setup::{Prepared, Setup};
 use super::status_reporter::StatusReporter;
 use super::stop_after_disconnect::DisconnectTimer;
-use super::task_order::{Order, decide};
+use super::task_order::{Order, decide, ends};
 use super::task_set::TaskSet;
 use super::volume_lease::VolumeLease;
 use super::wait_for_predecessors::Predecessors;
+use super::withdrawal::{self, Withdrawal};
 use crate::alloc::checks::Checks;
 use crate::alloc::registry::Listing;
 use crate::clock::now_ns;
@@ -41,9 +42,11 @@ const QUEUE_MAX: usize = 64;
 /// Longest sleep between two steps.
 const SLEEP_MAX: Duration = Duration::from_secs(3600);
 
-/// The state restored after an agent restart; empty for a new allocation.
+/// What is known about an allocation when its runner begins.
 #[derive(Default)]
 pub(crate) struct SavedState {
+    /// The servers have just sent the allocation.
+    pub(crate) is_confirmed: bool,
     /// Its `alloc` field is ignored.
     pub(crate) row: AllocRow,
     pub(crate) tasks: BTreeMap<String, TaskRow>,
@@ -63,13 +66,18 @@ pub(crate) fn begin(
     let (report_sender, reports) = mpsc::channel(QUEUE_MAX);
     let (id, root) = (alloc.id, AllocDir::of(&context.alloc_dir, alloc.id));
     let checks = Checks::new(&command_sender, context.script_targets(id));
+    let mut row = saved.row;
+    if row.line.is_empty() && !alloc.previous_allocation.is_nil() {
+        row.line.push(alloc.previous_allocation);
+    }
     let mut runner = AllocRunner {
         context: Arc::clone(context),
         status: StatusReporter::new(Arc::clone(&context.outbox), &alloc, saved.acknowledged),
-        predecessors: Predecessors::of(&alloc, &context.registry),
+        predecessors: Predecessors::of(&alloc, &row.line, &context.registry),
         setup: Setup::of(&alloc),
         volumes: VolumeLease::new(&context.tasks.inputs.csi.mounts, &alloc, &root),
-        record: AllocRecord::new(&context.tasks, alloc, saved.row),
+        record: AllocRecord::new(&context.tasks, alloc, row),
+        withdrawal: Withdrawal::default(),
         tasks: TaskSet::new(reports),
         network: NetworkLease::new(Arc::clone(context), root.clone()),
         health: HealthTracker::new(checks.results()),
@@ -85,6 +93,9 @@ pub(crate) fn begin(
         shutdown: None,
     };
     runner.spawn_tasks(tracker, saved.tasks, &report_sender);
+    if saved.is_confirmed {
+        runner.record.confirm();
+    }
     runner.volumes.end_with(&runner.tasks);
     if !runner.record.row().collected {
         let listing = Listing {
@@ -112,6 +123,7 @@ struct AllocRunner {
     network: NetworkLease,
     volumes: VolumeLease,
     services: ServiceRegistrations,
+    withdrawal: Withdrawal,
     health: HealthTracker,
     rolling: RollingRestart,
     disconnect: DisconnectTimer,
@@ -138,6 +150,10 @@ impl AllocRunner {
         for task in tasks.iter().filter(|task| workdir::valid_task_name(&task.name)) {
             let role = TaskRole::of(task);
             let row = saved.remove(&task.name).unwrap_or_else(|| {
+                if !task.log_config.disabled && !self.record.row().collected {
+                    // A reader would take the error about a missing file for output. A failure shows at the start.
+                    let _ = self.root.task(&task.name).make_logs();
+                }
                 let mut fresh = TaskRow::default();
                 fresh.received(now_ns());
                 fresh
@@ -150,6 +166,8 @@ impl AllocRunner {
                 network: self.network.subscribe(),
                 role,
                 row,
+                row_may_be_old: !self.record.is_confirmed(),
+                confirmed: self.record.confirmation(),
                 control,
                 reports: reports.clone(),
                 dirs: self.root.task(&task.name),
@@ -157,7 +175,7 @@ impl AllocRunner {
                 hold: None,
                 started_on: None,
                 templates: None,
-                signal_at: None,
+                unmounts_since: None,
                 vault: None,
                 api: None,
                 plugin: None,
@@ -173,6 +191,7 @@ impl AllocRunner {
             self.setup = Setup::Done;
         }
         loop {
+            let has_trouble = self.has_trouble();
             let sleep = self.step().await;
             if self.has_ended() {
                 if let Some(done) = self.shutdown.take() {
@@ -193,6 +212,7 @@ impl AllocRunner {
                 open = self.tasks.receive_reports() => if !open { return },
                 () = self.health.checks_changed() => {}
                 () = self.predecessors.wait() => {}
+                () = self.context.tasks.node.until_sound(), if has_trouble => {}
                 result = self.setup.finished() => self.finish_setup(result),
                 change = self.network.changed() => self.network.apply(change, self.record.alloc(), &self.tasks),
                 () = self.volumes.changed() => {}
@@ -211,19 +231,36 @@ impl AllocRunner {
         self.volumes.update(&mut self.tasks, self.record.kill_reason().or(shutdown));
         if self.shutdown.is_none() {
             for (task, order) in decide(self.tasks.roles(), self.tasks.states(), self.record.kill_reason()) {
-                if order != Order::Start || self.ready_to_start(&alloc) {
+                let order =
+                    if self.record.row().may_have_ended { Order::Kill(KillReason::Stopped) } else { order };
+                if order != Order::Start || self.ready_to_start() {
                     self.tasks.order(&task, order);
                 }
             }
         }
         let stopping = self.record.stopping() || self.shutdown.is_some();
-        let services = self.services.update(&alloc, &self.tasks, &self.network, stopping);
+        let is_withdrawn = ends(self.tasks.roles(), self.tasks.states(), self.record.kill_reason())
+            || withdrawal::concerns_group(&alloc, &self.tasks);
+        if !is_withdrawn {
+            withdrawal::end(&mut self.record).await;
+        }
+        let services = self.services.update(&alloc, &self.tasks, &self.network, stopping, is_withdrawn);
         let health_timer = self.health.evaluate(&mut self.record, &self.tasks).await;
         let turn_timer = match self.shutdown {
             None => self.rolling.advance(&mut self.record, &self.tasks).await,
             Some(_) => None,
         };
-        self.status.report(self.record.row(), &self.tasks, services, self.volumes.is_released());
+        self.status.report(
+            self.record.row(),
+            &self.tasks,
+            services,
+            &self.network.current().ip,
+            self.volumes.is_released(),
+        );
+        let signal_timer = self
+            .withdrawal
+            .advance(&mut self.record, &self.tasks, is_withdrawn, self.shutdown.is_some())
+            .await;
         if self.tasks.all_dead() {
             self.network.release(alloc);
             // Many allocations end long before the servers drop them, so idle runners would pile up.
@@ -231,7 +268,7 @@ impl AllocRunner {
                 self.tasks.release_runners();
             }
         }
-        [run_timer, disconnect_timer, health_timer, turn_timer]
+        [run_timer, disconnect_timer, health_timer, turn_timer, signal_timer]
             .into_iter()
             .flatten()
             .fold(SLEEP_MAX, Duration::min)
@@ -241,12 +278,25 @@ impl AllocRunner {
         self.tasks.all_dead() && self.volumes.is_released()
     }
 
-    fn ready_to_start(&mut self, alloc: &Arc<Allocation>) -> bool {
-        self.predecessors.all_ended() && self.setup.ready(&self.context, alloc, !self.tasks.any_started())
+    fn has_trouble(&self) -> bool {
+        !self.context.tasks.node.now().trouble.is_empty()
+    }
+
+    fn ready_to_start(&mut self) -> bool {
+        // The setup would fail for good on a full disk. An allocation that ends must not wait for room, though.
+        let waits_for_disk =
+            matches!(self.setup, Setup::Idle) && self.has_trouble() && !self.record.stopping();
+        self.record.is_confirmed()
+            && self.tasks.are_recovered()
+            && self.predecessors.all_ended()
+            && !waits_for_disk
+            && self.setup.ready(&self.context, &self.record, !self.tasks.any_started())
     }
 
     /// Errors from sending a reply are ignored: the requester may have disconnected.
     async fn handle(&mut self, command: AllocCommand) {
+        // A stop does not say whether the allocation has ended already, but the update that follows it does.
+        let confirms = matches!(command, AllocCommand::Update(_) | AllocCommand::Forget);
         match command {
             AllocCommand::Update(alloc) => {
                 if alloc.client_status == ClientStatus::Unknown {
@@ -274,6 +324,9 @@ impl AllocRunner {
                 self.shutdown = Some(done);
                 self.tasks.broadcast(&Control::Kill(KillReason::Shutdown));
             }
+        }
+        if confirms {
+            self.record.confirm();
         }
     }
 
@@ -308,9 +361,7 @@ impl AllocRunner {
         if let Err(error) = self.remove_directory().await {
             log_alloc!(warn, alloc, %error, "cannot remove the allocation directory");
         }
-        if let Err(error) = self.context.tasks.store.remove_alloc(alloc.id) {
-            log_alloc!(warn, alloc, %error, "cannot delete the allocation from the client state");
-        }
+        self.context.tasks.store.remove_alloc(alloc.id);
         self.context.unlist(alloc.id);
         self.context.outbox.remove(alloc.id);
         // The receiver closes only when the agent shuts down.

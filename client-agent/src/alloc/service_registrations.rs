@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::{Allocation, ServiceRegistration};
+use model::{Allocation, ServiceRegistration, TaskRunState};
 use sorting::Inserted;
 use workdir::AllocDir;
 
@@ -15,7 +15,8 @@ use crate::peers::services::ActiveServices;
 use crate::task::config::TaskSite;
 use crate::task::context::TaskContext;
 use crate::task::interpolate::Budget;
-use crate::task::role::Hook;
+use crate::task::lifecycle::Standing;
+use crate::task::role::{Hook, TaskRole};
 use crate::task::scope::Scope;
 use crate::task::services::{Up, active_services};
 
@@ -46,14 +47,15 @@ impl ServiceRegistrations {
 
     /// Starts and stops checks, and returns the services to register; `None` for an allocation without services.
     ///
-    /// As in Nomad, group services are registered before the main tasks run and stay registered across restarts.
-    /// Otherwise a template that uses them would change on every restart and trigger the next one.
+    /// The group's services are registered from the start of its first task, and stay through restarts, unless
+    /// `withdrawal.rs` takes them out.
     pub(super) fn update(
         &mut self,
         alloc: &Arc<Allocation>,
         tasks: &TaskSet,
         network: &NetworkLease,
         stopping: bool,
+        is_withdrawn: bool,
     ) -> Option<Vec<ServiceRegistration>> {
         let group = alloc.group()?;
         let none = group.services.is_empty() && group.tasks.iter().all(|task| task.services.is_empty());
@@ -89,8 +91,11 @@ impl ServiceRegistrations {
         };
         // A poststart task may be the one that provides the group's services.
         let mains = || tasks.roles().iter().filter(|role| matches!(role.hook, Hook::Main | Hook::Poststart));
-        let running = mains().any(|role| tasks.is_up(&role.name));
-        let registered = mains().any(|role| tasks.is_up_or_starting(&role.name));
+        let running = !is_withdrawn && mains().any(|role| tasks.is_up(&role.name));
+        let is_paused = mains().any(|role| tasks.standing(&role.name) == Standing::Paused);
+        let mut starters = tasks.roles().iter().filter(|role| role.hook != Hook::Prestart || !is_paused);
+        let registered = !is_withdrawn && starters.any(|role| tasks.is_up_or_starting(&role.name));
+        self.checks.results().set_group_up_since(up_since_ns(tasks));
         let mut active = services(registered);
         // Group checks start only when a main task runs.
         self.checks.keep(if running == registered {
@@ -116,4 +121,19 @@ impl ServiceRegistrations {
         self.scopes.insert(site.task.name.clone(), (site.started_at_ns, Arc::clone(&scope)));
         Some(scope)
     }
+}
+
+/// The last start among the tasks that may serve the group's services; `None` while one of them is on its way.
+fn up_since_ns(tasks: &TaskSet) -> Option<i64> {
+    let serves = |role: &&TaskRole| {
+        let is_dead = tasks.states().get(&role.name).is_none_or(|state| state.state == TaskRunState::Dead);
+        role.hook != Hook::Poststop && !is_dead && tasks.standing(&role.name) != Standing::Paused
+    };
+    tasks.roles().iter().filter(serves).try_fold(0, |latest: i64, role| {
+        tasks
+            .states()
+            .get(&role.name)
+            .filter(|_| tasks.is_up(&role.name))
+            .map(|own| latest.max(own.started_at_ns))
+    })
 }

@@ -6,12 +6,13 @@ use std::future;
 use std::sync::Arc;
 
 use drivers::network::{self, AllocNetwork};
-use model::Allocation;
+use model::{AllocId, Allocation};
 use tokio_util::task::AbortOnDropHandle;
 use workdir::AllocDir;
 
 use super::context::AllocContext;
-use super::sticky_disk;
+use super::record::AllocRecord;
+use super::{disk_migration, sticky_disk};
 use crate::task::resolv_conf::network_names;
 use crate::task::services;
 
@@ -38,14 +39,14 @@ impl Setup {
     }
 
     /// True when tasks may start. Begins the preparation if it has not begun.
-    pub(super) fn ready(
-        &mut self,
-        context: &Arc<AllocContext>,
-        alloc: &Arc<Allocation>,
-        fresh: bool,
-    ) -> bool {
+    /// `fresh` means that no task of the allocation has ever started.
+    pub(super) fn ready(&mut self, context: &Arc<AllocContext>, record: &AllocRecord, fresh: bool) -> bool {
         if matches!(self, Setup::Idle) {
-            let work = prepare(Arc::clone(context), Arc::clone(alloc), fresh);
+            let alloc = record.alloc();
+            let line = if fresh && sticky_disk::inherits(&alloc) { &record.row().line[..] } else { &[] };
+            // Not in the background, where it could still move the data after the allocation has reported its end.
+            let elsewhere = sticky_disk::inherit_here(context, &alloc, line);
+            let work = prepare(Arc::clone(context), alloc, elsewhere);
             *self = Setup::UnderWay(AbortOnDropHandle::new(runtime::task::spawn(work)));
         }
         matches!(self, Setup::Done)
@@ -60,22 +61,24 @@ impl Setup {
     }
 }
 
-/// `fresh` means that no task of the allocation has ever started.
+/// `elsewhere` is the result of [`sticky_disk::inherit_here`].
 async fn prepare(
     context: Arc<AllocContext>,
     alloc: Arc<Allocation>,
-    fresh: bool,
+    elsewhere: Result<Option<AllocId>, String>,
 ) -> Result<Prepared, String> {
     let failed =
         |hook: &str, why: String| format!("failed to setup alloc: pre-run hook {hook:?} failed: {why}");
     let node = &context.tasks.node;
     services::check(&alloc).map_err(|why| failed("group_services", why))?;
     let (root, mut disk) = (AllocDir::of(&context.alloc_dir, alloc.id), None);
-    if fresh && sticky_disk::inherits(&alloc) {
-        disk =
-            sticky_disk::inherit(&context, &alloc, &root).await.map_err(|why| failed("migrate_disk", why))?;
+    if let Some(previous) = elsewhere.map_err(|why| failed("migrate_disk", why))? {
+        disk = Some(disk_migration::fetch(&context, &alloc, previous, &root).await.unwrap_or_else(|why| {
+            log_alloc!(warn, alloc, why, "disk migration failed; starting with empty directories");
+            format!("Started with empty directories: {why}")
+        }));
     }
-    let names = network_names(&alloc, &node.now(), node.region());
+    let names = network_names(&alloc, &root, &node.now(), node.region());
     let network = context.networks.provide(&alloc, &root, names).await;
     Ok(Prepared { network: network.map_err(|why| failed("network", why))?, disk })
 }

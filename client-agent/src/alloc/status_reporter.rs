@@ -50,13 +50,14 @@ impl StatusReporter {
         self.last_sent = None;
     }
 
-    /// Reports the current status. The row and the task states must already be flushed. The end of an allocation
+    /// Reports the current status. The row and the task states must already be saved. The end of an allocation
     /// frees its claims, so it is held back until the volumes are `unmounted`.
     pub(super) fn report(
         &mut self,
         row: &AllocRow,
         tasks: &TaskSet,
         services: Option<Vec<ServiceRegistration>>,
+        network_ip: &str,
         unmounted: bool,
     ) {
         let (client_status, description) = match tasks.roles().is_empty() {
@@ -81,6 +82,7 @@ impl StatusReporter {
             deployment_id: row.health.deployment_id,
             health_timestamp_ns: row.health.decided_at_ns,
             restart: row.rolling.report(),
+            network_address: network_ip.parse().ok().filter(|_| !tasks.all_dead()),
             modify_time_ns: now_ns(),
         };
         if client_status != ClientStatus::Pending {

@@ -4,11 +4,10 @@
 
 use std::io;
 
-use model::Allocation;
+use model::{AllocId, Allocation};
 use workdir::{AllocDir, Dir, valid_task_name};
 
 use super::context::AllocContext;
-use super::disk_migration;
 
 /// True for an allocation that takes over the disk of the one before it.
 pub(super) fn inherits(alloc: &Allocation) -> bool {
@@ -16,33 +15,31 @@ pub(super) fn inherits(alloc: &Allocation) -> bool {
     !alloc.previous_allocation.is_nil() && disk.is_some_and(|disk| disk.sticky || disk.migrate)
 }
 
-/// Inherits the predecessor's data. Returns a task event message if a migration from another node was attempted.
-pub(super) async fn inherit(
+/// Takes over the data of the allocations in `line`. One that never started may or may not have got it, so each is
+/// asked, and the newest data wins. Returns the predecessor on another node, if the data has to be fetched from there.
+pub(super) fn inherit_here(
     context: &AllocContext,
     alloc: &Allocation,
-    root: &AllocDir,
-) -> Result<Option<String>, String> {
-    let before = AllocDir::of(&context.alloc_dir, alloc.previous_allocation);
-    if before.is_own()
-        && let Ok(before) = before.open_fixed("")
-    {
-        return take_over_from(before, alloc, root).await.map(|()| None);
+    line: &[AllocId],
+) -> Result<Option<AllocId>, String> {
+    let (root, mut elsewhere) = (AllocDir::of(&context.alloc_dir, alloc.id), None);
+    for id in line {
+        let before = Some(AllocDir::of(&context.alloc_dir, *id)).filter(AllocDir::is_own);
+        let before = before.and_then(|before| before.open_fixed("").ok());
+        elsewhere = before.is_none().then_some(*id);
+        before.map_or(Ok(()), |before| take_over_from(&before, alloc, &root))?;
+        if context.registry.has_started(*id) {
+            break;
+        }
     }
-    if !alloc.group().is_some_and(|group| group.ephemeral_disk.migrate) {
-        return Ok(None);
-    }
-    Ok(Some(disk_migration::fetch(context, alloc, root).await.unwrap_or_else(|why| {
-        log_alloc!(warn, alloc, why, "disk migration failed; starting with empty directories");
-        format!("Started with empty directories: {why}")
-    })))
+    Ok(elsewhere.filter(|_| alloc.group().is_some_and(|group| group.ephemeral_disk.migrate)))
 }
 
 /// Moves the data of a terminal allocation, if it has any.
-pub(super) async fn take_over_from(before: Dir, alloc: &Allocation, root: &AllocDir) -> Result<(), String> {
-    let tasks = alloc.group().map(|group| group.tasks.iter().map(|task| task.name.clone()).collect());
-    let (tasks, root): (Vec<String>, _) = (tasks.unwrap_or_default(), root.to_owned());
-    let moved = runtime::task::spawn_blocking(move || take_over(&before, &root, &tasks)).await;
-    moved.map_err(|error| error.to_string())?.map_err(|error| format!("cannot take over the disk: {error}"))
+pub(super) fn take_over_from(before: &Dir, alloc: &Allocation, root: &AllocDir) -> Result<(), String> {
+    let tasks =
+        Vec::from_iter(alloc.group().iter().flat_map(|group| &group.tasks).map(|task| task.name.clone()));
+    take_over(before, root, &tasks).map_err(|error| format!("cannot take over the disk: {error}"))
 }
 
 fn take_over(before: &Dir, root: &AllocDir, tasks: &[String]) -> io::Result<()> {

@@ -42,6 +42,15 @@ pub(crate) fn decide(
     orders
 }
 
+/// True if the group is on its way to its end, for whatever reason.
+pub(crate) fn ends(
+    roles: &[TaskRole],
+    states: &BTreeMap<String, TaskState>,
+    ending: Option<KillReason>,
+) -> bool {
+    View { roles, states }.kill_reason(ending).is_some()
+}
+
 struct View<'a> {
     roles: &'a [TaskRole],
     states: &'a BTreeMap<String, TaskState>,

@@ -1,6 +1,6 @@
 //! The tasks of one allocation: their last reported states and the channels that control their runners.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use drivers::TaskAddress;
 use model::{TaskEvent, TaskRunState, TaskState};
@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 use tokio::sync::mpsc;
 
 use super::task_order::Order;
-use crate::task::lifecycle::{Rolling, Standing};
+use crate::task::lifecycle::{Departure, Rolling, Standing};
 use crate::task::role::{Hook, TaskRole};
 use crate::task::runner::{Control, Report};
 
@@ -19,6 +19,9 @@ pub(super) struct TaskSet {
     states: BTreeMap<String, TaskState>,
     addresses: BTreeMap<String, TaskAddress>,
     standings: BTreeMap<String, Standing>,
+    departures: BTreeMap<String, Departure>,
+    /// The tasks whose state is still the stored one, which their drivers have not confirmed.
+    unrecovered: BTreeSet<String>,
     rolling: BTreeMap<String, Rolling>,
     controls: BTreeMap<String, mpsc::Sender<Control>>,
     /// The last start or kill order delivered to each task.
@@ -33,6 +36,8 @@ impl TaskSet {
             states: BTreeMap::new(),
             addresses: BTreeMap::new(),
             standings: BTreeMap::new(),
+            departures: BTreeMap::new(),
+            unrecovered: BTreeSet::new(),
             rolling: BTreeMap::new(),
             controls: BTreeMap::new(),
             orders: BTreeMap::new(),
@@ -42,6 +47,7 @@ impl TaskSet {
 
     pub(super) fn add(&mut self, role: TaskRole, first: Report, control: mpsc::Sender<Control>) {
         self.take(first);
+        self.unrecovered.insert(role.name.clone());
         self.controls.insert(role.name.clone(), control);
         self.roles.push(role);
     }
@@ -63,12 +69,20 @@ impl TaskSet {
         &self.rolling
     }
 
+    pub(super) fn departures(&self) -> impl Iterator<Item = (&String, &Departure)> {
+        self.departures.iter()
+    }
+
+    pub(super) fn are_recovered(&self) -> bool {
+        self.unrecovered.is_empty()
+    }
+
     pub(super) fn all_dead(&self) -> bool {
         self.states.values().all(|state| state.state == TaskRunState::Dead)
     }
 
     pub(super) fn any_started(&self) -> bool {
-        self.states.values().any(|state| state.started_at_ns != 0)
+        self.rolling.values().any(|task| task.generation > 0)
     }
 
     pub(super) fn standing(&self, task: &str) -> Standing {
@@ -105,6 +119,9 @@ impl TaskSet {
     }
 
     fn take(&mut self, report: Report) {
+        self.unrecovered.remove(&report.task);
+        self.departures.remove(&report.task);
+        self.departures.extend(report.departure.map(|departure| (report.task.clone(), departure)));
         self.addresses.remove(&report.task);
         self.addresses.extend(report.address.map(|address| (report.task.clone(), address)));
         self.standings.insert(report.task.clone(), report.standing);
@@ -141,6 +158,13 @@ impl TaskSet {
         self.controls.get(task).is_some_and(|sender| sender.try_send(Control::Note(event)).is_ok())
     }
 
+    /// Has a departing process get its kill signal. Returns false if the task's queue is full.
+    pub(super) fn end_process(&self, task: &str, generation: u64) -> bool {
+        self.controls
+            .get(task)
+            .is_some_and(|sender| sender.try_send(Control::EndProcess { generation }).is_ok())
+    }
+
     /// Sends a signal to one task, or to all of them.
     pub(super) fn signal(&self, task: Option<&str>, signal: Signal) -> Result<(), String> {
         let control = Control::Signal(signal);
@@ -170,6 +194,9 @@ impl TaskSet {
             let unknown = || format!("Could not find task runner for task: {task}");
             let known = self.states.contains_key(task);
             return if known { self.send_to_running(task, control) } else { Err(unknown()) };
+        }
+        if self.all_dead() {
+            return Err(NOT_RUNNING.to_owned());
         }
         let mut running = self.states.keys().filter(|task| self.is_running(task));
         running.try_for_each(|task| self.send_to_running(task, control))

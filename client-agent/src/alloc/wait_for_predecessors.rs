@@ -6,7 +6,7 @@
 
 use std::future;
 
-use model::{AllocUpdate, Allocation, TaskRunState};
+use model::{AllocId, AllocUpdate, Allocation, TaskRunState};
 use tokio::sync::watch;
 
 use crate::alloc::registry::AllocRegistry;
@@ -20,9 +20,8 @@ pub(super) struct Predecessors(Vec<(watch::Receiver<AllocUpdate>, IsOver)>);
 
 impl Predecessors {
     /// Finds the predecessors that still run on this node. All are older, so no two allocations wait for each other.
-    pub(super) fn of(alloc: &Allocation, registry: &AllocRegistry) -> Self {
-        let before =
-            [alloc.previous_allocation].into_iter().chain(alloc.preempted_allocations.iter().copied());
+    pub(super) fn of(alloc: &Allocation, line: &[AllocId], registry: &AllocRegistry) -> Self {
+        let before = line.iter().chain(&alloc.preempted_allocations).copied();
         let replaced = before.filter_map(|id| registry.get(id)).map(|own| (own, has_ended as IsOver));
         // A plan may give what one allocation leaves to any of those that it places.
         let holders = registry.all().into_iter().map(|(_, own)| own).filter(|own| {

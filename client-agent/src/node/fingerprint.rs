@@ -22,6 +22,10 @@ use model::node::{Eligibility, Node, NodeStatus};
 use crate::clock::now_ns;
 use crate::options::Options;
 
+/// Every node serves the services of Consul's jobs. Servers of 0.2.0 compare this with those jobs' constraints, which
+/// ask for 1.8.0 or later.
+const CONSUL_VERSION: &str = "1.22.0";
+
 /// Attributes by key.
 type Attributes = BTreeMap<String, String>;
 
@@ -40,7 +44,7 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
         max_allocs: options.max_allocs,
         host_networks: options.host_networks.clone(),
         status: NodeStatus::Initializing,
-        eligibility: Eligibility::Eligible,
+        eligibility: if options.begins_ineligible { Eligibility::Ineligible } else { Eligibility::Eligible },
         status_updated_at: now_ns() / 1_000_000_000,
         ..Node::default()
     };
@@ -61,6 +65,7 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
     for provider in ["nomad", "vault"] {
         put(attributes, &format!("plugins.secrets.{provider}.version"), "1.0.0");
     }
+    put(attributes, "consul.version", CONSUL_VERSION);
     put(attributes, "nomad.service_discovery", options.service_discovery);
     put(attributes, "nomad.advertise.address", &options.http_advertise);
     node.name = if options.name.is_empty() { hostname } else { options.name.clone() };

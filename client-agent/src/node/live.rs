@@ -64,9 +64,10 @@ impl LiveNode {
         &self.region
     }
 
-    /// Speed of one processor, MHz; 0 where it is not known.
+    /// One processor's share of what the node offers, MHz. Usage is then on the scale of the reservations.
     pub(crate) fn cpu_mhz(&self) -> f64 {
-        self.now().attributes.get("cpu.frequency").and_then(|mhz| mhz.parse().ok()).unwrap_or(0.0)
+        let node = self.now();
+        node.resources.cpu_shares as f64 / node.resources.cpu_cores.max(1) as f64
     }
 
     pub(crate) fn now(&self) -> Arc<Node> {
@@ -75,6 +76,12 @@ impl LiveNode {
 
     pub(crate) fn subscribe(&self) -> watch::Receiver<Arc<Node>> {
         self.now.subscribe()
+    }
+
+    /// Waits until the node has no trouble.
+    pub(crate) async fn until_sound(&self) {
+        // The sender lives as long as `self`.
+        let _ = self.subscribe().wait_for(|node| node.trouble.is_empty()).await;
     }
 
     /// The body of `GET /v1/client/metadata`.
@@ -95,7 +102,7 @@ impl LiveNode {
             if next.len() > KEYS_MAX {
                 return Err(MetaError::TooMuch);
             }
-            store.put_dynamic_meta(&next)?;
+            store.put_dynamic_meta(&next);
             parts.dynamic = next;
         }
         store.sync().await?;
@@ -178,6 +185,14 @@ mod tests {
         drop(store);
         let (_, restored) = Store::open(dir.path()).unwrap();
         assert_eq!(restored.dynamic_meta, set(&[("rack", None)]));
+    }
+
+    #[test]
+    fn usage_is_on_the_scale_of_what_the_node_offers() {
+        let mut node = Node::default();
+        node.attributes.insert("cpu.frequency".into(), "2000".into());
+        (node.resources.cpu_shares, node.resources.cpu_cores) = (20_000, 2);
+        assert_eq!(LiveNode::new(node, String::new(), DynamicMeta::new()).cpu_mhz(), 10_000.0);
     }
 
     #[test]

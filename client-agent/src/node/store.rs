@@ -1,33 +1,33 @@
-//! The agent's persistent state: one sled tree, with a prefix byte per kind of row.
+//! The agent's persistent state: rows with a prefix byte for each kind, held in memory and copied to the disk.
 //!
-//! Nothing is reported to a server before [`Store::flush`] returns. An unreadable store is moved aside, never repaired;
-//! running tasks are then recovered from their supervisors.
+//! A change never fails. If the disk refuses it, the store has [trouble](Store::flush) until [`Store::heal`] has written
+//! all rows anew. An unreadable store is moved aside, never repaired; running tasks are then recovered from their
+//! supervisors.
 
-#![expect(clippy::disallowed_methods, reason = "no task reaches the state directory")]
-
-mod flusher;
+mod database;
 #[cfg(test)]
 mod fuzz;
+pub(crate) mod medium;
 pub(crate) mod rows;
 pub(crate) mod task_row;
+#[cfg(test)]
+mod tests;
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::{Path, PathBuf};
+use std::io::ErrorKind;
+use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
-use model::codec::{CodecError, decode, encode};
+use model::codec::{CodecError, encode};
 use model::{AllocId, AllocUpdate, Job};
+use parking_lot::Mutex;
+use supervisor::process::{boot_id, container_life};
+use tokio::sync::watch;
 
 use crate::node::live::DynamicMeta;
 use crate::node::store::task_row::TaskRow;
-use flusher::Flusher;
-use rows::{AllocRow, JobId, Kind, Restored, RestoredAlloc};
-
-/// Memory that sled may use, bytes.
-const CACHE_BYTES: u64 = 16 << 20;
-/// How long opening is retried after errors that do not indicate damage.
-const OPEN_TIMEOUT: Duration = Duration::from_secs(5);
+use database::{Database, Found};
+use medium::{Changes, Medium, Rows};
+use rows::{AllocRow, JobId, Kind, Restored};
 
 /// Why the store cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -38,141 +38,245 @@ pub(crate) enum StoreError {
     Codec(#[from] CodecError),
     #[error("client state: a row has an invalid key")]
     Key,
-    #[error("client state: reading it panicked")]
+    #[error("client state: the database has panicked")]
     Panicked,
     #[error("client state: {0}")]
     Io(#[from] std::io::Error),
     #[error("client state: its writer is gone")]
     Gone,
+    /// An earlier write has failed with this message.
+    #[error("{0}")]
+    Trouble(String),
 }
 
 impl StoreError {
-    /// True for corruption, false for an environmental error.
-    fn damage(&self) -> bool {
-        use std::io::ErrorKind;
+    fn io_kind(&self) -> Option<ErrorKind> {
         match self {
-            StoreError::Sled(sled::Error::Io(error)) => {
-                matches!(error.kind(), ErrorKind::UnexpectedEof | ErrorKind::InvalidData)
-            }
-            StoreError::Sled(_) | StoreError::Codec(_) | StoreError::Key | StoreError::Panicked => true,
-            StoreError::Io(_) | StoreError::Gone => false,
+            StoreError::Sled(sled::Error::Io(error)) | StoreError::Io(error) => Some(error.kind()),
+            _ => None,
         }
+    }
+
+    /// True for corruption, false for an environmental error.
+    fn is_damage(&self) -> bool {
+        self.io_kind().is_none_or(|kind| matches!(kind, ErrorKind::UnexpectedEof | ErrorKind::InvalidData))
+    }
+
+    fn is_full(&self) -> bool {
+        matches!(self.io_kind(), Some(ErrorKind::StorageFull | ErrorKind::QuotaExceeded))
     }
 }
 
 /// The open store. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Store {
-    db: sled::Db,
-    path: Arc<Path>,
-    flusher: Arc<Flusher>,
+pub(crate) struct Store(Arc<Inner>);
+
+struct Inner {
+    life: String,
+    memory: Mutex<Memory>,
+    writer: tokio::sync::Mutex<Writer>,
+    /// The error of the last write, until the store is healed.
+    trouble: watch::Sender<Option<String>>,
+}
+
+#[derive(Default)]
+struct Memory {
+    rows: Rows,
+    unwritten: Changes,
+    /// Counts the changes.
+    version: u64,
+}
+
+struct Writer {
+    medium: Box<dyn Medium>,
+    /// The version that the medium has.
+    version: u64,
 }
 
 impl Store {
-    /// Opens the store and reads all of it. One that is damaged is set aside and an empty one takes its place; the
-    /// caller has to hold the state directory's lock.
+    /// Opens the store and reads all of it. The caller has to hold the state directory's lock.
     pub(crate) fn open(state_dir: &Path) -> Result<(Self, Restored), StoreError> {
-        let path = state_dir.join("state");
-        let deadline = Instant::now() + OPEN_TIMEOUT;
-        loop {
-            match open_and_read(&path) {
-                // The previous agent's lock, a full disk or missing permissions do not mean damage.
-                Err(error) if !error.damage() && Instant::now() < deadline => {
-                    std::thread::sleep(Duration::from_millis(50));
-                }
-                Err(error) if error.damage() => {
-                    let aside = set_aside(&path)?;
-                    tracing::error!(
-                        %error, path = %path.display(), aside = %aside.display(),
-                        "client state cannot be read and is set aside; recovering running tasks from their supervisors",
-                    );
-                    return open_and_read(&path);
-                }
-                settled => return settled,
-            }
-        }
+        let (database, Found { rows, restored, life, trouble }) = Database::open(state_dir)?;
+        let life = life.filter(|_| trouble.is_none());
+        let boot = format!("{} {}", boot_id().unwrap_or_default(), container_life().unwrap_or_default());
+        let store = Store::over(Box::new(database), rows, &boot, life);
+        store.0.trouble.send_replace(trouble);
+        Ok((store, restored))
     }
 
-    /// Waits until everything written so far outlives this process. Callers that wait together share one flush.
+    /// A store whose medium has `rows`, and has kept `life`. `boot` names this run of the machine.
+    pub(crate) fn over(mut medium: Box<dyn Medium>, rows: Rows, boot: &str, life: Option<String>) -> Self {
+        let life = life.filter(|life| life.rsplit_once(' ').is_some_and(|(of, _)| of == boot));
+        let life = life.unwrap_or_else(|| {
+            let life = format!("{boot} {}", runtime::Mint::random().id());
+            medium.set_life(Some(&life));
+            life
+        });
+        Store(Arc::new(Inner {
+            life,
+            memory: Mutex::new(Memory { rows, ..Memory::default() }),
+            writer: tokio::sync::Mutex::new(Writer { medium, version: 0 }),
+            trouble: watch::Sender::new(None),
+        }))
+    }
+
+    /// Names the time in which the machine has run and the store has lost no write. What was stored in an earlier life
+    /// may be out of date.
+    pub(crate) fn life(&self) -> &str {
+        &self.0.life
+    }
+
+    /// Waits until every change so far outlives this process. Callers that wait together share one write.
     ///
     /// A power cut may still lose it: sled flushes with `sync_file_range`. The servers and the synced records of
     /// supervisors bring allocations and tasks back.
+    ///
+    /// # Errors
+    /// If the write fails, and from then on at once until the store is healed.
     pub(crate) async fn flush(&self) -> Result<(), StoreError> {
-        self.flusher.flush().await?;
-        tracing::trace!("client state is on disk");
-        Ok(())
+        self.0.check()?;
+        let (inner, wanted) = (Arc::clone(&self.0), self.0.memory.lock().version);
+        // A task of its own, because a caller that gives up must not lose the changes of others.
+        runtime::task::spawn(async move { inner.write(wanted).await }).await.unwrap_or(Err(StoreError::Gone))
+    }
+
+    /// Like [`Store::flush`], but waits until the store is healed instead of failing.
+    pub(crate) async fn until_flushed(&self) {
+        while self.flush().await.is_err() {
+            // The sender lives as long as `self`.
+            let _ = self.trouble().wait_for(Option::is_none).await;
+        }
     }
 
     /// Waits until all writes would survive a power loss. Use it for data that cannot be recovered from elsewhere.
     pub(crate) async fn sync(&self) -> Result<(), StoreError> {
         self.flush().await?;
-        let path = Arc::clone(&self.path);
-        Ok(runtime::task::spawn_blocking(move || sync_tree(&path)).await.map_err(|_| StoreError::Gone)??)
+        self.0.writer.lock().await.medium.sync().await
     }
 
-    fn put(&self, key: Vec<u8>, value: Vec<u8>) -> Result<(), StoreError> {
-        self.db.insert(key, value)?;
+    /// Writes all rows anew if the store has trouble.
+    pub(crate) async fn heal(&self) -> Result<(), StoreError> {
+        if self.0.check().is_ok() {
+            return Ok(());
+        }
+        let inner = Arc::clone(&self.0);
+        runtime::task::spawn(async move { inner.write_anew().await }).await.unwrap_or(Err(StoreError::Gone))
+    }
+
+    /// Tells when the store gets trouble, and when it is healed.
+    pub(crate) fn trouble(&self) -> watch::Receiver<Option<String>> {
+        self.0.trouble.subscribe()
+    }
+
+    fn set(&self, changes: impl IntoIterator<Item = (Vec<u8>, Option<Vec<u8>>)>) {
+        let mut memory = self.0.memory.lock();
+        for (key, value) in changes {
+            let value = value.map(Arc::<[u8]>::from);
+            let before = match &value {
+                Some(value) => memory.rows.insert(key.clone(), Arc::clone(value)),
+                None => memory.rows.remove(&key),
+            };
+            if before != value {
+                memory.unwritten.insert(key, value);
+                memory.version += 1;
+            }
+        }
+        drop(memory);
         tracing::trace!("client state has changed");
-        Ok(())
     }
 
-    pub(crate) fn put_cluster_id(&self, id: &str) -> Result<(), StoreError> {
-        self.put(Kind::Meta.key(b"cluster_id"), id.as_bytes().to_vec())
+    fn put(&self, key: Vec<u8>, value: Vec<u8>) {
+        self.set([(key, Some(value))]);
+    }
+
+    pub(crate) fn put_cluster_id(&self, id: &str) {
+        self.put(Kind::Meta.key(b"cluster_id"), id.as_bytes().to_vec());
     }
 
     /// Stores the index of the last applied desired set.
-    pub(crate) fn put_last_index(&self, index: u64) -> Result<(), StoreError> {
-        self.put(Kind::Meta.key(b"last_index"), index.to_be_bytes().to_vec())
+    pub(crate) fn put_last_index(&self, index: u64) {
+        self.put(Kind::Meta.key(b"last_index"), index.to_be_bytes().to_vec());
     }
 
-    pub(crate) fn put_dynamic_meta(&self, meta: &DynamicMeta) -> Result<(), StoreError> {
-        self.put(Kind::Meta.key(b"dynamic_meta"), encode(meta))
+    pub(crate) fn put_dynamic_meta(&self, meta: &DynamicMeta) {
+        self.put(Kind::Meta.key(b"dynamic_meta"), encode(meta));
     }
 
-    pub(crate) fn put_job(&self, id: &JobId, job: &Job) -> Result<(), StoreError> {
-        self.put(Kind::Job.key(&encode(id)), encode(job))
+    pub(crate) fn put_job(&self, id: &JobId, job: &Job) {
+        self.put(Kind::Job.key(&encode(id)), encode(job));
     }
 
-    pub(crate) fn remove_job(&self, id: &JobId) -> Result<(), StoreError> {
-        self.db.remove(Kind::Job.key(&encode(id)))?;
-        Ok(())
+    pub(crate) fn remove_job(&self, id: &JobId) {
+        self.set([(Kind::Job.key(&encode(id)), None)]);
     }
 
-    pub(crate) fn put_alloc(&self, row: &AllocRow) -> Result<(), StoreError> {
-        self.put(Kind::Alloc.key(row.alloc.id.0.as_bytes()), encode(row))
+    pub(crate) fn put_alloc(&self, row: &AllocRow) {
+        self.put(Kind::Alloc.key(row.alloc.id.0.as_bytes()), encode(row));
     }
 
-    pub(crate) fn put_task(&self, alloc: AllocId, task: &str, row: &TaskRow) -> Result<(), StoreError> {
-        self.put(task_key(alloc, task), encode(row))
+    pub(crate) fn put_task(&self, alloc: AllocId, task: &str, row: &TaskRow) {
+        self.put(task_key(alloc, task), encode(row));
     }
 
     /// Stores the last update that the servers acknowledged.
-    pub(crate) fn put_acknowledged(&self, update: &AllocUpdate) -> Result<(), StoreError> {
-        self.put(Kind::Acknowledged.key(update.id.0.as_bytes()), encode(update))
+    pub(crate) fn put_acknowledged(&self, update: &AllocUpdate) {
+        self.put(Kind::Acknowledged.key(update.id.0.as_bytes()), encode(update));
     }
 
     /// Deletes an allocation with its tasks and acknowledgement.
-    pub(crate) fn remove_alloc(&self, alloc: AllocId) -> Result<(), StoreError> {
-        let mut batch = sled::Batch::default();
-        batch.remove(Kind::Alloc.key(alloc.0.as_bytes()));
-        batch.remove(Kind::Acknowledged.key(alloc.0.as_bytes()));
-        for key in self.db.scan_prefix(Kind::Task.key(alloc.0.as_bytes())).keys() {
-            batch.remove(key?);
-        }
-        self.db.apply_batch(batch)?;
-        tracing::trace!(%alloc, "allocation deleted from the client state");
-        Ok(())
+    pub(crate) fn remove_alloc(&self, alloc: AllocId) {
+        let (id, tasks) = (alloc.0.as_bytes(), task_key(alloc, ""));
+        let mut keys = vec![Kind::Alloc.key(id), Kind::Acknowledged.key(id)];
+        let memory = self.0.memory.lock();
+        let later = memory.rows.range(tasks.clone()..).map(|(key, _)| key);
+        keys.extend(later.take_while(|key| key.starts_with(&tasks)).cloned());
+        drop(memory);
+        self.set(keys.into_iter().map(|key| (key, None)));
     }
 }
 
-fn sync_tree(path: &Path) -> std::io::Result<()> {
-    if path.is_dir() {
-        std::fs::read_dir(path)?.try_for_each(|entry| sync_tree(&entry?.path()))?;
+impl Inner {
+    fn check(&self) -> Result<(), StoreError> {
+        self.trouble.borrow().clone().map_or(Ok(()), |why| Err(StoreError::Trouble(why)))
     }
-    match std::fs::File::open(path) {
-        // sled has removed it meanwhile.
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
-        file => file?.sync_all(),
+
+    async fn write(&self, wanted: u64) -> Result<(), StoreError> {
+        let mut writer = self.writer.lock().await;
+        if writer.version >= wanted {
+            return Ok(());
+        }
+        self.check()?;
+        let (changes, version) = {
+            let mut memory = self.memory.lock();
+            (std::mem::take(&mut memory.unwritten), memory.version)
+        };
+        writer.medium.change(changes).await.inspect_err(|error| self.fail(&mut writer, error))?;
+        writer.version = version;
+        tracing::trace!("client state is on disk");
+        Ok(())
+    }
+
+    async fn write_anew(&self) -> Result<(), StoreError> {
+        let mut writer = self.writer.lock().await;
+        let (rows, version) = {
+            let mut memory = self.memory.lock();
+            memory.unwritten.clear();
+            (memory.rows.clone(), memory.version)
+        };
+        writer.medium.replace(rows).await.inspect_err(|error| self.fail(&mut writer, error))?;
+        writer.version = version;
+        self.trouble.send_replace(None);
+        drop(writer);
+        // The agent has gone on meanwhile, and the life must not vouch for rows that lack what it did.
+        let wanted = self.memory.lock().version;
+        self.write(wanted).await?;
+        let mut writer = self.writer.lock().await;
+        self.check().map(|()| writer.medium.set_life(Some(&self.life)))
+    }
+
+    fn fail(&self, writer: &mut Writer, error: &StoreError) {
+        writer.medium.set_life(None);
+        self.trouble.send_if_modified(|trouble| trouble.replace(error.to_string()).is_none());
     }
 }
 
@@ -180,141 +284,4 @@ fn task_key(alloc: AllocId, task: &str) -> Vec<u8> {
     let mut key = Kind::Task.key(alloc.0.as_bytes());
     key.extend_from_slice(task.as_bytes());
     key
-}
-
-fn open_and_read(path: &Path) -> Result<(Store, Restored), StoreError> {
-    // sled panics on some kinds of corruption. Treat that as damage.
-    remove_half_snapshots(path)?;
-    let opened = catch_unwind(AssertUnwindSafe(|| {
-        let db = sled::Config::new().path(path).cache_capacity(CACHE_BYTES).flush_every_ms(None).open()?;
-        let restored = read(&db)?;
-        Ok((db, restored))
-    }));
-    let (db, restored) = opened.unwrap_or(Err(StoreError::Panicked))?;
-    let flusher = Arc::new(Flusher::begin(db.clone())?);
-    Ok((Store { db, path: path.into(), flusher }, restored))
-}
-
-/// Deletes partly written sled snapshots, which sled would take for the newest and fail on. The previous snapshot still
-/// exists.
-fn remove_half_snapshots(path: &Path) -> Result<(), StoreError> {
-    let entries = match std::fs::read_dir(path) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        other => other?,
-    };
-    for entry in entries.flatten() {
-        let name = entry.file_name();
-        let name = name.to_string_lossy();
-        if name.starts_with("snap.") && name.ends_with(".generating") {
-            std::fs::remove_file(entry.path())?;
-        }
-    }
-    Ok(())
-}
-
-fn read(db: &sled::Db) -> Result<Restored, StoreError> {
-    let mut restored = Restored::default();
-    for row in db.iter() {
-        let (key, value) = row?;
-        let (&kind, rest) = key.split_first().ok_or(StoreError::Key)?;
-        let alloc_id = || {
-            rest.get(..16).and_then(|id| uuid::Uuid::from_slice(id).ok()).map(AllocId).ok_or(StoreError::Key)
-        };
-        match Kind::of_byte(kind).ok_or(StoreError::Key)? {
-            Kind::Meta if rest == b"cluster_id" => {
-                restored.cluster_id = std::str::from_utf8(&value).map_err(|_| StoreError::Key)?.to_owned();
-            }
-            Kind::Meta if rest == b"last_index" => {
-                restored.last_index = u64::from_be_bytes((*value).try_into().map_err(|_| StoreError::Key)?);
-            }
-            Kind::Meta if rest == b"dynamic_meta" => restored.dynamic_meta = decode(&value)?,
-            Kind::Meta => return Err(StoreError::Key),
-            Kind::Job => drop(restored.jobs.insert(decode(rest)?, Arc::new(decode(&value)?))),
-            Kind::Alloc => {
-                let entry = restored.allocs.entry(alloc_id()?).or_insert_with(RestoredAlloc::default);
-                entry.row = Some(decode(&value)?);
-            }
-            Kind::Task => {
-                let name = std::str::from_utf8(&rest[16.min(rest.len())..]).map_err(|_| StoreError::Key)?;
-                let entry = restored.allocs.entry(alloc_id()?).or_insert_with(RestoredAlloc::default);
-                entry.tasks.insert(name.to_owned(), decode(&value)?);
-            }
-            Kind::Acknowledged => {
-                let entry = restored.allocs.entry(alloc_id()?).or_insert_with(RestoredAlloc::default);
-                entry.acknowledged = Some(decode(&value)?);
-            }
-        }
-    }
-    Ok(restored)
-}
-
-fn set_aside(path: &Path) -> Result<PathBuf, StoreError> {
-    for number in 0..1000 {
-        let aside = path.with_extension(format!("damaged.{number}"));
-        if !aside.exists() {
-            std::fs::rename(path, &aside)?;
-            return Ok(aside);
-        }
-    }
-    Err(StoreError::Io(std::io::Error::other("too many damaged state directories; remove old ones")))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use model::Allocation;
-
-    fn filled(dir: &Path) -> AllocId {
-        let id = AllocId(uuid::Uuid::from_u128(7));
-        let (store, _) = Store::open(dir).unwrap();
-        let alloc = Allocation { id, name: "a".into(), ..Allocation::default() };
-        store.put_alloc(&AllocRow { alloc, ..AllocRow::default() }).unwrap();
-        store.put_task(id, "t", &TaskRow { generation: 3, ..TaskRow::default() }).unwrap();
-        store.put_last_index(9).unwrap();
-        store.put_cluster_id("c").unwrap();
-        store.put_job(&JobId::default(), &Job { id: "j".into(), ..Job::default() }).unwrap();
-        futures::executor::block_on(store.flush()).unwrap();
-        id
-    }
-
-    #[test]
-    fn rows_are_restored_and_removed() {
-        let dir = tempfile::tempdir().unwrap();
-        let id = filled(dir.path());
-        {
-            let (store, restored) = Store::open(dir.path()).unwrap();
-            assert_eq!((restored.last_index, restored.cluster_id.as_str()), (9, "c"));
-            assert_eq!(restored.allocs[&id].tasks["t"].generation, 3);
-            assert_eq!(restored.jobs[&JobId::default()].id, "j");
-            store.remove_alloc(id).unwrap();
-            futures::executor::block_on(store.flush()).unwrap();
-        }
-        let (_, restored) = Store::open(dir.path()).unwrap();
-        assert!(restored.allocs.is_empty());
-    }
-
-    #[test]
-    fn partial_snapshot_is_ignored() {
-        let dir = tempfile::tempdir().unwrap();
-        let id = filled(dir.path());
-        std::fs::write(dir.path().join("state/snap.FFFFFFFFFFFFFFFF.generating"), "").unwrap();
-        let (_, restored) = Store::open(dir.path()).unwrap();
-        assert!(restored.allocs.contains_key(&id));
-        assert!(!dir.path().join("state.damaged.0").exists());
-    }
-
-    #[test]
-    fn a_damaged_store_is_set_aside() {
-        let dir = tempfile::tempdir().unwrap();
-        filled(dir.path());
-        {
-            // A foreign row is a deterministic substitute for a torn page.
-            let db = sled::Config::new().path(dir.path().join("state")).open().unwrap();
-            db.insert(b"\xffnonsense", b"x").unwrap();
-            db.flush().unwrap();
-        }
-        let (_, restored) = Store::open(dir.path()).unwrap();
-        assert!(restored.allocs.is_empty());
-        assert!(dir.path().join("state.damaged.0").exists());
-    }
 }

@@ -12,8 +12,10 @@ pub(crate) struct CheckSpec {
     pub(crate) id: String,
     /// Name of the allocation.
     pub(crate) group: String,
-    /// The task that a failing check restarts; empty for the group's.
+    /// The task in which a script runs. A failing check restarts it, unless the service is the group's.
     pub(crate) task: String,
+    /// The service is the group's, so a failing check restarts all tasks.
+    pub(crate) of_group: bool,
     pub(crate) service: String,
     pub(crate) address: String,
     pub(crate) port: i64,

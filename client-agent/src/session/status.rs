@@ -92,12 +92,8 @@ impl StatusSender {
             return;
         }
         self.backoff.reset();
-        for update in &under_way.updates {
-            // This only avoids a duplicate update after an agent restart, so failure is harmless.
-            if let Err(error) = store.put_acknowledged(update) {
-                tracing::warn!(%error, "cannot save a status acknowledgement");
-            }
-        }
+        // This only avoids a duplicate update after an agent restart, so it need not be flushed.
+        under_way.updates.iter().for_each(|update| store.put_acknowledged(update));
         outbox.acknowledge(&under_way.updates);
     }
 }

@@ -19,6 +19,8 @@ pub(crate) fn host_env(denied: &[String]) -> BTreeMap<String, String> {
     let inherited = |name: &str| {
         !name.starts_with("NOMAD_")
             && !name.starts_with("DROVER_")
+            // With this a task could speak to systemd for the agent.
+            && name != "NOTIFY_SOCKET"
             && !denied.iter().any(|denied| denied == name)
     };
     let variables = std::env::vars_os().filter_map(|(name, value)| {

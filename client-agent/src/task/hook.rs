@@ -76,6 +76,8 @@ pub(crate) struct Preparation {
     pub(crate) again: bool,
     /// The once-per-allocation hooks (payload, artifacts) have already run.
     pub(crate) furnished: bool,
+    /// What they have put into `secrets` may be gone.
+    pub(crate) secrets_lost: bool,
     pub(crate) vault: Option<Arc<Token>>,
     /// Receives task events during the preparation.
     pub(crate) progress: Progress,
@@ -103,7 +105,7 @@ impl Preparation {
         }
         volumes::check(&self, driver.as_ref())?;
         csi_plugin::prepare(&self, driver.as_ref())?;
-        if !self.furnished {
+        if !self.furnished || self.secrets_lost {
             artifacts::fetch(&self, driver.as_ref()).await?;
             self.done("artifacts");
             if !self.site.task.artifacts.is_empty() {

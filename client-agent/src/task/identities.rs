@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use model::AllocId;
 use model::job::{Task, WorkloadIdentity};
+use nix::unistd::{User, geteuid};
 use proto::v1::SignedIdentity;
 use serde::{Deserialize, Serialize};
 use sorting::Inserted;
@@ -101,19 +102,27 @@ fn write(dirs: &TaskDirs, task: &Task, signed: Vec<SignedIdentity>, due: Due<'_>
             continue;
         }
         if let Some(path) = wanted(task).find(|identity| identity.name == name).and_then(file_of) {
+            let (place, owner) = (dirs.place("", &path)?, owner(task));
             if let Some(pid) = pid {
-                dirs.write_through_overlay(
-                    pid,
-                    &dirs.place("", &path)?,
-                    token.as_bytes(),
-                    Owner::agent(0o644),
-                )?;
+                dirs.write_through_overlay(pid, &place, token.as_bytes(), owner)?;
             }
-            dirs.write("", &path, token.as_bytes())?;
+            dirs.alloc.open()?.write(place, token.as_bytes(), owner)?;
         }
         all.push(SavedIdentity { name, token, expires_at });
     }
     kept::write(dirs, KEPT, &all)
+}
+
+/// Only the task's user may read its files, if the agent can tell who that is and may give them away.
+fn owner(task: &Task) -> Owner {
+    let name = task.user.split(':').next().unwrap_or_default();
+    // Other names may have another number in an image than on the machine.
+    let is_known = !matches!(task.driver.as_str(), "docker" | "podman") || matches!(name, "root" | "nobody");
+    let by_name = || Some(User::from_name(name).ok()??.uid.as_raw()).filter(|_| is_known);
+    match name.parse().ok().or_else(by_name).filter(|_| geteuid().is_root()) {
+        Some(uid) => Owner { mode: 0o600, uid: Some(uid), gid: None },
+        None => Owner::agent(0o644),
+    }
 }
 
 /// The files with the task's identities, below its directory.

@@ -38,6 +38,14 @@ pub(crate) enum Standing {
     Paused,
 }
 
+/// A process that is to end, and waits for its kill signal or has got it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Departure {
+    pub(crate) generation: u64,
+    /// The group's services leave the catalogue with the task's own.
+    pub(crate) withdraws_group: bool,
+}
+
 /// What a rolling restart needs to know of a task.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Rolling {
@@ -63,6 +71,12 @@ impl TaskRow {
             Phase::Running if self.killing || self.restarting => Standing::Leaving,
             _ => Standing::Staying,
         }
+    }
+
+    pub(crate) fn departure(&self) -> Option<Departure> {
+        let withdraws_group = self.killing || self.paused || !self.follows_catalogue;
+        (self.phase == Phase::Running && self.standing() != Standing::Staying)
+            .then_some(Departure { generation: self.generation, withdraws_group })
     }
 
     pub(crate) fn rolling(&self) -> Rolling {
@@ -99,6 +113,17 @@ impl TaskRow {
         self.state.push(event::started(now_ns));
     }
 
+    /// Records a start that the driver knows and the row does not.
+    pub(crate) fn adopt(&mut self, generation: u64, started_at_ns: i64) {
+        if generation > self.generation {
+            // What was decided concerned an earlier process.
+            (self.restarting, self.restart_asked, self.restart_anew) = (false, false, false);
+            (self.state.failed, self.state.finished_at_ns) = (false, 0);
+        }
+        self.generation = generation;
+        self.started(started_at_ns);
+    }
+
     pub(crate) fn exited(&mut self, exit: &ExitResult, policy: &Policy<'_>, now_ns: i64) {
         self.state.push(event::terminated(now_ns, exit));
         if self.killing {
@@ -115,7 +140,7 @@ impl TaskRow {
         if std::mem::take(&mut self.restart_asked) {
             self.wait("", 0, now_ns);
             if std::mem::take(&mut self.restart_anew) {
-                self.phase = Phase::Pending;
+                (self.phase, self.state.started_at_ns) = (Phase::Pending, 0);
             }
             return;
         }
@@ -219,11 +244,29 @@ impl TaskRow {
         }
     }
 
-    /// Restarts a task that was lost in a reboot, without counting against its restart policy.
-    pub(crate) fn rebooted(&mut self, now_ns: i64) {
-        self.state.push(event::restarting(now_ns, "The machine was started again", 0));
-        self.phase = Phase::Waiting { until_ns: now_ns };
-        self.state.state = TaskRunState::Pending;
+    /// Records that a start, which the row may not know, has ended with the machine. That uses up no attempt.
+    pub(crate) fn rebooted(&mut self, generation: u64, now_ns: i64) {
+        if self.killing {
+            self.state.push(event::killed(now_ns));
+            self.die(self.failing, now_ns);
+        } else {
+            self.state.push(event::restarting(now_ns, "The machine was started again", 0));
+            self.phase = Phase::Pending;
+        }
+        self.generation = generation;
+    }
+
+    /// Has a task without a process wait for its place in the lifecycle order, as before its first start.
+    pub(crate) fn start_anew(&mut self, now_ns: i64) {
+        match self.phase {
+            Phase::Dead | Phase::Running => return,
+            Phase::Intended if self.killing => return self.die(self.failing, now_ns),
+            // The same generation is intended again, so that the driver cannot start a second process.
+            Phase::Intended => self.generation = self.generation.saturating_sub(1),
+            Phase::Pending | Phase::Waiting { .. } => {}
+        }
+        (self.phase, self.state.state, self.state.started_at_ns) = (Phase::Pending, TaskRunState::Pending, 0);
+        (self.restart_asked, self.restart_anew) = (false, false);
     }
 
     fn die(&mut self, failed: bool, now_ns: i64) {

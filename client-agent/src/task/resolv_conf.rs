@@ -10,12 +10,13 @@ use super::env::{Place, alloc_env, task_env};
 use super::interpolate::{Budget, Variables};
 
 /// The host name and DNS settings of a group's own network.
-pub(crate) fn network_names(alloc: &Allocation, node: &Node, region: &str) -> NetworkNames {
+pub(crate) fn network_names(alloc: &Allocation, root: &AllocDir, node: &Node, region: &str) -> NetworkNames {
     let Some(asked) = alloc.group().and_then(|group| group.networks.first()) else {
         return NetworkNames::default();
     };
     let budget = Budget::default();
-    let env = alloc_env(alloc, node, region, &budget);
+    let mut env = alloc_env(alloc, node, region, &budget);
+    env.insert("NOMAD_ALLOC_DIR".to_owned(), root.task("").shared.display().to_string());
     let variables = Variables::new(&env, node, region, &budget);
     let mut hostname = variables.text(&asked.hostname);
     if hostname.is_empty() {

@@ -1,6 +1,7 @@
 //! Carries out the transitions of `lifecycle.rs` for one task: prepare, start, wait, kill, restart.
 //!
-//! Every significant step is flushed to the store before it is performed or reported.
+//! Every significant step is flushed to the store before it is performed or reported. If the disk refuses that, only a
+//! start waits for it.
 
 /// Logs a line with the job, allocation and task of a runner.
 macro_rules! log {
@@ -9,24 +10,22 @@ macro_rules! log {
     };
 }
 
+mod conditions;
 mod csi_plugin;
-mod network;
-mod pause;
+mod leave;
+mod recover;
 mod restart_and_signal;
 mod running;
-mod shutdown_delay;
 mod start;
-mod volumes;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use drivers::network::AllocNetwork;
-use drivers::{Driver, Recovered, TaskConfig, TaskHandle};
-use model::injected_faults::{self, Bug};
+use drivers::{Driver, TaskConfig, TaskHandle};
 use model::{Allocation, Task, TaskEvent, TaskState};
 use nix::sys::signal::Signal;
-use supervisor::{ExitResult, parse_signal};
+use supervisor::ExitResult;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
@@ -34,8 +33,7 @@ use workdir::TaskDirs;
 
 use super::config::{TaskSite, cores, own_cores, task_config, task_of};
 use super::context::TaskContext;
-use super::hook::directories::open_to_user;
-use super::lifecycle::{KillReason, Policy, Rolling, Standing};
+use super::lifecycle::{Departure, KillReason, Policy, Rolling, Standing};
 use super::redaction::Redaction;
 use super::{event, kept, restart};
 use crate::clock::now_ns;
@@ -47,8 +45,6 @@ use crate::task::vault_token::Token;
 
 /// The default time between the kill signal and SIGKILL.
 const KILL_TIMEOUT_DEFAULT_NS: i64 = 5_000_000_000;
-/// Pause before a failed write is retried.
-const STORE_PAUSE: Duration = Duration::from_secs(1);
 
 /// A message from the allocation runner to a task runner.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,6 +52,10 @@ pub(crate) enum Control {
     /// Start the task.
     Start,
     Kill(KillReason),
+    /// The delays have passed, so the process of this generation gets its kill signal.
+    EndProcess {
+        generation: u64,
+    },
     Signal(Signal),
     Restart {
         /// The reason shown in the task event.
@@ -80,6 +80,7 @@ pub(crate) struct Report {
     pub(crate) state: TaskState,
     pub(crate) address: Option<drivers::TaskAddress>,
     pub(crate) standing: Standing,
+    pub(crate) departure: Option<Departure>,
     pub(crate) rolling: Rolling,
 }
 
@@ -90,6 +91,7 @@ impl Report {
             state: row.state.clone(),
             address: row.address.clone(),
             standing: row.standing(),
+            departure: row.departure(),
             rolling: row.rolling(),
         }
     }
@@ -104,6 +106,10 @@ pub(crate) struct TaskRunner {
     pub(crate) network: watch::Receiver<Option<AllocNetwork>>,
     pub(crate) role: TaskRole,
     pub(crate) row: TaskRow,
+    /// The row is not of the store's present life, so the machine may have been down since.
+    pub(crate) row_may_be_old: bool,
+    /// A server has spoken about the allocation in the store's present life.
+    pub(crate) confirmed: watch::Receiver<bool>,
     pub(crate) control: mpsc::Receiver<Control>,
     pub(crate) reports: mpsc::Sender<Report>,
     pub(crate) dirs: TaskDirs,
@@ -116,8 +122,8 @@ pub(crate) struct TaskRunner {
     pub(crate) api: Option<AbortOnDropHandle<()>>,
     /// The templates rendered for the last start.
     pub(crate) templates: Option<Templates>,
-    /// When the running task gets its kill signal; set during its `shutdown_delay`.
-    pub(crate) signal_at: Option<Instant>,
+    /// Since when the kill signal of a CSI plugin waits for unmounts.
+    pub(crate) unmounts_since: Option<Instant>,
     /// Kept across restarts, until the task is dead.
     pub(crate) vault: Option<Arc<Token>>,
     /// For a CSI plugin; kept across restarts, until the task is dead.
@@ -139,7 +145,7 @@ impl TaskRunner {
     async fn live(&mut self) -> Result<(), RunnerCancelled> {
         // Wait for the network to be recovered: templates, services and restarts need it.
         self.network.wait_for(Option::is_some).await.map_err(|_| RunnerCancelled)?;
-        self.restore().await?;
+        self.recover().await?;
         loop {
             match self.row.phase {
                 Phase::Dead => self.dead().await?,
@@ -167,19 +173,13 @@ impl TaskRunner {
 
     /// Writes and flushes the row, then reports the state to the allocation runner.
     async fn save(&self) -> Result<(), RunnerCancelled> {
-        let id = self.alloc.borrow().id;
-        loop {
-            let kept = match self.context.store.put_task(id, &self.role.name, &self.row) {
-                Ok(()) => self.context.store.flush().await,
-                Err(error) => Err(error),
-            };
-            let Err(error) = kept else { break };
-            log!(error, self, %error, "cannot save the task's state");
-            tokio::select! {
-                () = tokio::time::sleep(STORE_PAUSE) => {}
-                () = self.context.cancel.cancelled() => return Err(RunnerCancelled),
-            }
-        }
+        self.context.store.put_task(self.alloc.borrow().id, &self.role.name, &self.row);
+        // The store keeps what it could not write, and the node reports the trouble.
+        let _ = self.context.store.flush().await;
+        self.report().await
+    }
+
+    async fn report(&self) -> Result<(), RunnerCancelled> {
         self.reports.send(Report::of(&self.role.name, &self.row)).await.map_err(|_| RunnerCancelled)
     }
 
@@ -202,72 +202,10 @@ impl TaskRunner {
         Redaction::of(&self.context.inputs, &self.site(0))
     }
 
-    /// Recovers the task after an agent restart.
-    async fn restore(&mut self) -> Result<(), RunnerCancelled> {
-        let Some(driver) = self.driver() else {
-            return Ok(());
-        };
-        if injected_faults::is_active(Bug::DoubleStart) && self.row.phase == Phase::Running {
-            // The injected fault: ignore the previous supervisor's records.
-            let _ = self.dirs.alloc.open_control().and_then(|control| control.remove_all(&self.role.name));
-            let _ = self.dirs.make_plain();
-            self.row.rebooted(now_ns());
-            return self.save().await;
-        }
-        match self.row.phase {
-            // The exit is stored, but the supervisor may still be waiting for the acknowledgement.
-            Phase::Dead | Phase::Waiting { .. } => {
-                if let Recovered::Attached { handle, generation, .. } =
-                    driver.recover(self.config(driver.as_ref())).await
-                    && generation == self.row.generation
-                {
-                    handle.acknowledge().await;
-                }
-                return Ok(());
-            }
-            // Ask the driver even if no start is recorded: the store may have been recreated.
-            Phase::Pending | Phase::Intended | Phase::Running => {}
-        }
-        match driver.recover(self.config(driver.as_ref())).await {
-            Recovered::Attached { handle, generation, started_at_ns } => {
-                log!(info, self, generation, pid = handle.pid(), "reattached to task");
-                // An earlier release left the allocation open to every user, and this agent has just closed it.
-                if let Err(error) = open_to_user(&self.config(driver.as_ref()), driver.abilities().root) {
-                    log!(warn, self, %error, "cannot open the directories to the task's user");
-                }
-                let address = handle.address().filter(|found| self.row.address.as_ref() != Some(found));
-                self.handle = Some(handle);
-                self.row.generation = generation;
-                if address.is_some() {
-                    self.row.address = address;
-                    self.save().await?;
-                }
-                if self.row.phase != Phase::Running {
-                    self.row.started(started_at_ns);
-                    self.save().await?;
-                }
-            }
-            Recovered::NotStarted if self.row.phase == Phase::Running => {
-                // The task was running but left no trace: its directory is gone or its driver keeps no record.
-                let gone =
-                    ExitResult { exit_code: 1, message: "the task was lost".into(), ..ExitResult::default() };
-                self.ended(&gone).await?;
-            }
-            Recovered::NotStarted => {}
-            Recovered::Rebooted => {
-                self.row.rebooted(now_ns());
-                self.save().await?;
-            }
-        }
-        Ok(())
-    }
-
     async fn pending(&mut self) -> Result<(), RunnerCancelled> {
-        match self.control.recv().await.ok_or(RunnerCancelled)? {
-            Control::Start => self.set_up().await,
-            Control::Kill(reason) => self.killed_early(&reason).await,
-            Control::Note(event) => self.note(event).await,
-            Control::Signal(_) | Control::Restart { .. } | Control::RestartInTurn { .. } => Ok(()),
+        match self.control.recv().await {
+            Some(Control::Start) => self.set_up().await,
+            control => self.obey_without_process(control).await.map(drop),
         }
     }
 
@@ -281,21 +219,12 @@ impl TaskRunner {
                 self.row.revive(event::restart_signaled(now_ns(), &why), now_ns());
                 self.save().await
             }
-            Control::Start
-            | Control::Kill(_)
-            | Control::Signal(_)
-            | Control::Restart { .. }
-            | Control::RestartInTurn { .. } => Ok(()),
+            _ => Ok(()),
         }
     }
 
     async fn note(&mut self, event: TaskEvent) -> Result<(), RunnerCancelled> {
         self.row.state.push(event);
-        self.save().await
-    }
-
-    async fn killed_early(&mut self, reason: &KillReason) -> Result<(), RunnerCancelled> {
-        self.row.kill(reason, self.kill_timeout_ns(), now_ns());
         self.save().await
     }
 
@@ -315,16 +244,7 @@ impl TaskRunner {
         Policy { restart: &task.restart_policy, on_success, jitter: self.context.jitter() }
     }
 
-    async fn stop(&self, handle: &dyn TaskHandle) {
-        let signal = parse_signal(&self.task().kill_signal).map(|signal| signal as i32);
-        let timeout_ms = u64::try_from(self.kill_timeout_ns() / 1_000_000).unwrap_or(0);
-        if let Err(error) = handle.stop(signal, timeout_ms).await {
-            log!(error, self, %error, "cannot stop the task");
-        }
-        log!(trace, self, "stop requested");
-    }
-
-    async fn ended(&mut self, exit: &ExitResult) -> Result<(), RunnerCancelled> {
+    fn note_exit(&mut self, exit: &ExitResult) {
         let task = self.task();
         let policy = self.policy(&task);
         if exit.oom_killed {
@@ -336,18 +256,15 @@ impl TaskRunner {
         }
         self.row.exited(&exit, &policy, now_ns());
         log!(info, self, exit_code = exit.exit_code, signal = exit.signal, "task ended");
-        self.save().await
     }
 
     async fn waiting(&mut self, until_ns: i64) -> Result<(), RunnerCancelled> {
         let pause = Duration::from_nanos(until_ns.saturating_sub(now_ns()).max(0).unsigned_abs());
         tokio::select! {
             () = tokio::time::sleep(pause) => self.set_up().await,
-            control = self.control.recv() => match control.ok_or(RunnerCancelled)? {
-                Control::Kill(reason) => self.killed_early(&reason).await,
-                Control::Note(event) => self.note(event).await,
-                Control::Restart { .. } => self.set_up().await,
-                Control::Start | Control::Signal(_) | Control::RestartInTurn { .. } => Ok(()),
+            control = self.control.recv() => match control {
+                Some(Control::Restart { in_order: false, .. }) => self.set_up().await,
+                control => self.obey_without_process(control).await.map(drop),
             },
         }
     }

@@ -176,6 +176,7 @@ impl Site<'_> {
             id,
             group: self.alloc.name.clone(),
             task,
+            of_group: self.task.is_empty(),
             service: name.to_owned(),
             address,
             port,

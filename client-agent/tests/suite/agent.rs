@@ -58,9 +58,6 @@ impl Home {
 
     /// An agent in this process.
     pub(crate) async fn agent(&self, server: &FakeServer) -> ClientAgent {
-        // Background jobs of a shell ignore SIGINT, and their children inherit that unless a handler is installed. A
-        // real agent installs one.
-        drop(tokio::signal::unix::signal(tokio::signal::unix::SignalKind::interrupt()).unwrap());
         start(self.options(server), CancellationToken::new()).await.unwrap()
     }
 

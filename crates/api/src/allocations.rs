@@ -269,7 +269,7 @@ impl From<&model::Allocation> for AllocStub {
             desired_description: alloc.desired_description.clone(),
             desired_transition: Transition::from(&alloc.desired_transition),
             client_status: alloc.client_status.as_str().to_owned(),
-            client_description: alloc.client_description.clone(),
+            client_description: alloc.client_description.to_string(),
             task_states: task_states(alloc),
             deployment_status: health(alloc),
             followup_eval_id: alloc.follow_up_eval.text(),
@@ -322,13 +322,13 @@ impl Allocation {
             resources: Some(legacy::of_alloc(alloc)),
             shared_resources: Some(legacy::shared(alloc)),
             task_resources: legacy::by_task(alloc),
-            network_status: (!alloc.task_states.is_empty()).then(NetworkStatus::default),
+            network_status: (!alloc.task_states.is_empty()).then(|| network_status(alloc)),
             desired_status: alloc.desired_status.as_str().to_owned(),
             desired_description: alloc.desired_description.clone(),
             desired_transition: Some(Transition::from(&alloc.desired_transition))
                 .filter(|transition| *transition != Transition::default()),
             client_status: alloc.client_status.as_str().to_owned(),
-            client_description: alloc.client_description.clone(),
+            client_description: alloc.client_description.to_string(),
             task_states: task_states(alloc),
             deployment_id: alloc.deployment_id.text(),
             deployment_status: health(alloc),
@@ -444,4 +444,15 @@ fn health(alloc: &model::Allocation) -> Option<Health> {
         canary: status.canary,
         modify_index: status.modify_index,
     })
+}
+
+fn network_status(alloc: &model::Allocation) -> NetworkStatus {
+    let Some(address) = alloc.network_address.as_deref() else { return NetworkStatus::default() };
+    NetworkStatus {
+        address: address.to_string(),
+        address_ipv6: if address.is_ipv6() { address.to_string() } else { String::new() },
+        // The agent asks Docker and the CNI plugins for this name.
+        interface_name: "eth0".to_owned(),
+        ..NetworkStatus::default()
+    }
 }

@@ -109,6 +109,15 @@ pub struct Client {
     pub nomad_service_discovery: bool,
     /// Most allocations on this node; 0 for no limit.
     pub node_max_allocs: u32,
+    /// A node that the servers do not know yet begins ineligible, until an operator enables it.
+    pub default_ineligible: bool,
+    /// Drain the node before the agent ends on a signal for which `leave_on_interrupt` or `leave_on_terminate` is set.
+    pub drain_on_shutdown: Option<DrainOnShutdown>,
+    /// Resource limits of `exec`, `raw_exec`, `java` and `qemu` tasks, by name, as `"SOFT:HARD"` or one value for both.
+    /// [Nodes](nodes.md#what-a-task-inherits) has the names and defaults.
+    pub task_rlimits: BTreeMap<String, String>,
+    /// Do not ask the firmware for the processor's speed.
+    pub cpu_disable_dmidecode: bool,
     /// Where dynamic host volumes are made. Default `<data_dir>/host_volumes`.
     pub host_volumes_dir: String,
     /// Programs that make dynamic host volumes. Default `<data_dir>/host_volume_plugins`.
@@ -163,11 +172,34 @@ impl Default for Client {
             bridge_network_hairpin_mode: false,
             nomad_service_discovery: true,
             node_max_allocs: 0,
+            default_ineligible: false,
+            drain_on_shutdown: None,
+            task_rlimits: BTreeMap::new(),
+            cpu_disable_dmidecode: false,
             host_volumes_dir: String::new(),
             host_volume_plugin_dir: String::new(),
             artifact: Artifacts::default(),
             template: Template::default(),
         }
+    }
+}
+
+/// `drain_on_shutdown { … }`
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
+pub struct DrainOnShutdown {
+    /// After this time the remaining allocations are stopped.
+    #[serde(with = "duration")]
+    pub deadline: Duration,
+    /// Stop all allocations at once.
+    pub force: bool,
+    /// Leave the allocations of system jobs running.
+    pub ignore_system_jobs: bool,
+}
+
+impl Default for DrainOnShutdown {
+    fn default() -> Self {
+        DrainOnShutdown { deadline: Duration::from_secs(3600), force: false, ignore_system_jobs: false }
     }
 }
 

@@ -98,7 +98,7 @@ pub struct Config {
     pub log_rotate_duration: Duration,
     /// Rotated files that are kept; 0 for all, -1 for none.
     pub log_rotate_max_files: i64,
-    /// On SIGINT, a server leaves the cluster until its next start. A client agent's node stays, as in Nomad.
+    /// On SIGINT, a server leaves the cluster until its next start. A client agent follows `client.drain_on_shutdown`.
     #[serde(rename(serialize = "LeaveOnInt"))]
     pub leave_on_interrupt: bool,
     /// The same on SIGTERM.

@@ -55,8 +55,6 @@ const IGNORED: &[&str] = &[
     "client.client_max_port",
     "client.client_min_port",
     "client.common_plugin_dir",
-    "client.cpu_disable_dmidecode",
-    "client.drain_on_shutdown",
     "client.fingerprint",
     "client.gc_volumes_on_node_gc",
     "client.no_host_uuid",

@@ -13,7 +13,6 @@ use nix::sched::{CloneFlags, setns};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use pty_process::{OwnedWritePty, Size};
-use supervisor::open_files;
 use tokio::io::{AsyncRead, AsyncWriteExt};
 use tokio::process::{Child, ChildStdin, Command};
 
@@ -42,6 +41,8 @@ impl InputLine {
 pub struct ExecSpec {
     pub program: PathBuf,
     pub args: Vec<String>,
+    /// The whole environment.
+    pub env: Vec<(String, std::ffi::OsString)>,
     /// The process whose PID namespace to join; `None` for the agent's.
     pub processes_of: Option<i32>,
     pub tty: bool,
@@ -193,7 +194,7 @@ fn group(child: &Child) -> Option<Pid> {
 
 fn with_pipes(spec: &ExecSpec) -> Result<ExecProcess, String> {
     let mut command = Command::new(&spec.program);
-    command.args(&spec.args).env_clear().envs(open_files::variable());
+    command.args(&spec.args).env_clear().envs(spec.env.clone());
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     command.process_group(0).kill_on_drop(true);
     let mut child = command.spawn().map_err(|error| reason(&error))?;
@@ -217,7 +218,7 @@ fn with_terminal(spec: &ExecSpec) -> Result<ExecProcess, String> {
     };
     let (terminal, other_end) = pty_process::open().map_err(text)?;
     let command = pty_process::Command::new(&spec.program);
-    let command = command.args(&spec.args).env_clear().envs(open_files::variable()).kill_on_drop(true);
+    let command = command.args(&spec.args).env_clear().envs(spec.env.clone()).kill_on_drop(true);
     let child = command.spawn(other_end).map_err(text)?;
     let group = group(&child);
     let (stdout, input) = terminal.into_split();
@@ -236,8 +237,13 @@ mod tests {
     #[tokio::test]
     async fn input_of_a_terminal_ends_in_the_middle_of_a_line() {
         for input in ["", "whole\n", "half"] {
-            let spec =
-                ExecSpec { program: "/bin/cat".into(), args: Vec::new(), processes_of: None, tty: true };
+            let spec = ExecSpec {
+                program: "/bin/cat".into(),
+                args: Vec::new(),
+                env: Vec::new(),
+                processes_of: None,
+                tty: true,
+            };
             let mut cat = spawn(spec).unwrap();
             cat.inlet.write_all(input.as_bytes()).await.unwrap();
             cat.inlet.close().await;

@@ -84,7 +84,9 @@ impl Program for Java {
     fn plan(&self, task: &TaskConfig) -> Result<Plan, StartFailure> {
         let (args, isolation) = read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
         let surroundings = isolation.launch(task, &self.settings)?;
-        let launch = Launch { command: "java".to_owned(), args, ..surroundings };
+        // The job's `PATH` may lack the runtime that the node has found.
+        let fallback = super::installed::find(NAME).and_then(|path| std::path::absolute(path).ok());
+        let launch = Launch { command: "java".to_owned(), args, fallback, ..surroundings };
         Ok(Plan { launch, ..Plan::default() })
     }
 }

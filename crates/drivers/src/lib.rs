@@ -208,11 +208,13 @@ pub enum Recovered {
         generation: u64,
         /// Start time, ns since 1970.
         started_at_ns: i64,
+        /// The process is known to have exited.
+        has_ended: bool,
     },
     /// This generation never started: it may be started now.
     NotStarted,
-    /// The task was running when the host went down.
-    Rebooted,
+    /// This generation of the task was running when the host went down. The store may have lost it.
+    Rebooted { generation: u64 },
 }
 
 /// A started task. Cheap to share; every method may be called again after an agent's restart.

@@ -112,6 +112,7 @@ impl Driver for MockDriver {
                     handle: MockHandle::begin(config, task.started_at_ns),
                     generation: task.generation,
                     started_at_ns: task.started_at_ns,
+                    has_ended: false,
                 },
                 Err(_) => Recovered::NotStarted,
             }

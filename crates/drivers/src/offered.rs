@@ -20,6 +20,7 @@ pub struct DriverSettings<'a> {
     pub cgroup_parent: &'a str,
     /// The program that is run as `<exe> supervisor <spec.json>`.
     pub supervisor_exe: &'a Path,
+    pub rlimits: &'a supervisor::Rlimits,
     pub docker: &'a docker::plugin_config::Settings,
     /// `None` unless the operator asks for the driver.
     pub podman: Option<&'a docker::plugin_config::Settings>,
@@ -91,7 +92,11 @@ impl Drivers {
             add(Arc::new(docker::Docker::new(settings.clone(), options.state_dir, node.id, node.cpu_mhz)));
         }
         let hierarchies = Arc::new(Hierarchies::prepare(options.cgroup_parent));
-        let context = supervised::SupervisorContext { exe: options.supervisor_exe.to_owned(), hierarchies };
+        let context = supervised::SupervisorContext {
+            exe: options.supervisor_exe.to_owned(),
+            hierarchies,
+            rlimits: options.rlimits.clone(),
+        };
         if options.raw_exec_enabled {
             add(Arc::new(SupervisedDriver::new(raw_exec::RawExec(options.raw_exec.clone()), &context)));
         }
@@ -106,6 +111,11 @@ impl Drivers {
             add(Arc::new(mock::MockDriver));
         }
         Drivers { by_name, docker }
+    }
+
+    /// Only this driver, such as one that a test models.
+    pub fn only(driver: Arc<dyn Driver>) -> Self {
+        Drivers { by_name: BTreeMap::from([(driver.name(), driver)]), docker: None }
     }
 
     pub fn get(&self, name: &str) -> Option<Arc<dyn Driver>> {

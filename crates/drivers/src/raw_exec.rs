@@ -116,8 +116,8 @@ impl Program for RawExec {
             ..Launch::default()
         };
         let foreign_groups = config.groups.or_else(|| self.0.no_cgroups.then(Cgroups::default));
-        let oom_score_adj = config.oom_score_adj;
-        Ok(Plan { launch, oom_score_adj, foreign_groups, ..Plan::default() })
+        let launch = Launch { oom_score_adj: config.oom_score_adj, ..launch };
+        Ok(Plan { launch, foreign_groups, ..Plan::default() })
     }
 }
 

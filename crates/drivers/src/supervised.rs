@@ -39,8 +39,6 @@ const UNSEEN_NETWORK: &str =
 pub struct Plan {
     /// Program, user and root directory. This module adds cgroups and network.
     pub launch: Launch,
-    /// 0 keeps the default.
-    pub oom_score_adj: i64,
     /// Existing cgroups to join instead of creating new ones.
     pub foreign_groups: Option<Cgroups>,
     /// The QEMU monitor socket, for graceful shutdown.
@@ -68,6 +66,7 @@ pub struct SupervisorContext {
     pub exe: PathBuf,
     /// Where tasks get their control groups.
     pub hierarchies: Arc<Hierarchies>,
+    pub rlimits: supervisor::Rlimits,
 }
 
 /// Implements the driver interface for a [`Program`].
@@ -82,11 +81,12 @@ impl<P: Program> SupervisedDriver<P> {
     }
 
     fn specification(&self, task: &TaskConfig) -> Result<Spec, StartFailure> {
-        let Plan { mut launch, oom_score_adj, foreign_groups, monitor } = self.program.plan(task)?;
+        let Plan { mut launch, foreign_groups, monitor } = self.program.plan(task)?;
         let groups = match foreign_groups {
             Some(_) => Cgroups::default(),
             None => self.context.hierarchies.of_task(&task.label.replace('/', "."), !task.cores.is_empty()),
         };
+        launch.rlimits = self.context.rlimits.clone();
         launch.task_dir.clone_from(&task.dirs.task);
         launch.joins = foreign_groups.unwrap_or_else(|| groups.clone());
         if let TaskNetwork::Shared(network) = &task.network {
@@ -102,7 +102,6 @@ impl<P: Program> SupervisedDriver<P> {
             launch,
             groups,
             limits: limits(task),
-            oom_score_adj,
             monitor,
             cores: task.cores.clone(),
             logs: LogSpec::of_task(&task.log_config, &task.dirs.logs),

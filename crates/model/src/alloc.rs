@@ -155,8 +155,11 @@ pub struct Allocation {
     /// Read it with [`Allocation::leaving`], which also knows the rows of earlier releases.
     pub leaving: Option<Leaving>,
     pub client_status: ClientStatus,
-    pub client_description: String,
+    pub client_description: Box<str>,
     pub task_states: ByName<TaskState>,
+    /// Its address in a network of its own, once its agent has reported one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub network_address: Option<Box<std::net::IpAddr>>,
     pub deployment_id: DeploymentId,
     pub deployment_status: Option<DeploymentHealth>,
     /// The allocation that this one replaces.
@@ -236,6 +239,9 @@ pub struct AllocUpdate {
     pub services: Option<Vec<ServiceRegistration>>,
     /// `None` until a template with `change_mode = "rolling"` has changed.
     pub restart: Option<RestartReport>,
+    /// Its address in a network of its own; `None` leaves it unchanged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub network_address: Option<std::net::IpAddr>,
     /// Time of the report, ns since 1970.
     pub modify_time_ns: i64,
 }

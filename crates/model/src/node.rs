@@ -143,6 +143,12 @@ pub struct Node {
     pub cgroup_parent: String,
     pub status: NodeStatus,
     pub status_description: String,
+    /// Why the node's agent cannot start tasks for now, such as a full disk; empty if it can.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub trouble: String,
+    /// The drain that the node's agent asks for because it is about to end.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shutdown_drain: Option<DrainStrategy>,
     /// Time of the last change of status, seconds since 1970.
     pub status_updated_at: i64,
     pub eligibility: Eligibility,
@@ -162,7 +168,10 @@ pub struct Node {
 impl Node {
     /// True when new work may be placed on it.
     pub fn ready(&self) -> bool {
-        self.status == NodeStatus::Ready && self.eligibility == Eligibility::Eligible && self.drain.is_none()
+        self.status == NodeStatus::Ready
+            && self.eligibility == Eligibility::Eligible
+            && self.drain.is_none()
+            && self.trouble.is_empty()
     }
 
     /// True if the node is down.

@@ -66,6 +66,10 @@ pub enum Rule {
     VersionsBorrowNothing,
     /// A version stores that its deployment has failed. Before, only the deployment did.
     VersionsRememberFailures,
+    /// A node can say that it has trouble, that it begins ineligible, or that it wants a drain before its agent ends.
+    NodesLimitTheirWork,
+    /// An allocation stores its address in its own network.
+    NetworkAddressesAreStored,
 }
 
 impl Rule {
@@ -95,9 +99,12 @@ impl Rule {
             | FinishedSysbatchStaysDead
             | OpenVerdictsAreStored
             | LastCountStaysInEvents => FeatureLevel::PACING,
-            LeavingIsStored | CountsAreNoReleases | VersionsBorrowNothing | VersionsRememberFailures => {
-                FeatureLevel::RELEASE_0_3
-            }
+            LeavingIsStored
+            | CountsAreNoReleases
+            | VersionsBorrowNothing
+            | VersionsRememberFailures
+            | NodesLimitTheirWork
+            | NetworkAddressesAreStored => FeatureLevel::RELEASE_0_3,
         }
     }
 }

@@ -2,8 +2,8 @@
 //! privileges and execs its program.
 //!
 //! It is a separate process because entering namespaces requires a single thread. Errors are written to its standard
-//! input, a pipe to the supervisor that closes on exec. `supervisor beside <file>` does the same for an exec command,
-//! which needs its standard input for itself.
+//! input, a pipe to the supervisor that closes on exec. `supervisor beside` does the same for an exec command,
+//! which needs its standard input for itself. It gets its specification in variables, so that it works on a full disk.
 
 #![expect(
     clippy::disallowed_methods,
@@ -19,19 +19,22 @@ mod new_root;
 mod root;
 mod shared_mounts;
 
+use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io::Write;
 use std::os::fd::AsFd;
+use std::os::unix::ffi::OsStrExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use nix::sched::{CloneFlags, setns, unshare};
+use nix::sys::signal::SigSet;
 use nix::sys::stat::{Mode, umask};
 use workdir::Dir;
 
 use super::files;
-use super::start::{candidates, find_program, make_executable, missing};
+use super::start::{candidates, find_program, make_executable, missing, set_oom_score};
 use super::wire::{Launch, RootSpec};
 use account::Account;
 
@@ -48,9 +51,34 @@ const NOT_STARTED: i32 = 127;
 /// The umask of an isolated task, as in a container. The agent's own could close the task's root to its user.
 const ISOLATED_UMASK: Mode = Mode::S_IWGRP.union(Mode::S_IWOTH);
 
-/// Execs the program in the specification. Returns only on failure.
-pub(super) fn launch(word: &str, spec: &Path) -> i32 {
-    let beside = word == BESIDE;
+/// The bytes of a specification in one variable; the kernel allows twice as many.
+const PART_BYTES: usize = 64 << 10;
+
+/// The environment of `supervisor beside`.
+pub fn as_variables(launch: &Launch) -> serde_json::Result<Vec<(String, OsString)>> {
+    let bytes = serde_json::to_vec(launch)?;
+    let parts = bytes.chunks(PART_BYTES).enumerate();
+    Ok(parts.map(|(number, part)| (part_name(number), OsStr::from_bytes(part).to_owned())).collect())
+}
+
+fn part_name(number: usize) -> String {
+    format!("DROVER_LAUNCH_{number}")
+}
+
+fn read(file: Option<&Path>) -> std::io::Result<Launch> {
+    let Some(path) = file else {
+        let parts: OsString = (0..).map_while(|number| std::env::var_os(part_name(number))).collect();
+        return Ok(serde_json::from_slice(parts.as_bytes())?);
+    };
+    let spec = files::read_json(path);
+    // The file contains the task's environment, including secrets.
+    let _ = std::fs::remove_file(path);
+    spec?.ok_or_else(|| std::io::ErrorKind::NotFound.into())
+}
+
+/// Execs the program of a task, whose specification is in `spec`, or else that of a command. Returns only on failure.
+pub(super) fn launch(spec: Option<&Path>) -> i32 {
+    let beside = spec.is_none();
     let report = std::io::stdin().as_fd().try_clone_to_owned();
     let message = match prepare(spec) {
         Ok(mut command) => {
@@ -71,12 +99,11 @@ pub(super) fn launch(word: &str, spec: &Path) -> i32 {
     NOT_STARTED
 }
 
-fn prepare(path: &Path) -> Result<Command, String> {
-    let spec = files::read_json::<Launch>(path)
-        .map_err(|error| format!("cannot read the launch specification: {error}"));
-    // The file contains the task's environment, including secrets.
-    let _ = std::fs::remove_file(path);
-    let mut launch = spec?.ok_or("the launch specification is missing")?;
+fn prepare(spec: Option<&Path>) -> Result<Command, String> {
+    let mut launch = read(spec).map_err(|error| format!("cannot read the launch specification: {error}"))?;
+    SigSet::empty().thread_set_mask().map_err(|error| format!("cannot unblock the signals: {error}"))?;
+    launch.rlimits.apply();
+    set_oom_score("self", &launch);
     // A failure to create the cgroups is already logged. The task then runs without limits.
     let _ = launch.joins.join();
     if let Some(network) = &launch.network {

@@ -15,10 +15,10 @@ mod exit_result;
 pub mod files;
 pub mod launch;
 pub mod log_writer;
-pub mod open_files;
 mod output;
 pub mod process;
 mod reap;
+mod rlimits;
 mod serve;
 mod signal;
 pub mod start;
@@ -35,6 +35,7 @@ use nix::sys::signal::{SigSet, Signal};
 pub use exit_result::ExitResult;
 use files::{ExitRecord, StartRecord, read_exit, read_start, write_durably};
 use process::ProcessName;
+pub use rlimits::{RlimitError, Rlimits, raise_open_files};
 use serve::Shared;
 pub use signal::parse_signal;
 pub use wire::Mount;
@@ -71,14 +72,11 @@ pub fn supervisor_main(args: Vec<OsString>) -> i32 {
         rest.remove(0);
     }
     close_inherited();
-    crate::open_files::give_back();
     let path = match rest.as_slice() {
         [word] if word == "fetch" => return artifact::main(),
+        [word] if word == launch::BESIDE => return launch::launch(None),
+        [word, path] if word == launch::TASK => return launch::launch(Some(Path::new(path))),
         [path] => path,
-        [word, path] => match word.to_str() {
-            Some(word @ (launch::TASK | launch::BESIDE)) => return launch::launch(word, Path::new(path)),
-            _ => return EXIT_USAGE,
-        },
         _ => return EXIT_USAGE,
     };
     match supervise(Path::new(path)) {
@@ -110,6 +108,7 @@ fn supervise(spec_path: &Path) -> Result<(), i32> {
     if read_exit(&dir).ok().flatten().is_some_and(|record| record.generation >= spec.generation) {
         return Err(EXIT_ALREADY);
     }
+    spec.launch.rlimits.apply();
     let mut record = StartRecord {
         generation: spec.generation,
         boot_id: process::boot_id().map_err(|_| EXIT_SYSTEM)?,

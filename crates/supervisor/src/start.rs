@@ -43,15 +43,15 @@ pub(super) fn start(spec: &Spec, spec_path: &Path) -> Result<Child, String> {
         Some(pid) => pid.as_raw(),
         None => through_launcher(spec, spec_path, outputs)?,
     };
-    if spec.oom_score_adj != 0 {
-        #[expect(clippy::disallowed_methods, reason = "the path is in /proc")]
-        let written = std::fs::write(format!("/proc/{pid}/oom_score_adj"), spec.oom_score_adj.to_string());
-        if let Err(error) = written {
-            eprintln!("the task runs without oom_score_adj = {}: {error}", spec.oom_score_adj);
-        }
-    }
     let pumps = pumps.into_iter().map(|(source, stem, logs)| LogWriter::begin(source, logs, &stem)).collect();
     Ok(Child { pid, pumps })
+}
+
+/// Sets the score of a process that has not run the task's program yet, so that all its children have it. Only a
+/// privileged agent can go below its own.
+pub(super) fn set_oom_score(process: impl std::fmt::Display, launch: &Launch) {
+    #[expect(clippy::disallowed_methods, reason = "the path is in /proc")]
+    let _ = std::fs::write(format!("/proc/{process}/oom_score_adj"), launch.oom_score_adj.to_string());
 }
 
 fn no_pipes(error: std::io::Error) -> String {
@@ -120,7 +120,7 @@ pub fn find_program(launch: &Launch, dir: &Path) -> Result<PathBuf, String> {
     let mut candidates = candidates(name, dir, &launch.env).into_iter();
     let found = candidates
         .find(|path| executable(path) || (path.starts_with(dir) && made(path).is_some() && executable(path)));
-    found.ok_or_else(|| missing(name))
+    found.or_else(|| launch.fallback.clone()).ok_or_else(|| missing(name))
 }
 
 /// Possible paths of a program, in search order.
@@ -143,5 +143,22 @@ pub(super) fn make_executable(root: &Dir, path: &Path) -> std::io::Result<()> {
         mode if mode & 0o111 == 0o111 => Ok(()),
         mode if found.metadata().is_file() => found.set_mode((mode | 0o111) & 0o7777),
         _ => Err(std::io::ErrorKind::PermissionDenied.into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_drivers_own_program_is_found_although_the_jobs_path_lacks_it() {
+        let env = [("PATH".to_owned(), "/nowhere".to_owned())].into();
+        let launch = Launch {
+            command: "java".into(),
+            env,
+            fallback: Some("/usr/bin/java".into()),
+            ..Launch::default()
+        };
+        assert_eq!(find_program(&launch, Path::new("/nowhere")), Ok("/usr/bin/java".into()));
     }
 }

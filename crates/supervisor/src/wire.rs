@@ -28,9 +28,6 @@ pub struct Spec {
     pub groups: Cgroups,
     #[serde(default)]
     pub limits: Limits,
-    /// 0 keeps the default.
-    #[serde(default)]
-    pub oom_score_adj: i64,
     /// The QEMU monitor socket, used for shutdown instead of a signal.
     #[serde(default)]
     pub monitor: Option<PathBuf>,
@@ -70,6 +67,13 @@ pub struct Launch {
     pub hostname: String,
     #[serde(default)]
     pub root: RootSpec,
+    #[serde(default)]
+    pub oom_score_adj: i64,
+    #[serde(default)]
+    pub rlimits: crate::Rlimits,
+    /// The program to run if `command` is not found.
+    #[serde(default)]
+    pub fallback: Option<PathBuf>,
 }
 
 /// The root directory that a program sees.

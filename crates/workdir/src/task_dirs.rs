@@ -71,6 +71,14 @@ impl TaskDirs {
         Ok(own)
     }
 
+    /// Creates the first log file of each stream, unless it exists.
+    pub fn make_logs(&self) -> io::Result<()> {
+        let logs = self.alloc.open_fixed("alloc/logs")?;
+        ["stdout", "stderr"]
+            .iter()
+            .try_for_each(|stream| logs.append(format!("{}.{stream}.0", self.name)).map(drop))
+    }
+
     /// Opens the task's own directory.
     pub fn open_own(&self) -> io::Result<Dir> {
         self.alloc.open_fixed(&self.name)

@@ -51,8 +51,8 @@ pub struct Options {
 
 /// The server's interface to a client agent in the same process.
 pub trait LocalAgent: Send + Sync {
-    /// True once the agent has a session with a server.
-    fn healthy(&self) -> bool;
+    /// Why the agent is not healthy, if it is not.
+    fn fault(&self) -> Option<String>;
     /// `None` until the agent has started.
     fn node_id(&self) -> Option<model::NodeId>;
     /// The values for `stats.client` in `/v1/agent/self`.

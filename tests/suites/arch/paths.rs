@@ -20,6 +20,7 @@ const BANNED: [&str; 5] = [
 const BY_PATH: &[&str] = &[
     "client-agent/src/agent/end_tasks.rs",
     "client-agent/src/agent/lock.rs",
+    "client-agent/src/agent/signals.rs",
     "client-agent/src/agent/start.rs",
     "client-agent/src/api/stats/host.rs",
     "client-agent/src/api/stats/processes.rs",
@@ -27,7 +28,7 @@ const BY_PATH: &[&str] = &[
     "client-agent/src/node/devices/files.rs",
     "client-agent/src/node/fingerprint.rs",
     "client-agent/src/node/identity.rs",
-    "client-agent/src/node/store.rs",
+    "client-agent/src/node/store/database.rs",
     "client-agent/src/node/tokens.rs",
     "client-agent/src/node/volumes.rs",
     "client-agent/src/task/hook/volumes.rs",

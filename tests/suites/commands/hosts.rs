@@ -24,13 +24,13 @@ fn wait_for_end(pid: &str) {
 }
 
 #[test]
-fn tasks_get_their_user_and_the_limit_that_the_agent_was_given() {
+fn tasks_get_their_user_and_not_the_limit_that_the_agent_was_given() {
     let agent = Agent::start_under(&["sh", "-c", "ulimit -Sn 256; exec \"$@\"", "sh"], &["-dev"], "");
     let limits = std::fs::read_to_string(format!("/proc/{}/limits", agent.pid())).unwrap();
     let files: Vec<_> = limits.split("Max open files").nth(1).unwrap().split_whitespace().collect();
     assert_eq!(files[0], files[1]);
     agent.submit(&job("limit", "batch", "ulimit -n", ""));
-    assert_eq!(agent.output("limit", 1), "256\n");
+    assert_eq!(agent.output("limit", 1), format!("{}\n", files[1].parse::<u64>().unwrap().min(65_536)));
     if can("[ $(id -u) = 0 ] && id daemon") {
         let script = "echo $USER $LOGNAME $HOME $(grep Groups: /proc/self/status); echo daemon daemon ~daemon Groups: $(id -G daemon)";
         agent.submit(

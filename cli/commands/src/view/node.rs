@@ -88,6 +88,9 @@ pub fn block(node: &Node, csi_volumes: &[String], short: bool) -> String {
         ("Host Networks", names(&node.host_networks)),
         ("CSI Volumes", csi_volumes.join(",")),
     ];
+    if !node.status_description.is_empty() {
+        pairs.insert(8, ("Status Description", node.status_description.clone()));
+    }
     let name = if short { "Drivers" } else { "Driver Status" };
     pairs.push((name, drivers.join(",")));
     output::key_values(&pairs)

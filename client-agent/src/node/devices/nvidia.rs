@@ -79,7 +79,8 @@ impl Cards {
 }
 
 pub(super) fn is_uuid(name: &str) -> bool {
-    name.starts_with("GPU-") || name.starts_with("MIG-")
+    // That of a Jetson has no prefix.
+    name.starts_with("GPU-") || name.starts_with("MIG-") || uuid::Uuid::try_parse(name).is_ok()
 }
 
 /// True for a part of a card, which `nvidia-smi` does not list among the cards.
@@ -117,4 +118,17 @@ fn card(line: &str) -> Option<Card> {
         attributes: attributes.inserted(),
         answers: true,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_jetsons_card_has_a_uuid_without_a_prefix() {
+        let values = ATTRIBUTES.map(|_| "[N/A]").join(", ");
+        let found = card(&format!("0, 1b2c3d4e-0000-5111-8222-333344445555, Orin (nvgpu), {values}"));
+        assert_eq!(found.map(|card| card.model).as_deref(), Some("Orin (nvgpu)"));
+        assert!(card(&format!("0, [N/A], Orin, {values}")).is_none());
+    }
 }

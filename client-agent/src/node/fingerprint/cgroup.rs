@@ -1,11 +1,16 @@
-//! Detects the cgroup version and this process's cgroup memory limit.
+//! Detects the cgroup version and the limits that control groups put on all tasks together.
 
 use std::fs;
 use std::path::Path;
 
+use nix::sched::{CpuSet, sched_getaffinity};
+use nix::unistd::{AccessFlags, Pid, access};
+
 use super::{Attributes, put};
 
 const MOUNTPOINT: &str = "/sys/fs/cgroup";
+/// The top of both kinds of hierarchy, as `/proc/self/cgroup` would name it.
+const TOP: &str = "0::/\n1:memory:/";
 /// cgroups v1 reports "unlimited" as a number above this.
 const NO_LIMIT_BYTES: u64 = 1 << 60;
 
@@ -40,9 +45,35 @@ fn mode(mounts: &str) -> &'static str {
     }
 }
 
-/// The least memory limit of this process's control group and those above it, bytes; `None` when there is none.
+/// True if tasks get control groups of their own, at the top of the hierarchy. The limits of the agent's group, such as
+/// those of its systemd unit, then do not bind them.
+fn tasks_leave() -> bool {
+    [MOUNTPOINT, "/sys/fs/cgroup/memory"]
+        .iter()
+        .any(|top| access(&Path::new(top).join("cgroup.procs"), AccessFlags::W_OK).is_ok())
+}
+
+/// The least memory limit of the control groups that tasks are in, bytes; `None` when there is none.
 pub(super) fn memory_limit() -> Option<u64> {
-    least_limit(Path::new(MOUNTPOINT), &fs::read_to_string("/proc/self/cgroup").unwrap_or_default())
+    let own = || fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+    least_limit(Path::new(MOUNTPOINT), &if tasks_leave() { TOP.to_owned() } else { own() })
+}
+
+/// The cores that tasks can use.
+pub(super) fn cores() -> usize {
+    let allowed = sched_getaffinity(Pid::from_raw(0)).ok().filter(|_| tasks_leave());
+    let Some(allowed) = allowed else { return std::thread::available_parallelism().map_or(1, usize::from) };
+    let count = (0..CpuSet::count()).filter(|core| allowed.is_set(*core).unwrap_or(false)).count();
+    count.min(quota(Path::new(MOUNTPOINT)).unwrap_or(count)).max(1)
+}
+
+/// The whole cores that the top of the hierarchy may use, which is limited in a container.
+fn quota(mountpoint: &Path) -> Option<usize> {
+    let read = |name| fs::read_to_string(mountpoint.join(name)).ok();
+    let text =
+        read("cpu.max").or_else(|| Some(read("cpu/cpu.cfs_quota_us")? + &read("cpu/cpu.cfs_period_us")?))?;
+    let mut numbers = text.split_whitespace().map(|word| word.parse::<usize>().ok());
+    numbers.next()??.checked_div(numbers.next()??)
 }
 
 /// On v1, a container sees its host path but has its own cgroup mounted at the root. Walking the path's ancestors
@@ -93,5 +124,10 @@ mod tests {
         assert_eq!(least_limit(dir.path(), "3:cpu:/a\n4:memory:/docker/1f2e\n"), Some(512));
         assert_eq!(least_limit(dir.path(), "0::/a/b\n"), Some(256));
         assert_eq!(least_limit(dir.path(), "0::/other\n"), None);
+        assert_eq!(least_limit(dir.path(), TOP), Some(512), "a unit's limit does not count");
+        for (text, cores) in [("max 100000\n", None), ("250000 100000\n", Some(2))] {
+            fs::write(dir.path().join("cpu.max"), text).unwrap();
+            assert_eq!(quota(dir.path()), cores);
+        }
     }
 }

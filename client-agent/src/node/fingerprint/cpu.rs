@@ -1,6 +1,7 @@
 //! Detects the usable cores, their clock speed and the total compute.
 
 use std::fs;
+use std::path::Path;
 
 use model::node::{NodeResources, ReservedResources};
 use sorting::Inserted;
@@ -8,15 +9,17 @@ use sorting::Inserted;
 use super::{Attributes, put};
 use crate::options::Options;
 
-/// Speed that is assumed where the kernel names none, MHz; Nomad assumes the same.
+const CPUFREQ: &str = "/sys/devices/system/cpu/cpu0/cpufreq";
+const FIRMWARE_ENTRY: &str = "/sys/firmware/dmi/entries/4-0/raw";
+/// Speed that is assumed where neither the kernel nor the firmware names one, MHz; Nomad assumes the same.
 const FALLBACK_MHZ: i64 = 1000;
 
 pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resources: &mut NodeResources) {
     let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    // This respects CPU affinity and cgroup limits.
-    let cores =
-        std::thread::available_parallelism().map_or(1, |cores| i64::try_from(cores.get()).unwrap_or(1));
-    let frequency = max_frequency_mhz().or_else(|| cpuinfo_mhz(&cpuinfo)).unwrap_or(FALLBACK_MHZ);
+    let cores = i64::try_from(super::cgroup::cores()).unwrap_or(1);
+    let of_firmware = || firmware_mhz(&fs::read(FIRMWARE_ENTRY).ok()?).filter(|_| options.asks_firmware);
+    let frequency = kernel_mhz(Path::new(CPUFREQ)).or_else(|| cpuinfo_mhz(&cpuinfo)).or_else(of_firmware);
+    let frequency = frequency.unwrap_or(FALLBACK_MHZ);
     let total = options.cpu_total_compute.filter(|total| *total > 0).unwrap_or(frequency * cores);
     put(
         attributes,
@@ -47,9 +50,17 @@ pub(super) fn reserve(
     put(attributes, "cpu.usablecompute", (resources.cpu_shares - reserved.cpu_shares).max(0));
 }
 
-fn max_frequency_mhz() -> Option<i64> {
-    let text = fs::read_to_string("/sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq").ok()?;
-    Some(text.trim().parse::<i64>().ok()? / 1000).filter(|mhz| *mhz > 0)
+/// The base speed if the kernel knows it, because the cores cannot all keep their highest one.
+fn kernel_mhz(cpufreq: &Path) -> Option<i64> {
+    ["base_frequency", "cpuinfo_max_freq"].iter().find_map(|name| {
+        let text = fs::read_to_string(cpufreq.join(name)).ok()?;
+        Some(text.trim().parse::<i64>().ok()? / 1000).filter(|mhz| *mhz > 0)
+    })
+}
+
+/// The field "Current Speed" of an SMBIOS entry about a processor, which `dmidecode` shows too.
+fn firmware_mhz(entry: &[u8]) -> Option<i64> {
+    Some(i64::from(u16::from_le_bytes(entry.get(0x16..0x18)?.try_into().ok()?))).filter(|mhz| *mhz > 0)
 }
 
 fn field<'a>(cpuinfo: &'a str, name: &str) -> Option<&'a str> {
@@ -66,6 +77,17 @@ fn cpuinfo_mhz(cpuinfo: &str) -> Option<i64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_base_speed_comes_before_the_highest_and_the_firmware_is_read() {
+        let dir = tempfile::tempdir().unwrap();
+        for (name, khz) in [("cpuinfo_max_freq", 4_800_000), ("base_frequency", 2_100_000)] {
+            fs::write(dir.path().join(name), format!("{khz}\n")).unwrap();
+            assert_eq!(kernel_mhz(dir.path()), Some(khz / 1000));
+        }
+        assert_eq!(firmware_mhz(&[&[0; 0x16][..], &2500_u16.to_le_bytes()].concat()), Some(2500));
+        assert_eq!(firmware_mhz(&[0; 0x20]), None);
+    }
 
     #[test]
     fn cpuinfo_is_read() {

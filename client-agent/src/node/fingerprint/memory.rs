@@ -1,4 +1,4 @@
-//! Memory of the host, or of the control group that this process lives in, whichever is less.
+//! Memory of the host, or of the control group that all tasks are in, whichever is less.
 
 use std::collections::BTreeMap;
 use std::fs;

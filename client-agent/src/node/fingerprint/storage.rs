@@ -33,8 +33,8 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
         options.disk_free_mb.map_or(space.free, |mb| mb.unsigned_abs() << 20),
     );
     let configured = options.disk_free_mb.or(options.disk_total_mb).filter(|mb| *mb > 0);
-    // Offer the free space, not the volume's size: the rest is already in use.
-    resources.disk_mb = configured.unwrap_or(i64::try_from(space.free >> 20).unwrap_or(0));
+    // Not the free space: that lacks what the allocations have written, and the scheduler subtracts their share too.
+    resources.disk_mb = configured.unwrap_or(i64::try_from(space.total >> 20).unwrap_or(0));
 }
 
 /// Device of the volume with the longest mount point above the directory.

@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use model::codec::decode;
 use model::{AllocId, AllocUpdate, Allocation, DeploymentId, Job};
 use serde::{Deserialize, Serialize};
 
+use super::StoreError;
+use super::medium::Rows;
 use crate::node::live::DynamicMeta;
 use crate::node::store::task_row::TaskRow;
 
@@ -80,6 +83,23 @@ pub(crate) struct AllocRow {
     /// `max_run_duration` has been exceeded.
     pub(crate) overtime: bool,
     pub(crate) rolling: RollingRow,
+    /// The [life of the store](super::Store::life) in which a server has last spoken about the allocation.
+    pub(crate) confirmed_in: String,
+    /// Its end may have been reported, although the store has lost that. Not even a poststop task starts any more.
+    pub(crate) may_have_ended: bool,
+    /// The allocations that it replaces, newest first, back to one that has started or is on another node. Empty in
+    /// rows of earlier releases.
+    pub(crate) line: Vec<AllocId>,
+    pub(crate) withdrawn: WithdrawalRow,
+}
+
+/// Since when services are out of the catalogue, as far as a `shutdown_delay` counts from then. Times are ns since 1970.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub(crate) struct WithdrawalRow {
+    pub(crate) group_ns: Option<i64>,
+    /// For each task that is about to end, its generation and the time.
+    pub(crate) tasks: BTreeMap<String, (u64, i64)>,
 }
 
 /// An allocation's part in rolling restarts. `alloc/turn.rs` has its transitions.
@@ -140,4 +160,47 @@ pub(crate) struct RestoredAlloc {
     pub(crate) row: Option<AllocRow>,
     pub(crate) tasks: BTreeMap<String, TaskRow>,
     pub(crate) acknowledged: Option<AllocUpdate>,
+}
+
+impl Restored {
+    /// Decodes the rows.
+    pub(crate) fn of(rows: &Rows) -> Result<Restored, StoreError> {
+        let mut restored = Restored::default();
+        for (key, value) in rows {
+            let (&kind, rest) = key.split_first().ok_or(StoreError::Key)?;
+            let alloc_id = || {
+                rest.get(..16)
+                    .and_then(|id| uuid::Uuid::from_slice(id).ok())
+                    .map(AllocId)
+                    .ok_or(StoreError::Key)
+            };
+            match Kind::of_byte(kind).ok_or(StoreError::Key)? {
+                Kind::Meta if rest == b"cluster_id" => {
+                    restored.cluster_id = std::str::from_utf8(value).map_err(|_| StoreError::Key)?.to_owned();
+                }
+                Kind::Meta if rest == b"last_index" => {
+                    restored.last_index =
+                        u64::from_be_bytes((**value).try_into().map_err(|_| StoreError::Key)?);
+                }
+                Kind::Meta if rest == b"dynamic_meta" => restored.dynamic_meta = decode(value)?,
+                Kind::Meta => return Err(StoreError::Key),
+                Kind::Job => drop(restored.jobs.insert(decode(rest)?, Arc::new(decode(value)?))),
+                Kind::Alloc => {
+                    let entry = restored.allocs.entry(alloc_id()?).or_insert_with(RestoredAlloc::default);
+                    entry.row = Some(decode(value)?);
+                }
+                Kind::Task => {
+                    let name =
+                        std::str::from_utf8(&rest[16.min(rest.len())..]).map_err(|_| StoreError::Key)?;
+                    let entry = restored.allocs.entry(alloc_id()?).or_insert_with(RestoredAlloc::default);
+                    entry.tasks.insert(name.to_owned(), decode(value)?);
+                }
+                Kind::Acknowledged => {
+                    let entry = restored.allocs.entry(alloc_id()?).or_insert_with(RestoredAlloc::default);
+                    entry.acknowledged = Some(decode(value)?);
+                }
+            }
+        }
+        Ok(restored)
+    }
 }

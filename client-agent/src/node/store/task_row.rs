@@ -33,6 +33,11 @@ pub(crate) struct TaskRow {
     pub(crate) restarting: bool,
     /// The task is being stopped, or is not started, because of its schedule.
     pub(crate) paused: bool,
+    /// The restart under way may follow a change of the catalogue. If it withdrew the group's services, it would cause
+    /// the next one.
+    pub(crate) follows_catalogue: bool,
+    /// The directory `secrets` may have been emptied since the task was furnished.
+    pub(crate) secrets_lost: bool,
     pub(crate) rolling: RollingCounts,
 }
 
@@ -44,6 +49,8 @@ pub(crate) struct RollingCounts {
     pub(crate) changes: u64,
     /// The task has not started since the last of them.
     pub(crate) owed: bool,
+    /// The value of [`TaskRow::follows_catalogue`] for the restart that is owed.
+    pub(crate) follows_catalogue: bool,
     /// Starts for which a rolling template gave another text than before.
     pub(crate) changed_starts: u64,
     /// Restarts that counted against the restart policy.

@@ -1,4 +1,5 @@
-//! Fetches the task's artifacts, each in a process of its own. They are fetched once for an allocation.
+//! Fetches the task's artifacts, each in a process of its own. They are fetched once for an allocation, and those in
+//! `secrets` again after a reboot.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -40,13 +41,19 @@ pub(super) async fn fetch(preparation: &Preparation, driver: &dyn Driver) -> Res
     if artifacts.is_empty() {
         return Ok(());
     }
-    preparation.emit(event::downloading_artifacts(now_ns()));
     let place = Site::of(&preparation.site, preparation.scope(driver), &preparation.context.node);
-    let fetching: Vec<BoxFuture<'_, Result<(), HookFailure>>> = artifacts
-        .iter()
-        .enumerate()
-        .map(|(number, artifact)| fetch_one(preparation, &place, artifact, number).boxed())
-        .collect();
+    let is_due = |(number, artifact): &(usize, &Artifact)| {
+        let request =
+            request(&preparation.site, &place, artifact, *number, preparation.context.artifacts.limits);
+        !preparation.furnished
+            || request.is_ok_and(|own| own.destination.starts_with(&preparation.site.dirs.secrets))
+    };
+    let due = artifacts.iter().enumerate().filter(is_due);
+    let fetching: Vec<BoxFuture<'_, Result<(), HookFailure>>> =
+        due.map(|(number, artifact)| fetch_one(preparation, &place, artifact, number).boxed()).collect();
+    if !fetching.is_empty() {
+        preparation.emit(event::downloading_artifacts(now_ns()));
+    }
     stream::iter(fetching).buffer_unordered(AT_ONCE).try_collect().await
 }
 

@@ -94,7 +94,7 @@ fn outcome(inputs: &ConfigInputs, mut group: TaskGroup) -> String {
         |command: &str, args: &[String]| format!("{:?}", place.scope.command(&inputs.node, command, args));
     let mut all = vec![
         format!("{:?}", task_config(inputs, &site, Abilities { root: Root::Image, mounts: true })),
-        format!("{:?}", resolv_conf::network_names(&alloc, &node, "")),
+        format!("{:?}", resolv_conf::network_names(&alloc, &Default::default(), &node, "")),
     ];
     for canary in [false, true] {
         alloc.deployment_status.get_or_insert_default().canary = canary;

@@ -4,7 +4,6 @@ use std::future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use drivers::TaskHandle;
 use model::AllocId;
 use model::csi::Trouble;
 use tokio::sync::mpsc;
@@ -67,11 +66,7 @@ impl TaskRunner {
         Some(Probes { changes, _probing, deadline, last_fault: "Probe: no answer".to_owned() })
     }
 
-    pub(super) async fn plugin_is(
-        &mut self,
-        health: Health,
-        handle: &dyn TaskHandle,
-    ) -> Result<(), RunnerCancelled> {
+    pub(super) async fn plugin_is(&mut self, health: Health) -> Result<(), RunnerCancelled> {
         let Some(PluginTask { membership, id, .. }) = &self.plugin else { return Ok(()) };
         match health {
             Health::Healthy(plugin) => {
@@ -88,7 +83,7 @@ impl TaskRunner {
             Health::TimedOut(_) if self.row.killing => Ok(()),
             Health::TimedOut(why) => {
                 let why = format!("CSI plugin did not become healthy within its health_timeout: {why}");
-                self.end_for_restart(&self.redaction().text(&why), handle).await
+                self.end_for_restart(&self.redaction().text(&why), false).await
             }
         }
     }

@@ -16,27 +16,24 @@ impl TaskRunner {
     pub(super) async fn end_for_restart(
         &mut self,
         why: &str,
-        handle: &dyn TaskHandle,
+        follows_catalogue: bool,
     ) -> Result<(), RunnerCancelled> {
         self.row.state.push(event::restart_signaled(now_ns(), why));
         // A second request must not prolong the delay.
         if std::mem::replace(&mut self.row.restarting, true) || self.row.paused {
             return self.save().await;
         }
-        self.leave(None, handle).await
+        self.row.follows_catalogue = follows_catalogue;
+        self.leave(true).await
     }
 
     /// The order is repeated until the process has ended, so it must do nothing the second time.
-    pub(super) async fn restart_in_turn(
-        &mut self,
-        generation: u64,
-        handle: &dyn TaskHandle,
-    ) -> Result<(), RunnerCancelled> {
+    pub(super) async fn restart_in_turn(&mut self, generation: u64) -> Result<(), RunnerCancelled> {
         if generation != self.row.generation || self.row.standing() != Standing::Staying {
             return Ok(());
         }
         self.row.restart_asked = true;
-        self.end_for_restart(templates::event::ROLLING, handle).await
+        self.end_for_restart(templates::event::ROLLING, self.row.rolling.follows_catalogue).await
     }
 
     pub(super) async fn signal(
@@ -63,11 +60,12 @@ impl TaskRunner {
         handle: &dyn TaskHandle,
     ) -> Result<(), RunnerCancelled> {
         match change {
-            Change::Restart => {
+            Change::Restart { follows_catalogue } => {
                 self.row.restart_asked = true;
-                self.end_for_restart(templates::event::RESTART, handle).await
+                self.end_for_restart(templates::event::RESTART, follows_catalogue).await
             }
-            Change::Rolling => {
+            Change::Rolling { follows_catalogue } => {
+                self.row.rolling.follows_catalogue = follows_catalogue;
                 self.row.owe_restart(templates::event::awaits_turn(now_ns()));
                 self.save().await
             }
@@ -78,7 +76,7 @@ impl TaskRunner {
             Change::Note(event) => self.note(self.redaction().event(*event)).await,
             Change::Fail(why) => {
                 self.row.end_as_failed(templates::event::killing(now_ns(), &self.redaction().text(&why)));
-                self.leave(None, handle).await
+                self.leave(true).await
             }
         }
     }
@@ -94,7 +92,7 @@ impl TaskRunner {
         match mode {
             ChangeMode::Restart => {
                 self.row.restart_asked = true;
-                self.end_for_restart(why, handle).await
+                self.end_for_restart(why, false).await
             }
             ChangeMode::Signal => {
                 self.signal(event::signaling_because(now_ns(), why), parse_signal(signal), handle).await

@@ -1,26 +1,17 @@
 //! Waits for a running task to exit, and meanwhile for everything that may signal, restart or stop it.
 
 use drivers::TaskHandle;
-use supervisor::ExitResult;
 
-use super::shutdown_delay::signal_due;
 use super::{Control, RunnerCancelled, TaskRunner, csi_plugin};
 use crate::clock::now_ns;
-use crate::task::lifecycle::Standing;
+use crate::task::lifecycle::{KillReason, Standing};
 use crate::task::vault_token::Token;
 use crate::task::{event, identities, schedule, template_changes};
 
 impl TaskRunner {
     pub(super) async fn running(&mut self) -> Result<(), RunnerCancelled> {
-        let Some(handle) = self.handle.clone() else {
-            let lost = ExitResult { exit_code: 1, message: "the task was lost".into(), ..Default::default() };
-            return self.ended(&lost).await;
-        };
+        let Some(handle) = self.handle.clone() else { return self.recover().await };
         let mut probes = self.probe_plugin();
-        if self.row.standing() != Standing::Staying {
-            // The last agent had decided to stop the task.
-            self.stop(handle.as_ref()).await;
-        }
         self.hold_cores();
         let mut held = self.context.inputs.cores.changes();
         // Force an update, because core reservations may have changed while the agent was down.
@@ -36,27 +27,28 @@ impl TaskRunner {
         });
         loop {
             let stays = self.row.standing() == Standing::Staying;
-            // A restart does not wait for unmounts: the next start serves them.
-            let leaving = self.plugin.as_ref().filter(|_| self.row.killing);
+            let spared = async {
+                self.plugin.as_ref()?.is_spared(self.unmounts_since?).await;
+                Some(())
+            };
             tokio::select! {
                 exit = handle.wait() => {
-                    (self.hold, self.signal_at) = (None, None);
+                    (self.hold, self.unmounts_since, self.handle) = (None, None, None);
                     self.plugin_has_ended();
-                    self.ended(&exit).await?;
-                    handle.acknowledge().await;
-                    log!(trace, self, "exit acknowledged");
-                    self.handle = None;
+                    self.note_exit(&exit);
+                    self.save().await?;
+                    self.acknowledge(handle.clone()).await;
                     return Ok(());
                 }
-                () = signal_due(self.signal_at, self.alloc.clone(), leaving) => {
-                    self.signal_at = None;
-                    self.stop(handle.as_ref()).await;
+                Some(()) = spared => {
+                    self.unmounts_since = None;
+                    self.send_kill_signal(handle.as_ref()).await;
                 }
-                health = csi_plugin::next(&mut probes) => self.plugin_is(health, handle.as_ref()).await?,
+                health = csi_plugin::next(&mut probes) => self.plugin_is(health).await?,
                 Ok(()) = held.changed(), if self.hold.is_none() => self.rebind(handle.as_ref()).await,
                 () = schedule::until(self.alloc.clone(), &site.task.name, false), if stays => {
                     self.row.set_paused(true, now_ns());
-                    self.leave(None, handle.as_ref()).await?;
+                    self.leave(true).await?;
                 }
                 change = template_changes::next(&mut following), if stays => {
                     self.change(change, handle.as_ref()).await?;
@@ -95,15 +87,21 @@ impl TaskRunner {
             Control::Kill(_) | Control::Restart { .. } if self.row.killing => Ok(()),
             Control::Kill(reason) => {
                 self.row.kill(&reason, self.kill_timeout_ns(), now_ns());
-                self.leave(Some(&reason), handle).await
+                self.leave(reason != KillReason::Shutdown).await
+            }
+            Control::EndProcess { generation } => {
+                if generation == self.row.generation {
+                    self.end_process(handle).await;
+                }
+                Ok(())
             }
             Control::Signal(signal) => self.signal(event::signaling(now_ns()), Some(signal), handle).await,
-            Control::RestartInTurn { generation } => self.restart_in_turn(generation, handle).await,
+            Control::RestartInTurn { generation } => self.restart_in_turn(generation).await,
             Control::Note(event) => self.note(event).await,
             Control::Restart { why, failure, in_order } => {
                 self.row.restart_asked = !failure;
                 self.row.restart_anew = in_order;
-                self.end_for_restart(&why, handle).await
+                self.end_for_restart(&why, false).await
             }
         }
     }

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use tokio::sync::mpsc;
 use tracing::{Instrument, info_span};
 
-use super::{Control, RunnerCancelled, TaskRunner};
+use super::{RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
-use crate::node::store::task_row::Phase;
+use crate::node::store::task_row::{Phase, TaskRow};
 use crate::task::hook::{HookFailure, Preparation};
 use crate::task::templates::Templates;
 use crate::task::vault_token::Token;
@@ -17,11 +17,7 @@ use crate::task::{api, event, schedule};
 impl TaskRunner {
     /// Runs the hooks and records the intent to start. Returns early if the task is killed.
     pub(super) async fn set_up(&mut self) -> Result<(), RunnerCancelled> {
-        if !self.wait_for_schedule().await? || !self.await_network().await? {
-            return Ok(());
-        }
-        self.verify_volumes();
-        if !self.await_volumes().await? {
+        if !self.await_conditions().await? {
             return Ok(());
         }
         let (progress, mut steps) = mpsc::unbounded_channel();
@@ -31,6 +27,7 @@ impl TaskRunner {
             first: self.row.generation == 0 && self.row.state.restarts == 0,
             again: self.row.generation > 0,
             furnished: self.row.furnished,
+            secrets_lost: self.row.secrets_lost,
             vault: self.vault_token(),
             progress,
         };
@@ -46,10 +43,8 @@ impl TaskRunner {
                         self.save().await?;
                     }
                 }
-                control = self.control.recv() => match control.ok_or(RunnerCancelled)? {
-                    Control::Kill(reason) => return self.killed_early(&reason).await,
-                    Control::Note(event) => self.note(event).await?,
-                    Control::Start | Control::Signal(_) | Control::Restart { .. } | Control::RestartInTurn { .. } => {}
+                control = self.control.recv() => if !self.obey_without_process(control).await? {
+                    return Ok(());
                 },
                 prepared = &mut preparing => break prepared,
             }
@@ -63,12 +58,7 @@ impl TaskRunner {
                 self.row.rolling.changed_starts += u64::from(changed);
                 self.templates = templates;
                 self.serve_api();
-                self.row.furnished = true;
-                if !schedule::allows(&self.task()) {
-                    // The window has closed during the preparation.
-                    self.row.phase = Phase::Waiting { until_ns: now_ns() };
-                    return Ok(());
-                }
+                (self.row.furnished, self.row.secrets_lost) = (true, false);
                 self.intend().await
             }
             Err(mut failure) => {
@@ -102,7 +92,15 @@ impl TaskRunner {
     }
 
     async fn intend(&mut self) -> Result<(), RunnerCancelled> {
+        let waiting = TaskRow { phase: Phase::Waiting { until_ns: now_ns() }, ..self.row.clone() };
         self.row.intend();
+        self.context.store.put_task(self.alloc.borrow().id, &self.role.name, &self.row);
+        // A failure shows as the disk's trouble.
+        let _ = self.context.store.flush().await;
+        if self.disk_trouble().is_some() || !schedule::allows(&self.task()) {
+            // That has happened during the preparation.
+            self.row = waiting;
+        }
         self.save().await
     }
 
@@ -111,7 +109,7 @@ impl TaskRunner {
     /// This runs even if the task has been killed meanwhile: a supervisor spawned before an agent restart may still
     /// start it, and stopping it requires a handle.
     pub(super) async fn launch(&mut self) -> Result<(), RunnerCancelled> {
-        if !self.row.killing && (!self.await_network().await? || !self.await_volumes().await?) {
+        if !self.row.killing && !self.await_means().await? {
             return Ok(());
         }
         if !self.has_volumes() {

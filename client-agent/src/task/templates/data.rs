@@ -117,7 +117,7 @@ impl Source for Data<'_> {
         let found = &self.told.get(&query)?.instances;
         let known = |name: &String| found.iter().any(|found| found.name == *name);
         let complete = !self.expects || self.site.services.iter().all(known);
-        complete.then(|| found.iter().map(|found| (found.name.clone(), found.tags.clone())).inserted())
+        complete.then(|| found.iter().map(|found| (found.name.clone(), instance(found).tags)).inserted())
     }
 }
 

@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use ::template::{Query, Remote};
 use config::Template as Settings;
 use futures::FutureExt;
 use model::TaskEvent;
@@ -39,9 +40,10 @@ const TRY_AGAIN: Duration = Duration::from_secs(10);
 /// The action that a task needs after its files changed.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Change {
-    Restart,
+    /// `follows_catalogue` says that a template which restarts the task reads services.
+    Restart { follows_catalogue: bool },
     /// Restart when the servers say that it is the allocation's turn.
-    Rolling,
+    Rolling { follows_catalogue: bool },
     /// Send the named signal.
     Signal(String),
     /// Add this task event.
@@ -159,10 +161,28 @@ impl Templates {
                 permit = changes.reserve(), if !queue.is_empty() => {
                     let Ok(permit) = permit else { return };
                     if let Some(change) = queue.pop_front() {
-                        permit.send(change);
+                        permit.send(self.with_cause(change));
                     }
                 }
             }
+        }
+    }
+
+    fn with_cause(&self, change: Change) -> Change {
+        let restarts = |own: &Template| {
+            matches!(own.change_mode, None | Some(ChangeMode::Restart | ChangeMode::Rolling))
+        };
+        let follows_catalogue = self.templates.iter().zip(&self.queries).any(|(own, (queries, remotes))| {
+            let is_service =
+                |query: &Query| !matches!(query, Query::Variable { .. } | Query::Variables { .. });
+            let is_consuls =
+                |remote: &Remote| matches!(remote, Remote::Consul(read) if !read.route.starts_with("kv"));
+            restarts(own) && (queries.iter().any(is_service) || remotes.iter().any(is_consuls))
+        });
+        match change {
+            Change::Restart { .. } => Change::Restart { follows_catalogue },
+            Change::Rolling { .. } => Change::Rolling { follows_catalogue },
+            other => other,
         }
     }
 
@@ -311,13 +331,13 @@ impl Effects {
     }
 
     fn take_rolling(&mut self) -> Option<Change> {
-        std::mem::take(&mut self.rolling).then_some(Change::Rolling)
+        std::mem::take(&mut self.rolling).then_some(Change::Rolling { follows_catalogue: false })
     }
 
     /// Splits into task actions and scripts. A restart replaces all others, because the task rereads its files.
     fn split(self) -> (Vec<Change>, Vec<ChangeScript>) {
         if self.restart {
-            return (vec![Change::Restart], Vec::new());
+            return (vec![Change::Restart { follows_catalogue: false }], Vec::new());
         }
         (self.signals.into_iter().map(Change::Signal).collect(), self.scripts)
     }
@@ -359,6 +379,6 @@ mod tests {
         effects.add(&Template { change_script: Some(ChangeScript::default()), ..of("script") }, &|| 0.0);
         assert!(effects.at.is_some() && effects.signals.len() == 1 && effects.scripts.len() == 1);
         effects.add(&of("restart"), &|| 0.0);
-        assert_eq!(effects.split(), (vec![Change::Restart], Vec::new()));
+        assert_eq!(effects.split(), (vec![Change::Restart { follows_catalogue: false }], Vec::new()));
     }
 }

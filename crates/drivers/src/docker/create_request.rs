@@ -16,6 +16,8 @@ use crate::dns::InvalidDns;
 use crate::{TaskConfig, TaskNetwork, port_map};
 
 const MIB: i64 = 1 << 20;
+/// The least and the most CPU shares that the kernel takes.
+const SHARES: (i64, i64) = (2, 262_144);
 /// Period of the hard limit for CPU, µs.
 const CPU_PERIOD_US: i64 = 100_000;
 
@@ -202,7 +204,10 @@ fn limits(
         host.memory_swap = host.memory;
         host.memory_reservation = some(reserved_mb.saturating_mul(MIB));
     }
-    host.cpu_shares = some(given.cpu_shares);
+    // On a node with more MHz than the kernel has shares, all tasks are scaled alike.
+    let scaled =
+        |shares: i64| (shares.saturating_mul(SHARES.1) / node_mhz.max(SHARES.1)).clamp(SHARES.0, SHARES.1);
+    host.cpu_shares = some(given.cpu_shares).map(scaled);
     host.pids_limit = some(match (reader.number("pids_limit")?, settings.pids_limit) {
         (asked, most) if most > 0 && asked > most => {
             return refused(format!(
@@ -264,6 +269,17 @@ mod tests {
         let options = super::super::task_options::read(&config).unwrap();
         let body = describe(&TaskConfig::default(), &options, settings, "box", 0);
         body.map(|body| body.host_config.unwrap()).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn cpu_shares_stay_within_what_the_kernel_takes() {
+        let options = super::super::task_options::read(&[("image".to_owned(), json!("box"))].into()).unwrap();
+        for (mhz, node_mhz, shares) in [(1, 4_000, 2), (500, 4_000, 500), (300_000, 600_000, 131_072)] {
+            let mut task = TaskConfig::default();
+            task.resources.cpu_shares = mhz;
+            let body = describe(&task, &options, &Settings::default(), "box", node_mhz).unwrap();
+            assert_eq!(body.host_config.unwrap().cpu_shares, Some(shares));
+        }
     }
 
     #[test]

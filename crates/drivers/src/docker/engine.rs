@@ -116,7 +116,7 @@ impl Engine {
         }
         let filters = std::collections::HashMap::from([("label".to_owned(), labels)]);
         let options = ListContainersOptions { all: true, filters: Some(filters), ..Default::default() };
-        let found = self.client()?.list_containers(Some(options)).await?;
+        let found = self.client()?.list_containers(Some(options)).await.or_else(in_dockers_words)?;
         let found = found.into_iter().filter_map(|container| {
             let alloc = container.labels.filter(|labels| are_own(labels, node))?.remove(ALLOC_ID)?;
             Some(ListedContainer { id: container.id?, alloc, created_s: container.created.unwrap_or(0) })
@@ -173,7 +173,10 @@ impl Engine {
     }
 
     pub(super) async fn inspect(&self, container: &str) -> Result<ContainerInspectResponse, Error> {
-        self.client()?.inspect_container(container, None::<InspectContainerOptions>).await
+        self.client()?
+            .inspect_container(container, None::<InspectContainerOptions>)
+            .await
+            .or_else(in_dockers_words)
     }
 
     /// Waits until the container exits or the connection closes. Returns the container's state if it has stopped.
@@ -194,6 +197,32 @@ impl Engine {
     }
 }
 
+/// Reads an answer again that has a container's state as Podman up to 5.8.2 names it.
+pub(super) fn in_dockers_words<T: serde::de::DeserializeOwned>(error: Error) -> Result<T, Error> {
+    let Error::JsonDataError { contents, .. } = &error else { return Err(error) };
+    let mut text = contents.clone();
+    for (podmans, dockers) in [("stopped", "exited"), ("stopping", "running"), ("initialized", "created")] {
+        for key in ["Status", "State"] {
+            text = text.replace(&format!(r#""{key}":"{podmans}""#), &format!(r#""{key}":"{dockers}""#));
+        }
+    }
+    serde_json::from_str(&text).map_err(|_| error)
+}
+
 pub(super) fn runs(found: &ContainerInspectResponse) -> bool {
     found.state.as_ref().and_then(|state| state.running).unwrap_or(false)
+}
+
+#[cfg(test)]
+mod podman_tests {
+    use super::*;
+
+    #[test]
+    fn a_stopped_container_is_read_as_one_that_has_exited() {
+        let contents = r#"{"State":{"Status":"stopped","Running":false,"ExitCode":3}}"#.to_owned();
+        assert!(serde_json::from_str::<ContainerInspectResponse>(&contents).is_err());
+        let error = Error::JsonDataError { message: String::new(), contents, column: 0 };
+        let found: ContainerInspectResponse = in_dockers_words(error).unwrap();
+        assert_eq!(found.state.unwrap().exit_code, Some(3));
+    }
 }

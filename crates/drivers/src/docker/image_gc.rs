@@ -108,7 +108,8 @@ impl ImageGc {
 
     async fn collect(&self, engine: &Engine, delay_ns: i64) -> Result<(), Error> {
         let options = ListContainersOptions { all: true, ..Default::default() };
-        let containers = engine.client()?.list_containers(Some(options)).await?;
+        let containers =
+            engine.client()?.list_containers(Some(options)).await.or_else(super::engine::in_dockers_words)?;
         let now = now_ns();
         let unused: Vec<String> = {
             let mut images = self.images.lock();

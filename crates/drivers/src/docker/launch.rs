@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bollard::models::{ContainerCreateBody, ContainerInspectResponse, SystemInfo};
-use bollard::query_parameters::{CreateContainerOptions, InspectContainerOptions, StartContainerOptions};
+use bollard::query_parameters::{CreateContainerOptions, StartContainerOptions};
 
 use super::create_request::{ContainerError, describe, refused};
 use super::engine::{explain, status, with_retry};
@@ -92,6 +92,18 @@ impl Docker {
             mounts::add_file(host, &file, &self.settings);
         }
         podman::adjust(&mut body, task, options, &self.settings)?;
+        if self.settings.is_podman {
+            // If the engine is away, the start fails next and says so.
+            let is_rootless = async { self.engine.client()?.info().await }
+                .await
+                .is_ok_and(|info| podman::is_rootless(&info));
+            let machine = podman::machine::Machine {
+                is_rootless,
+                has_swappiness: Self::has_swappiness(),
+                selinux_label: &self.settings.selinux_label,
+            };
+            machine.fit(body.host_config.get_or_insert_default(), task.mounts.len());
+        }
         if self.settings.is_podman
             && body.host_config.as_ref().is_some_and(|host| host.device_requests.is_some())
         {
@@ -139,7 +151,7 @@ impl Docker {
                     return Err(StartFailure::recoverable(why));
                 }
             }
-            match client.inspect_container(&name, None::<InspectContainerOptions>).await {
+            match self.engine.inspect(&name).await {
                 Ok(found) if !self.owns(&found) => break,
                 Ok(found) if start_of(&found) >= task.generation => return Ok(found.id.unwrap_or(name)),
                 Ok(_) => self.engine.remove(&name).await.map_err(engine)?,
@@ -153,9 +165,7 @@ impl Docker {
     /// Finds a task's container after an agent restart.
     pub(super) async fn recover_container(&self, task: &TaskConfig) -> Recovered {
         let name = container_name(task);
-        let inspect = || async {
-            self.engine.client()?.inspect_container(&name, None::<InspectContainerOptions>).await
-        };
+        let inspect = || self.engine.inspect(&name);
         // Do not wait for the engine if no start was recorded.
         let answer = if task.generation == 0 { inspect().await } else { with_retry(inspect).await };
         let found = match answer {
@@ -173,7 +183,7 @@ impl Docker {
         if was_running_at_boot(&found) {
             // The exit code is meaningless: the host went down.
             let _ = self.engine.remove(&name).await;
-            return Recovered::Rebooted;
+            return Recovered::Rebooted { generation: start };
         }
         let since = found.state.as_ref().and_then(|state| state.started_at.as_deref()).and_then(time_ns);
         let id = found.id.clone().unwrap_or(name);
@@ -191,7 +201,12 @@ impl Docker {
         let address = found.and_then(|found| address::of(found, &self.options_of(task).ok()?));
         let handle =
             Container::attach(&self.engine, task, id, found.and_then(pid_of), address, self.policy(task));
-        Recovered::Attached { handle, generation, started_at_ns }
+        Recovered::Attached {
+            handle,
+            generation,
+            started_at_ns,
+            has_ended: found.is_some_and(|found| !super::engine::runs(found)),
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 //! Jobs and agents have the keys of Nomad's plugin nomad-driver-podman. The modules below translate them to Docker's,
 //! and this file changes the request where Podman can do more or needs something else.
 
+pub(super) mod machine;
 mod plugin_config;
 pub(super) mod task_options;
 
@@ -119,15 +120,18 @@ pub(super) fn description() -> SystemInfo {
 
 /// The attributes that Nomad's plugin gives a node.
 pub(super) fn attributes(version: String, info: &SystemInfo) -> BTreeMap<String, String> {
-    let rootless = info.security_options.iter().flatten().any(|option| option == "name=rootless");
     let cgroups = info.cgroup_version.map(|version| format!("v{version}")).unwrap_or_default();
     let own = [
         ("", "true".to_owned()),
         (".version", version),
-        (".rootless", rootless.to_string()),
+        (".rootless", is_rootless(info).to_string()),
         (".cgroupVersion", cgroups),
     ];
     own.into_iter().map(|(key, value)| (format!("driver.{NAME}{key}"), value)).inserted()
+}
+
+pub(super) fn is_rootless(info: &SystemInfo) -> bool {
+    info.security_options.iter().flatten().any(|option| option == "name=rootless")
 }
 
 /// Puts Podman's names into a message of the shared code.

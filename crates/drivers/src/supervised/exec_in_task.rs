@@ -1,18 +1,14 @@
 //! Runs a command in the root directory, namespaces and cgroups of a running task.
 
 use std::path::Path;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use supervisor::files;
-use supervisor::launch::{BESIDE, finds};
+use supervisor::launch::{BESIDE, as_variables, finds};
 use supervisor::start::find_program;
 use supervisor::wire::{Launch, RootSpec};
 
 use crate::exec_process::{ExecProcess, ExecSpec};
 use crate::{ExecCommand, TaskConfig};
-
-/// Gives concurrent commands distinct specification files.
-static COMMANDS: AtomicU64 = AtomicU64::new(0);
 
 /// Starts the command with the task's launch specification.
 pub(super) fn run(
@@ -23,7 +19,7 @@ pub(super) fn run(
 ) -> Result<ExecProcess, String> {
     let (name, args) = exec.command.split_first().ok_or("no command")?;
     launch.command = name.clone();
-    launch.args = args.to_vec();
+    (launch.args, launch.fallback) = (args.to_vec(), None);
     let missing = |error: String| format!("failed to start command: {error}");
     let mut processes_of = None;
     if let RootSpec::Own(own) = &launch.root {
@@ -42,14 +38,7 @@ pub(super) fn run(
         }
         launch.command = program.display().to_string();
     }
-    let number = COMMANDS.fetch_add(1, Ordering::Relaxed);
-    let file = format!("{BESIDE}.{}.{number}.json", std::process::id());
-    let control = &task.dirs.control;
-    files::write(control, &file, &launch, false).map_err(|error| missing(error.to_string()))?;
-    let args = vec!["supervisor".to_owned(), BESIDE.to_owned(), control.join(&file).display().to_string()];
-    let spec = ExecSpec { program: exe.to_owned(), args, processes_of, tty: exec.tty };
-    crate::exec_process::spawn(spec).inspect_err(|_| {
-        // The launcher did not start, so it cannot remove the file.
-        let _ = task.dirs.open_control().and_then(|control| control.remove_file(&file));
-    })
+    let env = as_variables(&launch).map_err(|error| missing(error.to_string()))?;
+    let args = vec!["supervisor".to_owned(), BESIDE.to_owned()];
+    crate::exec_process::spawn(ExecSpec { program: exe.to_owned(), args, env, processes_of, tty: exec.tty })
 }

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use supervisor::files::{self, ExitRecord, StartRecord};
-use supervisor::open_files;
 use supervisor::wire::Spec;
 use tokio::io::AsyncReadExt;
 use tokio::process::Command;
@@ -31,7 +30,7 @@ enum OnDisk {
     /// The supervisor died without an exit record.
     Vanished(StartRecord),
     /// The task was running when the host or the agent's container went down.
-    Rebooted,
+    Rebooted(StartRecord),
     /// Nothing was started.
     Nothing,
 }
@@ -47,7 +46,7 @@ fn read_on_disk(dir: &Path, generation: u64) -> std::io::Result<OnDisk> {
             OnDisk::Ended(exit, start)
         }
         (Some(start), _) if !start.rebooted()? => OnDisk::Vanished(start),
-        (Some(_), _) => OnDisk::Rebooted,
+        (Some(start), _) => OnDisk::Rebooted(start),
         (None, _) => OnDisk::Nothing,
     })
 }
@@ -62,7 +61,7 @@ pub(super) async fn start(
     let mut why = String::new();
     for _ in 0..SPAWNS_MAX {
         match read_on_disk(&task.dirs.control, task.generation).map_err(io)? {
-            OnDisk::Nothing | OnDisk::Rebooted => {}
+            OnDisk::Nothing | OnDisk::Rebooted(_) => {}
             OnDisk::Held => match handle::settle(&task.dirs.control, task.generation).await {
                 Some(start) => return started(task, start).await,
                 None => continue,
@@ -84,7 +83,7 @@ pub(super) async fn start(
 /// Spawns a supervisor and waits until it is ready or exits. The returned text describes an exit.
 async fn spawn(exe: &Path, task: &TaskConfig, spec: &Path) -> Result<String, StartFailure> {
     let mut command = Command::new(exe);
-    command.arg("supervisor").arg(spec).env_clear().envs(open_files::variable());
+    command.arg("supervisor").arg(spec).env_clear();
     command.stdin(Stdio::null()).stdout(Stdio::piped());
     // Supervisor errors go to the same file that Nomad's executor uses.
     let diagnostics = task.dirs.open_own().and_then(|dir| dir.append(DIAGNOSTICS));
@@ -131,7 +130,8 @@ fn ended(task: &TaskConfig, exit: &ExitRecord) -> Result<Arc<SupervisedTask>, St
 
 /// Finds a task after an agent restart.
 pub(super) async fn recover(task: &TaskConfig) -> Recovered {
-    let attached = |handle: Arc<SupervisedTask>, generation, started_at_ns| Recovered::Attached {
+    let attached = |handle: Arc<SupervisedTask>, generation, started_at_ns, has_ended| Recovered::Attached {
+        has_ended,
         handle: handle as Arc<dyn TaskHandle>,
         generation,
         started_at_ns,
@@ -141,19 +141,19 @@ pub(super) async fn recover(task: &TaskConfig) -> Recovered {
             Ok(OnDisk::Held) => {
                 if let Some(start) = handle::settle(&task.dirs.control, task.generation).await {
                     let (generation, since) = (start.generation, start.started_at_ns);
-                    return attached(SupervisedTask::attach(task, start), generation, since);
+                    return attached(SupervisedTask::attach(task, start), generation, since, false);
                 }
             }
             Ok(OnDisk::Ended(exit, start)) => {
                 let since = start.map_or(exit.finished_at_ns, |start| start.started_at_ns);
-                return attached(SupervisedTask::ended(task, &exit), exit.generation, since);
+                return attached(SupervisedTask::ended(task, &exit), exit.generation, since, true);
             }
             Ok(OnDisk::Vanished(start)) => {
                 orphan::end_remains(&start);
                 let handle = SupervisedTask::vanished(task, start.generation);
-                return attached(handle, start.generation, start.started_at_ns);
+                return attached(handle, start.generation, start.started_at_ns, true);
             }
-            Ok(OnDisk::Rebooted) => return Recovered::Rebooted,
+            Ok(OnDisk::Rebooted(start)) => return Recovered::Rebooted { generation: start.generation },
             Ok(OnDisk::Nothing) => return Recovered::NotStarted,
             Err(error) => {
                 log_task!(warn, task, %error, "cannot read the supervisor's records");

@@ -39,7 +39,7 @@ impl Failure {
         let tasks = alloc.task_states.iter().filter(|_| !out_of_reach);
         let blamed = tasks.max_by_key(|(_, task)| (task.failed, awaits_restart(task), task.restarts));
         let event = blamed.and_then(|(_, task)| telling_event(task));
-        let message = quoted(event.map_or(&alloc.client_description, |event| &event.display_message));
+        let message = quoted(event.map_or(&*alloc.client_description, |event| &event.display_message));
         let cause = match blamed {
             None if out_of_reach => format!("Client {node} stopped answering while it ran {name}."),
             None => format!("{name} failed on {node}: {message}."),

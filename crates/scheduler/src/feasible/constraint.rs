@@ -13,9 +13,9 @@ use sorting::Inserted;
 use super::target::resolve;
 use gotext::version::{Constraints, Flavour};
 
-/// The Consul version, as a constraint target and as a node attribute. It is ignored on nodes without Consul, because
-/// Drover's own catalogue registers those services.
-const CONSUL_VERSION: (&str, &str) = ("${attr.consul.version}", "consul.version");
+/// Every condition on this target holds, because a node's `consul.version` stands for Drover's own catalogue, and not
+/// for a release of Consul.
+const CONSUL_VERSION: &str = "${attr.consul.version}";
 
 /// A constraint or affinity condition, parsed once for many nodes.
 pub struct Condition<'a> {
@@ -61,7 +61,7 @@ impl<'a> Condition<'a> {
     }
 
     pub fn holds(&self, node: &Node) -> bool {
-        if self.l_target == CONSUL_VERSION.0 && !node.attributes.contains_key(CONSUL_VERSION.1) {
+        if self.l_target == CONSUL_VERSION {
             return true;
         }
         if self.l_target == "${attr.vault.version}"
@@ -174,12 +174,12 @@ mod tests {
     }
 
     #[test]
-    fn consul_version_is_ignored_without_consul() {
+    fn consul_version_excludes_no_node() {
         let wanted = Condition::of("${attr.consul.version}", "semver", ">= 1.8.0");
         let mut node = Node::default();
         assert!(wanted.holds(&node));
         node.attributes.insert("consul.version".into(), "1.7.3".into());
-        assert!(!wanted.holds(&node));
+        assert!(wanted.holds(&node));
     }
 
     #[test]

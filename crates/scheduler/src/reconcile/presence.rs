@@ -82,7 +82,7 @@ impl GroupChanges {
                 // The second mark, when `lost_after` has passed, also lets the node become down.
                 let description = if again_ns.is_some() { UNKNOWN } else { NOT_REPLACED };
                 let new = alloc.client_status != ClientStatus::Unknown;
-                if new || alloc.client_description != description {
+                if new || *alloc.client_description != *description {
                     self.marks.push(mark(ClientStatus::Unknown, description));
                 }
                 self.updates.disconnect += u64::from(new);

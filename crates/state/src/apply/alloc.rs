@@ -25,6 +25,9 @@ impl Tx<'_> {
                 continue;
             };
             let mut alloc = with_update(&old, update);
+            if update.network_address.is_some() && self.has_rule(Rule::NetworkAddressesAreStored) {
+                alloc.network_address = update.network_address.map(Box::new);
+            }
             if alloc.reports_finished_work() {
                 self.note_leaving(&mut alloc, Leaving::Finished);
             }
@@ -189,7 +192,7 @@ fn with_update(old: &Allocation, update: &AllocUpdate) -> Allocation {
             alloc.status_changes.push(StatusChange { status, time_ns });
         }
         alloc.client_status = update.client_status;
-        alloc.client_description.clone_from(&update.client_description);
+        alloc.client_description = update.client_description.as_str().into();
     }
     if !update.task_states.is_empty() && !alloc.task_states.iter().eq(&update.task_states) {
         let states = update.task_states.iter().map(|(task, state)| (task.clone(), state.clone()));

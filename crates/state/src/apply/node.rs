@@ -36,8 +36,19 @@ impl Tx<'_> {
                 NodeEvent { message: message.into(), subsystem: "Cluster".into(), ..NodeEvent::default() },
             );
         }
-        let id = fresh.id;
+        if old.as_ref().map_or("", |old| &old.trouble) != fresh.trouble {
+            let message =
+                if fresh.trouble.is_empty() { "Node can start tasks again" } else { &fresh.trouble };
+            let event =
+                NodeEvent { message: message.into(), subsystem: "Storage".into(), ..NodeEvent::default() };
+            self.note_node_event(&mut fresh, event);
+        }
+        let (id, was_ending) = (fresh.id, old.is_some_and(|old| old.shutdown_drain.is_some()));
+        let is_news = was_ending != fresh.shutdown_drain.is_some();
         self.put_node(fresh);
+        if is_news {
+            self.follow_shutdown(id, seed);
+        }
         // A node that was down may still run allocations that were marked lost, and a new node needs system jobs.
         self.evaluate_node(id, seed);
         Outcome::Done
@@ -158,11 +169,16 @@ impl State {
         self.node(node.id).is_some_and(|old| unchanged(old, &self.registered(Some(old), node)))
     }
 
-    /// Below their feature level, plugins are left out, because older servers would drop them.
+    /// What older servers would drop is left out below its feature level.
     fn registered(&self, old: Option<&Node>, node: &Node) -> Node {
         let mut fresh = with_kept_fields(old, node);
         if !self.has_rule(Rule::VolumesAreStored) {
             (fresh.csi_controllers, fresh.csi_nodes) = Default::default();
+        }
+        if !self.has_rule(Rule::NodesLimitTheirWork) {
+            (fresh.trouble, fresh.shutdown_drain) = Default::default();
+        } else if old.is_none() {
+            fresh.eligibility = node.eligibility;
         }
         fresh
     }

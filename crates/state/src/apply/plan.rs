@@ -219,7 +219,7 @@ impl Tx<'_> {
             self.note_status(&mut alloc, status);
         }
         if !mark.client_description.is_empty() {
-            alloc.client_description.clone_from(&mark.client_description);
+            alloc.client_description = mark.client_description.as_str().into();
         }
         alloc.follow_up_eval = mark.follow_up_eval;
         alloc.modify_time_ns = self.now_ns;

@@ -51,7 +51,7 @@ impl Tx<'_> {
         });
         alloc.awaits = awaited.map(|own| own.id).collect();
         if let Some(first) = alloc.awaits.first() {
-            alloc.client_description = format!("Waiting for allocation {} to end", first.short());
+            alloc.client_description = format!("Waiting for allocation {} to end", first.short()).into();
         }
     }
 

@@ -66,6 +66,7 @@ fn admit(spec: &Spec, gate: &Path, outputs: &[OwnedFd; 2]) -> io::Result<Pid> {
         if let Some(child) = child {
             // A failure to create the cgroups is already logged. The task then runs without limits.
             let _ = spec.launch.joins.add(child);
+            super::set_oom_score(child, &spec.launch);
         }
         // Opened in both directions, a FIFO does not block, also if the child has gone.
         let opened = File::options().read(true).write(true).open(gate);

@@ -36,6 +36,7 @@ pub(crate) fn page(cx: &Context, node: &Node) -> Page {
     let reason = match node_state(node) {
         "down" | "disconnected" => "This client has stopped sending heartbeats.",
         "draining" => "The allocations of this client are moving to others.",
+        "ineligible" if !node.trouble.is_empty() => &node.trouble,
         "ineligible" => "This client takes no new allocations. Those that it has keep running.",
         _ => "",
     };

@@ -106,7 +106,8 @@ pub(crate) async fn health(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     }
     match &app.options.local_agent {
         Some(agent) if asked.is_empty() || asked == "client" => {
-            answer.insert("client", well(agent.healthy(), "no session with a server"));
+            let fault = agent.fault();
+            answer.insert("client", well(fault.is_none(), &fault.unwrap_or_default()));
         }
         None if asked == "client" => {
             answer.insert("client", well(false, "client not enabled"));

@@ -1,41 +1,81 @@
-//! HTTP and HTTPS checks. Redirects are not followed.
+//! HTTP and HTTPS checks. The answer after the last redirection counts.
 
 use bytes::Bytes;
-use http::{HeaderName, HeaderValue, Method, Request, Uri};
+use http::header::LOCATION;
+use http::{HeaderName, HeaderValue, Method, Request, Response, Uri};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use tokio_util::task::AbortOnDropHandle;
 use transport::Io;
+use url::{Position, Url};
 
 use super::super::status::Status;
 use super::{OUTPUT_BYTES, ProbeResult, connect, tls};
 use crate::peers::services::CheckSpec;
 
-/// Sends one request and maps the response to a status.
+/// As in Go's client.
+const REDIRECTIONS_MAX: usize = 10;
+
+/// Sends the check's request and maps the response to a status.
 pub(super) async fn ask(spec: &CheckSpec) -> Result<ProbeResult, String> {
-    let authority = spec.authority();
-    let check = &spec.check;
-    let path = if check.path.is_empty() { "/" } else { &check.path };
-    let method = if check.method.is_empty() { "GET" } else { &check.method };
-    let encrypted = check.protocol.eq_ignore_ascii_case("https");
-    let scheme = if encrypted { "https" } else { "http" };
-    let asked = format!("{} \"{scheme}://{authority}{path}\"", title(method));
-    let fault = |error: &dyn std::fmt::Display| format!("{asked}: {error}");
-    let plain = connect(spec).await.map_err(|error| fault(&error))?;
-    let stream: Box<dyn Io> = match encrypted {
-        true => Box::new(tls::wrap(plain, spec, b"http/1.1").await.map_err(|error| fault(&error))?),
-        false => Box::new(plain),
+    let scheme = if spec.check.protocol.eq_ignore_ascii_case("https") { "https" } else { "http" };
+    let text = format!(
+        "{scheme}://{}/{}",
+        spec.authority(),
+        spec.check.path.strip_prefix('/').unwrap_or(&spec.check.path)
+    );
+    // This escapes what a job may write plainly, such as spaces.
+    let mut url = Url::parse(&text).map_err(|error| format!("parse {text:?}: {error}"))?;
+    let mut spec = spec.clone();
+    for _ in 0..=REDIRECTIONS_MAX {
+        let method = if spec.check.method.is_empty() { "GET" } else { &spec.check.method };
+        let fault = |error: String| format!("{} \"{url}\": {error}", title(method));
+        let (response, _connection) = send(&spec, method, &url).await.map_err(fault)?;
+        let location = response.headers().get(LOCATION).and_then(|value| value.to_str().ok());
+        let status = response.status().as_u16();
+        let Some(location) = location.filter(|_| matches!(status, 301..=303 | 307 | 308)) else {
+            return Ok(judge(&spec, response).await);
+        };
+        let next = url.join(location).ok().filter(|next| matches!(next.scheme(), "http" | "https"));
+        let next = next.ok_or_else(|| fault(format!("cannot follow the redirection to {location:?}")))?;
+        if status <= 303 && spec.check.method != "HEAD" {
+            (spec.check.method, spec.check.body) = Default::default();
+        }
+        if next.host() != url.host() {
+            // They may hold a secret that was meant for the service.
+            (spec.check.header, spec.check.tls_server_name) = Default::default();
+        }
+        spec.address = next.host_str().unwrap_or_default().trim_matches(['[', ']']).to_owned();
+        spec.port = next.port_or_known_default().map_or(0, i64::from);
+        url = next;
+    }
+    Err(format!("{text}: stopped after {REDIRECTIONS_MAX} redirects"))
+}
+
+/// The body can be read for as long as the handle lives.
+async fn send(
+    spec: &CheckSpec,
+    method: &str,
+    url: &Url,
+) -> Result<(Response<Incoming>, AbortOnDropHandle<()>), String> {
+    let plain = connect(spec).await?;
+    let stream: Box<dyn Io> = match url.scheme() {
+        "https" => Box::new(tls::wrap(plain, spec, b"http/1.1").await?),
+        _ => Box::new(plain),
     };
     let (mut sender, connection) =
-        http1::handshake(TokioIo::new(stream)).await.map_err(|error| fault(&error))?;
-    let _connection = AbortOnDropHandle::new(runtime::task::spawn(async move {
+        http1::handshake(TokioIo::new(stream)).await.map_err(|error| error.to_string())?;
+    let connection = AbortOnDropHandle::new(runtime::task::spawn(async move {
         // Connection errors surface in the request.
         let _ = connection.await;
     }));
-    let request = request(spec, method, path, &authority).map_err(|error| fault(&error))?;
-    let response = sender.send_request(request).await.map_err(|error| fault(&error))?;
+    let request = request(spec, method, &url[Position::BeforePath..Position::AfterQuery], &spec.authority())?;
+    Ok((sender.send_request(request).await.map_err(|error| error.to_string())?, connection))
+}
+
+async fn judge(spec: &CheckSpec, response: Response<Incoming>) -> ProbeResult {
     let status_code = response.status().as_u16();
     let status = match status_code {
         ..400 => Status::Success,
@@ -44,10 +84,10 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<ProbeResult, String> {
         _ => Status::Failure,
     };
     if status_code == 200 {
-        return Ok(ProbeResult { status, status_code, output: "nomad: http ok".to_owned() });
+        return ProbeResult { status, status_code, output: "nomad: http ok".to_owned() };
     }
     let body = beginning(response.into_body()).await;
-    Ok(ProbeResult { status, status_code, output: String::from_utf8_lossy(&body).into_owned() })
+    ProbeResult { status, status_code, output: String::from_utf8_lossy(&body).into_owned() }
 }
 
 /// Reads the body up to the output limit.
@@ -75,7 +115,6 @@ fn request(
     path: &str,
     authority: &str,
 ) -> Result<Request<Full<Bytes>>, String> {
-    let path = if path.starts_with('/') { path.to_owned() } else { format!("/{path}") };
     let uri: Uri = path.parse().map_err(|error| format!("{error}"))?;
     let method = Method::from_bytes(method.as_bytes()).map_err(|error| error.to_string())?;
     let mut request = Request::new(Full::new(Bytes::from(spec.check.body.clone())));
@@ -105,11 +144,38 @@ mod tests {
             id: String::new(),
             group: String::new(),
             task: String::new(),
+            of_group: false,
             service: String::new(),
             address: "127.0.0.1".into(),
             port: i64::from(port),
             of_consul,
             check: ServiceCheck { kind: "http".into(), path: "/health".into(), ..ServiceCheck::default() },
+        }
+    }
+
+    #[tokio::test]
+    async fn a_path_is_escaped_and_redirections_are_followed() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mut spec = spec(listener.local_addr().unwrap().port(), false);
+        tokio::spawn(async move {
+            while let Ok((mut stream, _)) = listener.accept().await {
+                let mut request = [0; 1024];
+                let length = stream.read(&mut request).await.unwrap();
+                let head = match String::from_utf8_lossy(&request[..length]).split(' ').nth(1).unwrap() {
+                    "/a%20b?q={%22x%22:%3C1%3E}" => "200 OK",
+                    "/sub" => "301 Moved\r\nLocation: sub/",
+                    "/loop" => "307 Again\r\nLocation: /loop",
+                    _ => "404 Not Found",
+                };
+                stream
+                    .write_all(format!("HTTP/1.1 {head}\r\nContent-Length: 0\r\n\r\n").as_bytes())
+                    .await
+                    .unwrap();
+            }
+        });
+        for (path, expected) in [(r#"/a b?q={"x":<1>}"#, Some(200)), ("sub", Some(404)), ("/loop", None)] {
+            spec.check.path = path.into();
+            assert_eq!(ask(&spec).await.ok().map(|result| result.status_code), expected, "{path}");
         }
     }
 

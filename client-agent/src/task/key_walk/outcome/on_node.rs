@@ -34,7 +34,8 @@ pub(super) fn add(outcome: &mut Outcome, alloc: &Arc<Allocation>, node: &Node, s
     let request =
         |artifact| format!("{:?}", artifacts::request(&site, &place, artifact, 0, Default::default()));
     let query = |block| secret_blocks::query(block, &place.variables(&budget)).embedded_tmpl;
-    let network = (drivers::network::needed(alloc), resolv_conf::network_names(alloc, node, ""));
+    let network =
+        (drivers::network::needed(alloc), resolv_conf::network_names(alloc, &Default::default(), node, ""));
     outcome.facets.extend([
         ("files", task.templates.iter().map(|template| observed::file(template, &place)).collect()),
         (

@@ -58,6 +58,33 @@ impl Tx<'_> {
         Ok(Answer::Node { eval_ids, node_modify_index: self.index })
     }
 
+    /// Drains a node whose agent is about to end, and undoes that when the agent is back. It leaves alone a drain that
+    /// an operator has begun, and makes no node eligible that was not.
+    pub(in crate::apply) fn follow_shutdown(&mut self, id: NodeId, seed: Seed) {
+        let Some(node) = self.state.node(id).cloned() else { return };
+        let meta = |was_eligible: bool| {
+            let entries =
+                [("message", "shutting down".to_owned()), ("was_eligible", was_eligible.to_string())];
+            sorting::Inserted::inserted(entries.into_iter().map(|(key, value)| (key.to_owned(), value)))
+        };
+        let is_own =
+            |was_eligible| node.last_drain.as_ref().is_some_and(|last| last.meta == meta(was_eligible));
+        let (drain, mark_eligible, meta) = match &node.shutdown_drain {
+            Some(drain) if node.drain.is_none() => {
+                (Some(drain), false, meta(node.eligibility == Eligibility::Eligible))
+            }
+            None if is_own(true) || is_own(false) && node.drain.is_some() => {
+                (None, is_own(true), Default::default())
+            }
+            _ => return,
+        };
+        // The registration makes evaluations from the same seed.
+        let seed = Seed(seed.eval_id(u64::MAX).0);
+        // The node exists, so nothing is refused.
+        let _ =
+            self.drain_node(id, &DrainRequest { drain, mark_eligible, meta: &meta, accessor_id: "" }, seed);
+    }
+
     fn strategy(&self, old: &Node, asked: Option<&DrainStrategy>) -> Option<DrainStrategy> {
         let started_at_ns = old.drain.as_ref().map_or(self.now_ns, |old| old.started_at_ns);
         asked.map(|asked| {

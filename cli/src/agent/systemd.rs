@@ -1,0 +1,27 @@
+//! Tells systemd what the agent is doing, for a unit with `Type=notify`. See sd_notify(3).
+
+use std::io;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
+
+pub(super) const READY: &str = "READY=1";
+pub(super) const RELOADING: &str = "RELOADING=1";
+pub(super) const STOPPING: &str = "STOPPING=1";
+
+/// Does nothing unless a service manager listens.
+pub(super) fn tell(state: &str) {
+    let Some(name) = std::env::var_os("NOTIFY_SOCKET").filter(|name| !name.is_empty()) else { return };
+    let send = || -> io::Result<usize> {
+        let address = match name.as_bytes().strip_prefix(b"@") {
+            Some(name) => SocketAddr::from_abstract_name(name)?,
+            None => SocketAddr::from_pathname(&name)?,
+        };
+        let socket = UnixDatagram::unbound()?;
+        socket.set_nonblocking(true)?;
+        socket.send_to_addr(state.as_bytes(), &address)
+    };
+    if let Err(error) = send() {
+        tracing::warn!(%error, state, "cannot reach the service manager at NOTIFY_SOCKET");
+    }
+}

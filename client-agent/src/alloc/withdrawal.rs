@@ -1,0 +1,85 @@
+//! The way from the decision to end a process to its kill signal: services leave the catalogue, the group's
+//! `shutdown_delay` passes, and then the task's own.
+//!
+//! The delays count from stored times, so each passes once, however many tasks end and however often the agent starts.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use model::Allocation;
+
+use super::record::AllocRecord;
+use super::task_set::TaskSet;
+use crate::clock::now_ns;
+use crate::node::store::rows::WithdrawalRow;
+
+/// When an order is sent again that did not fit into its task's queue.
+const RETRY_NS: i64 = 100_000_000;
+
+#[derive(Default)]
+pub(super) struct Withdrawal {
+    /// The last generation of each task that this agent has told to end.
+    ended: BTreeMap<String, u64>,
+}
+
+fn group_delay_ns(alloc: &Allocation) -> i64 {
+    alloc.group().and_then(|group| group.shutdown_delay_ns).unwrap_or(0).max(0)
+}
+
+fn own_delay_ns(alloc: &Allocation, name: &str) -> i64 {
+    let mut tasks = alloc.group().into_iter().flat_map(|group| &group.tasks);
+    tasks.find(|task| task.name == name).map_or(0, |task| task.shutdown_delay_ns.max(0))
+}
+
+/// True if a task's restart or pause takes the group's services out. Without a delay that would spare no request, and
+/// only wake the templates that list them.
+pub(super) fn concerns_group(alloc: &Allocation, tasks: &TaskSet) -> bool {
+    group_delay_ns(alloc) > 0 && tasks.departures().any(|(_, departure)| departure.withdraws_group)
+}
+
+/// Call this before the group's services are reported again, so that no later delay counts from the old time.
+pub(super) async fn end(record: &mut AllocRecord) {
+    record.set_withdrawn(WithdrawalRow { group_ns: None, ..record.row().withdrawn.clone() }).await;
+}
+
+impl Withdrawal {
+    /// Call this after the services are reported as withdrawn. Returns the time until the next signal is due.
+    pub(super) async fn advance(
+        &mut self,
+        record: &mut AllocRecord,
+        tasks: &TaskSet,
+        of_group: bool,
+        skips_delays: bool,
+    ) -> Option<Duration> {
+        let (alloc, now, known) = (record.alloc(), now_ns(), &record.row().withdrawn);
+        let mut row = WithdrawalRow::default();
+        if of_group && group_delay_ns(&alloc) > 0 && !tasks.all_dead() {
+            // The clock may have been set back.
+            row.group_ns = Some(known.group_ns.unwrap_or(now).min(now));
+        }
+        let group_left_ns = row.group_ns.map_or(0, |since| since.saturating_add(group_delay_ns(&alloc)));
+        let mut due = Vec::new();
+        for (task, departure) in tasks.departures() {
+            let (generation, delay_ns) = (departure.generation, own_delay_ns(&alloc, task));
+            let since =
+                known.tasks.get(task).filter(|own| own.0 == generation).map_or(now, |own| own.1.min(now));
+            row.tasks.extend((delay_ns > 0).then(|| (task.clone(), (generation, since))));
+            if self.ended.get(task) != Some(&generation) {
+                due.push((task, generation, since.max(group_left_ns).saturating_add(delay_ns)));
+            }
+        }
+        record.set_withdrawn(row).await;
+        let skips_delays = skips_delays || alloc.desired_transition.skips_shutdown_delay();
+        let waits = due.into_iter().filter_map(|(task, generation, due_ns)| {
+            if due_ns > now && !skips_delays {
+                return Some(due_ns - now);
+            }
+            if !tasks.end_process(task, generation) {
+                return Some(RETRY_NS);
+            }
+            self.ended.insert(task.clone(), generation);
+            None
+        });
+        waits.min().map(|wait_ns| Duration::from_nanos(wait_ns.unsigned_abs()))
+    }
+}
