@@ -1,0 +1,162 @@
+//! The promises of a node on a real disk and with real processes. The client agent's stories try their combinations.
+
+use std::fs;
+use std::path::PathBuf;
+
+use nix::mount::{MntFlags, MsFlags, mount, umount2};
+use serde_json::{Value, json};
+use tests::eventually::eventually;
+use tests::fault::process::{Signal, send};
+
+use crate::promises::job_file::{NEVER, NO_RESTART, block, only_on, service};
+use crate::promises::site::Site;
+
+/// A small file system, which is unmounted when this is dropped.
+struct Disk(PathBuf);
+
+impl Drop for Disk {
+    fn drop(&mut self) {
+        umount2(&self.0, MntFlags::MNT_DETACH).unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_node_stops_and_reports_on_a_full_disk_and_goes_on_after_it() {
+    let mut site = Site::start(0).await;
+    let dir = site.cluster.dir().join("client1");
+    fs::create_dir(&dir).unwrap();
+    let mounted = mount(Some("tmpfs"), &dir, Some("tmpfs"), MsFlags::empty(), Some("size=100m"));
+    let Some(()) = require::require_some("the right to mount", mounted.ok()) else { return };
+    let _disk = Disk(dir.clone());
+    site.cluster.add_client("").unwrap();
+    let crash = format!("until [ -e {} ]; do sleep 0.1; done; exit 1", site.file("crash"));
+    for job in
+        [service("first"), service("second"), service("crash").with(NO_RESTART).with(NEVER).runs(crash)]
+    {
+        site.run(&job).await;
+        site.until(job.id, "its start", |seen| seen.live().len() == 1).await;
+    }
+
+    assert!(fs::write(dir.join("filler"), vec![1; 100 << 20]).is_err());
+    let node = site.until_node(1, "the trouble", |node| node["StatusDescription"] != "").await;
+    site.prints(&format!("node status {}", node["ID"].as_str().unwrap()), 0, "is full").await;
+    assert!(site.cluster.get(1, "/v1/agent/health").await.unwrap_err().to_string().contains("is full"));
+    site.prints("alloc exec -i=false -job first echo inside", 0, "inside").await;
+    site.write("crash", "");
+    site.until("crash", "the report", |seen| seen.count("failed") == 1).await;
+    site.prints("job stop -detach first", 0, "").await;
+    site.until("first", "the stop", |seen| seen.count("complete") == 1).await;
+    site.run(&service("later")).await;
+
+    site.cluster.kill(1).unwrap();
+    site.cluster.spawn(1).unwrap();
+    site.prints("job stop -detach second", 0, "").await;
+    site.until("second", "a stop by the next agent", |seen| seen.count("complete") == 1).await;
+    assert!(site.evaluated("later").await.allocs.is_empty());
+
+    fs::remove_file(dir.join("filler")).unwrap();
+    site.until("later", "its start", |seen| seen.live().len() == 1).await;
+    let node = site.until_node(1, "the end of the trouble", |node| node["StatusDescription"] == "").await;
+    let node = site.get(&format!("/v1/node/{}", node["ID"].as_str().unwrap())).await;
+    assert_eq!(node["NodeResources"]["Disk"]["DiskMB"], 100, "it was measured while the disk was full");
+    site.cluster.kill(1).unwrap();
+    site.cluster.spawn(1).unwrap();
+    site.prints("job stop -detach later", 0, "").await;
+    site.until("later", "a stop from the healed store", |seen| seen.count("complete") == 1).await;
+    assert!(!site.cluster.log(1).contains("set aside"));
+}
+
+/// Ends the agent and the task `t` of these allocations, and leaves their records as a power cut would.
+fn cut_power(site: &mut Site, allocs: &[&String]) {
+    site.cluster.kill(1).unwrap();
+    let data = site.cluster.data_dir(1);
+    fs::write(data.join("client/state.life"), "of an earlier boot").unwrap();
+    for alloc in allocs {
+        let path = data.join(format!("alloc/{alloc}/.drover/t/supervisor.start"));
+        let mut start: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+        for process in ["supervisor", "task"] {
+            send(u32::try_from(start[process]["pid"].as_u64().unwrap()).unwrap(), Signal::Kill).unwrap();
+        }
+        start["boot_id"] = json!("earlier");
+        fs::write(path, start.to_string()).unwrap();
+    }
+}
+
+#[tokio::test]
+async fn after_a_reboot_only_what_is_still_wanted_starts_and_gets_its_secrets_again() {
+    let mut site = Site::start(1).await;
+    let source = tempfile::Builder::new()
+        .permissions(std::os::unix::fs::PermissionsExt::from_mode(0o644))
+        .tempfile()
+        .unwrap();
+    fs::write(&source, "key").unwrap();
+    let artifact = |to: &str| {
+        block(
+            "artifact",
+            &format!(r#"source = "file://{}", destination = "{to}", mode = "file""#, source.path().display()),
+        )
+    };
+    let script = format!(
+        "echo $(cat secrets/key local/own) >>{}; rm secrets/key; echo own >local/own; exec sleep 3600",
+        site.file("kept")
+    );
+    site.run(&service("kept").with_on_task(artifact("secrets/key") + &artifact("local/own")).runs(script))
+        .await;
+    site.run(&service("stale").runs(format!("echo start >>{}; exec sleep 3600", site.file("stale")))).await;
+    let kept = site.until("kept", "its start", |seen| seen.live().len() == 1).await.allocs.remove(0).id;
+    let stale = site.until("stale", "its start", |seen| seen.live().len() == 1).await.allocs.remove(0).id;
+    let own = site.cluster.data_dir(1).join(format!("alloc/{kept}/t/local/own"));
+    let has_begun = || site.words("stale").len() == 1 && fs::read(&own).is_ok_and(|text| text == b"own\n");
+    eventually("their first steps", async || has_begun().then_some(()).ok_or(site.words("kept"))).await;
+
+    cut_power(&mut site, &[&kept, &stale]);
+    site.prints("job stop -detach stale", 0, "").await;
+    site.until("stale", "the servers' decision", |seen| seen.allocs[0].desired == "stop").await;
+    site.cluster.spawn(1).unwrap();
+    site.until("stale", "its end", |seen| seen.count("complete") == 1).await;
+    eventually("the second start", async || {
+        (site.words("kept").len() == 2).then_some(()).ok_or(site.words("kept"))
+    })
+    .await;
+    assert_eq!([site.words("kept"), site.words("stale")].concat(), ["keykey", "keyown", "start"]);
+}
+
+#[tokio::test]
+async fn a_disk_migrates_past_an_allocation_that_never_started() {
+    let mut site = Site::with_acls().await;
+    for _ in 0..3 {
+        site.add_node("").await;
+    }
+    let script = format!(
+        "echo $RELEASE >>../alloc/data/log; cp ../alloc/data/log {}; trap '' INT; until [ -e {} ]; do sleep 0.1; done; \
+         [ $RELEASE = 0 ] || exec sleep 3600",
+        site.file("log"),
+        site.file("go"),
+    );
+    let web = service("web")
+        .with(block("update", "max_parallel = 0"))
+        .with_on_task(r#"kill_timeout = "30s""#)
+        .runs(script);
+    let run = async |job: crate::promises::job_file::JobFile, node| {
+        let text = job
+            .with(only_on(node))
+            .text()
+            .replace("size = 10", "size = 10\nmigrate = true")
+            .replace("ephemeral_disk { ", "ephemeral_disk {\n")
+            .replace("true }", "true\n}");
+        let job = site.put("/v1/jobs/parse", json!({ "JobHCL": text })).await;
+        site.put("/v1/jobs", json!({ "Job": job })).await;
+        site.until("web", "the placement", |seen| seen.allocs.len() == node).await;
+    };
+    let has = async |words: &[&str]| {
+        eventually("the data", async || (site.words("log") == words).then_some(()).ok_or(site.words("log")))
+            .await;
+    };
+    run(web.clone(), 1).await;
+    has(&["0"]).await;
+    run(web.changed(), 2).await;
+    run(web.changed().changed(), 3).await;
+    site.until("web", "the end of the second", |seen| seen.allocs[1].status == "complete").await;
+    site.write("go", "");
+    has(&["0", "2"]).await;
+}

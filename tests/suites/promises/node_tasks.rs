@@ -1,0 +1,147 @@
+//! What a task gets from its node, and what it must not get.
+
+use std::fs;
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
+
+use serde_json::json;
+use tests::eventually::eventually;
+
+use crate::promises::job_file::{NEVER, NO_RESTART, block, of_type, only_on, service};
+use crate::promises::site::Site;
+
+/// The shell would change its own signals, so other programs show theirs.
+const SHOW: &str = "grep -E 'Sig(Blk|Ign)' /proc/self/status; cat /proc/self/oom_score_adj /proc/self/limits; \
+                    ls /proc/self/fd; echo notify=$NOTIFY_SOCKET end";
+
+fn is_root() -> bool {
+    require::require("root", nix::unistd::geteuid().is_root())
+}
+
+fn executable(site: &Site, name: &str, text: &str) -> String {
+    site.write(name, text);
+    fs::set_permissions(site.file(name), fs::Permissions::from_mode(0o755)).unwrap();
+    site.file(name)
+}
+
+#[tokio::test]
+async fn tasks_and_their_commands_are_alike_under_two_agents_that_were_started_very_differently() {
+    if !is_root() {
+        return;
+    }
+    let mut site = Site::start(0).await;
+    for _ in 0..2 {
+        site.add_node(&block("task_rlimits", r#"core = "4096:8192""#)).await;
+    }
+    let odd = format!(
+        "#!/bin/bash\ntrap '' QUIT TSTP XFSZ; ulimit -S -n 700 -s 4000 -t 9000 -v 900000000; echo 300 >/proc/self/oom_score_adj\n\
+         NOTIFY_SOCKET=@nowhere exec env --block-signal=USR2 {} \"$@\" 9</dev/null\n",
+        tests::bin().display()
+    );
+    let odd = executable(&site, "odd", &odd);
+    site.cluster.stop(2).await.unwrap();
+    site.cluster.set_program(2, odd.as_ref());
+    site.cluster.spawn(2).unwrap();
+    let (show, mut shown) = (executable(&site, "show", &format!("#!/bin/sh\n{SHOW}\n")), Vec::new());
+    // A task with a user of its own is started by the launcher, and one without is not.
+    for (id, node, user) in [("a", 1, ""), ("b", 2, ""), ("c", 2, r#"user = "nobody""#)] {
+        site.run(
+            &service(id).with(only_on(node)).with_on_task(user).runs(format!("{SHOW}; exec sleep 3600")),
+        )
+        .await;
+        let logs = async || match site.command(&format!("alloc logs -job {id}")).await {
+            (0, text) if text.ends_with("end\n") => Ok(text),
+            other => Err(other),
+        };
+        shown.push(eventually("the output", logs).await);
+    }
+    shown.push(site.command(&format!("alloc exec -i=false -job b {show}")).await.1);
+    shown.iter().for_each(|own| assert_eq!(*own, shown[0]));
+    let words = Vec::from_iter(shown[0].split_whitespace()).join(" ");
+    assert!(
+        words.contains("core file size 4096 8192") && words.contains("SigBlk: 0000000000000000"),
+        "{words}"
+    );
+}
+
+#[tokio::test]
+async fn an_identity_belongs_to_its_user_and_a_task_that_never_ran_has_empty_logs() {
+    if !is_root() {
+        return;
+    }
+    let site = Site::start(1).await;
+    site.run(&service("web").with_on_task("user = \"nobody\"\nidentity { file = true }")).await;
+    let web = site.until("web", "its start", |web| web.live().len() == 1).await.allocs.remove(0).id;
+    let token =
+        fs::metadata(site.cluster.data_dir(1).join(format!("alloc/{web}/t/secrets/nomad_token"))).unwrap();
+    assert_eq!((token.mode() & 0o777, token.uid()), (0o600, 65534));
+
+    let broken = block("template", r#"data = "{{ nothing }}", destination = "local/x""#);
+    site.run(&of_type("batch", "etl").with(NO_RESTART).with(NEVER).with_on_task(broken)).await;
+    let etl = site.until("etl", "its failure", |etl| etl.count("failed") == 1).await.allocs.remove(0).id;
+    for stream in ["stdout", "stderr"] {
+        assert_eq!(
+            site.command(&format!("alloc fs {etl} alloc/logs/t.{stream}.0")).await,
+            (0, String::new())
+        );
+    }
+    site.prints(&format!("alloc restart {etl}"), 1, "Task not running").await;
+}
+
+#[tokio::test]
+async fn a_network_knows_its_allocations_directory_and_the_allocation_its_address() {
+    if !is_root() {
+        return;
+    }
+    let mut site = Site::start(0).await;
+    let result =
+        json!({"cniVersion": "1.0.0", "supportedVersions": ["1.0.0"], "ips": [{"address": "172.29.8.2/24"}]});
+    executable(
+        &site,
+        "spy",
+        &format!("#!/bin/sh\necho \"$CNI_ARGS\" >>{}\necho '{result}'\n", site.file("args")),
+    );
+    site.write(
+        "lab.conflist",
+        &json!({"cniVersion": "1.0.0", "name": "lab", "plugins": [{"type": "spy"}]}).to_string(),
+    );
+    executable(&site, "loopback", &format!("#!/bin/sh\necho '{result}'\n"));
+    site.add_node(&format!("cni_path = {0:?}\ncni_config_dir = {0:?}\n", site.cluster.dir())).await;
+    let cni = block("cni", r#"args = { Shared = "${NOMAD_ALLOC_DIR}" }"#);
+    site.run(&service("web").with(block("network", &format!("mode = \"cni/lab\", {cni}")))).await;
+    let web = site
+        .until("web", "its start", |web| web.live().len() + web.count("failed") > 0)
+        .await
+        .allocs
+        .remove(0)
+        .id;
+    site.prints(&format!("alloc status {web}"), 0, "Tasks are running").await;
+    assert_eq!(site.get(&format!("/v1/allocation/{web}")).await["NetworkStatus"]["Address"], "172.29.8.2");
+    assert!(site.words("args").concat().contains(&format!("{web}/alloc")), "{:?}", site.words("args"));
+    site.prints("job stop web", 0, "").await;
+    site.until("web", "its end", |web| web.count("complete") == 1).await;
+}
+
+#[tokio::test]
+async fn a_template_of_the_groups_own_services_has_sorted_tags_and_does_not_withdraw_them() {
+    let site = Site::start(1).await;
+    let own = |name: &str| {
+        format!("service {{\nname = \"{name}\"\nprovider = \"nomad\"\ntags = [\"z\", \"a\"]\n}}\n")
+    };
+    let list = r#"data = "{{ range nomadServices }}{{ .Name }}={{ index .Tags 0 }};{{ end }}""#;
+    let template = block("template", &format!(r#"{list}, destination = "local/list", splay = "0s""#));
+    let script = format!("echo $(cat local/list) >>{}; exec sleep 3600", site.file("lists"));
+    // A restart that withdrew the group's service would wait for this delay.
+    site.run(
+        &service("web").with(own("web") + r#"shutdown_delay = "1h""#).with_on_task(template).runs(script),
+    )
+    .await;
+    let has = async |last: &str| {
+        eventually(last, async || {
+            site.words("lists").last().filter(|own| *own == last).map(drop).ok_or(site.words("lists"))
+        })
+        .await;
+    };
+    has("web=a;").await;
+    site.run(&service("x").with(own("x"))).await;
+    has("web=a;x=a;").await;
+}
