@@ -26,7 +26,7 @@ use super::task_order::{Order, decide, ends};
 use super::task_set::TaskSet;
 use super::volume_lease::VolumeLease;
 use super::wait_for_predecessors::Predecessors;
-use super::withdrawal::{self, Withdrawal};
+use super::withdrawal::{self, GroupServices, Withdrawal};
 use crate::alloc::checks::Checks;
 use crate::alloc::registry::Listing;
 use crate::clock::now_ns;
@@ -239,12 +239,13 @@ impl AllocRunner {
             }
         }
         let stopping = self.record.stopping() || self.shutdown.is_some();
-        let is_withdrawn = ends(self.tasks.roles(), self.tasks.states(), self.record.kill_reason())
-            || withdrawal::concerns_group(&alloc, &self.tasks);
+        let ends = ends(self.tasks.roles(), self.tasks.states(), self.record.kill_reason());
+        let mut of_group = self.withdrawal.of_group(&self.record, &self.tasks, ends);
+        let services = self.services.update(&alloc, &self.tasks, &self.network, stopping, &mut of_group);
+        let is_withdrawn = of_group != GroupServices::Offered;
         if !is_withdrawn {
             withdrawal::end(&mut self.record).await;
         }
-        let services = self.services.update(&alloc, &self.tasks, &self.network, stopping, is_withdrawn);
         let health_timer = self.health.evaluate(&mut self.record, &self.tasks).await;
         let turn_timer = match self.shutdown {
             None => self.rolling.advance(&mut self.record, &self.tasks).await,

@@ -9,7 +9,8 @@ use workdir::AllocDir;
 
 use super::network_lease::NetworkLease;
 use super::task_set::TaskSet;
-use crate::alloc::checks::{Checks, Results};
+use super::withdrawal::GroupServices;
+use crate::alloc::checks::{CheckHealth, Checks, Results};
 use crate::peers::consul::Consul;
 use crate::peers::services::ActiveServices;
 use crate::task::config::TaskSite;
@@ -48,14 +49,14 @@ impl ServiceRegistrations {
     /// Starts and stops checks, and returns the services to register; `None` for an allocation without services.
     ///
     /// The group's services are registered from the start of its first task, and stay through restarts, unless
-    /// `withdrawal.rs` takes them out.
+    /// `withdrawal.rs` takes them out. If they are returning and the group serves again, `of_group` becomes `Offered`.
     pub(super) fn update(
         &mut self,
         alloc: &Arc<Allocation>,
         tasks: &TaskSet,
         network: &NetworkLease,
         stopping: bool,
-        is_withdrawn: bool,
+        of_group: &mut GroupServices,
     ) -> Option<Vec<ServiceRegistration>> {
         let group = alloc.group()?;
         let none = group.services.is_empty() && group.tasks.iter().all(|task| task.services.is_empty());
@@ -91,18 +92,23 @@ impl ServiceRegistrations {
         };
         // A poststart task may be the one that provides the group's services.
         let mains = || tasks.roles().iter().filter(|role| matches!(role.hook, Hook::Main | Hook::Poststart));
-        let running = !is_withdrawn && mains().any(|role| tasks.is_up(&role.name));
+        // Group checks start only when a main task runs.
+        let running = *of_group != GroupServices::Withdrawn && mains().any(|role| tasks.is_up(&role.name));
+        let mut active = services(running);
+        self.checks.keep(active.checks.clone());
+        let up_since_ns = up_since_ns(tasks);
+        self.checks.results().set_group_up_since(up_since_ns);
+        let serves = up_since_ns.is_some() && self.checks.results().health() != CheckHealth::NotPassing;
+        if *of_group == GroupServices::Returning && serves {
+            *of_group = GroupServices::Offered;
+        }
         let is_paused = mains().any(|role| tasks.standing(&role.name) == Standing::Paused);
         let mut starters = tasks.roles().iter().filter(|role| role.hook != Hook::Prestart || !is_paused);
-        let registered = !is_withdrawn && starters.any(|role| tasks.is_up_or_starting(&role.name));
-        self.checks.results().set_group_up_since(up_since_ns(tasks));
-        let mut active = services(registered);
-        // Group checks start only when a main task runs.
-        self.checks.keep(if running == registered {
-            active.checks.clone()
-        } else {
-            services(running).checks
-        });
+        let registered =
+            *of_group == GroupServices::Offered && starters.any(|role| tasks.is_up_or_starting(&role.name));
+        if registered != running {
+            active = services(registered);
+        }
         let results = self.checks.results();
         let details = active.registrations.iter_mut().flat_map(|registration| &mut registration.details);
         details.flat_map(|details| &mut details.checks).for_each(|check| results.describe(check));

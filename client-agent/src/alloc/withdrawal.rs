@@ -15,11 +15,15 @@ use crate::node::store::rows::WithdrawalRow;
 
 /// When an order is sent again that did not fit into its task's queue.
 const RETRY_NS: i64 = 100_000_000;
+/// A task may need to find its own service in order to become healthy, so that returns after this time in any case.
+const RETURN_MAX_NS: i64 = 30_000_000_000;
 
 #[derive(Default)]
 pub(super) struct Withdrawal {
     /// The last generation of each task that this agent has told to end.
     ended: BTreeMap<String, u64>,
+    /// When returning services are offered at the latest, ns since 1970.
+    returns_by_ns: Option<i64>,
 }
 
 fn group_delay_ns(alloc: &Allocation) -> i64 {
@@ -31,10 +35,13 @@ fn own_delay_ns(alloc: &Allocation, name: &str) -> i64 {
     tasks.find(|task| task.name == name).map_or(0, |task| task.shutdown_delay_ns.max(0))
 }
 
-/// True if a task's restart or pause takes the group's services out. Without a delay that would spare no request, and
-/// only wake the templates that list them.
-pub(super) fn concerns_group(alloc: &Allocation, tasks: &TaskSet) -> bool {
-    group_delay_ns(alloc) > 0 && tasks.departures().any(|(_, departure)| departure.withdraws_group)
+/// Where a group's own services are.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum GroupServices {
+    Offered,
+    Withdrawn,
+    /// They stay out after a restart until the tasks run and the checks pass.
+    Returning,
 }
 
 /// Call this before the group's services are reported again, so that no later delay counts from the old time.
@@ -43,7 +50,23 @@ pub(super) async fn end(record: &mut AllocRecord) {
 }
 
 impl Withdrawal {
-    /// Call this after the services are reported as withdrawn. Returns the time until the next signal is due.
+    /// `ends` says that the whole group is on its way to its end.
+    pub(super) fn of_group(&mut self, record: &AllocRecord, tasks: &TaskSet, ends: bool) -> GroupServices {
+        // Without a delay, taking them out for a restart would spare no request, and only wake templates.
+        let restarts = tasks.departures().any(|(_, departure)| departure.withdraws_group);
+        let returns_by_ns =
+            self.returns_by_ns.take().unwrap_or_else(|| now_ns().saturating_add(RETURN_MAX_NS));
+        if ends || restarts && group_delay_ns(&record.alloc()) > 0 {
+            return GroupServices::Withdrawn;
+        }
+        if record.row().withdrawn.group_ns.is_none() || returns_by_ns <= now_ns() {
+            return GroupServices::Offered;
+        }
+        self.returns_by_ns = Some(returns_by_ns);
+        GroupServices::Returning
+    }
+
+    /// Call this after the services are reported as withdrawn. Returns the time until it has more to do.
     pub(super) async fn advance(
         &mut self,
         record: &mut AllocRecord,
@@ -70,6 +93,7 @@ impl Withdrawal {
         }
         record.set_withdrawn(row).await;
         let skips_delays = skips_delays || alloc.desired_transition.skips_shutdown_delay();
+        let returns_ns = self.returns_by_ns.map(|by_ns| (by_ns - now).max(0));
         let waits = due.into_iter().filter_map(|(task, generation, due_ns)| {
             if due_ns > now && !skips_delays {
                 return Some(due_ns - now);
@@ -80,6 +104,6 @@ impl Withdrawal {
             self.ended.insert(task.clone(), generation);
             None
         });
-        waits.min().map(|wait_ns| Duration::from_nanos(wait_ns.unsigned_abs()))
+        waits.chain(returns_ns).min().map(|wait_ns| Duration::from_nanos(wait_ns.unsigned_abs()))
     }
 }

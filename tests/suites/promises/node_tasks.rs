@@ -6,7 +6,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use serde_json::json;
 use tests::eventually::eventually;
 
-use crate::promises::job_file::{NEVER, NO_RESTART, block, of_type, only_on, service};
+use crate::promises::job_file::{CHECK, NEVER, NO_RESTART, block, of_type, only_on, service};
 use crate::promises::site::Site;
 
 /// The shell would change its own signals, so other programs show theirs.
@@ -144,4 +144,21 @@ async fn a_template_of_the_groups_own_services_has_sorted_tags_and_does_not_with
     has("web=a;").await;
     site.run(&service("x").with(own("x"))).await;
     has("web=a;x=a;").await;
+}
+
+#[tokio::test]
+async fn a_groups_service_stays_out_through_a_restart_until_its_check_passes() {
+    let site = Site::start(1).await;
+    let script = format!("echo $NOMAD_PORT_p >>{}; exec sleep 3600", site.file("ports"));
+    site.run(&service("web").with(CHECK).with(r#"shutdown_delay = "1s""#).runs(script)).await;
+    let web = site.until("web", "its start", |web| web.live().len() == 1).await.allocs.remove(0).id;
+    site.prints(&format!("alloc restart {web}"), 0, "").await;
+    let has_failed_anew = async || {
+        let checks = site.get(&format!("/v1/client/allocation/{web}/checks")).await.to_string();
+        (site.words("ports").len() == 2 && checks.contains("failure")).then_some(()).ok_or(checks)
+    };
+    eventually("the first check of the new process", has_failed_anew).await;
+    assert!(site.list("/v1/service/x").await.is_empty());
+    let _port = std::net::TcpListener::bind(format!("127.0.0.1:{}", site.words("ports")[0])).unwrap();
+    eventually("its return", async || site.list("/v1/service/x").await.pop().ok_or("it is missing")).await;
 }

@@ -24,6 +24,7 @@ pub(super) fn breaches(story: &Story, history: &History) -> BTreeMap<&'static st
         checker.start_finds_the_data(process);
         checker.signal_follows_the_delays(process);
         checker.signal_is_in_order(process);
+        checker.service_returns_with_the_task(process);
         checker.stop_is_in_time(process);
         checker.end_is_reported(process);
         checker.prestart_finds_the_service(process);

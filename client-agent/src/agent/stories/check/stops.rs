@@ -36,6 +36,19 @@ impl<'a> Checker<'a> {
         }
     }
 
+    pub(super) fn service_returns_with_the_task(&mut self, own: &'a Process) {
+        let Some(since) = own.signalled_ns.filter(|_| self.group.delay_ms > 0) else { return };
+        let next = self.siblings(own).find(|other| other.task == own.task && other.started_ns > since);
+        // The agent waits for half a minute at most.
+        let until = next.map_or(since, |next| next.started_ns.min(own.ends_ns + 25_000 * MS));
+        let is_listed = self
+            .reports(own.alloc)
+            .any(|(time, update)| (since..until).contains(&time) && lists(update, GROUP_SERVICE));
+        if is_listed && self.agent_runs(since..until) {
+            self.broken("OrderHolds: a group's service returns before its task", own.task, until);
+        }
+    }
+
     pub(super) fn signal_is_in_order(&mut self, own: &'a Process) {
         let Some(now) = own.signalled_ns else { return };
         let restarts = |step| {
