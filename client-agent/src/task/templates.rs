@@ -23,7 +23,7 @@ use std::time::Duration;
 
 use ::template::{Query, Remote};
 use model::TaskEvent;
-use model::job::Template;
+use model::job::{ChangeMode, Template};
 use tokio::time::{Instant, sleep_until};
 use workdir::TaskDirs;
 
@@ -75,7 +75,6 @@ pub(crate) struct Templates {
     texts: BTreeMap<usize, Vec<u8>>,
     /// True once this agent process has rendered the templates.
     fresh: bool,
-    /// Before the start, a rolling template gave another text than the last time.
     rolling_change: bool,
 }
 
@@ -101,15 +100,24 @@ impl Templates {
         }
     }
 
-    /// True if [`Templates::prepare`] has changed the file of a rolling template.
+    /// True if a rolling template has another text than the task's last process started with.
     pub(crate) fn starts_with_rolling_change(&self) -> bool {
         self.rolling_change
     }
 
-    /// Removes what holds for only one start of the task.
-    pub(crate) fn forget_start(dirs: &TaskDirs) {
+    /// Removes what holds for only one start of the task. Returns the positions of the templates whose files changed
+    /// under the last process, which ended before their `change_mode` was applied.
+    pub(crate) fn forget_start(dirs: &TaskDirs) -> BTreeSet<usize> {
+        let unapplied = pending::Pending::read(dirs).templates;
         kept::forget(dirs, site::ENVIRONMENT);
         kept::forget(dirs, pending::FILE);
+        unapplied
+    }
+
+    /// Notes that the template at this position has another text than the task's last process started with.
+    pub(crate) fn changed_since_last_start(&mut self, at: usize) {
+        self.rolling_change |=
+            self.templates.get(at).is_some_and(|template| template.change_mode == Some(ChangeMode::Rolling));
     }
 
     /// Keeps the variables of this start, so that the next agent renders with the same ones.

@@ -13,12 +13,13 @@ pub(super) async fn render(
     preparation: &Preparation,
     driver: &dyn Driver,
 ) -> Result<Option<Templates>, HookFailure> {
-    Templates::forget_start(&preparation.site.dirs);
+    let unapplied = Templates::forget_start(&preparation.site.dirs);
     let Some(mut templates) =
         templates(&preparation.context, &preparation.site, driver, preparation.vault.as_deref())
     else {
         return Ok(None);
     };
+    unapplied.into_iter().for_each(|at| templates.changed_since_last_start(at));
     templates.keep_environment();
     let task = &preparation.site.task;
     let may_reuse = preparation.again && !task.restart_policy.render_templates;

@@ -271,8 +271,9 @@ impl Templates {
             let differs = occasion.last.zip(outcome.digests).is_some_and(|(old, new)| old.text != new.text);
             // The last agent may have ended between writing the file and keeping its digests.
             outcome.changed |= differs && runs && !self.complete.contains(&at);
-            self.rolling_change |=
-                differs && !runs && self.templates[at].change_mode == Some(ChangeMode::Rolling);
+            if differs && !runs {
+                self.changed_since_last_start(at);
+            }
             self.complete.extend(outcome.digests.map(|_| at));
             self.texts.extend(outcome.text.take().map(|text| (at, text)));
             if self.texts.values().map(Vec::len).sum::<usize>() > TEXTS_MAX {
