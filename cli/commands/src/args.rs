@@ -88,7 +88,12 @@ fn missing_subcommand(root: &Command, group: &Found<'_>) -> Refusal {
     let top_level = group.path.is_empty();
     let usage = || Refusal::help(help::text(group), if top_level { 127 } else { 1 });
     match group.rest.first() {
-        Some(word) if is_help(word) => Refusal::help(help::text(group), 0),
+        Some(word) if is_help(word) => {
+            let names = group.path.iter().map(|name| (*name).to_owned()).chain(group.rest[1..].to_vec());
+            let named = resolve(root, &names.collect::<Vec<_>>());
+            let known = !matches!(named.command.kind, Kind::Unsupported);
+            Refusal::help(help::text(if known { &named } else { group }), 0)
+        }
         Some(word) if top_level && word.starts_with('-') => Refusal::error(
             "Invalid flags before the subcommand. If these flags are for\n\
              the subcommand, please put them after the subcommand.",
@@ -123,7 +128,7 @@ fn parse_flags(found: &Found<'_>) -> Result<Line, Refusal> {
     Ok(line)
 }
 
-fn is_help(word: &str) -> bool {
+pub(crate) fn is_help(word: &str) -> bool {
     matches!(word, "-h" | "-help" | "--help" | "--h")
 }
 
@@ -146,6 +151,8 @@ mod tests {
             ("job status web -help", true),
             ("job status -unknown -h", true),
             ("alloc exec -h", true),
+            ("alloc exec abcd -help", true),
+            ("action -job web flush -h", true),
             ("job status -- -h", false),
             ("alloc exec abcd df -h", false),
             ("var lock path psql -h host", false),
@@ -153,5 +160,8 @@ mod tests {
         ] {
             assert_eq!(parse(&root, line.split(' ').map(OsString::from)).is_err(), is_help, "{line}");
         }
+        let help = |line: &str| parse(&root, line.split(' ').map(OsString::from)).err().unwrap().stdout;
+        assert_eq!(help("-help job run"), help("job run -help"));
+        assert_eq!(help("job -h run"), help("job run -help"));
     }
 }

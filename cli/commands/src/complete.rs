@@ -6,6 +6,7 @@
 pub mod install;
 mod line;
 mod values;
+mod words;
 
 use crate::console::Console;
 use crate::definition::Command;
@@ -15,21 +16,24 @@ use std::collections::BTreeSet;
 
 /// Environment variable with the command line.
 const LINE: &str = "COMP_LINE";
-/// Environment variable with the cursor position in bytes.
+/// Environment variable with the cursor position in characters.
 const POINT: &str = "COMP_POINT";
 
 /// The line to complete, up to the cursor. `None` if this is a normal run.
 pub fn requested_line(environment: impl Fn(&str) -> Option<String>) -> Option<String> {
     let line = environment(LINE)?;
     let point = environment(POINT).and_then(|text| text.parse().ok()).unwrap_or(line.len());
-    Some(line.get(..point).unwrap_or(&line).to_owned())
+    Some(line.chars().take(point).collect())
 }
 
 /// Prints the candidates for the last word, one per line.
 pub async fn run(root: &Command, line: &str) -> u8 {
     let candidates = candidates(root, line).await;
     if !candidates.is_empty() {
-        let lines: Vec<String> = candidates.into_iter().collect();
+        // bash inserts an offer as it stands. Only bash sets this variable.
+        let escapes = crate::console::environment("COMP_TYPE").is_some() && !words::split(line).in_quotes;
+        let offer = |text: String| if escapes { words::escaped(&text) } else { text };
+        let lines: Vec<String> = candidates.into_iter().map(offer).collect();
         Console::plain().line(lines.join("\n"));
     }
     0
@@ -38,6 +42,11 @@ pub async fn run(root: &Command, line: &str) -> u8 {
 async fn candidates(root: &Command, line: &str) -> BTreeSet<String> {
     let partial = line::read(root, line);
     let all: Vec<String> = match &partial {
+        PartialWord::Command { group, last } if group.path.is_empty() && last.starts_with('-') => {
+            ["-autocomplete-install", "-autocomplete-uninstall", "-help", "-version"]
+                .map(str::to_owned)
+                .into()
+        }
         PartialWord::Command { group, .. } => group.subcommand_names(),
         PartialWord::Flag { command, .. } => line::flags(command),
         PartialWord::Value { flag, words, last } => values::of_flag(flag, words, last).await,

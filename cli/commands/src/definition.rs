@@ -50,6 +50,8 @@ pub enum Completion {
     /// IDs from these search contexts, for the first argument only.
     Ids(&'static [&'static str]),
     /// Job files and directories.
+    JobFiles,
+    /// Any file or directory.
     Files,
     Nothing,
 }

@@ -35,6 +35,9 @@ pub fn run(root: &Command, words: Vec<OsString>) -> ExitCode {
         return on_runtime(false, Box::pin(complete::run(root, &line)));
     }
     if let Some(install) = words.first().and_then(|word| autocompletion(word)) {
+        if words.iter().any(|word| word.to_str().is_some_and(args::is_help)) {
+            return run(root, vec!["-help".into()]);
+        }
         return match complete::install::run(install, Console::plain()) {
             Ok(status) => ExitCode::from(status),
             Err(failure) => {

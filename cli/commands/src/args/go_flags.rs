@@ -8,7 +8,7 @@ use super::table::{self, Flags, Shape};
 use super::{Found, Refusal, help, suggest};
 
 /// The commands whose later arguments are the command line of another program.
-const PASS_WORDS_ON: [&str; 3] = ["action", "exec", "lock"];
+const PASS_WORDS_ON: [&str; 2] = ["exec", "lock"];
 
 /// The words after a command's name.
 #[derive(Debug, Default, PartialEq)]
@@ -80,14 +80,16 @@ pub(super) fn split(found: &Found<'_>) -> Result<Line, Refusal> {
 }
 
 /// The words that may ask for help: all before `--`, but of a `line` that could be split only the arguments, and none
-/// that belong to another program.
+/// that follow the name of another program.
 pub(super) fn own_words<'a>(found: &'a Found<'_>, line: Option<&Line>) -> impl Iterator<Item = &'a String> {
-    let first = match line {
-        _ if passes_words_on(found) => found.rest.len(),
-        Some(line) => found.rest.len() - line.arguments.len(),
+    let first = line.map_or(0, |line| found.rest.len() - line.arguments.len());
+    let count = match line {
+        _ if !passes_words_on(found) => usize::MAX,
+        // The command's own argument, and the word that names the program.
+        Some(_) => 2,
         None => 0,
     };
-    found.rest.iter().take_while(|word| *word != "--").skip(first)
+    found.rest.iter().take_while(|word| *word != "--").skip(first).take(count)
 }
 
 fn passes_words_on(found: &Found<'_>) -> bool {

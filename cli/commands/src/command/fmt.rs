@@ -44,7 +44,7 @@ pub(super) fn command() -> Command {
     Command::new("fmt", "Rewrite job and configuration files in the canonical format", run)
         .usage("[options] [<path>...]")
         .example("-check -recursive jobs")
-        .completes(Completion::Files)
+        .completes(Completion::JobFiles)
 }
 
 async fn run(args: &FmtArgs, console: Console) -> Result<u8, Failure> {

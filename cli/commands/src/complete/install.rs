@@ -73,7 +73,8 @@ fn change(home: &Path, program: &str, install: bool) -> Result<Vec<String>, Fail
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Vec::new(),
             Err(error) => return Err(failed(error)),
         };
-        let place = before.windows(text.len()).position(|part| part == text);
+        let begins_a_line = |at: usize| at == 0 || before[at - 1] == b'\n';
+        let place = (0..before.len()).find(|at| begins_a_line(*at) && before[*at..].starts_with(&text));
         let there = place.is_some();
         installed |= there;
         if install && !there && home.join(shell.sign).exists() {
@@ -127,6 +128,17 @@ mod tests {
         assert_eq!(output.stdout, b"works\n");
         change(home.path(), program.to_str().unwrap(), false).unwrap();
         assert_eq!(std::fs::read(&file).unwrap(), b"# caf\xe9\n");
+    }
+
+    #[test]
+    fn a_line_that_the_user_has_turned_off_or_changed_is_not_ours() {
+        let home = tempfile::tempdir().unwrap();
+        let (file, theirs) = (home.path().join(".bashrc"), "# complete -C /bin/drover drover\nalias a=b\n");
+        std::fs::write(&file, theirs).unwrap();
+        assert!(change(home.path(), "/bin/drover", false).is_err());
+        change(home.path(), "/bin/drover", true).unwrap();
+        change(home.path(), "/bin/drover", false).unwrap();
+        assert_eq!(std::fs::read_to_string(&file).unwrap(), theirs);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Classifies the last word of a partial command line.
 
+use super::words::{self, Words};
 use crate::args::{self, Found};
 use crate::definition::{Command, Kind};
 
@@ -44,10 +45,9 @@ impl PartialWord<'_> {
 
 /// Read a line that begins with the program's name.
 pub(super) fn read<'a>(root: &'a Command, line: &str) -> PartialWord<'a> {
-    let mut words: Vec<String> = line.split_whitespace().skip(1).map(str::to_owned).collect();
-    let last =
-        if line.ends_with(char::is_whitespace) { String::new() } else { words.pop().unwrap_or_default() };
-    let found = args::resolve(root, &words);
+    let Words { finished, last, .. } = words::split(line);
+    let (words, last) = finished.split_first().map_or((&[][..], String::new()), |(_, words)| (words, last));
+    let found = args::resolve(root, words);
     match found.command.kind {
         Kind::Group if found.rest.is_empty() => return PartialWord::Command { group: found, last },
         Kind::Group | Kind::Unsupported => return PartialWord::Nothing,

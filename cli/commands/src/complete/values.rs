@@ -20,14 +20,19 @@ pub(super) async fn of_argument(
     last: &str,
 ) -> Vec<String> {
     match completion.unwrap_or(Completion::Nothing) {
-        Completion::Files => files(last),
+        Completion::JobFiles => files(last, &[".hcl", ".nomad", ".json"]),
+        Completion::Files => files(last, &[""]),
         // With `-job`, the argument names a job instead of an allocation.
-        Completion::Ids(["allocs"]) if first && words.iter().any(|word| word == "-job") => {
+        Completion::Ids(["allocs"]) if first && words.iter().any(|word| names_a_job(word)) => {
             ids(&["jobs"], words, last).await
         }
         Completion::Ids(contexts) if first => ids(contexts, words, last).await,
         Completion::Ids(_) | Completion::Nothing => Vec::new(),
     }
+}
+
+fn names_a_job(word: &str) -> bool {
+    matches!(word, "-job" | "--job" | "-job=true" | "--job=true")
 }
 
 pub(super) async fn of_flag(flag: &str, words: &[String], last: &str) -> Vec<String> {
@@ -37,7 +42,7 @@ pub(super) async fn of_flag(flag: &str, words: &[String], last: &str) -> Vec<Str
         "alloc" => ids(&["allocs"], words, last).await,
         "node" | "node-id" | "drain" | "lost-node" | "like" => ids(&["nodes"], words, last).await,
         "node-pool" => ids(&["node_pools"], words, last).await,
-        "var-file" | "ca-cert" | "ca-path" | "client-cert" | "client-key" | "config" => files(last),
+        "var-file" | "ca-cert" | "ca-path" | "client-cert" | "client-key" | "config" => files(last, &[""]),
         _ => Vec::new(),
     }
 }
@@ -77,21 +82,21 @@ async fn ids(contexts: &[&str], words: &[String], prefix: &str) -> Vec<String> {
     found
 }
 
-/// Job files and directories with this prefix.
-fn files(prefix: &str) -> Vec<String> {
-    let mut found = beside(prefix);
+/// Directories, and files with one of these endings, that have this prefix.
+fn files(prefix: &str, endings: &[&str]) -> Vec<String> {
+    let mut found = beside(prefix, endings);
     found.retain(|path| path.starts_with(prefix));
     // bash puts a space after a single offer, so a directory comes with what it holds.
     if let [only] = found.as_slice()
         && only.ends_with('/')
     {
-        found.extend(beside(only));
+        found.extend(beside(only, endings));
     }
     found
 }
 
-/// Job files and directories in the directory that the prefix names.
-fn beside(prefix: &str) -> Vec<String> {
+/// What [`files`] may offer in the directory that the prefix names.
+fn beside(prefix: &str, endings: &[&str]) -> Vec<String> {
     let (directory, name) =
         prefix.rsplit_once('/').map_or(("", prefix), |(directory, name)| (directory, name));
     let at = match directory {
@@ -108,7 +113,7 @@ fn beside(prefix: &str) -> Vec<String> {
         if entry.path().is_dir() {
             return Some(format!("{before}{name}/"));
         }
-        let fits = [".hcl", ".nomad", ".json"].iter().any(|ending| name.ends_with(ending));
+        let fits = endings.iter().any(|ending| name.ends_with(ending));
         fits.then(|| format!("{before}{name}"))
     });
     offered.take(FILES_MAX).collect()
@@ -134,6 +139,8 @@ mod tests {
         }
         std::fs::create_dir(dir.path().join("sub")).unwrap();
         let prefix = format!("{}/", dir.path().display());
+        assert_eq!(files(&prefix, &[""]).len(), 3);
+        let files = |prefix: &str| files(prefix, &[".hcl"]);
         let mut found = files(&prefix);
         found.sort();
         assert_eq!(found, [format!("{prefix}a.nomad.hcl"), format!("{prefix}sub/")]);

@@ -2,7 +2,7 @@
 
 use commands::command::shared::job_file;
 use commands::console::{Console, Failure};
-use commands::definition::Command;
+use commands::definition::{Command, Completion};
 use commands::flags;
 use config::ConfigError;
 use config::ValidateError::{ExpectWithoutServer, NoDataDir, NoRole};
@@ -17,6 +17,7 @@ flags! {
 
 pub(super) fn command() -> Command {
     Command::new("validate", "Check configuration files and directories", run)
+        .completes(Completion::Files)
         .usage("[options] <config_path> [<config_path...>]")
         .example("/etc/drover")
 }

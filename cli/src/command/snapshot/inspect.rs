@@ -4,7 +4,7 @@ use super::describe;
 use commands::args::Format;
 use commands::command::shared::{print_raw, raw};
 use commands::console::{Console, Failure};
-use commands::definition::{Arity, Command};
+use commands::definition::{Arity, Command, Completion};
 use commands::flags;
 use commands::output;
 use serde_json::{Value, json};
@@ -21,6 +21,7 @@ flags! {
 
 pub(super) fn command() -> Command {
     Command::new("inspect", "Display the metadata and table sizes of a snapshot file", run)
+        .completes(Completion::Files)
         .usage("[options] <file>")
         .example("backup.snap")
         .arity(Arity::one("<filename>"))

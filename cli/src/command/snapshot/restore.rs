@@ -6,7 +6,7 @@ use api::snapshot::UNREADABLE_HEADER;
 use commands::args::General;
 use commands::command::shared::job_file::reason;
 use commands::console::{Console, Failure, client};
-use commands::definition::{Arity, Command};
+use commands::definition::{Arity, Command, Completion};
 use commands::flags;
 use commands::http::Request;
 
@@ -24,6 +24,7 @@ flags! {
 
 pub(super) fn command() -> Command {
     Command::new("restore", "Restore the cluster state from a snapshot file", run)
+        .completes(Completion::Files)
         .usage("[options] <file>")
         .example("backup.snap")
         .arity(Arity::one("<filename>"))

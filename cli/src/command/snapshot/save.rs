@@ -6,7 +6,7 @@ use commands::args::General;
 use commands::command::shared::job_file::reason;
 use commands::command::shared::now_ns;
 use commands::console::{Console, Failure, client};
-use commands::definition::{Arity, Command};
+use commands::definition::{Arity, Command, Completion};
 use commands::flags;
 use futures::StreamExt;
 use std::io::Write;
@@ -25,6 +25,7 @@ flags! {
 
 pub(super) fn command() -> Command {
     Command::new("save", "Save a snapshot of the cluster state to a file", run)
+        .completes(Completion::Files)
         .usage("[options] [<file>]")
         .example("backup.snap")
         .arity(Arity::at_most(1, "This command takes up to one argument: <filename>"))

@@ -5,7 +5,7 @@
 use super::{describe, open};
 use commands::args::General;
 use commands::console::{Console, Failure};
-use commands::definition::{Arity, Command};
+use commands::definition::{Arity, Command, Completion};
 use commands::flags;
 use model::codec::decode;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
@@ -22,6 +22,7 @@ flags! {
 
 pub(super) fn command() -> Command {
     Command::new("state", "Print the contents of a snapshot file as JSON", run)
+        .completes(Completion::Files)
         .usage("[options] <file>")
         .example("backup.snap")
         .arity(Arity::one("<file>"))

@@ -41,7 +41,7 @@ pub(super) fn command() -> Command {
              an error.").example("web.nomad.hcl")
         .arity(Arity::one("<path>"))
         .alias("plan")
-        .completes(Completion::Files)
+        .completes(Completion::JobFiles)
         .error_status(ERROR)
 }
 

@@ -57,7 +57,7 @@ pub(super) fn command() -> Command {
         .example("-var=release=1.5 web.nomad.hcl")
         .arity(Arity::one("<path>"))
         .alias("run")
-        .completes(Completion::Files)
+        .completes(Completion::JobFiles)
         .hint(ui_hint)
 }
 

@@ -32,7 +32,7 @@ pub(super) fn command() -> Command {
         .example("web.nomad.hcl")
         .arity(Arity::one("<path>"))
         .alias("validate")
-        .completes(Completion::Files)
+        .completes(Completion::JobFiles)
 }
 
 async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {

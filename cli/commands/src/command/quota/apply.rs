@@ -3,7 +3,7 @@
 use crate::args::General;
 use crate::command::shared::{job_file, spec};
 use crate::console::{Console, Failure, client};
-use crate::definition::{Arity, Command};
+use crate::definition::{Arity, Command, Completion};
 use crate::flags;
 use serde_json::{Map, Value};
 
@@ -56,6 +56,7 @@ flags! {
 
 pub(super) fn command() -> Command {
     Command::new("apply", "Create or update a quota", run)
+        .completes(Completion::Files)
         .usage("[options] <input>")
         .example("small.hcl")
         .arity(Arity::one("<input>"))

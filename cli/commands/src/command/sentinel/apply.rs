@@ -4,7 +4,7 @@ use crate::args::General;
 use crate::command::shared::passthrough::path_to;
 use crate::command::shared::spec;
 use crate::console::{Console, Failure, client};
-use crate::definition::{Arity, Command};
+use crate::definition::{Arity, Command, Completion};
 use crate::flags;
 use crate::output;
 use api::sentinel::{DryRun, Policy, Violation};
@@ -30,6 +30,7 @@ flags! {
 
 pub(super) fn command() -> Command {
     Command::new("apply", "Create or update a policy", run)
+        .completes(Completion::Files)
         .usage("[options] <name> <file>")
         .example("-scope=submit-job limits limits.sentinel")
         .arity(Arity::exactly(2, "This command takes exactly two arguments: <policy name> <policy file>"))

@@ -2,10 +2,11 @@
 
 use super::host::{self, VolumeWrite};
 use crate::console::{Console, Failure};
-use crate::definition::{Arity, Command};
+use crate::definition::{Arity, Command, Completion};
 
 pub(super) fn command() -> Command {
     Command::new("register", "Register a directory or a CSI volume that exists", run)
+        .completes(Completion::Files)
         .usage("[options] <input>")
         .example("uploads.hcl")
         .arity(Arity::one("<input>"))

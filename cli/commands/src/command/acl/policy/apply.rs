@@ -5,7 +5,7 @@ use crate::command::acl::request::{put, required};
 use crate::command::shared::passthrough::path_to;
 use crate::command::shared::spec;
 use crate::console::{Console, Failure};
-use crate::definition::{Arity, Command};
+use crate::definition::{Arity, Command, Completion};
 use crate::flags;
 use api::acl::{JobAcl, Policy};
 
@@ -30,6 +30,7 @@ flags! {
 
 pub(super) fn command() -> Command {
     Command::new("apply", "Create or update a policy", run)
+        .completes(Completion::Files)
         .usage("[options] <name> <path>")
         .example("-description='Read all jobs' readers readers.hcl")
         .arity(Arity::exactly(2, "This command takes two arguments: <name> and <path>"))

@@ -3,7 +3,7 @@
 use crate::args::General;
 use crate::command::shared::{job_file, spec};
 use crate::console::{Console, Failure, client};
-use crate::definition::{Arity, Command};
+use crate::definition::{Arity, Command, Completion};
 use crate::flags;
 use serde_json::Value;
 
@@ -20,6 +20,7 @@ flags! {
 
 pub(super) fn command() -> Command {
     Command::new("apply", "Create or update a node pool", run)
+        .completes(Completion::Files)
         .usage("[options] <input>")
         .example("gpu.hcl")
         .arity(Arity::one("<input>"))
