@@ -74,32 +74,12 @@ async fn reach(seed: &str) -> Result<(), String> {
 
 /// `host:port` of a server that may have been given without a port.
 pub(super) fn with_port(server: &str) -> String {
-    let server = server.trim();
-    if server.matches(':').count() > 1 && !server.starts_with('[') {
-        return format!("[{server}]:{PORT}");
-    }
-    match server.rsplit_once(':') {
-        Some((_, port)) if port.parse::<u16>().is_ok() => server.to_owned(),
-        _ => format!("{server}:{PORT}"),
-    }
+    transport::with_port(server, PORT)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn addresses_get_the_default_port() {
-        for (given, used) in [
-            ("a", "a:4647"),
-            ("a:1", "a:1"),
-            ("::1", "[::1]:4647"),
-            ("[::1]", "[::1]:4647"),
-            ("[::1]:5", "[::1]:5"),
-        ] {
-            assert_eq!(with_port(given), used);
-        }
-    }
 
     #[tokio::test]
     async fn an_unreachable_address_is_reported() {

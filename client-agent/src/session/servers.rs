@@ -12,7 +12,9 @@ use tokio::time::timeout;
 use crate::options::DEFAULT_SERVER_PORT;
 use crate::peers::consul::servers::ServerDirectory;
 
-const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a round waits for names, before and after a server has told its peers. A later round has the slow ones.
+const FIRST_LOOKUP_WAIT: Duration = Duration::from_secs(2);
+const LOOKUP_WAIT: Duration = Duration::from_millis(300);
 /// Most addresses that are remembered.
 const SERVERS_MAX: usize = 256;
 
@@ -57,11 +59,16 @@ impl Servers {
                 Err(error) => tracing::warn!(error, "cannot find servers through Consul"),
             }
         }
-        for server in configured.iter().chain(&self.learned) {
-            match timeout(RESOLVE_TIMEOUT, tokio::net::lookup_host(with_port(server))).await {
-                Ok(Ok(found)) => addresses.extend(found.take(SERVERS_MAX)),
+        let limit = if self.learned.is_empty() { FIRST_LOOKUP_WAIT } else { LOOKUP_WAIT };
+        let lookups = configured.iter().chain(&self.learned).map(|server| async move {
+            let address = transport::with_port(server, DEFAULT_SERVER_PORT);
+            (server, timeout(limit, transport::addresses_of(&address)).await)
+        });
+        for (server, found) in futures::future::join_all(lookups).await {
+            match found {
+                Ok(Ok(found)) => addresses.extend(found.into_iter().take(SERVERS_MAX)),
                 Ok(Err(error)) => tracing::warn!(server, %error, "cannot resolve a server's name"),
-                Err(_) => tracing::warn!(server, "timed out resolving a server's name"),
+                Err(_) => tracing::warn!(server, "the lookup of a server's name is slow; it goes on"),
             }
         }
         let place = |address| if Some(address) == self.left { u64::MAX } else { self.mint.below(u64::MAX) };
@@ -71,34 +78,9 @@ impl Servers {
     }
 }
 
-/// Adds the default port to an address without one.
-fn with_port(server: &str) -> String {
-    let bare_v6 = server.matches(':').count() > 1 && !server.starts_with('[');
-    if bare_v6 {
-        return format!("[{server}]:{DEFAULT_SERVER_PORT}");
-    }
-    let has_port = server.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-    if has_port { server.to_owned() } else { format!("{server}:{DEFAULT_SERVER_PORT}") }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn default_port_is_added() {
-        let cases = [
-            ("server", "server:4647"),
-            ("server:4648", "server:4648"),
-            ("10.0.0.1", "10.0.0.1:4647"),
-            ("::1", "[::1]:4647"),
-            ("[::1]:99", "[::1]:99"),
-            ("[::1]", "[::1]:4647"),
-        ];
-        for (given, expected) in cases {
-            assert_eq!(with_port(given), expected);
-        }
-    }
 
     #[tokio::test]
     async fn learned_servers_are_tried_too_and_none_twice() {

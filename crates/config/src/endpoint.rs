@@ -170,8 +170,9 @@ fn resolve(key: &'static str, word: &str, port: u16) -> Result<SocketAddr, Endpo
     if let Ok(ip) = word.trim_matches(['[', ']']).parse::<IpAddr>() {
         return Ok(SocketAddr::new(ip, port));
     }
-    let mut found = (word, port).to_socket_addrs().map_err(|e| unresolved(e.to_string()))?;
-    found.next().ok_or_else(|| unresolved("the name has no address".to_owned()))
+    let found = (word, port).to_socket_addrs().map_err(|e| unresolved(e.to_string()))?;
+    // The command line looks for the agent on 127.0.0.1, so `localhost` must not mean `::1`.
+    found.min_by_key(SocketAddr::is_ipv6).ok_or_else(|| unresolved("the name has no address".to_owned()))
 }
 
 fn advertised(

@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use parking_lot::Mutex;
-use tokio::net::{TcpSocket, TcpStream, lookup_host};
+use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -157,8 +157,11 @@ fn lacks_tls(error: &io::Error) -> bool {
 }
 
 async fn dial_from(source: Ipv4Addr, address: &str) -> io::Result<TcpStream> {
-    let target =
-        lookup_host(address).await?.find(SocketAddr::is_ipv4).ok_or(io::ErrorKind::AddrNotAvailable)?;
+    let target = crate::addresses_of(address)
+        .await?
+        .into_iter()
+        .find(SocketAddr::is_ipv4)
+        .ok_or(io::ErrorKind::AddrNotAvailable)?;
     let socket = TcpSocket::new_v4()?;
     socket.set_nodelay(true)?;
     socket.bind((source, 0).into())?;

@@ -6,14 +6,16 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use tokio::net::{TcpStream, lookup_host};
+use tokio::net::TcpStream;
+
+use crate::addresses_of;
 
 /// How long an address has to itself before the next is tried beside it, as in RFC 8305.
 const HEAD_START: Duration = Duration::from_millis(300);
 
 /// Connects to the first address that answers. A firewall that drops one family's packets costs only a moment.
 pub async fn dial(address: &str) -> io::Result<TcpStream> {
-    let tcp = first_to_answer(lookup_host(address).await?, TcpStream::connect).await?;
+    let tcp = first_to_answer(addresses_of(address).await?.into_iter(), TcpStream::connect).await?;
     // Without this, a small message waits 40 ms for the other end's delayed ACK.
     tcp.set_nodelay(true)?;
     Ok(tcp)

@@ -10,6 +10,7 @@ use sorting::Inserted;
 const RPC_PORT: u16 = 4647;
 /// Nomad's gossip port. A seed with this port means the same host's RPC port.
 const SERF_PORT: u16 = 4648;
+/// A slower lookup goes on, and the next round has its result.
 const RESOLVE_LIMIT: Duration = Duration::from_secs(1);
 
 /// Host and port of a seed.
@@ -30,9 +31,9 @@ pub(crate) fn parse(seed: &str) -> (String, u16) {
 pub async fn resolve(seeds: &[String]) -> BTreeSet<String> {
     let lookups = seeds.iter().map(|seed| async move {
         let (host, port) = parse(seed);
-        let found = tokio::time::timeout(RESOLVE_LIMIT, tokio::net::lookup_host((host.as_str(), port))).await;
-        match found {
-            Ok(Ok(addresses)) => addresses.map(|address| address.to_string()).collect::<Vec<_>>(),
+        let address = transport::with_port(&host, port);
+        match tokio::time::timeout(RESOLVE_LIMIT, transport::addresses_of(&address)).await {
+            Ok(Ok(addresses)) => addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>(),
             Ok(Err(error)) => {
                 tracing::debug!(%error, seed, "a seed does not resolve");
                 Vec::new()
