@@ -73,6 +73,7 @@ async fn ask(inner: &Inner, peer: Member) -> u64 {
 /// The time in which openraft takes this server for the leader.
 struct Term {
     vote: Vote,
+    began: Instant,
     listening_since: Instant,
     /// The length of the log when this server began to lead.
     first_length: u64,
@@ -85,6 +86,7 @@ impl Term {
         let new = || Term {
             vote,
             first_length: inner.core.metrics().borrow().last_log_index.unwrap_or(0),
+            began: Instant::now(),
             listening_since: Instant::now(),
             trends: BTreeMap::new(),
         };
@@ -145,7 +147,7 @@ impl Term {
             id,
             round_trip: links.usual_round_trip(id),
             // Of a server that has not answered this leader, only so much is known.
-            entries_behind: ours.saturating_sub(if events.confirmed.is_none() {
+            entries_behind: ours.saturating_sub(if events.confirmed < Some(self.began) {
                 self.first_length
             } else {
                 theirs
