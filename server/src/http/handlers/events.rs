@@ -110,9 +110,9 @@ pub(crate) async fn stream(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     });
     let mut response = Response::typed(StatusCode::OK, "application/json", Bytes::new());
     let lines = lines.map(|line: io::Result<Bytes>| line);
-    response.body = Body::Stream(match request.params.get("stale") {
-        Some(_) => lines.boxed(),
-        None => lines.take_until(blocking::leaderless(app.leadership.clone())).boxed(),
+    response.body = Body::Stream(match request.params.read_options().is_ok_and(|options| options.stale) {
+        true => lines.boxed(),
+        false => lines.take_until(blocking::leaderless(app.leadership.clone())).boxed(),
     });
     Ok(response)
 }
