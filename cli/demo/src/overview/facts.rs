@@ -33,6 +33,8 @@ impl Overview {
             let count = nodes.len();
             let places = Vec::from_iter(BTreeSet::from_iter(nodes)).join(" and ");
             facts.insert("service".to_owned(), format!("{SERVICE} has {count} running, on {places}."));
+        } else if self.allocs.iter().any(|alloc| alloc.job_id == SERVICE) {
+            facts.insert("service".to_owned(), format!("{SERVICE} has none running."));
         }
         facts
     }
