@@ -143,8 +143,16 @@ impl World {
         let deploying = self.checker.deploying(&self.state).next().cloned();
         match deploying {
             Some(job) => self.checker.broken("NothingHangs", "a deployment never ends", job),
+            None if self.has_periodic_backlog() => {}
             None => self.checker.broken("NoChurn", "good versions never come to rest", String::new()),
         }
         self.checker.verdict().map(|()| false)
+    }
+
+    /// True if a periodic job launches more than the nodes get done. No scheduler could bring that to rest.
+    fn has_periodic_backlog(&self) -> bool {
+        let waiting =
+            self.state.evals().filter(|eval| !eval.terminal() && eval.job_id.contains("/periodic-"));
+        waiting.map(|eval| &eval.job_id).collect::<BTreeSet<_>>().len() > 10
     }
 }

@@ -108,9 +108,14 @@ impl Assignment {
                 EvalStatus::Blocked => has_missed_room(state, rival),
                 status => status == EvalStatus::Pending,
             };
+            // The evaluation of a job whose priority has been lowered since may wait behind one that yields to this.
+            let is_demoted = state.job(&key).is_some_and(|job| {
+                job.job_modify_index > rival.create_index && job.priority <= self.eval().priority
+            });
             let places = |decision: Decision| !decision.plan.placements.is_empty();
             waits
                 && is_due
+                && !is_demoted
                 && key != self.eval().job_key()
                 && schedule(state, rival, context).is_ok_and(places)
         })

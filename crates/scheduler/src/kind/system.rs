@@ -44,6 +44,7 @@ pub(crate) fn reconcile<'a>(
         excluded: Vec::new(),
         incumbent: None,
         canaries: 0,
+        updated: 0,
     };
     for alloc in allocs {
         work.look_at(alloc, staying);
@@ -84,6 +85,8 @@ struct SystemReconciler<'a> {
     incumbent: Option<&'a Allocation>,
     /// This deployment's canaries, those that are being placed included.
     canaries: i64,
+    /// Allocations that have this version, or get it in place.
+    updated: i64,
 }
 
 impl SystemReconciler<'_> {
@@ -131,9 +134,11 @@ impl SystemReconciler<'_> {
         if canary {
             now = now.min(self.missing_canaries());
             self.changes.updates.canary += now as u64;
-            // Nodes may have left since the deployment began.
+            // Nodes may have left since the deployment began. If all that are left run this version, there is nothing
+            // that a canary could replace, and nothing that a promotion would guard.
             let possible = self.canaries + self.outdated.len() as i64;
-            self.changes.canaries = self.changes.canaries.min(possible.max(1));
+            let least = i64::from(self.updated == 0 || self.updated < self.changes.total);
+            self.changes.canaries = self.changes.canaries.min(possible.max(least));
         }
         self.put_fitting_first(now);
         for alloc in &self.outdated[..now] {

@@ -57,7 +57,10 @@ impl<'a> Slot<'a> {
             return self.live.push((alloc, presence));
         }
         let batch = job.kind == JobType::Batch;
-        let outdated = alloc.terminal() && alloc.modify_index < wanted_since;
+        // A stopped allocation gave up its slot when it was told to, however long its tasks took to end.
+        let is_stopped = alloc.desired_status != model::DesiredStatus::Run;
+        let left_at = if is_stopped { alloc.alloc_modify_index } else { alloc.modify_index };
+        let outdated = alloc.terminal() && left_at < wanted_since;
         if outdated
             || batch && !alloc.is_of(job) && (!alloc.occupies() || alloc.terminal() && was_cut_off(alloc))
         {

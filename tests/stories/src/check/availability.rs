@@ -132,7 +132,19 @@ impl Checker {
             let prefix = format!("{}.{}[", job.id, alloc.task_group);
             let lacking: BTreeSet<_> =
                 earlier.chain(&chosen).filter(|at| at.0.starts_with(&prefix)).collect();
-            if lacking.len() as i64 > migrate.max_parallel {
+            // After the count has been lowered, those beyond it serve until the new version removes them.
+            let count = job.group(&alloc.task_group).map_or(0, |group| group.count.unsigned_abs());
+            let stand_ins = state
+                .allocs_of_job(&alloc.job_key())
+                .filter(|own| {
+                    own.task_group == alloc.task_group
+                        && own.index().is_some_and(|index| index >= count)
+                        && job.kind == JobType::Service
+                        && !own.terminal()
+                        && own.serves()
+                })
+                .count();
+            if lacking.len().saturating_sub(stand_ins) as i64 > migrate.max_parallel {
                 self.broken("Availability", "a drain stops more than max_parallel", describe(alloc));
             }
         }

@@ -13,7 +13,9 @@ impl Checker {
         let waiting =
             state.evals().filter(|eval| eval.triggered_by == Trigger::QueuedAllocs && !eval.terminal());
         for eval in waiting.filter(|eval| eval.priority > own.priority && eval.job_id != own.job_id) {
-            let Some(job) = state.job(&eval.job_key()).filter(|job| is_new_and_free(state, job)) else {
+            // The job's priority may have been lowered since it began to wait.
+            let comes_first = |job: &Job| job.priority > own.priority && is_new_and_free(state, job);
+            let Some(job) = state.job(&eval.job_key()).filter(|job| comes_first(job)) else {
                 continue;
             };
             let mut nodes = plan.placements.iter().filter_map(|placement| state.node(placement.node_id));

@@ -63,6 +63,7 @@ impl<'a> SystemReconciler<'a> {
 
     fn count_own(&mut self, alloc: &Allocation) {
         self.changes.total += 1;
+        self.updated += 1;
         self.canaries += i64::from(alloc.is_canary());
         if !alloc.serves() {
             self.rollout.note_unproven(Some(alloc));
@@ -113,6 +114,7 @@ impl<'a> SystemReconciler<'a> {
         } else if self.rollout.gate.is_halted() {
             self.changes.updates.ignore += 1;
         } else {
+            self.updated += 1;
             self.changes.in_place.push(alloc.id);
             self.changes.updates.in_place_update += 1;
             if !alloc.serves() {
