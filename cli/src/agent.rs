@@ -262,7 +262,7 @@ async fn on_signals(mut reloader: Reloader, trace: trace::Trace, end: Shutdown) 
         tokio::select! {
             _reason = end.triggered() => return Some(trace),
             Some(()) = reloads.next() => {
-                systemd::tell(systemd::RELOADING);
+                systemd::tell(&systemd::reloading());
                 reloader.reload(&trace);
                 systemd::tell(systemd::READY);
             }

@@ -4,10 +4,16 @@ use std::io;
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
+use std::time::Duration;
 
 pub(super) const READY: &str = "READY=1";
-pub(super) const RELOADING: &str = "RELOADING=1";
 pub(super) const STOPPING: &str = "STOPPING=1";
+
+/// A unit with `Type=notify-reload` takes the message only with the time at which the reload began.
+pub(super) fn reloading() -> String {
+    let now = nix::time::ClockId::CLOCK_MONOTONIC.now().map(Duration::from).unwrap_or_default();
+    format!("RELOADING=1\nMONOTONIC_USEC={}", now.as_micros())
+}
 
 /// Does nothing unless a service manager listens.
 pub(super) fn tell(state: &str) {

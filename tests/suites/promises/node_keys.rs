@@ -66,7 +66,8 @@ async fn the_agent_tells_systemd_when_it_is_ready_reloads_and_stops() {
     assert_eq!(next(), "READY=1");
     let pid = nix::unistd::Pid::from_raw(i32::try_from(site.cluster.pid(1).unwrap()).unwrap());
     nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGHUP).unwrap();
-    assert_eq!([next(), next()], ["RELOADING=1", "READY=1"]);
+    assert!(next().starts_with("RELOADING=1\nMONOTONIC_USEC="));
+    assert_eq!(next(), "READY=1");
     site.cluster.stop(1).await.unwrap();
     assert_eq!(next(), "STOPPING=1");
 }
