@@ -90,7 +90,8 @@ impl App {
         let skip = DesiredTransition { no_shutdown_delay: Some(true), ..DesiredTransition::default() };
         let transitions: Vec<_> = state
             .allocs_of_job(job)
-            .filter(|alloc| !alloc.terminal() && alloc.group().is_some_and(delays_shutdown))
+            // One that is stopped already may be in the middle of its delay.
+            .filter(|alloc| !alloc.client_status.terminal() && alloc.group().is_some_and(delays_shutdown))
             .map(|alloc| (alloc.id, skip))
             .collect();
         if !transitions.is_empty() {

@@ -162,3 +162,14 @@ async fn a_groups_service_stays_out_through_a_restart_until_its_check_passes() {
     let _port = std::net::TcpListener::bind(format!("127.0.0.1:{}", site.words("ports")[0])).unwrap();
     eventually("its return", async || site.list("/v1/service/x").await.pop().ok_or("it is missing")).await;
 }
+
+#[tokio::test]
+async fn a_second_stop_can_skip_the_delay_that_the_first_has_begun() {
+    let site = Site::start(1).await;
+    site.run(&service("web").with(r#"shutdown_delay = "1h""#)).await;
+    site.until("web", "its start", |web| web.count("running") == 1).await;
+    site.prints("job stop -detach web", 0, "").await;
+    site.await_evaluations().await;
+    site.prints("job stop -detach -no-shutdown-delay web", 0, "").await;
+    site.until("web", "its end", |web| web.count("complete") == 1).await;
+}
