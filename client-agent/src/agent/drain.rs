@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use model::JobType;
 use model::node::DrainStrategy;
+use model::{Allocation, JobType};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::alloc::context::AllocContext;
@@ -32,9 +32,13 @@ pub(super) async fn before_shutdown(context: &AllocContext, drain: DrainStrategy
 /// Returns false if the servers do not drain the node, or an operator has cancelled that.
 async fn until_drained(context: &AllocContext, ignores_system_jobs: bool) -> bool {
     let mut heard = Instant::now();
+    let migrates = |alloc: &Allocation| alloc.group().is_some_and(|group| group.ephemeral_disk.migrate);
+    let allocs = context.registry.all().into_iter().map(|(_, own)| own.alloc.borrow().clone());
+    let mut disks: Vec<_> = allocs.filter(|alloc| migrates(alloc)).collect();
     while heard.elapsed() < SILENCE_MAX {
         sleep(LOOK_EVERY).await;
-        let Ok(Some(node)) = timeout(SILENCE_MAX, as_servers_see_it(context)).await else { continue };
+        let target = format!("/v1/node/{}", context.tasks.node.id());
+        let Ok(Some(node)) = timeout(SILENCE_MAX, ask(context, &target)).await else { continue };
         let is_closed = node["SchedulingEligibility"] == "ineligible";
         let runs = context.registry.all().into_iter().any(|(_, own)| {
             let stays = ignores_system_jobs
@@ -42,7 +46,14 @@ async fn until_drained(context: &AllocContext, ignores_system_jobs: bool) -> boo
             !stays && !own.update.borrow().client_status.terminal()
         });
         if is_closed && !runs && context.outbox.len() == 0 {
-            return true;
+            while let Some(alloc) = disks.last()
+                && timeout(SILENCE_MAX, is_awaited(context, alloc)).await != Ok(Some(true))
+            {
+                disks.pop();
+            }
+            if disks.is_empty() {
+                return true;
+            }
         }
         if node["Drain"] == true || is_closed && node["LastDrain"]["Status"] == "complete" {
             heard = Instant::now();
@@ -51,8 +62,16 @@ async fn until_drained(context: &AllocContext, ignores_system_jobs: bool) -> boo
     false
 }
 
-async fn as_servers_see_it(context: &AllocContext) -> Option<serde_json::Value> {
-    let (tasks, target) = (&context.tasks, format!("/v1/node/{}", context.tasks.node.id()));
-    let answer = api_client::get(&tasks.http_address, &tasks.access.token(), &target).await.ok()?;
+/// True if the allocation has a successor that has not started, and so may still have to fetch its disk.
+async fn is_awaited(context: &AllocContext, alloc: &Allocation) -> Option<bool> {
+    let target = |id: &str| format!("/v1/allocation/{id}?namespace={}", alloc.namespace);
+    let own = ask(context, &target(&alloc.id.to_string())).await?;
+    let next = ask(context, &target(own["NextAllocation"].as_str().filter(|id| !id.is_empty())?)).await?;
+    Some(next["DesiredStatus"] == "run" && next["ClientStatus"] == "pending")
+}
+
+async fn ask(context: &AllocContext, target: &str) -> Option<serde_json::Value> {
+    let tasks = &context.tasks;
+    let answer = api_client::get(&tasks.http_address, &tasks.access.token(), target).await.ok()?;
     serde_json::from_slice(&answer.whole().await.ok()?).ok()
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use tests::eventually::eventually;
 use tests::fault::process::{Signal, send};
 
-use crate::promises::job_file::{NEVER, NO_RESTART, block, only_on, service};
+use crate::promises::job_file::{JobFile, NEVER, NO_RESTART, block, only_on, service};
 use crate::promises::site::Site;
 
 /// A small file system, which is unmounted when this is dropped.
@@ -128,8 +128,8 @@ async fn a_disk_migrates_past_an_allocation_that_never_started() {
         site.add_node("").await;
     }
     let script = format!(
-        "echo $RELEASE >>../alloc/data/log; cp ../alloc/data/log {}; trap '' INT; until [ -e {} ]; do sleep 0.1; done; \
-         [ $RELEASE = 0 ] || exec sleep 3600",
+        "echo $RELEASE >>../alloc/data/log; cp ../alloc/data/log {}; [ $RELEASE = 0 ] || exec sleep 3600; \
+         trap '' INT; until [ -e {} ]; do sleep 0.1; done",
         site.file("log"),
         site.file("go"),
     );
@@ -137,15 +137,17 @@ async fn a_disk_migrates_past_an_allocation_that_never_started() {
         .with(block("update", "max_parallel = 0"))
         .with_on_task(r#"kill_timeout = "30s""#)
         .runs(script);
-    let run = async |job: crate::promises::job_file::JobFile, node| {
+    let submit = async |job: JobFile| {
         let text = job
-            .with(only_on(node))
             .text()
             .replace("size = 10", "size = 10\nmigrate = true")
             .replace("ephemeral_disk { ", "ephemeral_disk {\n")
             .replace("true }", "true\n}");
         let job = site.put("/v1/jobs/parse", json!({ "JobHCL": text })).await;
         site.put("/v1/jobs", json!({ "Job": job })).await;
+    };
+    let run = async |job: JobFile, node| {
+        submit(job.with(only_on(node))).await;
         site.until("web", "the placement", |seen| seen.allocs.len() == node).await;
     };
     let has = async |words: &[&str]| {
@@ -157,6 +159,9 @@ async fn a_disk_migrates_past_an_allocation_that_never_started() {
     run(web.changed(), 2).await;
     run(web.changed().changed(), 3).await;
     site.until("web", "the end of the second", |seen| seen.allocs[1].status == "complete").await;
+    // The second one is the only way to the first.
+    site.put("/v1/system/gc", json!({})).await;
+    assert_eq!(site.see("web").await.allocs.len(), 3);
     site.write("go", "");
     has(&["0", "2"]).await;
 }
