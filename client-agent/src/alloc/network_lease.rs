@@ -118,12 +118,11 @@ impl NetworkLease {
                 self.provide_after(alloc, sleep(RETRY_PAUSE));
             }
             Change::CutOff(before_ns) => {
-                let why = "The allocation's network was lost, and is made again".to_owned();
-                let restart = Control::Restart { why, failure: false, in_order: false };
+                let why = "The allocation's network was lost, and is made again";
                 for (task, state) in tasks.states() {
                     if state.started_at_ns < before_ns && tasks.is_up(task) {
                         // A task that has ended meanwhile needs no restart.
-                        let _ = tasks.restart(Some(task), &restart);
+                        let _ = tasks.restart(task, why.to_owned(), false);
                     }
                 }
             }

@@ -239,8 +239,7 @@ impl AllocRunner {
             }
         }
         let stopping = self.record.stopping() || self.shutdown.is_some();
-        let ends = ends(self.tasks.roles(), self.tasks.states(), self.record.kill_reason());
-        let mut of_group = self.withdrawal.of_group(&self.record, &self.tasks, ends);
+        let mut of_group = self.withdrawal.of_group(&self.record, &self.tasks, self.ends());
         let services = self.services.update(&alloc, &self.tasks, &self.network, stopping, &mut of_group);
         let is_withdrawn = of_group != GroupServices::Offered;
         if !is_withdrawn {
@@ -275,6 +274,10 @@ impl AllocRunner {
             .fold(SLEEP_MAX, Duration::min)
     }
 
+    fn ends(&self) -> bool {
+        ends(self.tasks.roles(), self.tasks.states(), self.record.kill_reason())
+    }
+
     fn has_ended(&self) -> bool {
         self.tasks.all_dead() && self.volumes.is_released()
     }
@@ -289,6 +292,7 @@ impl AllocRunner {
             matches!(self.setup, Setup::Idle) && self.has_trouble() && !self.record.stopping();
         self.record.is_confirmed()
             && self.tasks.are_recovered()
+            && !self.tasks.has_old_processes()
             && self.predecessors.all_ended()
             && !waits_for_disk
             && self.setup.ready(&self.context, &self.record, !self.tasks.any_started())
@@ -310,12 +314,14 @@ impl AllocRunner {
             AllocCommand::Signal { task, signal, reply } => {
                 let _ = reply.send(self.tasks.signal(task.as_deref(), signal));
             }
-            AllocCommand::Restart { task, why, failure, reply } => {
-                let control = Control::Restart { why, failure, in_order: false };
-                let _ = reply.send(self.tasks.restart(task.as_deref(), &control));
+            AllocCommand::Restart { task: Some(task), why, failure, reply } => {
+                let _ = reply.send(self.tasks.restart(&task, why, failure));
+            }
+            AllocCommand::Restart { task: None, why, failure, reply } => {
+                let _ = reply.send(self.tasks.restart_group(&why, failure, false, self.ends()));
             }
             AllocCommand::RestartAll { why, reply } => {
-                let _ = reply.send(self.tasks.restart_all(&why, self.record.stopping()));
+                let _ = reply.send(self.tasks.restart_group(&why, false, true, self.ends()));
             }
             AllocCommand::Note(event) => self.tasks.broadcast(&Control::Note(event)),
             AllocCommand::Collect(reply) => {

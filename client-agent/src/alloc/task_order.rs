@@ -93,15 +93,10 @@ impl View<'_> {
         (self.roles.iter().any(main) && self.dead(main)).then_some(KillReason::MainDead)
     }
 
-    /// Kills in tiers: the leader, then ordinary tasks, then sidecars, which the others may need until they exit.
+    /// Kills the lowest tier that is alive.
     fn kills(&self, reason: &KillReason) -> Vec<(String, Order)> {
-        let tier = |role: &TaskRole| match role {
-            TaskRole { leader: true, .. } => 0,
-            TaskRole { sidecar: false, .. } => 1,
-            TaskRole { sidecar: true, .. } => 2,
-        };
         let tiers = (0..3).map(|number| {
-            self.kill_alive(reason, |role| role.hook != Hook::Poststop && tier(role) == number)
+            self.kill_alive(reason, |role| role.hook != Hook::Poststop && role.tier() == number)
         });
         tiers.into_iter().find(|orders| !orders.is_empty()).unwrap_or_default()
     }

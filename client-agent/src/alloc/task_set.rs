@@ -23,6 +23,8 @@ pub(super) struct TaskSet {
     /// The tasks whose state is still the stored one, which their drivers have not confirmed.
     unrecovered: BTreeSet<String>,
     rolling: BTreeMap<String, Rolling>,
+    /// The processes that a restart of the whole group has yet to end, by task and generation.
+    old_processes: BTreeMap<String, u64>,
     controls: BTreeMap<String, mpsc::Sender<Control>>,
     /// The last start or kill order delivered to each task.
     orders: BTreeMap<String, Order>,
@@ -39,6 +41,7 @@ impl TaskSet {
             departures: BTreeMap::new(),
             unrecovered: BTreeSet::new(),
             rolling: BTreeMap::new(),
+            old_processes: BTreeMap::new(),
             controls: BTreeMap::new(),
             orders: BTreeMap::new(),
             reports,
@@ -120,6 +123,12 @@ impl TaskSet {
 
     fn take(&mut self, report: Report) {
         self.unrecovered.remove(&report.task);
+        let Rolling { generation, runs, .. } = report.rolling;
+        if report.departure.is_some_and(|departure| departure.with_group) {
+            self.old_processes.insert(report.task.clone(), generation);
+        } else if !runs || self.old_processes.get(&report.task) != Some(&generation) {
+            self.old_processes.remove(&report.task);
+        }
         self.departures.remove(&report.task);
         self.departures.extend(report.departure.map(|departure| (report.task.clone(), departure)));
         self.addresses.remove(&report.task);
@@ -188,18 +197,12 @@ impl TaskSet {
         }
     }
 
-    /// Restarts one task, or all running tasks.
-    pub(super) fn restart(&self, task: Option<&str>, control: &Control) -> Result<(), String> {
-        if let Some(task) = task {
-            let unknown = || format!("Could not find task runner for task: {task}");
-            let known = self.states.contains_key(task);
-            return if known { self.send_to_running(task, control) } else { Err(unknown()) };
+    /// Restarts one running task, whatever the others do.
+    pub(super) fn restart(&self, task: &str, why: String, failure: bool) -> Result<(), String> {
+        if !self.states.contains_key(task) {
+            return Err(format!("Could not find task runner for task: {task}"));
         }
-        if self.all_dead() {
-            return Err(NOT_RUNNING.to_owned());
-        }
-        let mut running = self.states.keys().filter(|task| self.is_running(task));
-        running.try_for_each(|task| self.send_to_running(task, control))
+        self.send_to_running(task, &Control::Restart { why, failure, in_order: false })
     }
 
     /// Restarts a task for a rolling template, unless it is ending already. The caller repeats this until it has ended.
@@ -209,21 +212,47 @@ impl TaskSet {
         }
     }
 
-    /// Restarts all tasks except `poststop` ones, in lifecycle order. Fails if the allocation is `stopping`.
-    pub(super) fn restart_all(&mut self, why: &str, stopping: bool) -> Result<(), String> {
-        if self.all_dead() || stopping {
+    /// Restarts the running tasks, and with `revives` all others too, except `poststop` ones. They end as in a stop,
+    /// and then start in lifecycle order. Fails if the group `ends`.
+    pub(super) fn restart_group(
+        &mut self,
+        why: &str,
+        failure: bool,
+        revives: bool,
+        ends: bool,
+    ) -> Result<(), String> {
+        if self.all_dead() || ends {
             return Err(NOT_RUNNING.to_owned());
         }
-        // If all of them are running, none has to wait for another.
-        let in_order =
-            self.roles.iter().any(|role| role.hook != Hook::Poststop && !self.is_running(&role.name));
-        for role in self.roles.iter().filter(|role| role.hook != Hook::Poststop) {
-            let control = Control::Restart { why: why.to_owned(), failure: false, in_order };
-            let Some(sender) = self.controls.get(&role.name) else { continue };
-            sender.try_send(control).map_err(|_| format!("task {:?} is not responding", role.name))?;
-            self.orders.remove(&role.name);
+        let chosen =
+            |role: &&TaskRole| role.hook != Hook::Poststop && (revives || self.is_running(&role.name));
+        let tasks: Vec<String> = self.roles.iter().filter(chosen).map(|role| role.name.clone()).collect();
+        if let [only] = tasks.as_slice()
+            && self.is_running(only)
+        {
+            return self.restart(only, why.to_owned(), failure);
+        }
+        for task in tasks {
+            let control = Control::Restart { why: why.to_owned(), failure, in_order: true };
+            let Some(sender) = self.controls.get(&task) else { continue };
+            sender.try_send(control).map_err(|_| format!("task {task:?} is not responding"))?;
+            self.orders.remove(&task);
+            let runs = self.rolling.get(&task).filter(|own| own.runs);
+            self.old_processes.extend(runs.map(|own| (task, own.generation)));
         }
         Ok(())
+    }
+
+    /// True while a restart of the whole group has processes left to end. Nothing starts meanwhile.
+    pub(super) fn has_old_processes(&self) -> bool {
+        !self.old_processes.is_empty()
+    }
+
+    /// True if the task's kill signal has to wait, because a restart of the whole group has yet to end a lower tier.
+    pub(super) fn is_still_needed(&self, task: &str) -> bool {
+        let old = self.roles.iter().filter(|role| self.old_processes.contains_key(&role.name));
+        let own = old.clone().find(|role| role.name == task);
+        own.is_some_and(|own| old.clone().any(|other| other.tier() < own.tier()))
     }
 
     fn is_running(&self, task: &str) -> bool {

@@ -87,7 +87,7 @@ impl Withdrawal {
             let since =
                 known.tasks.get(task).filter(|own| own.0 == generation).map_or(now, |own| own.1.min(now));
             row.tasks.extend((delay_ns > 0).then(|| (task.clone(), (generation, since))));
-            if self.ended.get(task) != Some(&generation) {
+            if self.ended.get(task) != Some(&generation) && !tasks.is_still_needed(task) {
                 due.push((task, generation, since.max(group_left_ns).saturating_add(delay_ns)));
             }
         }

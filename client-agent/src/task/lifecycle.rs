@@ -44,6 +44,8 @@ pub(crate) struct Departure {
     pub(crate) generation: u64,
     /// The group's services leave the catalogue with the task's own.
     pub(crate) withdraws_group: bool,
+    /// It is part of a restart of the whole group.
+    pub(crate) with_group: bool,
 }
 
 /// What a rolling restart needs to know of a task.
@@ -75,8 +77,11 @@ impl TaskRow {
 
     pub(crate) fn departure(&self) -> Option<Departure> {
         let withdraws_group = self.killing || self.paused || !self.follows_catalogue;
-        (self.phase == Phase::Running && self.standing() != Standing::Staying)
-            .then_some(Departure { generation: self.generation, withdraws_group })
+        (self.phase == Phase::Running && self.standing() != Standing::Staying).then_some(Departure {
+            generation: self.generation,
+            withdraws_group,
+            with_group: self.restart_anew,
+        })
     }
 
     pub(crate) fn rolling(&self) -> Rolling {
@@ -100,7 +105,7 @@ impl TaskRow {
     pub(crate) fn intend(&mut self) {
         self.generation += 1;
         self.generation_started_ns = 0;
-        self.restarting = false;
+        (self.restarting, self.restart_anew) = (false, false);
         self.rolling.owed = false;
         self.phase = Phase::Intended;
     }
@@ -146,6 +151,10 @@ impl TaskRow {
         }
         let ending = if exit.successful() { Ending::Success } else { Ending::Failure };
         self.follow(ending, policy, now_ns);
+        if self.restart_anew && self.phase != Phase::Dead {
+            // The tasks that come after this one wait for its next start.
+            self.state.started_at_ns = 0;
+        }
     }
 
     /// Records that the task's schedule has stopped or started to allow it to run.

@@ -36,6 +36,16 @@ impl TaskRole {
         }
     }
 
+    /// Tasks end in tiers, the lowest first: the leader, then ordinary tasks, then sidecars, which the others may need
+    /// until they exit.
+    pub(crate) fn tier(&self) -> u8 {
+        match self {
+            TaskRole { leader: true, .. } => 0,
+            TaskRole { sidecar: false, .. } => 1,
+            TaskRole { sidecar: true, .. } => 2,
+        }
+    }
+
     /// True for a lifecycle task that runs to completion instead of as a sidecar.
     pub(crate) fn ephemeral(&self) -> bool {
         self.hook != Hook::Main && !self.sidecar

@@ -261,8 +261,19 @@ impl TaskRunner {
     async fn waiting(&mut self, until_ns: i64) -> Result<(), RunnerCancelled> {
         let pause = Duration::from_nanos(until_ns.saturating_sub(now_ns()).max(0).unsigned_abs());
         tokio::select! {
-            () = tokio::time::sleep(pause) => self.set_up().await,
+            () = tokio::time::sleep(pause) => {
+                if !self.row.restart_anew {
+                    return self.set_up().await;
+                }
+                self.row.start_anew(now_ns());
+                self.save().await
+            }
             control = self.control.recv() => match control {
+                // Its place in the order has come before the end of the delay.
+                Some(Control::Start) => {
+                    self.row.restart_anew = false;
+                    Ok(())
+                }
                 Some(Control::Restart { in_order: false, .. }) => self.set_up().await,
                 control => self.obey_without_process(control).await.map(drop),
             },

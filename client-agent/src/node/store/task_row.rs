@@ -24,7 +24,7 @@ pub(crate) struct TaskRow {
     pub(crate) restart_asked: bool,
     /// The once-per-allocation hooks, such as artifacts, have run.
     pub(crate) furnished: bool,
-    /// After the requested restart, the task waits for its place in the lifecycle order.
+    /// In the restart under way, the task waits for its place in the lifecycle order.
     pub(crate) restart_anew: bool,
     /// The address that the driver gave the task at its last start.
     #[serde(skip_serializing_if = "Option::is_none")]

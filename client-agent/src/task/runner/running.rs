@@ -100,7 +100,7 @@ impl TaskRunner {
             Control::Note(event) => self.note(event).await,
             Control::Restart { why, failure, in_order } => {
                 self.row.restart_asked = !failure;
-                self.row.restart_anew = in_order;
+                self.row.restart_anew |= in_order;
                 self.end_for_restart(&why, false).await
             }
         }

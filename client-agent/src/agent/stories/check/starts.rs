@@ -62,8 +62,13 @@ impl<'a> Checker<'a> {
             })
             .is_empty();
         let is_repeated = task.runs_ms.is_some() && has_succeeded(own.task);
+        let overtakes =
+            earlier(own.task).last().is_some_and(|old| !self.outlasts_restart(old, now).is_empty());
         if is_early {
             self.broken("OrderHolds: a task starts before those that it has to wait for", own.task, now);
+        }
+        if overtakes {
+            self.broken("OrderHolds: a restart starts a task before the others have ended", own.task, now);
         }
         if is_repeated && !may_repeat {
             self.broken("OrderHolds: a task that has succeeded runs again", own.task, now);

@@ -64,6 +64,24 @@ impl<'a> Checker<'a> {
         {
             self.broken("OrderHolds: a task is stopped before those that may need it", own.task, now);
         }
+        if self.outlasts_restart(own, now).into_iter().any(is_earlier) {
+            self.broken("OrderHolds: a restart ends a task before those that may need it", own.task, now);
+        }
+    }
+
+    /// The processes that ran when a restart of the whole group ended `own`, and still run `now`. There are none if
+    /// `own` may have been restarted alone, or the agent may have lost what it had decided.
+    pub(super) fn outlasts_restart(&self, own: &'a Process, now: i64) -> Vec<&'a Process> {
+        let alone =
+            |step| matches!(step, Step::Restart(Some(_)) | Step::ChangeVariable | Step::CheckFails(true));
+        let together = |step| matches!(step, Step::Restart(None) | Step::RestartAll);
+        let signalled =
+            own.signalled_ns.filter(|_| self.steps(0..now + 1, alone).is_empty() && !self.is_full(0..now));
+        let asked =
+            signalled.and_then(|until| self.steps(own.started_ns..until + 1, together).first().copied());
+        let outlasts =
+            |other: &&Process| asked.is_some_and(|asked| other.started_ns < asked && other.runs_at(now));
+        self.siblings(own).filter(outlasts).collect()
     }
 
     /// Each delay passes once, whatever becomes of the disk and of the agent.
