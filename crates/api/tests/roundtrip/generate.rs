@@ -145,11 +145,15 @@ impl<'de> de::Deserializer<'de> for &mut Source {
         visitor.visit_char('c')
     }
 
-    /// Only ids are deserialized this way.
+    /// Only ids and IP addresses are deserialized this way.
     fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         let (high, low) = (self.draw(), self.draw());
-        let digits = format!("{high:016x}{low:016x}");
-        visitor.visit_string(digits)
+        let text = match Expected(&visitor).to_string().as_str() {
+            "IP address" if high % 2 == 0 => std::net::Ipv4Addr::from(low as u32).to_string(),
+            "IP address" => std::net::Ipv6Addr::from(u128::from(high) << 64 | u128::from(low)).to_string(),
+            _ => format!("{high:016x}{low:016x}"),
+        };
+        visitor.visit_string(text)
     }
 
     fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
