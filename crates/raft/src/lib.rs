@@ -42,7 +42,7 @@ mod voters;
 mod wait_until;
 mod write_path;
 
-pub use bootstrap::address::resolve as resolve_seeds;
+pub use bootstrap::address::{ORDER_LOOKUP_LIMIT, ROUND_LOOKUP_LIMIT, resolve as resolve_seeds};
 pub use feature_level::LevelError;
 pub use following::{Follower, Following, Obstacle};
 pub use handle::Raft;

@@ -10,8 +10,10 @@ use sorting::Inserted;
 const RPC_PORT: u16 = 4647;
 /// Nomad's gossip port. A seed with this port means the same host's RPC port.
 const SERF_PORT: u16 = 4648;
-/// A slower lookup goes on, and the next round has its result.
-const RESOLVE_LIMIT: Duration = Duration::from_secs(1);
+/// For a caller that asks in rounds. A slower lookup goes on, and the next round has its result.
+pub const ROUND_LOOKUP_LIMIT: Duration = Duration::from_secs(1);
+/// For an operator's order, which is tried once. A resolver gives each of its name servers 5 s.
+pub const ORDER_LOOKUP_LIMIT: Duration = Duration::from_secs(15);
 
 /// Host and port of a seed.
 pub(crate) fn parse(seed: &str) -> (String, u16) {
@@ -27,12 +29,12 @@ pub(crate) fn parse(seed: &str) -> (String, u16) {
     (host, if port == SERF_PORT { RPC_PORT } else { port })
 }
 
-/// Every address behind the seeds. A name that does not resolve yet is left out and tried again later.
-pub async fn resolve(seeds: &[String]) -> BTreeSet<String> {
+/// Every address behind the seeds. A name that does not resolve within `limit` is left out.
+pub async fn resolve(seeds: &[String], limit: Duration) -> BTreeSet<String> {
     let lookups = seeds.iter().map(|seed| async move {
         let (host, port) = parse(seed);
         let address = transport::with_port(&host, port);
-        match tokio::time::timeout(RESOLVE_LIMIT, transport::addresses_of(&address)).await {
+        match tokio::time::timeout(limit, transport::addresses_of(&address)).await {
             Ok(Ok(addresses)) => addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>(),
             Ok(Err(error)) => {
                 tracing::debug!(%error, seed, "a seed does not resolve");

@@ -64,7 +64,7 @@ pub(crate) fn views(inner: &Inner) -> Vec<View> {
 
 /// Greets every seed and every known server once, all at the same time.
 pub(crate) async fn round(inner: &Inner) {
-    let mut addresses = address::resolve(&inner.options.retry_join).await;
+    let mut addresses = address::resolve(&inner.options.retry_join, address::ROUND_LOOKUP_LIMIT).await;
     addresses.extend(inner.known.members().into_iter().map(|member| member.rpc_addr));
     addresses.remove(&inner.me.rpc_addr);
     greet_all(inner, addresses).await;
@@ -89,7 +89,7 @@ async fn greet_all(inner: &Inner, addresses: BTreeSet<String>) {
 /// Greets the servers behind an address that an operator names, until one can be of the same cluster.
 pub(crate) async fn introduce(inner: &Inner, seed: String) -> Result<(), String> {
     let mut problem = "the name does not resolve".to_owned();
-    for addr in address::resolve(&[seed]).await {
+    for addr in address::resolve(&[seed], address::ORDER_LOOKUP_LIMIT).await {
         problem = match call(&inner.peers, &addr, 0, Method::Greet, greeting(inner), GREET_LIMIT).await {
             Ok(frame) => match note(inner, frame) {
                 Some(problem) => problem,

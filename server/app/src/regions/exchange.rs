@@ -82,7 +82,7 @@ async fn try_seeds(app: Arc<App>) {
         done.extend(app.raft.servers().into_iter().map(|member| member.rpc_addr));
         let mut open = Vec::new();
         for seed in seeds {
-            let addresses = raft::resolve_seeds(std::slice::from_ref(&seed)).await;
+            let addresses = raft::resolve_seeds(std::slice::from_ref(&seed), raft::ROUND_LOOKUP_LIMIT).await;
             let new: Vec<_> = addresses.difference(&done).cloned().collect();
             let answers =
                 futures::future::join_all(new.iter().map(|address| app.regions().introduce(address))).await;
@@ -104,7 +104,7 @@ impl Regions<'_> {
     /// Why no server there could be joined.
     pub async fn join(self, seed: &str) -> Result<(), String> {
         let mut of_other_region = None;
-        for address in raft::resolve_seeds(&[seed.to_owned()]).await {
+        for address in raft::resolve_seeds(&[seed.to_owned()], raft::ORDER_LOOKUP_LIMIT).await {
             match self.introduce(&address).await {
                 Ok(true) => return Ok(()),
                 Ok(false) | Err(Unmet::Nowhere) => {}
