@@ -86,6 +86,12 @@ impl Params {
         self.get("pretty").is_some_and(|value| value != "0")
     }
 
+    /// True if the caller takes this server's own state, however old.
+    pub fn stale(&self) -> Result<bool, InvalidQuery> {
+        let parse = |text| gotext::strconv::parse_bool_or(text, true).map_err(|_| InvalidQuery::Stale);
+        self.get("stale").map_or(Ok(false), parse)
+    }
+
     pub fn read_options(&self) -> Result<ReadOptions, InvalidQuery> {
         let index = match self.get("index") {
             None | Some("") => 0,
@@ -95,10 +101,7 @@ impl Params {
             None | Some("") => WAIT_MAX_NS,
             Some(text) => model::go_duration::parse(text).map_err(|_| InvalidQuery::Wait)?.min(WAIT_MAX_NS),
         };
-        let stale = match self.get("stale") {
-            None => false,
-            Some(text) => gotext::strconv::parse_bool_or(text, true).map_err(|_| InvalidQuery::Stale)?,
-        };
+        let stale = self.stale()?;
         let per_page = match self.get("per_page") {
             None | Some("") => 0,
             Some(text) => text.parse().map_err(|_| InvalidQuery::PerPage)?,

@@ -110,7 +110,7 @@ pub(crate) async fn stream(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     });
     let mut response = Response::typed(StatusCode::OK, "application/json", Bytes::new());
     let lines = lines.map(|line: io::Result<Bytes>| line);
-    response.body = Body::Stream(match request.params.read_options().is_ok_and(|options| options.stale) {
+    response.body = Body::Stream(match request.params.stale()? {
         true => lines.boxed(),
         false => lines.take_until(blocking::leaderless(app.leadership.clone())).boxed(),
     });
