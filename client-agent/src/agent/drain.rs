@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use model::JobType;
 use model::node::DrainStrategy;
-use model::{Allocation, JobType};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::alloc::context::AllocContext;
@@ -25,35 +25,25 @@ pub(super) async fn before_shutdown(context: &AllocContext, drain: DrainStrategy
     match timeout(limit, until_drained(context, ignores_system_jobs)).await {
         Ok(true) => tracing::info!("the node is drained"),
         Ok(false) => tracing::warn!("no server drains the node; its tasks run on"),
-        Err(_) => tracing::warn!("some tasks have outlasted the drain's deadline, and run on"),
+        Err(_) => tracing::warn!(
+            "the drain's deadline has passed; some tasks run on, or their disks were not fetched"
+        ),
     }
 }
 
 /// Returns false if the servers do not drain the node, or an operator has cancelled that.
 async fn until_drained(context: &AllocContext, ignores_system_jobs: bool) -> bool {
     let mut heard = Instant::now();
-    let migrates = |alloc: &Allocation| alloc.group().is_some_and(|group| group.ephemeral_disk.migrate);
-    let allocs = context.registry.all().into_iter().map(|(_, own)| own.alloc.borrow().clone());
-    let mut disks: Vec<_> = allocs.filter(|alloc| migrates(alloc)).collect();
     while heard.elapsed() < SILENCE_MAX {
         sleep(LOOK_EVERY).await;
-        let target = format!("/v1/node/{}", context.tasks.node.id());
-        let Ok(Some(node)) = timeout(SILENCE_MAX, ask(context, &target)).await else { continue };
+        // Looked at first, so that the answer knows of all that the node has reported.
+        let is_empty = !runs_any(context, ignores_system_jobs) && context.outbox.len() == 0;
+        let Ok(Some((node, has_awaited_disks))) = timeout(SILENCE_MAX, own_node(context)).await else {
+            continue;
+        };
         let is_closed = node["SchedulingEligibility"] == "ineligible";
-        let runs = context.registry.all().into_iter().any(|(_, own)| {
-            let stays = ignores_system_jobs
-                && matches!(own.alloc.borrow().job.kind, JobType::System | JobType::Sysbatch);
-            !stays && !own.update.borrow().client_status.terminal()
-        });
-        if is_closed && !runs && context.outbox.len() == 0 {
-            while let Some(alloc) = disks.last()
-                && timeout(SILENCE_MAX, is_awaited(context, alloc)).await != Ok(Some(true))
-            {
-                disks.pop();
-            }
-            if disks.is_empty() {
-                return true;
-            }
+        if is_closed && is_empty && !has_awaited_disks {
+            return true;
         }
         if node["Drain"] == true || is_closed && node["LastDrain"]["Status"] == "complete" {
             heard = Instant::now();
@@ -62,16 +52,19 @@ async fn until_drained(context: &AllocContext, ignores_system_jobs: bool) -> boo
     false
 }
 
-/// True if the allocation has a successor that has not started, and so may still have to fetch its disk.
-async fn is_awaited(context: &AllocContext, alloc: &Allocation) -> Option<bool> {
-    let target = |id: &str| format!("/v1/allocation/{id}?namespace={}", alloc.namespace);
-    let own = ask(context, &target(&alloc.id.to_string())).await?;
-    let next = ask(context, &target(own["NextAllocation"].as_str().filter(|id| !id.is_empty())?)).await?;
-    Some(next["DesiredStatus"] == "run" && next["ClientStatus"] == "pending")
+fn runs_any(context: &AllocContext, ignores_system_jobs: bool) -> bool {
+    context.registry.all().into_iter().any(|(_, own)| {
+        let stays =
+            ignores_system_jobs && matches!(own.alloc.borrow().job.kind, JobType::System | JobType::Sysbatch);
+        !stays && !own.update.borrow().client_status.terminal()
+    })
 }
 
-async fn ask(context: &AllocContext, target: &str) -> Option<serde_json::Value> {
+/// The node as the servers see it, and whether another node may still have to fetch a disk from it.
+async fn own_node(context: &AllocContext) -> Option<(serde_json::Value, bool)> {
     let tasks = &context.tasks;
-    let answer = api_client::get(&tasks.http_address, &tasks.access.token(), target).await.ok()?;
-    serde_json::from_slice(&answer.whole().await.ok()?).ok()
+    let target = format!("/v1/node/{}", tasks.node.id());
+    let answer = api_client::get(&tasks.http_address, &tasks.access.token(), &target).await.ok()?;
+    let has_awaited_disks = answer.headers.contains_key(api::nodes::AWAITED_DISKS_HEADER);
+    Some((serde_json::from_slice(&answer.whole().await.ok()?).ok()?, has_awaited_disks))
 }

@@ -25,8 +25,6 @@ use crate::node::store::rows::{AllocRow, JobId, Restored};
 
 /// Ids asked for in one message.
 const WANT_MAX: usize = 256;
-/// Predecessors in a row that never started.
-const LINE_MAX: usize = 1_000;
 const QUEUE_MAX: usize = 64;
 /// How long tasks may take to end with the agent, on top of their kill timeout.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -407,14 +405,11 @@ impl Allocations {
     /// The value of [`AllocRow::line`].
     fn line(&self, alloc: &Allocation) -> Vec<AllocId> {
         let earlier = |id: &AllocId| {
-            self.entries
-                .get(id)
-                .filter(|_| !self.context.registry.has_started(*id))
-                .map(|entry| entry.previous)
+            self.entries.get(id).filter(|_| !self.context.registry.has_begun(*id)).map(|entry| entry.previous)
         };
         std::iter::successors(Some(alloc.previous_allocation), earlier)
             .filter(|id| !id.is_nil())
-            .take(LINE_MAX)
+            .take(Allocation::DISK_LINE_MAX)
             .collect()
     }
 

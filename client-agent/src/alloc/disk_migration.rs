@@ -56,10 +56,10 @@ struct Predecessor {
 impl Predecessor {
     /// The allocation before this one, if this one never started and so may not have got the data.
     fn may_have_left_it_with(&self) -> Option<AllocId> {
-        let has_started = |task: &serde_json::Value| {
-            task["StartedAt"].as_str().is_some_and(|time| !time.starts_with("0001"))
-        };
-        self.previous.parse().ok().filter(|_| !self.tasks.iter().flatten().any(|(_, task)| has_started(task)))
+        // The API's form of `TaskState::has_begun`.
+        let is_set = |time: &serde_json::Value| time.as_str().is_some_and(|time| !time.starts_with("0001"));
+        let has_begun = |task: &serde_json::Value| is_set(&task["StartedAt"]) || is_set(&task["LastRestart"]);
+        self.previous.parse().ok().filter(|_| !self.tasks.iter().flatten().any(|(_, task)| has_begun(task)))
     }
 }
 

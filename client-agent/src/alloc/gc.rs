@@ -63,9 +63,7 @@ impl GcLimits {
 }
 
 fn may_go(listing: &Listing, settling: Duration) -> bool {
-    let alloc = listing.alloc.borrow().clone();
-    let handed_on =
-        alloc.group().is_some_and(|group| group.ephemeral_disk.sticky || group.ephemeral_disk.migrate);
+    let handed_on = listing.alloc.borrow().has_lasting_disk();
     let ended = listing.update.borrow().client_status.terminal();
     let since = Duration::from_nanos(now_ns().abs_diff(ended_at_ns(listing)));
     ended && since >= if handed_on { HANDOVER } else { settling }

@@ -59,10 +59,10 @@ impl AllocRegistry {
         self.0.write().remove(&id);
     }
 
-    /// True if a task of the allocation is known to have run here.
-    pub(crate) fn has_started(&self, id: AllocId) -> bool {
+    /// True if a task of the allocation is known to have begun here.
+    pub(crate) fn has_begun(&self, id: AllocId) -> bool {
         self.get(id)
-            .is_some_and(|own| own.update.borrow().task_states.values().any(|task| task.started_at_ns != 0))
+            .is_some_and(|own| own.update.borrow().task_states.values().any(model::TaskState::has_begun))
     }
 
     /// An allocation that has not ended and mounts the host volume of this name.

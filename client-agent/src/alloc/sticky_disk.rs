@@ -11,8 +11,7 @@ use super::context::AllocContext;
 
 /// True for an allocation that takes over the disk of the one before it.
 pub(super) fn inherits(alloc: &Allocation) -> bool {
-    let disk = alloc.group().map(|group| &group.ephemeral_disk);
-    !alloc.previous_allocation.is_nil() && disk.is_some_and(|disk| disk.sticky || disk.migrate)
+    !alloc.previous_allocation.is_nil() && alloc.has_lasting_disk()
 }
 
 /// Takes over the data of the allocations in `line`. One that never started may or may not have got it, so each is
@@ -28,7 +27,7 @@ pub(super) fn inherit_here(
         let before = before.and_then(|before| before.open_fixed("").ok());
         elsewhere = before.is_none().then_some(*id);
         before.map_or(Ok(()), |before| take_over_from(&before, alloc, &root))?;
-        if context.registry.has_started(*id) {
+        if context.registry.has_begun(*id) {
             break;
         }
     }

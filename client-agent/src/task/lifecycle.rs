@@ -260,7 +260,7 @@ impl TaskRow {
             self.die(self.failing, now_ns);
         } else {
             self.state.push(event::restarting(now_ns, "The machine was started again", 0));
-            self.phase = Phase::Pending;
+            (self.phase, self.state.last_restart_ns) = (Phase::Pending, now_ns);
         }
         self.generation = generation;
     }

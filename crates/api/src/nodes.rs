@@ -219,6 +219,9 @@ impl From<&model::LastDrain> for LastDrain {
     }
 }
 
+/// How many `migrate` disks of the node another node may still have to fetch. It is absent if there is none.
+pub const AWAITED_DISKS_HEADER: &str = "x-drover-awaited-disks";
+
 impl From<&model::Node> for Node {
     fn from(node: &model::Node) -> Self {
         let event = |event: &model::node::NodeEvent| Event {

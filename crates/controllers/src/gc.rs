@@ -35,20 +35,6 @@ impl Thresholds {
 /// The most objects of each kind in one raft command. The next round collects the rest.
 pub const COLLECT_MAX: usize = 4_096;
 
-/// The most successors that never started through which a disk is followed.
-const LINE_MAX: usize = 64;
-
-/// True while a successor waits to start with this allocation's disk, or finds the way to the disk through it.
-fn hands_on_its_disk(state: &State, alloc: &Allocation) -> bool {
-    let inherits = |own: &Allocation| {
-        let disk = own.group().map(|group| &group.ephemeral_disk);
-        disk.is_some_and(|disk| disk.sticky || disk.migrate)
-            && own.task_states.values().all(|task| task.started_at_ns == 0)
-    };
-    let next = |own: &Allocation| state.alloc(own.next_allocation).filter(|next| inherits(next));
-    std::iter::successors(next(alloc), |own| next(own)).take(LINE_MAX).any(|heir| !heir.terminal())
-}
-
 /// The objects to collect now. Allocations go first, and the objects that they reference in a later round. A finished
 /// job goes in one round with all that it has.
 pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collect {
@@ -68,7 +54,7 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
         draining.flat_map(|node| state.allocs_of_node(node.id)).map(|own| own.job_key()).inserted();
     let followed = |alloc: &Allocation| !moving.is_empty() && moving.contains(&alloc.job_key());
     let needed =
-        |alloc: &Allocation| state.needs_alloc(alloc) || followed(alloc) || hands_on_its_disk(state, alloc);
+        |alloc: &Allocation| state.needs_alloc(alloc) || followed(alloc) || state.disk_heir(alloc).is_some();
     let allocs = state.allocs().filter(|alloc| old_alloc(alloc) && !needed(alloc));
     let mut collect =
         Collect { allocs: allocs.map(|alloc| alloc.id).take(COLLECT_MAX).collect(), ..Collect::default() };

@@ -5,6 +5,7 @@ mod cluster;
 pub(crate) mod csi;
 pub(crate) mod dependencies;
 pub(crate) mod difference;
+mod disks;
 pub(crate) mod gate;
 pub(crate) mod pacing;
 pub(crate) mod progress;

@@ -125,8 +125,9 @@ async fn after_a_reboot_only_what_is_still_wanted_starts_and_gets_its_secrets_ag
 async fn a_disk_migrates_past_an_allocation_that_never_started() {
     let mut site = Site::with_acls().await;
     for _ in 0..3 {
-        site.add_node("").await;
+        site.add_node(&block("drain_on_shutdown", r#"deadline = "1m""#)).await;
     }
+    site.cluster.restart_with(3, "leave_on_terminate = true").await.unwrap();
     let script = format!(
         "echo $RELEASE >>../alloc/data/log; cp ../alloc/data/log {}; [ $RELEASE = 0 ] || exec sleep 3600; \
          trap '' INT; until [ -e {} ]; do sleep 0.1; done",
@@ -164,4 +165,11 @@ async fn a_disk_migrates_past_an_allocation_that_never_started() {
     assert_eq!(site.see("web").await.allocs.len(), 3);
     site.write("go", "");
     has(&["0", "2"]).await;
+
+    // An agent that drains its node stays until the disk has been fetched.
+    submit(web.changed().changed()).await;
+    site.evaluated("web").await;
+    site.cluster.stop(3).await.unwrap();
+    let log = || site.words("log");
+    eventually("the data", async || (log() == ["0", "2", "2"]).then_some(()).ok_or(log())).await;
 }

@@ -1,9 +1,12 @@
 //! Questions about an allocation that the state, the scheduler and the controllers have to answer alike.
 
-use super::{Allocation, ClientStatus, DesiredStatus};
+use super::{Allocation, ClientStatus, DesiredStatus, TaskState};
 use crate::job::Job;
 
 impl Allocation {
+    /// The most allocations in a row that never began through which a disk is followed.
+    pub const DISK_LINE_MAX: usize = 1_000;
+
     /// True if it runs this version of this incarnation of its job.
     pub fn is_of(&self, job: &Job) -> bool {
         (self.job_create_index, self.job_version) == (job.create_index, job.version)
@@ -26,6 +29,16 @@ impl Allocation {
     /// True if it has failed or was found unhealthy.
     pub fn went_wrong(&self) -> bool {
         self.client_status == ClientStatus::Failed || self.verdict() == Some(false)
+    }
+
+    /// True once one of its tasks has begun. By then it has taken over its predecessor's disk.
+    pub fn has_begun(&self) -> bool {
+        self.task_states.values().any(TaskState::has_begun)
+    }
+
+    /// True if its disk is sticky or migrates, and so passes from one allocation to the next.
+    pub fn has_lasting_disk(&self) -> bool {
+        self.group().is_some_and(|group| group.ephemeral_disk.sticky || group.ephemeral_disk.migrate)
     }
 
     /// True if it succeeds `other` on the same node. The agent then starts it only when `other` has ended.

@@ -28,7 +28,7 @@ pub struct TaskState {
     pub restarts: u64,
     /// Last restart, ns since 1970; 0 for none.
     pub last_restart_ns: i64,
-    /// First start, ns since 1970; 0 for none.
+    /// Latest start, ns since 1970; 0 while it waits for its place in the lifecycle order.
     pub started_at_ns: i64,
     /// End, ns since 1970; 0 for none.
     pub finished_at_ns: i64,
@@ -39,6 +39,11 @@ pub struct TaskState {
 impl TaskState {
     pub fn successful(&self) -> bool {
         self.state == TaskRunState::Dead && !self.failed
+    }
+
+    /// True once it has had its first attempt. Unlike `started_at_ns`, this outlasts a restart of its whole group.
+    pub fn has_begun(&self) -> bool {
+        self.started_at_ns != 0 || self.last_restart_ns != 0
     }
 
     /// Adds an event, dropping the oldest beyond [`TASK_EVENTS_MAX`].

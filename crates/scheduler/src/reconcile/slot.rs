@@ -165,7 +165,5 @@ pub(crate) fn has_finished(alloc: &Allocation) -> bool {
 
 /// True if a drain ends batch work that has begun. As in Nomad it is not done again, because a part of it has been.
 pub(super) fn was_cut_off(alloc: &Allocation) -> bool {
-    alloc.leaving() == Some(Leaving::Drain)
-        && alloc.next_allocation.is_nil()
-        && alloc.task_states.values().any(|task| task.started_at_ns > 0)
+    alloc.leaving() == Some(Leaving::Drain) && alloc.next_allocation.is_nil() && alloc.has_begun()
 }

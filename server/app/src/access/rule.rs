@@ -137,17 +137,9 @@ fn is_isolated(alloc: &Allocation, name: &str) -> bool {
 
 fn concerns(state: &State, node: NodeId, subject: &str) -> bool {
     match subject.parse().ok().filter(|id| state.alloc(*id).is_some() || subject != node.text()) {
-        Some(id) => {
-            // A predecessor that never started may have left the disk with its own.
-            let earlier = |id: &model::AllocId| {
-                let never_started = |own: &&std::sync::Arc<Allocation>| {
-                    own.task_states.values().all(|task| task.started_at_ns == 0)
-                };
-                state.alloc(*id).filter(never_started).map(|own| own.previous_allocation)
-            };
-            let line = |alloc: &Allocation| std::iter::successors(Some(alloc.previous_allocation), earlier);
-            state.allocs_of_node(node).any(|alloc| !alloc.terminal() && line(alloc).any(|own| own == id))
-        }
+        Some(id) => state
+            .allocs_of_node(node)
+            .any(|alloc| !alloc.terminal() && state.disk_sources(alloc).any(|source| source == id)),
         None => subject == node.text(),
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use api::nodes::{Node, NodeStub};
+use api::nodes::{AWAITED_DISKS_HEADER, Node, NodeStub};
 use model::id::NodeId;
 use state::Table;
 
@@ -29,11 +29,15 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = NodeId(lookup::id(id, "node")?);
-    blocking::read(app, request, &TABLES, |state, _| match state.node(id) {
+    let response = blocking::read(app, request, &TABLES, |state, _| match state.node(id) {
         Some(node) => Found::new(Node::from(&**node), node.modify_index),
         None => Found::missing("node not found", state.table_index(Table::Nodes)),
     })
-    .await
+    .await?;
+    Ok(match app.state().awaited_disks(id) {
+        0 => response,
+        count => response.with_header(AWAITED_DISKS_HEADER, count),
+    })
 }
 
 /// The optional fields of a node list.
