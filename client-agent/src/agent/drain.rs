@@ -65,6 +65,6 @@ async fn own_node(context: &AllocContext) -> Option<(serde_json::Value, bool)> {
     let tasks = &context.tasks;
     let target = format!("/v1/node/{}", tasks.node.id());
     let answer = api_client::get(&tasks.http_address, &tasks.access.token(), &target).await.ok()?;
-    let has_awaited_disks = answer.headers.contains_key(api::nodes::AWAITED_DISKS_HEADER);
+    let has_awaited_disks = answer.headers.contains_key("x-drover-awaited-disks");
     Some((serde_json::from_slice(&answer.whole().await.ok()?).ok()?, has_awaited_disks))
 }
