@@ -20,10 +20,23 @@ shape! {
         "ID" id: String,
         "Index" index: u64,
         "Namespace" namespace: String,
+        /// The entries of `Waits`, each with its kind and its outlook.
+        "Notices" notices: Vec<Notice>,
+        /// True if the job has its allocations and waits for nothing. Older servers leave it out.
+        "Settled" settled: Option<bool>,
         "Status" status: String,
         "Version" version: u64,
         /// What the job, its deployment, its moves and its restarts wait for, in words.
         "Waits" waits: Vec<String>,
+    }
+    /// One thing that a job waits for, or that its owner should know.
+    Notice as "JobNotice" {
+        /// What it is about, such as `dependency`, `queue`, `deployment`, `move` or `restart`. More kinds may come.
+        "Kind" kind: String,
+        /// `note` is no wait, `passing` ends by itself, `attention` ends when somebody acts, and `stopped` has gone wrong.
+        "Outlook" outlook: String,
+        /// Whole sentences.
+        "Text" text: String,
     }
     /// The failed deployment of the present version or of the one before it, with the allocations that failed.
     FailedDeployment {

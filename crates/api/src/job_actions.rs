@@ -68,12 +68,16 @@ shape! {
         "Index" index: u64,
         /// The index of the write that created the child.
         "JobCreateIndex" job_create_index: u64,
+        /// What the child waits for, if it waits. Nomad does not have this field.
+        "Warnings" warnings: String = empty,
     }
     /// The result of launching a periodic job.
     PeriodicForceResponse {
         "EvalCreateIndex" eval_create_index: u64,
         "EvalID" eval_id: String,
         "Index" index: u64,
+        /// What the child waits for, if it waits. Nomad does not have this field.
+        "Warnings" warnings: String = empty,
     }
     /// The version to tag.
     TagRequest as "JobTagRequest" {

@@ -137,8 +137,28 @@ shape! {
         "KnownLeader" known_leader: bool,
         "LastContact" last_contact: u64,
         "NextToken" next_token: String,
+        /// With `origins=true`, who made the versions, where the servers know. Nomad does not have this field.
+        "Origins" origins: Option<Vec<VersionOrigin>> = empty,
         /// The versions, newest first.
         "Versions" versions: Vec<Job>,
+    }
+    /// How a version of a job came about.
+    VersionOrigin {
+        /// The accessor id of the token that asked for it. Empty without ACLs, for a task and for the servers.
+        "AccessorID" accessor_id: String,
+        /// `run`, `revert`, `auto-revert`, `scale`, `autoscale`, `stop` or `dispatch`.
+        "Cause" cause: String,
+        /// The name that the token had then, or that of the task.
+        "Name" name: String,
+        /// The version of the job.
+        "Version" version: u64,
+    }
+}
+
+impl VersionOrigin {
+    pub fn of(job: &model::Job) -> Option<Self> {
+        let model::job::Origin { cause, accessor_id, name } = job.origin.as_deref()?.clone();
+        Some(VersionOrigin { accessor_id, cause: cause.as_str().to_owned(), name, version: job.version })
     }
 }
 

@@ -18,6 +18,7 @@ pub mod limits;
 mod mesh;
 pub mod multiregion;
 pub mod network;
+mod origin;
 mod pace;
 pub mod periodic;
 pub mod scaling;
@@ -54,6 +55,7 @@ pub use index_conflict::IndexConflict;
 pub use keyword::{ChangeMode, DelayFunction, DependencyCondition, SecretProvider, ServiceProvider};
 pub use multiregion::Multiregion;
 pub use network::{Cni, Dns};
+pub use origin::{Cause, Origin};
 pub use periodic::{ParameterizedJob, PeriodicConfig, PeriodicSchedule};
 pub use scaling::{ScalingEvent, ScalingEvents, ScalingPolicy};
 pub use service::{CheckRestart, Service, ServiceCheck, ServiceWeights};
@@ -189,6 +191,8 @@ pub struct Job {
     pub meta: BTreeMap<String, String>,
     /// Accessor id of the ACL token that registered the job.
     pub nomad_token_id: String,
+    /// `None` below feature level 5, for a periodic launch, and without ACLs unless the cause matters by itself.
+    pub origin: Option<Box<Origin>>,
     /// True if the job has been stopped.
     pub stop: bool,
     /// Computed status.
@@ -288,6 +292,7 @@ impl Job {
             job_modify_index: 0,
             version_tag: None,
             hold: None,
+            origin: None,
             rollout_id: RolloutId::NIL,
             ..self.clone()
         }

@@ -152,7 +152,9 @@ impl<'a> Tx<'a> {
                 self.register_job(*job, *eval, enforce_index, preserve_counts, submission)
             }
             Command::OperateJob { operation } => self.operate_job(&operation),
-            Command::DeregisterJob { job, purge, eval } => self.deregister_job(&job, purge, &eval),
+            Command::DeregisterJob { job, purge, eval, origin } => {
+                self.deregister_job(&job, purge, &eval, origin)
+            }
             Command::EvaluateJob { eval } => self.evaluate_job(&eval),
             Command::UpdateEvals { tenure, evals } => self.update_evals(tenure, evals),
             Command::ApplyPlan { tenure, plan, evals } => self.apply_plan(tenure, &plan, evals),

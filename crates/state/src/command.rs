@@ -24,7 +24,7 @@ use model::node::{Eligibility, NodeEvent, NodeStatus};
 use model::{AllocUpdate, DeploymentStatusUpdate, Evaluation, FeatureLevel, Job, Node, Plan, RootKey};
 use serde::{Deserialize, Serialize};
 
-use model::job::JobSubmission;
+use model::job::{JobSubmission, Origin};
 
 use job_operation::JobOperation;
 pub use model::id::Seed;
@@ -86,6 +86,9 @@ pub enum Command {
         purge: bool,
         /// The evaluation that stops its allocations.
         eval: Box<Evaluation>,
+        /// Who asks for the new version.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        origin: Option<Box<Origin>>,
     },
     /// Creates an evaluation for a job.
     EvaluateJob { eval: Box<Evaluation> },

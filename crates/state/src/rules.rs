@@ -66,6 +66,8 @@ pub enum Rule {
     VersionsBorrowNothing,
     /// A version stores that its deployment has failed. Before, only the deployment did.
     VersionsRememberFailures,
+    /// A version stores how it came about, and a revert waits for no other job. Before, only an automatic one did not.
+    VersionsKnowTheirOrigin,
     /// A node can say that it has trouble, that it begins ineligible, or that it wants a drain before its agent ends.
     NodesLimitTheirWork,
     /// An allocation stores its address in its own network.
@@ -103,6 +105,7 @@ impl Rule {
             | CountsAreNoReleases
             | VersionsBorrowNothing
             | VersionsRememberFailures
+            | VersionsKnowTheirOrigin
             | NodesLimitTheirWork
             | NetworkAddressesAreStored => FeatureLevel::RELEASE_0_3,
         }

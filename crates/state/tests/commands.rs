@@ -277,7 +277,7 @@ fn rows_in_any_order_rebuild_identical_indexes() {
         if number % 5 == 0 {
             // Leave evaluations and allocations of a purged job.
             let eval = Box::new(cluster.eval(&id));
-            cluster.apply(Command::DeregisterJob { job: key(&id), purge: true, eval });
+            cluster.apply(Command::DeregisterJob { job: key(&id), purge: true, eval, origin: None });
         }
     }
     // Exclude the allocations themselves: until a restart, they hold the job as it was at placement.
@@ -322,7 +322,7 @@ fn snapshots_differ_in_the_jobs_and_nodes_that_were_written() {
     differs_after(&describe, &[]);
     let purge = |cluster: &mut Cluster| {
         let eval = Box::new(cluster.eval("job-7"));
-        cluster.apply(Command::DeregisterJob { job: changed.clone(), purge: true, eval })
+        cluster.apply(Command::DeregisterJob { job: changed.clone(), purge: true, eval, origin: None })
     };
     differs_after(&purge, &[]);
 }

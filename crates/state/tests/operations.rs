@@ -119,7 +119,7 @@ fn only_empty_namespaces_and_pools_can_be_deleted() {
         ..Evaluation::default()
     };
     let job = model::JobKey::new("team", "web");
-    cluster.apply(Command::DeregisterJob { job, purge: true, eval: Box::new(eval) });
+    cluster.apply(Command::DeregisterJob { job, purge: true, eval: Box::new(eval), origin: None });
     assert_eq!(leave(&mut cluster), (Ok(Answer::Done), Ok(Answer::Done)));
     assert_eq!(leave(&mut cluster).0, Err(Refusal::UnknownNamespace));
 }

@@ -220,6 +220,7 @@ mod tests {
             job: JobKey::new("default", "job-1"),
             purge: true,
             eval: Box::new(eval),
+            origin: None,
         };
         dirty.extend(state.apply(Envelope { trace: String::new(), now_ns: 1, command: purge }).dirty);
         (3..3 + apart).for_each(|number| dirty.extend(apply(&mut state, number)));

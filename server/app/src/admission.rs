@@ -5,10 +5,10 @@
 
 use acl::{Capability, Scope};
 use api::jobs::RegisterRequest;
-use model::job::JobSubmission;
 use model::job::submission::human_size;
 use model::job::validate::Faults;
 use model::job::warnings::warnings_text;
+use model::job::{Cause, JobSubmission, Origin};
 use model::{Job, JobType};
 
 use super::Jobs;
@@ -58,6 +58,7 @@ impl Jobs<'_> {
         caller.may_mount(&job)?;
         self.app.access().accepts_jobs_from(caller)?;
         caller.accessor_id().clone_into(&mut job.nomad_token_id);
+        job.origin = self.origin(caller, Cause::Run);
         job.forced_ns = self.forced_time(&job, request.force);
         let preserved = Preserved { counts: request.preserve_counts, resources: request.preserve_resources };
         let failed =
@@ -88,6 +89,14 @@ impl Jobs<'_> {
             self.app.state().job(&job.key()).map(|old| old.nomad_token_id.clone()).unwrap_or_default();
         job.forced_ns = self.forced_time(&job, false);
         Ok(job)
+    }
+
+    /// What a new version stores about its request. Without ACLs, most requests leave nothing worth the space.
+    pub(super) fn origin(self, caller: &Caller, cause: Cause) -> Option<Box<Origin>> {
+        let tells = self.app.acls_enabled() || matches!(cause, Cause::Revert | Cause::Autoscale);
+        (tells && self.app.state().has_rule(state::Rule::VersionsKnowTheirOrigin)).then(|| {
+            Box::new(Origin { cause, accessor_id: caller.accessor_id().to_owned(), name: caller.name() })
+        })
     }
 
     /// The `forced_ns` of a new version. Without `force` it is that of the present one, so that nothing is replaced.

@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 
 use api::job_actions::DispatchRequest;
 use model::id::{EvalId, JobKey};
+use model::job::Cause;
 use model::{Job, Trigger};
 use sorting::Inserted;
 use state::{Command, JobOperation, Outcome, Refusal};
 
 use super::Jobs;
+use crate::access::Caller;
 use crate::error::ApiError;
 
 /// Largest payload of a dispatch, bytes.
@@ -29,6 +31,7 @@ impl Jobs<'_> {
     /// Launches a child of a parameterized job.
     pub async fn dispatch_job(
         self,
+        caller: &Caller,
         key: &JobKey,
         request: DispatchRequest,
         idempotency_token: &str,
@@ -58,6 +61,7 @@ impl Jobs<'_> {
         };
         let mut child = parent.child(id);
         child.dispatched = true;
+        child.origin = self.origin(caller, Cause::Dispatch);
         child.dispatch_idempotency_token = idempotency_token.to_owned();
         child.payload = request.payload;
         child.meta.extend(request.meta.0);

@@ -37,6 +37,9 @@ impl App {
 
     /// Refuses a job with a setting that the cluster's level would accept and then not honour.
     pub(super) async fn require_level_for(&self, job: &Job) -> Result<(), CommandError> {
+        if job.depends_on_meta() {
+            self.require_level(FeatureLevel::RELEASE_0_3, "meta in depends_on").await?;
+        }
         for group in &job.task_groups {
             let kept = group.disconnect.as_ref().is_some_and(|block| block.replace == Some(false));
             if kept && group.lost_after_ns().is_none() {

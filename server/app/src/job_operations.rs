@@ -5,9 +5,9 @@ use std::sync::Arc;
 use api::job_actions::{RevertRequest, ScaleRequest, TagRequest};
 use model::alloc::DesiredTransition;
 use model::id::{JobKey, RolloutId};
-use model::job::ScalingEvent;
 use model::job::validate::count_fault;
 use model::job::warnings::warnings_text;
+use model::job::{Cause, ScalingEvent};
 use model::{Allocation, ClientStatus, Job, JobType, Trigger};
 use sorting::Inserted;
 use state::{Command, JobOperation, Outcome, Refusal};
@@ -39,6 +39,7 @@ impl Jobs<'_> {
             self.app.access().accepts_jobs_from(caller)?;
             self.admit_stored(&job)?;
             caller.accessor_id().clone_into(&mut job.nomad_token_id);
+            job.origin = self.origin(caller, Cause::Revert);
             let failed = self.app.policies().judge_revert(caller, &job)?;
             let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
             let submission =
@@ -192,6 +193,7 @@ impl Jobs<'_> {
     pub async fn scale_job(
         self,
         caller: &Caller,
+        cause: Cause,
         key: JobKey,
         request: ScaleRequest,
     ) -> Result<JobWriteResult, ApiError> {
@@ -235,8 +237,8 @@ impl Jobs<'_> {
         };
         let eval = Box::new(self.new_eval(&key, job.kind.clone(), job.priority, Trigger::JobScaling));
         let enforce_index = enforced.then_some(request.job_modify_index);
-        let count = request.count;
-        let operation = JobOperation::Scale { job: key, group, count, event, enforce_index, eval };
+        let (count, origin) = (request.count, self.origin(caller, cause));
+        let operation = JobOperation::Scale { job: key, group, count, event, enforce_index, eval, origin };
         Ok(JobWriteResult { warnings, ..self.operate_job(operation).await? })
     }
 }

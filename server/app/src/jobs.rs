@@ -3,6 +3,7 @@
 use api::jobs::RegisterRequest;
 use model::id::{DEFAULT_NAMESPACE, EvalId, JobKey};
 use model::injected_faults::{self, Bug};
+use model::job::Cause;
 use model::{EvalStatus, Evaluation, Job, JobType, Trigger};
 use state::{Command, Outcome, Refusal};
 
@@ -86,6 +87,7 @@ impl Jobs<'_> {
     /// Stops or purges a job. An unknown job is not an error.
     pub async fn deregister_job(
         self,
+        caller: &Caller,
         key: JobKey,
         purge: bool,
         eval_priority: i64,
@@ -99,7 +101,8 @@ impl Jobs<'_> {
         let launcher = self.app.state().job(&key).is_some_and(|job| job.launches_children());
         let kind = self.app.state().job(&key).map_or(JobType::Service, |job| job.kind.clone());
         let eval = self.new_eval(&key, kind, priority, Trigger::JobDeregister);
-        let command = Command::DeregisterJob { job: key, purge, eval: Box::new(eval) };
+        let origin = self.origin(caller, Cause::Stop);
+        let command = Command::DeregisterJob { job: key, purge, eval: Box::new(eval), origin };
         let committed = self.app.propose(command).await?;
         if committed.outcome == Outcome::Refused(Refusal::UnknownJob) {
             return Ok(JobWriteResult {

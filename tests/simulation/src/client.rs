@@ -137,7 +137,8 @@ impl Client {
     async fn stop(&mut self, server: usize) {
         let key = job_key(self.draws.below(JOBS));
         let eval = self.eval(&key, Trigger::JobDeregister);
-        let command = Command::DeregisterJob { job: key.clone(), purge: false, eval: Box::new(eval) };
+        let command =
+            Command::DeregisterJob { job: key.clone(), purge: false, eval: Box::new(eval), origin: None };
         let called = self.tick();
         let alone = self.world.network.isolated_since(server, SERVERS);
         let what = match self.world.propose(server, command).await {

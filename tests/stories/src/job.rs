@@ -152,7 +152,7 @@ fn liking(node: &str, weight: i64) -> Affinity {
 /// From `JOB:CONDITION`.
 fn dependency(text: &str) -> Dependency {
     let (job, condition) = text.split_once(':').unwrap_or((text, "healthy"));
-    Dependency { job: job.into(), condition: condition.into() }
+    Dependency { job: job.into(), condition: condition.into(), meta: None }
 }
 
 fn disconnect(group: &mut TaskGroup) -> &mut Disconnect {

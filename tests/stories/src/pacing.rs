@@ -32,9 +32,12 @@ impl World {
         self.outside.changes += 1;
         let id = job.id.clone();
         match verb {
-            "force" => {
-                self.register(Job { stop: false, forced_ns: self.outside.changes as i64, ..job.clone() })
-            }
+            "force" => self.register(Job {
+                stop: false,
+                origin: None,
+                forced_ns: self.outside.changes as i64,
+                ..job.clone()
+            }),
             "dispatch" if job.awaits_dispatch() && !job.stop => {
                 let child = job.child(format!("{id}/dispatch-{:03}", self.outside.changes));
                 self.register(Job { dispatched: true, ..child });

@@ -42,7 +42,8 @@ impl World {
                 let (eval, enforce_index) =
                     (self.eval(job, Trigger::JobScaling).into(), Some(job.job_modify_index));
                 let (job, group, count) = (key.clone(), group.name.clone(), event.count);
-                let operation = JobOperation::Scale { job, group, count, event, enforce_index, eval };
+                let operation =
+                    JobOperation::Scale { job, group, count, event, enforce_index, eval, origin: None };
                 self.propose(Command::OperateJob { operation });
             }
         }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use controllers::gc::{Ages, Thresholds, candidates};
 use model::alloc::DesiredTransition;
 use model::id::{JobKey, RolloutId};
+use model::job::{Cause, Origin};
 use model::node::Eligibility;
 use model::{
     Allocation, ClientStatus, DrainStrategy, Evaluation, FeatureLevel, Job, JobType, NodeId, Trigger,
@@ -155,7 +156,7 @@ impl World {
         match verb {
             "stop" | "purge" => {
                 self.checker.asked_to_stop(&self.state, &key);
-                self.apply(Command::DeregisterJob { job: key, purge: verb == "purge", eval });
+                self.apply(Command::DeregisterJob { job: key, purge: verb == "purge", eval, origin: None });
             }
             "eval" if !job.launches_children() => {
                 self.checker.asked_to_run(&job.id);
@@ -164,14 +165,21 @@ impl World {
             "revert" => {
                 if let Some(before) = self.state.job_versions(&key).iter().skip(1).find(|before| !before.stop)
                 {
-                    self.register((**before).clone());
+                    self.register(Job { origin: Some(Origin::of(Cause::Revert)), ..(**before).clone() });
                 }
             }
             "scale" if !deploying => {
                 let most = if matches!(job.kind, JobType::System | JobType::Sysbatch) { 1 } else { 4 };
                 let (group, count, event) = ("g".to_owned(), Some(number.min(most)), Default::default());
-                let operation =
-                    JobOperation::Scale { job: key, group, count, event, enforce_index: None, eval };
+                let operation = JobOperation::Scale {
+                    job: key,
+                    group,
+                    count,
+                    event,
+                    enforce_index: None,
+                    eval,
+                    origin: None,
+                };
                 self.checker.asked_to_run(&job.id);
                 self.apply(Command::OperateJob { operation });
             }

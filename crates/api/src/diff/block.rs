@@ -161,7 +161,7 @@ pub(super) static TASK: Block = Block {
 
 static CONSTRAINT: Block = Block { fields: same!["LTarget", "Operand", "RTarget"], ..EMPTY };
 static AFFINITY: Block = Block { fields: same!["LTarget", "Operand", "RTarget", "Weight"], ..EMPTY };
-static DEPENDENCY: Block = Block { fields: same!["Condition", "Job"], ..EMPTY };
+static DEPENDENCY: Block = Block { fields: same!["Condition", "Job"], maps: &["Meta"], ..EMPTY };
 static MULTIREGION: Block = Block {
     objects: child![
         "Strategy" as "Strategy": Comparison::One(&STRATEGY),

@@ -28,6 +28,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("address", Texts, "The address of a server, as `HOST:PORT`."),
     ("alloc_id", Text, "The id of the allocation."),
     ("all", Boolean, "If true, include those of earlier jobs with the same id."),
+    ("attach", Boolean, "If true, refuse a caller who could not read the job and its logs afterwards."),
     (
         "cas",
         Number,
@@ -93,6 +94,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("origin", Text, "`start` or `end`: from where `offset` counts."),
     ("os", Boolean, "If true, include the name of each node's operating system."),
     ("path", Text, "A path in the allocation's directory."),
+    ("origins", Boolean, "If true, say who made each version."),
     ("pending", Boolean, "If true, only count the moves that are under way, and plan none."),
     ("per_page", Number, "The most items in one answer. Without it, the answer has all."),
     ("plain", Boolean, "If true, send the bytes themselves instead of JSON frames."),
@@ -130,6 +132,11 @@ const QUERY: &[(&str, Kind, &str)] = &[
         "`TOPIC` or `TOPIC:KEY`, such as `Job:web`. It may be repeated. Without it, all events are sent.",
     ),
     ("tty", Boolean, "If true, the command gets a terminal."),
+    (
+        "trust_id",
+        Boolean,
+        "If true, register a volume although its controller does not know its external id.",
+    ),
     ("type", Text, "The type to select. The description of the endpoint has the values."),
     ("version", Number, "The version of the job. Required."),
     (

@@ -139,7 +139,12 @@ fn children_do_not_overlap_where_they_must_not() {
     for child in leader.children() {
         let (namespace, id) = ("default".into(), EvalId(Uuid::from_u64_pair(2, leader.state.index())));
         let eval = Box::new(Evaluation { id, namespace, job_id: child.clone(), ..Evaluation::default() });
-        leader.apply(Command::DeregisterJob { job: JobKey::new("default", &child), purge: true, eval });
+        leader.apply(Command::DeregisterJob {
+            job: JobKey::new("default", &child),
+            purge: true,
+            eval,
+            origin: None,
+        });
     }
     leader.run_until(3 * MINUTE);
     assert_eq!(leader.children(), ["p/periodic-180"]);
@@ -157,11 +162,11 @@ fn launches_stop_with_the_job() {
     leader.succeed();
     assert_eq!(leader.run_until(MINUTE + 59 * SECOND), [0; 0]);
     let (job, eval) = (JobKey::new("default", "p"), Box::new(Evaluation::default()));
-    leader.apply(Command::DeregisterJob { job: job.clone(), purge: false, eval: eval.clone() });
+    leader.apply(Command::DeregisterJob { job: job.clone(), purge: false, eval: eval.clone(), origin: None });
     assert_eq!((leader.clocks.count(), leader.state.periodic_launch(&job)), (0, None));
     leader.register(|_| ());
     assert_eq!(leader.run_until(2 * MINUTE), [120]);
-    leader.apply(Command::DeregisterJob { job, purge: true, eval });
+    leader.apply(Command::DeregisterJob { job, purge: true, eval, origin: None });
     assert_eq!(leader.clocks.count(), 0);
 }
 

@@ -66,7 +66,8 @@ impl Scaled {
 
     fn record(&mut self, event: ScalingEvent) {
         let (job, group, count, eval) = (self.job().key(), "g".to_owned(), event.count, self.eval());
-        let operation = JobOperation::Scale { job, group, count, event, enforce_index: None, eval };
+        let operation =
+            JobOperation::Scale { job, group, count, event, enforce_index: None, eval, origin: None };
         self.apply(Command::OperateJob { operation });
     }
 

@@ -26,6 +26,7 @@ pub(crate) fn drop_unset_extensions(object: &mut Object) {
 
 pub(crate) fn dependency(object: &mut Object) {
     default(object, "Condition", json!("healthy"));
+    object.retain(|_, value| !value.is_null());
 }
 
 pub(crate) fn vault(object: &mut Object) {

@@ -36,6 +36,7 @@ pub(crate) const MIGRATE: Schema = Schema {
 
 pub(crate) const DEPENDENCY: Schema = Schema {
     attributes: &[text("condition", "Condition").null()],
+    blocks: &[sub("meta", "Meta", Form::TextMapOrAttribute)],
     labels: &[Label { name: "job", json: "Job" }],
     finish: crate::decode::finish::dependency,
     ..EMPTY

@@ -116,10 +116,26 @@ pub type Answer = Result<Reply, Trouble>;
 pub enum Reply {
     Done,
     Created(ExternalVolume),
-    Expanded { capacity: i64, expand_on_nodes: bool },
-    Attached { publish_context: BTreeMap<String, String> },
-    Volumes { volumes: Vec<ExternalVolume>, next_token: String },
-    Snapshots { snapshots: Vec<Snapshot>, next_token: String },
+    Expanded {
+        capacity: i64,
+        expand_on_nodes: bool,
+    },
+    Attached {
+        publish_context: BTreeMap<String, String>,
+    },
+    Volumes {
+        volumes: Vec<ExternalVolume>,
+        next_token: String,
+    },
+    Snapshots {
+        snapshots: Vec<Snapshot>,
+        next_token: String,
+    },
+    /// The controller confirms nothing about a volume. With `is_unknown`, it does not know the volume's id.
+    Unconfirmed {
+        why: String,
+        is_unknown: bool,
+    },
 }
 
 /// A volume as the plugin describes it.

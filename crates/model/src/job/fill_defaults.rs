@@ -37,6 +37,7 @@ impl Job {
         }
         let of_groups = self.task_groups.iter_mut().flat_map(|group| &mut group.depends_on);
         for dependency in self.depends_on.iter_mut().chain(of_groups) {
+            dependency.meta.take_if(|meta| meta.is_empty());
             if dependency.condition == DependencyCondition::Unset {
                 dependency.condition = DependencyCondition::Healthy;
             }

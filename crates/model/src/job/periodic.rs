@@ -113,6 +113,7 @@ impl Job {
             version: 0,
             only_counts: false,
             has_failed: false,
+            origin: None,
             version_tag: None,
             multiregion: None,
             rollout_id: RolloutId::NIL,

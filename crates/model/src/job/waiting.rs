@@ -1,9 +1,11 @@
 //! What a version of a job waits for before it runs: other jobs, or a place in its parent's queue.
 
+use std::fmt;
+
 use serde::{Deserialize, Serialize};
 
 use super::{DependencyCondition, Job, TaskGroup};
-use crate::wire::wire;
+use crate::wire::{Dict, wire};
 
 wire! {
     /// Another job of the namespace that first placements and new versions wait for. Replacements never wait. Nomad
@@ -14,6 +16,29 @@ wire! {
         "Condition" condition: DependencyCondition,
         /// The id of the other job. It need not exist yet.
         "Job" job: String,
+        /// Values that the other job's own `meta` must have, such as the number of a release. Until it has them, the
+        /// condition does not hold.
+        "Meta" meta: Option<Dict> = empty,
+    }
+}
+
+impl Dependency {
+    /// The keys and values that the other job's `meta` must have.
+    pub fn wanted_meta(&self) -> impl Iterator<Item = (&String, &String)> {
+        self.meta.iter().flat_map(|meta| &meta.0)
+    }
+
+    /// The condition with the values of `meta`, as in `complete with release = "2"`.
+    pub fn wanted(&self) -> String {
+        let pairs: Vec<_> = self.wanted_meta().map(|(key, value)| format!("{key} = {value:?}")).collect();
+        let with = if pairs.is_empty() { "" } else { " with " };
+        format!("{}{with}{}", self.condition, pairs.join(", "))
+    }
+}
+
+impl fmt::Display for Dependency {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "job \"{}\" is {}", self.job, self.wanted())
     }
 }
 
@@ -49,6 +74,11 @@ impl Job {
     /// How many children of a parameterized job may run at once; `None` without a limit.
     pub fn max_running(&self) -> Option<usize> {
         usize::try_from(self.parameterized_job.as_ref()?.max_running?).ok().filter(|most| *most > 0)
+    }
+
+    /// True if a dependency asks for `meta`, which needs [`crate::FeatureLevel::RELEASE_0_3`].
+    pub fn depends_on_meta(&self) -> bool {
+        self.dependencies().any(|own| own.meta.is_some())
     }
 
     /// True if the job needs [`crate::FeatureLevel::PACING`].

@@ -49,6 +49,7 @@ pub fn dependencies(state: &State, job: &Job, hold: &Hold) -> Vec<Notice> {
         };
         let (needs_attention, why) = match state.unmet(&job.namespace, dependency) {
             Some(Unmet::Missing) => (true, " That job does not exist yet."),
+            Some(Unmet::OtherMeta) => (true, " That job has not been registered with this meta yet."),
             Some(Unmet::Stopped) => (true, " That job is stopped."),
             Some(Unmet::Launcher) => (true, " That job only launches others, so it never will be."),
             Some(Unmet::Endless) => (true, " That job is no batch job, so it never will be."),
@@ -58,8 +59,8 @@ pub fn dependencies(state: &State, job: &Job, hold: &Hold) -> Vec<Notice> {
             Some(Unmet::Held) => (false, " That job is waiting itself."),
             Some(Unmet::UnderWay) | None => (false, ""),
         };
-        let Dependency { job, condition } = dependency;
-        notice(needs_attention, format!("{who} waits until job \"{job}\" is {condition}.{why}"))
+
+        notice(needs_attention, format!("{who} waits until {dependency}.{why}"))
     };
     hold.awaited.iter().take(TOLD_MAX).map(explain).collect()
 }

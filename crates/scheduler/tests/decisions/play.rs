@@ -99,7 +99,12 @@ impl Play {
     fn stop(&mut self, id: &str) {
         let key = JobKey::new("default", id);
         let eval = self.eval_of(&key, Trigger::JobDeregister);
-        self.cluster.apply(Command::DeregisterJob { job: key, purge: false, eval: Box::new(eval) });
+        self.cluster.apply(Command::DeregisterJob {
+            job: key,
+            purge: false,
+            eval: Box::new(eval),
+            origin: None,
+        });
     }
 
     pub(crate) fn eval_of(&mut self, key: &JobKey, triggered_by: Trigger) -> Evaluation {

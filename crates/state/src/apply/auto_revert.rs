@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use model::deployment::Rollback;
 use model::id::RolloutId;
+use model::job::{Cause, Origin};
 use model::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment, Job};
 
 use crate::Rule;
@@ -41,7 +42,8 @@ impl Tx<'_> {
         self.change_deployment_status(&DeploymentStatusUpdate { id: deployment.id, status, description });
         let job = target?;
         let current = self.state.job(&job.key()).cloned();
-        let reverted = Job { rollout_id: RolloutId::NIL, hold: None, ..(*job).clone() };
+        let origin = self.kept_origin(Some(Origin::of(Cause::AutoRevert)));
+        let reverted = Job { origin, rollout_id: RolloutId::NIL, hold: None, ..(*job).clone() };
         self.write_registration(reverted, current.as_deref(), false, Seed(deployment.id.0));
         let source = self.state.job_submission(&job.key(), job.version).cloned();
         if let Some(source) = source.filter(|_| self.has_rule(Rule::VersionsBorrowNothing)) {

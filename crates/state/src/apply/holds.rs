@@ -41,9 +41,8 @@ impl Tx<'_> {
         let mut wanted =
             self.state.allocs_of_job(&key).filter(|own| !own.terminal() || own.awaits_rescheduling());
         let group = &wanted.find(|alloc| is_removed(&alloc.task_group))?.task_group;
-        let Dependency { job, condition } = awaited;
         let fault = format!(
-            "this version removes the running group \"{group}\", and would wait until job \"{job}\" is {condition}: \
+            "this version removes the running group \"{group}\", and would wait until {awaited}: \
              register it after that, or scale the group to 0 first"
         );
         Some(Refusal::Forbidden { faults: vec![fault] })
@@ -84,15 +83,18 @@ impl Tx<'_> {
             };
             if self
                 .state
-                .unmet(key.namespace(), &Dependency { job: key.id().to_owned(), condition })
+                .unmet(key.namespace(), &Dependency { job: key.id().to_owned(), condition, meta: None })
                 .is_some()
             {
                 continue;
             }
             for waiter in waiting.clone() {
                 let Some(job) = self.state.job(&waiter) else { continue };
-                let (job, hold) = (Job::clone(job), self.state.dependency_hold(job, job.hold.as_deref()));
-                self.loosen(job, hold);
+                let hold = self.state.dependency_hold(job, job.hold.as_deref());
+                // It may wait for a version with other `meta`.
+                if !job.depends_on_meta() || hold.as_ref() != job.hold.as_deref() {
+                    self.loosen(Job::clone(job), hold);
+                }
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use model::id::{EvalId, JobKey, RolloutId};
 use model::injected_faults::{self, Bug};
-use model::job::{JobSubmission, ScalingPolicy};
+use model::job::{JobSubmission, Origin, ScalingPolicy};
 use model::{EvalStatus, Evaluation, Job, JobStatus};
 
 use crate::Rule;
@@ -23,6 +23,7 @@ impl Tx<'_> {
         preserve_counts: bool,
         submission: Option<&JobSubmission>,
     ) -> Outcome {
+        let job = Job { origin: self.kept_origin(job.origin), ..job };
         let key = job.key();
         let existing = self.state.job(&key).cloned();
         if !self.state.has_namespace(&job.namespace) {
@@ -130,7 +131,8 @@ impl Tx<'_> {
         job.status = existing.status;
         // Every region takes part in a rollout, even one whose copy stays the same.
         let is_rollout = !job.rollout_id.is_nil() && job.rollout_id != existing.rollout_id;
-        if !is_rollout && job.same_specification(existing) {
+        let ends_wait = job.is_revert() && job.hold != existing.hold;
+        if !is_rollout && !ends_wait && job.same_specification(existing) {
             // An unchanged specification is re-evaluated without creating a version.
             return existing.job_modify_index;
         }
@@ -154,7 +156,13 @@ impl Tx<'_> {
         });
     }
 
-    pub(super) fn deregister_job(&mut self, key: &JobKey, purge: bool, eval: &Evaluation) -> Outcome {
+    pub(super) fn deregister_job(
+        &mut self,
+        key: &JobKey,
+        purge: bool,
+        eval: &Evaluation,
+        origin: Option<Box<Origin>>,
+    ) -> Outcome {
         let Some(job) = self.state.job(key).cloned() else {
             return Outcome::Refused(Refusal::UnknownJob);
         };
@@ -164,6 +172,7 @@ impl Tx<'_> {
             let mut stopped = Job {
                 stop: true,
                 hold: None,
+                origin: self.kept_origin(origin),
                 stable: false,
                 only_counts: false,
                 has_failed: false,

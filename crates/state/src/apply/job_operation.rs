@@ -2,8 +2,8 @@
 
 use model::Evaluation;
 use model::id::{EvalId, JobKey, RolloutId};
-use model::job::VersionTag;
 use model::job::scaling::{SCALING_EVENTS_MAX, ScalingEvent};
+use model::job::{Origin, VersionTag};
 use model::{Job, JobStatus};
 
 use super::Tx;
@@ -21,8 +21,9 @@ impl Tx<'_> {
             }
             JobOperation::Untag { job, name } => self.untag_version(job, name),
             JobOperation::SetStability { job, version, stable } => self.set_stability(job, *version, *stable),
-            JobOperation::Scale { job, group, count, event, enforce_index, eval } => {
-                self.scale_job(job, group, *count, event, *enforce_index, eval)
+            JobOperation::Scale { job, group, count, event, enforce_index, eval, origin } => {
+                let event = ScalingEvent { count: *count, ..event.clone() };
+                self.scale_job(job, group, event, *enforce_index, eval, origin.clone())
             }
             JobOperation::LaunchPeriodic { tenure, job, launch_ns, eval_id } => {
                 self.launch_periodic(*tenure, job, *launch_ns, *eval_id)
@@ -107,25 +108,20 @@ impl Tx<'_> {
         &mut self,
         key: &JobKey,
         group: &str,
-        count: Option<i64>,
-        event: &ScalingEvent,
+        event: ScalingEvent,
         enforce_index: Option<u64>,
         eval: &Evaluation,
+        origin: Option<Box<Origin>>,
     ) -> Result<Outcome, Refusal> {
         let job = self.state.job(key).cloned().ok_or(Refusal::UnknownJob)?;
         if let Some(refusal) = super::job::enforce(enforce_index, Some(&job)) {
             return Err(refusal);
         }
         let previous_count = job.group(group).map_or(0, |group| group.count);
-        let mut event = ScalingEvent {
-            previous_count,
-            count,
-            time_ns: self.now_ns,
-            create_index: self.index,
-            ..event.clone()
-        };
+        let mut event =
+            ScalingEvent { previous_count, time_ns: self.now_ns, create_index: self.index, ..event };
         let mut eval_id = EvalId::NIL;
-        if let Some(count) = count {
+        if let Some(count) = event.count {
             let hold = self.queue_hold(&job, Some(&job)).map(Box::new).or_else(|| job.hold.clone());
             let mut job = Job {
                 version: job.version + 1,
@@ -138,6 +134,7 @@ impl Tx<'_> {
                 modify_index: self.index,
                 job_modify_index: self.index,
                 hold,
+                origin: self.kept_origin(origin),
                 ..(*job).clone()
             };
             if let Some(group) = job.task_groups.iter_mut().find(|own| own.name == group) {

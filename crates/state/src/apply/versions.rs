@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::id::JobKey;
-use model::job::{JobSubmission, VersionTag};
+use model::job::{JobSubmission, Origin, VersionTag};
 use model::{Deployment, Job};
 
 use super::Tx;
@@ -53,6 +53,11 @@ impl Tx<'_> {
     /// The tag of a version that is made from `job`.
     pub(super) fn kept_tag(&self, job: &Job) -> Option<VersionTag> {
         job.version_tag.clone().filter(|_| !self.has_rule(Rule::VersionsBorrowNothing))
+    }
+
+    /// The origin that a new version stores.
+    pub(super) fn kept_origin(&self, origin: Option<Box<Origin>>) -> Option<Box<Origin>> {
+        origin.filter(|_| self.has_rule(Rule::VersionsKnowTheirOrigin))
     }
 
     /// Removes the versions that have left the job's history.

@@ -5,6 +5,7 @@
 
 use model::Evaluation;
 use model::id::{EvalId, JobKey};
+use model::job::Origin;
 use model::job::scaling::ScalingEvent;
 use serde::{Deserialize, Serialize};
 
@@ -33,6 +34,9 @@ pub enum JobOperation {
         enforce_index: Option<u64>,
         /// Created if there is a new count.
         eval: Box<Evaluation>,
+        /// Who asks for the new version.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        origin: Option<Box<Origin>>,
     },
     /// Launches a periodic job's child and records the time atomically, so a leader change cannot lose or repeat a
     /// launch.

@@ -12,6 +12,7 @@ impl Command {
         match self {
             Command::OperateJob { operation } => operation.needs_level(),
             Command::Operate { operation } => operation.needs_level(),
+            Command::RegisterJob { job, .. } if job.depends_on_meta() => FeatureLevel::RELEASE_0_3,
             Command::RegisterJob { job, .. } if job.is_paced() => FeatureLevel::PACING,
             Command::RegisterJob { job, .. } if job.runs_csi_plugin() => FeatureLevel::STORAGE,
             Command::RegisterJob { job, .. } if job.multiregion.is_some() => FeatureLevel::REGIONS,

@@ -15,6 +15,8 @@ use super::State;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unmet {
     Missing,
+    /// Its present version lacks a value of `meta` that the dependency asks for.
+    OtherMeta,
     Stopped,
     /// The job only launches children.
     Launcher,
@@ -40,6 +42,9 @@ impl State {
         let is_dead = job.reported_status() == JobStatus::Dead;
         let deployment = self.latest_deployment(&key).filter(|own| own.is_of(job)).map(|own| own.status);
         Some(match () {
+            () if dependency.wanted_meta().any(|(key, value)| job.meta.get(key) != Some(value)) => {
+                Unmet::OtherMeta
+            }
             () if job.stop => Unmet::Stopped,
             () if job.launches_children() => Unmet::Launcher,
             () if to_end && !matches!(job.kind, JobType::Batch | JobType::Sysbatch) => Unmet::Endless,
@@ -94,7 +99,7 @@ impl State {
     /// What a version waits for in other jobs. Given what it waited for `before`, it gains no group, and work that was
     /// seen complete stays so.
     pub fn dependency_hold(&self, job: &Job, before: Option<&Hold>) -> Option<Hold> {
-        job.dependencies().next().filter(|_| !job.stop && !job.launches_children())?;
+        job.dependencies().next().filter(|_| !job.stop && !job.launches_children() && !job.is_revert())?;
         let (mut hold, mut known) = (Hold::default(), BTreeMap::new());
         let was_complete = |own: &Dependency| {
             own.condition == DependencyCondition::Complete
@@ -103,7 +108,7 @@ impl State {
         for group in job.task_groups.iter().filter(|group| before.is_none() || job.holds(group)) {
             let mut waits = false;
             for own in job.depends_on.iter().chain(&group.depends_on) {
-                waits |= *known.entry((&own.job, &own.condition)).or_insert_with(|| {
+                waits |= *known.entry((&own.job, &own.condition, own.meta.as_deref())).or_insert_with(|| {
                     let waits = !was_complete(own) && self.unmet(&job.namespace, own).is_some();
                     hold.awaited.extend(waits.then(|| own.clone()));
                     waits

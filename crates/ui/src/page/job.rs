@@ -185,8 +185,8 @@ fn details(cx: &Context, job: &Job) -> Markup {
 /// Each job that exists is a link.
 pub(crate) fn dependencies(cx: &Context, job: &Job, all: &[Dependency]) -> Markup {
     html! {
-        @for (at, Dependency { job: id, condition }) in all.iter().enumerate() {
-            @let (key, text) = (JobKey::new(&job.namespace, id), format!("{id} ({condition})"));
+        @for (at, own) in all.iter().enumerate() {
+            @let (key, text) = (JobKey::new(&job.namespace, &own.job), format!("{} ({})", own.job, own.wanted()));
             @if at > 0 { ", " }
             @if cx.state.job(&key).is_some() { (link(&text, &url::job(&key))) } @else { (text) }
         }

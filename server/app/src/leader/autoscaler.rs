@@ -152,7 +152,7 @@ async fn write(app: &App, job: &Job, group: &str, event: ScalingEvent) -> Result
     };
     request.error.0 = error;
     request.target.insert("Group".to_owned(), group.to_owned());
-    app.jobs().scale_job(&Caller::UNCHECKED, job.key(), request).await?;
+    app.jobs().scale_job(&Caller::UNCHECKED, model::job::Cause::Autoscale, job.key(), request).await?;
     let (namespace, job) = (&job.namespace, &job.id);
     if let Some(count) = count {
         app.metrics.counter("nomad.autoscaling.changes", &[]).add(1);

@@ -106,7 +106,8 @@ pub(crate) async fn scale(app: &HttpApp, request: &Request, id: &str) -> Result<
     let body: ScaleRequest = api::json::from_slice(&request.body)?;
     check_scaling_request(&body).map_err(ApiError::BadRequest)?;
     app.access().accepts_jobs_from(&request.caller)?;
-    let written = app.jobs().scale_job(&request.caller, key_of(request, id), body).await?;
+    let written =
+        app.jobs().scale_job(&request.caller, model::job::Cause::Scale, key_of(request, id), body).await?;
     let body = RegisterResponse { known_leader: true, ..register_response(&written) };
     Ok(answer(request, &body, written.index))
 }
@@ -117,7 +118,10 @@ pub(crate) async fn dispatch(app: &HttpApp, request: &Request, id: &str) -> Resu
         same_job(&body.job_id, id)?;
     }
     app.access().accepts_jobs_from(&request.caller)?;
-    launched(request, app.jobs().dispatch_job(&key_of(request, id), body, token(request)).await?)
+    launched(
+        request,
+        app.jobs().dispatch_job(&request.caller, &key_of(request, id), body, token(request)).await?,
+    )
 }
 
 /// The body is the payload itself.
@@ -128,7 +132,10 @@ pub(crate) async fn dispatch_payload(
 ) -> Result<Response, ApiError> {
     let body = DispatchRequest { payload: request.body.to_vec().into(), ..DispatchRequest::default() };
     app.access().accepts_jobs_from(&request.caller)?;
-    launched(request, app.jobs().dispatch_job(&key_of(request, id), body, token(request)).await?)
+    launched(
+        request,
+        app.jobs().dispatch_job(&request.caller, &key_of(request, id), body, token(request)).await?,
+    )
 }
 
 fn token(request: &Request) -> &str {
@@ -142,6 +149,7 @@ fn launched(request: &Request, child: ChildJob) -> Result<Response, ApiError> {
         eval_create_index: if child.eval_id.is_nil() { 0 } else { child.index },
         job_create_index: child.create_index,
         index: child.index,
+        warnings: String::new(),
     };
     Ok(answer(request, &body, child.index))
 }
@@ -152,6 +160,7 @@ pub(crate) async fn force_periodic(app: &HttpApp, request: &Request, id: &str) -
         eval_id: child.eval_id.text(),
         eval_create_index: if child.eval_id.is_nil() { 0 } else { child.index },
         index: child.index,
+        warnings: String::new(),
     };
     Ok(answer(request, &body, child.index))
 }

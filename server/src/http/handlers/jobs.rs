@@ -167,11 +167,12 @@ pub(crate) async fn deregister(
         app.skip_shutdown_delays(&key).await?;
     }
     if !earlier.is_empty() && purge {
-        app.jobs().deregister_job(key.clone(), false, eval_priority).await?;
+        app.jobs().deregister_job(&request.caller, key.clone(), false, eval_priority).await?;
         failures.extend(app.stop_in(&earlier, request).await);
     }
     // The purge comes last, because a second attempt finds the other regions in this region's copy.
-    let written = app.jobs().deregister_job(key, purge && failures.is_empty(), eval_priority).await?;
+    let written =
+        app.jobs().deregister_job(&request.caller, key, purge && failures.is_empty(), eval_priority).await?;
     if !purge {
         failures.extend(app.stop_in(&earlier, request).await);
     }

@@ -19,7 +19,8 @@ pub(super) struct Ledger {
 impl Checker {
     pub(crate) fn after_registration(&mut self, state: &State, job: &Job) {
         self.holds.has_queues |= job.max_running().is_some();
-        let unmet = job.dependencies().filter(|dependency| !may_count_as_met(state, dependency));
+        let unmet =
+            job.dependencies().filter(|dependency| !job.is_revert() && !may_count_as_met(state, dependency));
         self.holds.unmet.insert(job.id.clone(), unmet.cloned().collect());
     }
 

@@ -31,9 +31,12 @@ impl Job {
 
 impl Dependency {
     fn fault(&self) -> Option<String> {
-        let Dependency { job, condition } = self;
+        let Dependency { job, condition, .. } = self;
         if job.is_empty() || job.len() > NAME_MAX || job.contains([' ', '\0']) {
             return Some(format!("depends_on needs the id of a job, and {job:.64?} is none"));
+        }
+        if self.wanted_meta().count() > DEPENDENCIES_MAX {
+            return Some(format!("depends_on \"{job}\": meta may have {DEPENDENCIES_MAX} keys at most"));
         }
         let known = matches!(condition, DependencyCondition::Healthy | DependencyCondition::Complete);
         (!known).then(|| {

@@ -52,6 +52,7 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
             .chain(volumes)
             .chain(drains)
             .collect(),
+        ..JobExplanation::default()
     }
 }
 
