@@ -9,6 +9,7 @@ mod client;
 mod data_dir;
 mod discovery;
 mod error;
+mod expiry;
 mod leftovers;
 mod listeners;
 mod memory;
@@ -85,6 +86,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     let process = Arc::new(runtime::metrics::Process::started());
     Metrics::global().configure(telemetry::settings(config));
     Metrics::global().register(&process);
+    runtime::task::spawn(vital("certificates", expiry::announce(transport.clone())));
     let shutdown = Shutdown::new();
     shutdown.end_on_signals().map_err(AgentError::Signals)?;
     let running = Running::start(&settings, transport).await;

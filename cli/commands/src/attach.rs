@@ -22,6 +22,9 @@ const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_m
 /// How long the servers may be away, as during an election, before the command gives up.
 const PATIENCE: Duration = Duration::from_secs(300);
 
+/// The parameter with which the servers start no job that the token could not follow.
+pub(crate) const CHECK_RIGHTS: (&str, &str) = ("attach", "true");
+
 /// Why a job cannot be followed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Refusal {
@@ -74,6 +77,13 @@ pub(crate) async fn follow(
         if ended {
             readers.finish().await;
             return outcome::of(&run, id, verbose).map(|()| 0);
+        }
+        if run.waits_in_vain() {
+            readers.finish().await;
+            return Err(Failure::new(format!(
+                "Job {id:?} cannot go on because of a job that it depends on. It stays registered, and runs when that is mended; to cancel it, use: drover job stop {}",
+                crate::output::visible(id)
+            )));
         }
         readers.during(sleep(pause)).await;
         pause = (pause * 2).min(PAUSE.1);

@@ -31,6 +31,12 @@ pub async fn failures(client: &ApiClient, job_id: &str, version: u64) -> Vec<Fai
     all.filter(|failure| failure.job_version == version).collect()
 }
 
+/// The sentences of one kind of notice about a job.
+pub async fn notices(client: &ApiClient, job_id: &str, kind: &str) -> Vec<String> {
+    let all = explanation(client, job_id).await.notices.into_iter();
+    all.filter(|own| own.kind == kind).map(|own| crate::output::visible(&own.text).into_owned()).collect()
+}
+
 async fn explanation(client: &ApiClient, job_id: &str) -> JobExplanation {
     let answer = client.get_typed(&format!("/v1/job/{}/explain", path_segment(job_id)), &[]).await;
     answer.map(|(job, _)| job).unwrap_or_default()

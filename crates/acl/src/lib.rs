@@ -6,6 +6,7 @@
 mod capability;
 mod error;
 mod policy;
+mod right;
 mod rights;
 mod scope;
 #[cfg(test)]
@@ -14,5 +15,6 @@ mod tests;
 pub use capability::Capability;
 pub use error::PolicyError;
 pub use policy::{Block, Policy};
+pub use right::Right;
 pub use rights::{Rights, Workload};
 pub use scope::Scope;

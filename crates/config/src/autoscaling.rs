@@ -1,5 +1,7 @@
 //! The `server.autoscaling` block.
 
+use std::collections::BTreeMap;
+
 use super::ValidateError;
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -9,9 +11,17 @@ use serde::{Deserialize, Serialize, Serializer};
 pub struct Autoscaling {
     /// Whether the leader acts on the `scaling` policies of groups. Leave it off while an external autoscaler runs.
     pub enabled: bool,
-    /// The URL of the Prometheus that checks with `source = "prometheus"` ask. It may hold a user and a password.
+    /// The URL of the Prometheus that checks with `source = "prometheus"` ask. It may hold a user and a password,
+    /// percent-encoded.
     #[serde(serialize_with = "without_password")]
     pub prometheus_address: String,
+    /// Headers for each query, such as `Authorization` with a bearer token, or `X-Scope-OrgID`.
+    #[serde(serialize_with = "without_values")]
+    pub prometheus_headers: BTreeMap<String, String>,
+    /// A file with the authorities of that Prometheus. Without it, the host's are trusted.
+    pub prometheus_ca_file: String,
+    /// Whether any certificate of that Prometheus is accepted.
+    pub prometheus_skip_verify: bool,
 }
 
 impl Autoscaling {
@@ -20,6 +30,14 @@ impl Autoscaling {
     }
 
     pub(super) fn validate(&self, faults: &mut Vec<ValidateError>) {
+        for (name, value) in &self.prometheus_headers {
+            let is_name = !name.is_empty()
+                && name.bytes().all(|one| one.is_ascii_alphanumeric() || b"-_.".contains(&one));
+            if !is_name || !value.bytes().all(|one| one == b' ' || one.is_ascii_graphic()) {
+                let problem = format!("has {name:?}, whose name or value cannot be sent in a header");
+                faults.push(ValidateError::Range { key: "server.autoscaling.prometheus_headers", problem });
+            }
+        }
         let address = &self.prometheus_address;
         let rest = address.strip_prefix("http://").or_else(|| address.strip_prefix("https://"));
         let is_url = rest.is_some_and(|rest| !rest.is_empty() && !rest.contains([' ', '?', '#']));
@@ -28,6 +46,10 @@ impl Autoscaling {
             faults.push(ValidateError::Range { key: "server.autoscaling.prometheus_address", problem });
         }
     }
+}
+
+fn without_values<S: Serializer>(headers: &BTreeMap<String, String>, to: S) -> Result<S::Ok, S::Error> {
+    to.collect_map(headers.keys().map(|name| (name, "<redacted>")))
 }
 
 fn without_password<S: Serializer>(address: &str, to: S) -> Result<S::Ok, S::Error> {

@@ -5,8 +5,11 @@ mod current;
 mod drivers;
 mod failure;
 mod funnel;
+mod health;
+mod holds;
 mod nearest;
 mod next_attempt;
+mod notice;
 mod outcome;
 mod paced;
 mod volumes;
@@ -28,12 +31,15 @@ use crate::stack::{PlacementHints, Stack};
 use funnel::Funnel;
 use nearest::nearest;
 
-pub use current::{current, is_broken, is_restarting, runs_everywhere, sort_living_first};
+pub use current::{current, is_broken, is_restarting, runs_everywhere, sort_living_first, worst};
 pub use drivers::missing_drivers;
 pub use failure::{Failure, failures};
+pub use health::{Health, failed_placement, node_state, stalls};
+pub use holds::{dependencies, holds};
 pub use next_attempt::{NextAttempt, NoAttempt};
-pub use outcome::{failed_deployment, failed_evaluation, halted};
-pub use paced::{Notice, dependencies, paced};
+pub use notice::{Notice, Outlook, notices};
+pub use outcome::{Progress, failed_deployment, failed_evaluation, halted, progress};
+pub use paced::{may_stall, paced};
 pub use volumes::volume_waits;
 pub use waiting::{awaits_promotion, deployment_wait, drain_waits};
 
@@ -151,6 +157,11 @@ fn served_nodes(state: &State, job: &Job, group: &TaskGroup) -> BTreeSet<NodeId>
         own.task_group == group.name && (!own.terminal() || batch(job) && is_done)
     };
     state.allocs_of_job(&job.key()).filter(|own| everywhere && serves(own)).map(|own| own.node_id).inserted()
+}
+
+/// The quota and its limits, if they allow no further allocation of the group on any node.
+pub(crate) fn quota_against(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
+    quota_rule(state, job, group, &Assigned::default())
 }
 
 /// The limits that one more allocation would exceed, if any.

@@ -82,6 +82,7 @@ fn obstacle(state: &State, job: &Job, group: &TaskGroup) -> Option<&'static str>
         < group.count.unsigned_abs() as usize;
     let has_data =
         group.volumes.values().any(|own| own.kind == model::csi::KIND || !own.read_only || own.per_alloc);
+    let surges = group.asks_for_surge() && group.surge_warning().is_none();
     Some(match () {
         () if has_data => "it has a volume that is writable or of a CSI plugin",
         () if group.ephemeral_disk.sticky && !group.ephemeral_disk.migrate => "its disk is sticky",
@@ -100,6 +101,9 @@ fn obstacle(state: &State, job: &Job, group: &TaskGroup) -> Option<&'static str>
         }
         // The replacements would change what is best, and an empty place uses up `max_parallel`.
         () if is_short => "some of its allocations are missing",
+        () if surges && crate::explain::quota_against(state, job, group).is_some() => {
+            "its quota has no room for the extra allocation of a surge"
+        }
         () => return None,
     })
 }

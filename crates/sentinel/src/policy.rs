@@ -4,12 +4,13 @@ use gotext::budget;
 
 use crate::error::SyntaxError;
 use crate::failure::Failure;
+use crate::import::Import;
 use crate::limits::BUDGET;
 use crate::machine::Machine;
 use crate::parser;
 use crate::patterns::Patterns;
 use crate::subject::Subject;
-use crate::syntax::Program;
+use crate::syntax::{Action, Program};
 
 /// A policy that is ready to be evaluated, by any number of threads at once.
 #[derive(Debug)]
@@ -36,6 +37,11 @@ impl Policy {
     /// Whether the policy has this name in it. If not, a subject needs no value of that name.
     pub fn mentions(&self, name: &str) -> bool {
         self.program.names.iter().any(|known| &*known.text == name)
+    }
+
+    /// True if the policy imports `time`, under whatever name.
+    pub fn reads_time(&self) -> bool {
+        self.program.statements.iter().any(|one| matches!(one.action, Action::Import(_, Import::Time)))
     }
 
     /// Judges a subject, and leaves it as it was. `now_ns` is `time.now`, in nanoseconds since 1970.

@@ -82,6 +82,12 @@ impl Transport {
         self.current().credentials(port).is_some()
     }
 
+    /// When the certificates that are in use end. `None` without TLS.
+    pub fn expiry(&self) -> Option<crate::Expiry> {
+        let loaded = self.current();
+        Some(loaded.rpc.as_ref().or(loaded.http.as_ref())?.expiry)
+    }
+
     /// Why others would refuse this agent's certificate in `role`, if they would.
     pub fn own_fault(&self, role: Role) -> Option<String> {
         let loaded = self.current();

@@ -16,7 +16,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use crate::settings::{Settings, TlsError, about};
 use crate::verifier::{Check, Verifier, is_current};
-use crate::{Port, Role, Target, pem};
+use crate::{Expiry, Port, Role, Target, pem};
 
 pub(crate) struct Credentials {
     pub(crate) acceptor: TlsAcceptor,
@@ -27,6 +27,7 @@ pub(crate) struct Credentials {
     server_name: ServerName<'static>,
     /// Whether connections without TLS are allowed too.
     pub(crate) is_optional: bool,
+    pub(crate) expiry: Expiry,
     chain: Vec<CertificateDer<'static>>,
     callers: Arc<dyn ClientCertVerifier>,
     servers: Arc<Verifier>,
@@ -86,6 +87,7 @@ impl Credentials {
             connector: Arc::new(connecting).into(),
             server_name: Role::Server.name_in(&settings.region).try_into().map_err(about("region"))?,
             is_optional: is_rpc && settings.rpc_upgrade_mode,
+            expiry: Expiry::of(&chain, &pem::certificates(&settings.ca_file).unwrap_or_default()),
             chain,
             callers,
             servers,

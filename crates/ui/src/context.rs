@@ -13,6 +13,9 @@ use uuid::Uuid;
 use crate::overview::{JobAllocs, JobRow, NodeRow};
 use crate::{Answers, Call, Need, Overview, Regions, Rights, Session, Url, shell::Preferences};
 
+/// Precedes the missing right in the reason of a refusal.
+pub(crate) const LACKS: &str = "Permission denied: this needs ";
+
 /// Evaluates the URL's `filter` expression for a job, or says why it cannot.
 pub type JobFilter<'a> = &'a dyn Fn(&Arc<Job>) -> Result<bool, String>;
 
@@ -33,6 +36,8 @@ pub struct Context<'a> {
     pub server_warnings: &'a [String],
     /// Says what the autoscaler does about a job's groups.
     pub autoscaler_status: &'a dyn Fn(&Job) -> Vec<String>,
+    /// Hears of the right for whose lack a signed-in viewer gets no page.
+    pub log_refusal: &'a dyn Fn(&str),
     pub regions: &'a Regions,
     pub preferences: Preferences,
     pub answers: &'a Answers,
@@ -78,7 +83,11 @@ impl<'a> Context<'a> {
     }
 
     pub(crate) fn require(&self, need: Need<'_>) -> Result<(), Interrupt> {
-        if self.rights.allows(need) { Ok(()) } else { Err(Interrupt::denied()) }
+        if self.rights.allows(need) {
+            Ok(())
+        } else {
+            Err(Interrupt::Refused(403, format!("{LACKS}{}", need.right())))
+        }
     }
 
     /// The namespaces that the viewer may know of.
@@ -89,7 +98,12 @@ impl<'a> Context<'a> {
 
     /// Refuses a list across namespaces to a viewer who has no right in any.
     pub(crate) fn require_a_namespace(&self) -> Result<(), Interrupt> {
-        if self.namespaces().is_empty() { self.require(Need::Management) } else { Ok(()) }
+        if self.namespaces().is_empty() {
+            self.require(Need::Management)
+                .map_err(|_| Interrupt::Refused(403, format!("{LACKS}a capability in a namespace")))
+        } else {
+            Ok(())
+        }
     }
 
     /// The decoded answer to a call.

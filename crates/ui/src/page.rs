@@ -130,6 +130,7 @@ pub(crate) fn refusal(cx: &Context, status: u16, reason: &str) -> Page {
     let (title, reason) = match (status, cx.rights.session) {
         (403, Session::Anonymous | Session::Expired) => return settings::sign_in(cx),
         (403, Session::SignedIn) => {
+            reason.strip_prefix(crate::context::LACKS).into_iter().for_each(cx.log_refusal);
             ("Permission denied", "The policies of your token do not allow this page.")
         }
         (403, Session::Unconfirmed) => {

@@ -1,6 +1,6 @@
 //! What the viewer may see and do. Pages ask before they show anything from the snapshot.
 
-use acl::{Capability, Scope};
+use acl::{Capability, Right, Scope};
 
 /// A right, as the `/v1` route with the same data requires it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,19 +42,24 @@ pub struct Rights {
 
 impl Rights {
     pub(crate) fn allows(&self, need: Need<'_>) -> bool {
-        let granted = &self.granted;
-        match need {
-            Need::In(namespace, any_of) => granted.namespace(namespace, any_of),
-            Need::Namespace(name) => granted.anything_in(Scope::Namespace, name),
-            Need::Variable(namespace, path, capability) => granted.variable(namespace, path, capability),
-            Need::NodeRead => granted.cluster(Scope::Node, Capability::Read),
-            Need::NodeWrite => granted.cluster(Scope::Node, Capability::Write),
-            Need::AgentRead => granted.cluster(Scope::Agent, Capability::Read),
-            Need::OperatorRead => granted.cluster(Scope::Operator, Capability::Read),
-            Need::SentinelRead => granted.cluster(Scope::Sentinel, Capability::Read),
-            Need::PluginList => granted.cluster(Scope::Plugin, Capability::List),
-            Need::PluginRead => granted.cluster(Scope::Plugin, Capability::Read),
-            Need::Management => granted.is_management(),
+        self.granted.has(need.right())
+    }
+}
+
+impl<'a> Need<'a> {
+    pub(crate) fn right(self) -> Right<'a> {
+        match self {
+            Need::In(namespace, any_of) => Right::In(namespace, any_of),
+            Need::Namespace(name) => Right::AnyIn(name),
+            Need::Variable(namespace, path, capability) => Right::Variable(namespace, path, capability),
+            Need::NodeRead => Right::Cluster(Scope::Node, Capability::Read),
+            Need::NodeWrite => Right::Cluster(Scope::Node, Capability::Write),
+            Need::AgentRead => Right::Cluster(Scope::Agent, Capability::Read),
+            Need::OperatorRead => Right::Cluster(Scope::Operator, Capability::Read),
+            Need::SentinelRead => Right::Cluster(Scope::Sentinel, Capability::Read),
+            Need::PluginList => Right::Cluster(Scope::Plugin, Capability::List),
+            Need::PluginRead => Right::Cluster(Scope::Plugin, Capability::Read),
+            Need::Management => Right::Management,
         }
     }
 }

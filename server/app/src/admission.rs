@@ -3,7 +3,7 @@
 //! Checks run in Nomad's order, because the first failure determines the response. Rules that need only the job
 //! itself are in `model::job::validate` and are called from here. Sentinel policies come last; see `policies`.
 
-use acl::{Capability, Scope};
+use acl::{Capability, Right, Scope};
 use api::jobs::RegisterRequest;
 use model::job::submission::human_size;
 use model::job::validate::Faults;
@@ -14,7 +14,7 @@ use model::{Job, JobType};
 use super::Jobs;
 use super::jobs::namespace_or_default;
 use super::regions::no_path;
-use crate::access::{Caller, require};
+use crate::access::Caller;
 use crate::error::ApiError;
 use crate::policies::Preserved;
 
@@ -68,6 +68,9 @@ impl Jobs<'_> {
         let mut warnings = [job.warnings(self.oversubscribes()), failed].concat();
         warnings.extend(too_large);
         warnings.extend(self.dependency_warnings(&job));
+        let counted =
+            job.task_groups.iter().filter(|group| !request.preserve_counts && group.has_rolling_templates());
+        warnings.extend(counted.filter_map(|group| self.keeps_the_broken(&job, &group.name, group.count)));
         if job.multiregion.is_none() {
             warnings.extend(self.region_warnings(&job));
         }
@@ -116,6 +119,32 @@ impl Jobs<'_> {
         scheduler::explain::dependencies(&state, job, &hold).into_iter().map(|notice| notice.text).collect()
     }
 
+    /// What a version that has just been written waits for.
+    pub(super) fn hold_warnings(self, key: &model::JobKey) -> Vec<String> {
+        let state = self.app.state();
+        let job = state.job(key).filter(|job| !job.launches_children());
+        job.into_iter()
+            .flat_map(|job| scheduler::explain::holds(&state, job))
+            .map(|notice| notice.text)
+            .collect()
+    }
+
+    /// Says so if this count would stop working allocations and keep one that has stopped a rolling restart.
+    pub(super) fn keeps_the_broken(self, job: &Job, group: &str, count: i64) -> Option<String> {
+        let state = self.app.state();
+        let job = state.job(&job.key())?;
+        let group = job.group(group).filter(|own| count < own.count && own.has_rolling_templates())?;
+        let kept = state
+            .round(job, group)
+            .stopped_by
+            .into_iter()
+            .find(|own| !own.terminal() && own.index() < Some(count.unsigned_abs()))?;
+        Some(format!(
+            "a count of {count} stops working allocations and keeps {}, which has stopped a rolling restart",
+            kept.name
+        ))
+    }
+
     /// Checks a stored job again before a revert, a higher count or a child runs more of it. The rules may have changed
     /// since it was registered.
     pub(super) fn admit_stored(self, job: &Job) -> Result<(), ApiError> {
@@ -135,7 +164,7 @@ impl Jobs<'_> {
             let text = format!("mismatched request namespace in request: \"{asked}\", \"\"");
             return Err(ApiError::Server(text));
         }
-        require(caller.rights.namespace(job.namespace.as_deref().unwrap_or(&asked), &[Capability::ReadJob]))?;
+        caller.require(Right::In(job.namespace.as_deref().unwrap_or(&asked), &[Capability::ReadJob]))?;
         let region_is_empty = job.region.as_deref() == Some("");
         let named = job.namespace.is_some();
         let mut job = match self.app.options.limits.with_priority(job).into_model() {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use api::job_actions::DispatchRequest;
 use model::id::{EvalId, JobKey};
 use model::job::Cause;
+use model::job::warnings::warnings_text;
 use model::{Job, Trigger};
 use sorting::Inserted;
 use state::{Command, JobOperation, Outcome, Refusal};
@@ -98,6 +99,15 @@ impl Jobs<'_> {
         };
         let committed = self.app.propose(Command::OperateJob { operation }).await?;
         launched(id, committed.index, committed.outcome)
+    }
+
+    /// What a child waits for. That tells of other jobs, so a caller who may not read them learns only that it waits.
+    pub fn child_warnings(self, caller: &Caller, child: &JobKey) -> String {
+        let mut warnings = self.hold_warnings(child);
+        if !warnings.is_empty() && !caller.rights.namespace(child.namespace(), &[acl::Capability::ReadJob]) {
+            warnings = vec!["The job waits in a queue or for another job.".to_owned()];
+        }
+        warnings_text(&warnings)
     }
 
     async fn launch(self, child: Job) -> Result<ChildJob, ApiError> {

@@ -14,6 +14,8 @@ pub enum ApiError {
     /// A login was refused.
     Unauthorized(String),
     Forbidden(String),
+    /// The caller lacks a right. A header names it, because the body must stay as Nomad words it.
+    Lacks(String),
     NotFound(String),
     /// Unknown path: 404 with an empty body.
     NoRoute,
@@ -64,6 +66,10 @@ impl ApiError {
             ApiError::BadRequest(text) => (StatusCode::BAD_REQUEST, text),
             ApiError::Unauthorized(text) => (StatusCode::UNAUTHORIZED, text),
             ApiError::Forbidden(text) => (StatusCode::FORBIDDEN, text),
+            ApiError::Lacks(right) => {
+                return Response::text(StatusCode::FORBIDDEN, "Permission denied")
+                    .with_header(api::acl::DETAIL_HEADER, format!("this needs {right}"));
+            }
             ApiError::NotFound(text) => (StatusCode::NOT_FOUND, text),
             ApiError::NoRoute => return Response::empty(StatusCode::NOT_FOUND),
             ApiError::MethodNotAllowed => (StatusCode::METHOD_NOT_ALLOWED, "Invalid method".to_owned()),

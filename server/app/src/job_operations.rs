@@ -35,7 +35,7 @@ impl Jobs<'_> {
     ) -> Result<JobWriteResult, ApiError> {
         for _ in 0..REVERT_TRIES {
             let (mut job, current) = self.version_to_revert_to(key, request)?;
-            caller.may_mount(&job)?;
+            caller.may_mount_stored(&job)?;
             self.app.access().accepts_jobs_from(caller)?;
             self.admit_stored(&job)?;
             caller.accessor_id().clone_into(&mut job.nomad_token_id);
@@ -44,9 +44,7 @@ impl Jobs<'_> {
             let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
             let submission =
                 self.app.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
-            let warnings = warnings_text(
-                &[job.warnings(self.oversubscribes()), failed, self.dependency_warnings(&job)].concat(),
-            );
+            let warnings = [job.warnings(self.oversubscribes()), failed].concat();
             let command = Command::RegisterJob {
                 job: Box::new(job),
                 eval: Box::new(eval),
@@ -56,6 +54,7 @@ impl Jobs<'_> {
             };
             let committed = self.app.propose_despite_backlog(command).await?;
             if !matches!(committed.outcome, Outcome::Refused(Refusal::JobChanged { .. })) {
+                let warnings = warnings_text(&[warnings, self.hold_warnings(key)].concat());
                 return written(committed.index, committed.outcome, warnings);
             }
         }
@@ -219,7 +218,11 @@ impl Jobs<'_> {
             return Err(ApiError::BadRequest("job scaling blocked due to active deployment".to_owned()));
         }
         let warnings = self.app.policies().judge_scaling(caller, job, &group, &request)?;
-        let warnings = warnings_text(&[warnings, self.dependency_warnings(job)].concat());
+        if let Some(why) = request.count.and_then(|count| self.keeps_the_broken(job, &group, count)) {
+            return Err(ApiError::BadRequest(format!(
+                "{why}; mend what its template reads first, or run the job with that count"
+            )));
+        }
         // A new count makes a version that is deployed at once, without the other regions.
         let is_held = state.deployments_of_job(&key).any(|own| own.is_of(job) && own.awaits_turn);
         if request.count.is_some() && is_held {
@@ -238,8 +241,13 @@ impl Jobs<'_> {
         let eval = Box::new(self.new_eval(&key, job.kind.clone(), job.priority, Trigger::JobScaling));
         let enforce_index = enforced.then_some(request.job_modify_index);
         let (count, origin) = (request.count, self.origin(caller, cause));
-        let operation = JobOperation::Scale { job: key, group, count, event, enforce_index, eval, origin };
-        Ok(JobWriteResult { warnings, ..self.operate_job(operation).await? })
+        let operation =
+            JobOperation::Scale { job: key.clone(), group, count, event, enforce_index, eval, origin };
+        let written = self.operate_job(operation).await?;
+        Ok(JobWriteResult {
+            warnings: warnings_text(&[warnings, self.hold_warnings(&key)].concat()),
+            ..written
+        })
     }
 }
 

@@ -107,6 +107,8 @@ pub struct LeaderState {
     pub replication: parking_lot::Mutex<api::replication::ReplicationStatus>,
     /// Why the last scheduled backup failed; empty if it did not.
     pub backup_failure: parking_lot::Mutex<String>,
+    /// The deployments that are blocked because another region has failed, when the regions were last asked.
+    pub(crate) failed_elsewhere: parking_lot::Mutex<Vec<model::id::DeploymentId>>,
 }
 
 /// Why a command failed or has an unknown outcome.
@@ -172,6 +174,7 @@ impl App {
                 level_tried_in: Sender::new(0),
                 replication: parking_lot::Mutex::default(),
                 backup_failure: parking_lot::Mutex::default(),
+                failed_elsewhere: parking_lot::Mutex::default(),
             },
             restoring: tokio::sync::Mutex::default(),
             options,

@@ -2,14 +2,19 @@
 //!
 //! Only the leader counts jobs, evaluations and nodes, so that a sum over all servers counts each once.
 
+mod attention;
 mod blocked;
 mod followers;
 mod jobs;
 pub mod timers;
+mod usage;
 
 use runtime::metrics::{Collector, Scrape};
 
 use crate::App;
+
+/// The most objects for which one metric of [`attention`] or [`usage`] has a series.
+const SERIES_MAX: usize = 1_000;
 
 /// Gauges that a tenure keeps under `nomad.`, and that Nomad has under `nomad.nomad.`.
 const OF_TENURE: [&str; 6] = [
@@ -50,6 +55,10 @@ impl Collector for App {
             jobs::statuses(&state, scrape);
             jobs::summaries(&state, scrape);
             blocked::collect(&state, scrape);
+            attention::collect(self, &state, scrape);
+            usage::queues(&state, scrape);
+            usage::holds(&state, self.clock.now_ns(), scrape);
+            usage::quotas(&state, scrape);
         }
     }
 }

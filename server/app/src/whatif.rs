@@ -7,7 +7,9 @@ use api::whatif::{Move, NewNode, Unplaced, WhatIf, WhatIfRequest};
 use model::alloc::DesiredTransition;
 use model::id::{AllocId, NodeId};
 use model::node::NodeEvent;
-use model::{DrainStrategy, EvalStatus, Evaluation, JobType, Node, NodeStatus, Trigger};
+use model::{
+    AllocUpdate, ClientStatus, DrainStrategy, EvalStatus, Evaluation, JobType, Node, NodeStatus, Trigger,
+};
 use scheduler::{Context, process};
 use sorting::{Inserted, SliceOrder};
 use state::{Command, Envelope, Operation, Outcome, State};
@@ -66,6 +68,9 @@ impl Jobs<'_> {
             simulation.register(job)?;
         }
         simulation.settle()?;
+        while simulation.free_quota()? {
+            simulation.settle()?;
+        }
         Ok(simulation.answer(&snapshot))
     }
 }
@@ -179,6 +184,26 @@ impl Simulation<'_> {
                 self.process(&eval)?;
             }
         }
+    }
+
+    /// If something waits for a quota, ends the stopped allocations, which count until their agents report that. Returns
+    /// whether there were any.
+    fn free_quota(&mut self) -> Result<bool, ApiError> {
+        let mut failures = self.unplaced.values().flat_map(|eval| eval.failed_tg_allocs.values());
+        if failures.all(|metric| metric.quota_exhausted.is_empty()) {
+            return Ok(false);
+        }
+        let stopping = self
+            .state
+            .allocs()
+            .filter(|own| own.terminal() && own.occupies() && own.client_status != ClientStatus::Unknown);
+        let stopping: Vec<_> = stopping.map(|own| (own.id, own.node_id)).collect();
+        for &(id, node_id) in &stopping {
+            let updates =
+                vec![AllocUpdate { id, client_status: ClientStatus::Complete, ..AllocUpdate::default() }];
+            self.apply(Command::UpdateAllocs { node_id, updates, seed: self.app.seed() })?;
+        }
+        Ok(stopping.iter().any(|(id, _)| self.state.alloc(*id).is_none_or(|own| !own.occupies())))
     }
 
     fn process(&mut self, eval: &Evaluation) -> Result<(), ApiError> {

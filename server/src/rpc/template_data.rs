@@ -200,6 +200,8 @@ async fn run_query(app: &Arc<App>, state: &State, rights: &Rights, question: &Da
     let namespace = &question.namespace;
     match &question.about {
         Some(About::Variable(path)) if !rights.variable(namespace, path, Capability::Read) => {
+            let missing = acl::Right::Variable(namespace, path, Capability::Read).to_string();
+            tracing::info!(alloc = question.alloc_id, missing, "permission denied to a template");
             DENIED.clone_into(&mut result.error)
         }
         Some(About::Variable(path)) => {

@@ -51,6 +51,7 @@ pub(super) struct Run {
     pub(super) done: i64,
     /// An allocation has been seen that had not ended.
     pub(super) saw_work: bool,
+    pub(super) dependency_has_failed: bool,
     /// By id. One that the servers have collected stays.
     pub(super) allocs: BTreeMap<String, AllocStub>,
 }
@@ -93,6 +94,8 @@ impl Run {
             return Vec::new();
         };
         self.stage = if job.status == "dead" { Stage::Dead } else { Stage::Alive };
+        self.dependency_has_failed =
+            job.notices.iter().any(|own| own.kind == "dependency" && own.outlook == "stopped");
         self.wanted = job.groups.iter().map(|group| group.wanted).sum();
         self.done = job.groups.iter().map(|group| group.done.min(group.wanted)).sum();
         let held = job.groups.iter().filter(|group| self.stage == Stage::Alive && is_held(group));
@@ -102,6 +105,11 @@ impl Run {
 
     pub(super) fn has_ended(&self) -> bool {
         self.stage != Stage::Alive && self.allocs.values().all(has_ended)
+    }
+
+    /// True if nothing runs, and the rest waits for a job that has failed.
+    pub(super) fn waits_in_vain(&self) -> bool {
+        self.dependency_has_failed && self.allocs.values().all(has_ended)
     }
 
     /// True if the job has done its work, or failed at it, before this index.

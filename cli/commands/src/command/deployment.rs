@@ -97,9 +97,13 @@ async fn act(args: &DeploymentAct, act: Act, console: Console) -> Result<u8, Fai
     }
     if let Some(version) = answer["RevertedJobVersion"].as_u64() {
         console.line(format!("Auto-reverted to job version {version}"));
+        crate::reasons::notices(&client, &deployment.job_id, "revert")
+            .await
+            .iter()
+            .for_each(|text| console.line(text));
     }
     if !args.watch.detach {
         console.line("");
     }
-    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await
+    monitor_or_detach(&client, console, &answer, args.watch, "").await
 }

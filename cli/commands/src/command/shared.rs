@@ -44,11 +44,12 @@ pub(super) fn job_client(general: &General, job: &Value) -> Result<ApiClient, Fa
 pub(super) async fn monitor_or_detach(
     client: &ApiClient,
     console: Console,
-    id: &Value,
+    answer: &Value,
     how: Watch,
     before: &str,
 ) -> Result<u8, Failure> {
-    let id = id.as_str().unwrap_or_default();
+    job_warnings(answer).into_iter().for_each(|text| console.line(text));
+    let id = answer["EvalID"].as_str().unwrap_or_default();
     if how.detach || id.is_empty() {
         console.text(before);
         if !id.is_empty() {
@@ -57,6 +58,12 @@ pub(super) async fn monitor_or_detach(
         return Ok(0);
     }
     monitor::evaluation(client, console, id, how.verbose).await
+}
+
+/// The warnings of an answer that has made a version of a job. They say so if the version waits.
+pub(super) fn job_warnings(answer: &Value) -> Option<String> {
+    let warnings = answer["Warnings"].as_str().filter(|text| !text.is_empty())?;
+    Some(format!("Job Warnings:\n{}\n", crate::output::listed(warnings)))
 }
 
 /// A machine-readable output format.

@@ -23,7 +23,7 @@ pub enum HttpError {
         reason: String,
     },
     /// The server returned an error status.
-    #[error("Unexpected response code: {code} ({})", crate::output::listed(.body))]
+    #[error("Unexpected response code: {code} {}", in_brackets(*.code, .body))]
     Status {
         code: u16,
         /// The server's error message.
@@ -62,6 +62,14 @@ impl HttpError {
     /// Whether the server reported that the object does not exist.
     pub fn is_not_found(&self) -> bool {
         matches!(self, HttpError::Status { code: 404, .. })
+    }
+}
+
+/// The right that a refusal names follows the brackets, because scripts look for `(Permission denied)`.
+fn in_brackets(code: u16, body: &str) -> String {
+    match body.rsplit_once("\n\t* ").filter(|(text, _)| code == 403 && *text == "Permission denied") {
+        Some((text, detail)) => format!("({text}): {detail}"),
+        None => format!("({})", crate::output::listed(body)),
     }
 }
 

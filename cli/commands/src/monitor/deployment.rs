@@ -28,6 +28,8 @@ pub async fn watch(client: &ApiClient, console: Console, id: &str, verbose: bool
         && let Some(next) = roll_back(client, &ended).await?
     {
         console.line("");
+        let skipped = reasons::notices(&client.in_namespace(&ended.namespace), &ended.job_id, "revert").await;
+        skipped.iter().for_each(|text| console.line(text));
         until_ended(client, console, &next, verbose).await?;
     }
     Ok(ended.status == "successful")

@@ -1,7 +1,7 @@
 //! Makes one attempt at a call that the leader asks of a controller plugin. Calls that it does not announce are not made.
 
 use model::csi::call::{Answer, ControllerCall, DEADLINE, Reply};
-use model::csi::{ControllerInfo, Volume};
+use model::csi::{ControllerInfo, Trouble, Volume};
 use model::job::MountOptions;
 use proto::csi as wire;
 use proto::csi::controller_client::ControllerClient;
@@ -141,7 +141,13 @@ async fn validate(attempt: &Attempt<'_>, volume: Volume, counts_writers: bool) -
         parameters: volume.parameters,
         secrets: volume.secrets.0,
     };
-    let wire::Validated { confirmed, message } = send!(attempt, validate_volume_capabilities, validate);
+    let answer = async { Ok::<_, Trouble>(send!(attempt, validate_volume_capabilities, validate)) };
+    let wire::Validated { confirmed, message } = match answer.await {
+        Err(trouble) if trouble.not_found => {
+            return Ok(Reply::Unconfirmed { why: trouble.to_string(), is_unknown: true });
+        }
+        answer => answer?,
+    };
     let confirmed = confirmed.unwrap_or_default().volume_capabilities;
     // Plugins need not repeat the mount options.
     let modes = |one: &wire::Capability| (one.access_mode, one.form.as_ref().map(std::mem::discriminant));
@@ -155,7 +161,13 @@ async fn validate(attempt: &Attempt<'_>, volume: Volume, counts_writers: bool) -
         "the plugin does not confirm {} as {}: {message}",
         missing.access_mode, missing.attachment_mode
     );
-    Err(attempt.refusal(why.trim_end_matches([':', ' '])))
+    let refusal = attempt.refusal(why.trim_end_matches([':', ' ']));
+    // Ceph's RBD and SeaweedFS confirm nothing for modes that they do serve.
+    if confirmed.is_empty() {
+        Ok(Reply::Unconfirmed { why: refusal.error, is_unknown: false })
+    } else {
+        Err(refusal)
+    }
 }
 
 async fn expand(attempt: &Attempt<'_>, volume: Volume, counts_writers: bool) -> Answer {

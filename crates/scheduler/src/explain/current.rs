@@ -50,6 +50,12 @@ pub fn current<'a>(job: &Job, sorted: &[&'a Arc<Allocation>]) -> Vec<&'a Arc<All
     alive.iter().copied().chain(newest.into_values()).collect()
 }
 
+/// Of the [`current`] allocations, the one that shows best what is wrong.
+pub fn worst<'a>(current: &[&'a Arc<Allocation>]) -> Option<&'a Arc<Allocation>> {
+    let troubled = current.iter().copied().filter(|alloc| is_broken(alloc) || is_restarting(alloc));
+    troubled.max_by_key(|alloc| (is_broken(alloc), alloc.create_index))
+}
+
 /// The current allocations that are broken or restarting: the broken first, then the newest.
 pub(super) fn troubled<'a>(state: &'a State, job: &Job) -> Vec<&'a Arc<Allocation>> {
     let mut all: Vec<_> = state.allocs_of_job(&job.key()).collect();

@@ -9,8 +9,35 @@ use state::{Gate, State};
 
 use super::current::{place, runs};
 use super::failure::{Failure, failures};
+use super::holds::has_queue;
 use super::next_attempt::NextAttempt;
 use super::waiting::{deployment_wait, gate};
+use super::{GroupExplanation, Notice, Outlook};
+
+/// The answer to `job wait`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Progress {
+    /// All is as it was asked for.
+    Settled,
+    UnderWay,
+    /// It will not be, for this reason, unless an operator acts.
+    Halted(String),
+}
+
+/// Judges a job by its [groups](super::explain) and its [notices](super::notices).
+pub fn progress(state: &State, job: &Job, groups: &[GroupExplanation], notices: &[Notice]) -> Progress {
+    // Such a job has no allocations, and its notices say whether its queue is done.
+    let is_queue = has_queue(job) && !job.stop;
+    let is_undecided =
+        state.evals_of_job(&job.key()).any(|own| own.status == EvalStatus::Pending && own.wait_until_ns == 0);
+    if (is_queue || groups.iter().all(|group| group.ready >= group.wanted))
+        && notices.iter().all(|own| own.outlook == Outlook::Note)
+    {
+        return if is_undecided { Progress::UnderWay } else { Progress::Settled };
+    }
+    let stopped = || notices.iter().find(|own| own.outlook == Outlook::Stopped).map(|own| own.text.clone());
+    halted(state, job).filter(|_| !is_queue).or_else(stopped).map_or(Progress::UnderWay, Progress::Halted)
+}
 
 /// Why the present version will not reach its desired allocations unless an operator acts, in whole sentences.
 pub fn halted(state: &State, job: &Job) -> Option<String> {

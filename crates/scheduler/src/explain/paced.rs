@@ -1,117 +1,98 @@
 //! Says what a job waits for in its dependencies, its queue, its moves and its rounds of restarts.
 
-use model::job::{Dependency, Hold};
-use model::{Allocation, ClientStatus, Job, TaskGroup};
-use state::{State, Unmet};
+use model::{Allocation, ClientStatus, FeatureLevel, Job, JobType, TaskGroup};
+use state::State;
 
+use super::Outlook::{Attention, Note, Passing, Stopped};
 use super::wording::counted;
+use super::{Notice, holds, quota_against};
 
-/// Number of dependencies, and of surges, to explain for one job.
+/// Number of surges to explain for one job.
 const TOLD_MAX: usize = 8;
 
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Notice {
-    /// Whole sentences.
-    pub text: String,
-    /// The wait does not end by itself.
-    pub needs_attention: bool,
+/// False if no notice of [`paced`] needs attention until the job or one of its allocations changes.
+pub fn may_stall(state: &State, job: &Job) -> bool {
+    let is_paced = |group: &TaskGroup| group.asks_for_surge() || group.has_rolling_templates();
+    !job.stop
+        && !job.is_queued()
+        && (job.hold.is_some() || job.task_groups.iter().any(is_paced) || arrival(state, job).is_some())
 }
 
-fn notice(needs_attention: bool, text: String) -> Notice {
-    Notice { text, needs_attention }
-}
-
-/// The notices about a stored job.
+/// The notices about a stored job that its deployment, its volumes and the drains do not give.
 pub fn paced(state: &State, job: &Job) -> Vec<Notice> {
-    let mut notices: Vec<_> = queue(state, job).into_iter().collect();
-    notices.extend(job.hold.iter().flat_map(|hold| dependencies(state, job, hold)));
+    let mut notices = holds(state, job);
     if job.stop {
         return notices;
     }
     if state.moving_allocs().next().is_some() {
         notices.extend(moves(state, job));
     }
+    notices.extend(arrival(state, job));
     for group in &job.task_groups {
         notices.extend(group.has_rolling_templates().then(|| round(state, job, group)).flatten());
-        notices.extend(group.surge_warning().map(|text| notice(false, text)));
+        notices.extend(group.surge_warning().map(|text| Notice::new("move", Note, text)));
     }
     notices
-}
-
-/// One notice for each of the first dependencies that `hold` waits for.
-pub fn dependencies(state: &State, job: &Job, hold: &Hold) -> Vec<Notice> {
-    let explain = |dependency: &Dependency| {
-        let mut held = job.task_groups.iter().filter(|group| hold.groups.binary_search(&group.name).is_ok());
-        let group = held.find(|group| group.depends_on.contains(dependency));
-        let who = match group.filter(|_| !job.depends_on.contains(dependency)) {
-            Some(group) => format!("Group \"{}\"", group.name),
-            None => "The job".to_owned(),
-        };
-        let (needs_attention, why) = match state.unmet(&job.namespace, dependency) {
-            Some(Unmet::Missing) => (true, " That job does not exist yet."),
-            Some(Unmet::OtherMeta) => (true, " That job has not been registered with this meta yet."),
-            Some(Unmet::Stopped) => (true, " That job is stopped."),
-            Some(Unmet::Launcher) => (true, " That job only launches others, so it never will be."),
-            Some(Unmet::Endless) => (true, " That job is no batch job, so it never will be."),
-            Some(Unmet::Failed) => (true, " That job has failed."),
-            Some(Unmet::Empty) => (true, " That job has a count of 0."),
-            Some(Unmet::Unhealthy) => (true, " That job has an unhealthy allocation."),
-            Some(Unmet::Held) => (false, " That job is waiting itself."),
-            Some(Unmet::UnderWay) | None => (false, ""),
-        };
-
-        notice(needs_attention, format!("{who} waits until {dependency}.{why}"))
-    };
-    hold.awaited.iter().take(TOLD_MAX).map(explain).collect()
-}
-
-fn queue(state: &State, job: &Job) -> Option<Notice> {
-    if let Some(place) = state.queue_position(job) {
-        let (parent, most) = (&job.parent_id, state.queue_limit(job)?);
-        let text = format!(
-            "The job is number {place} in the queue of \"{parent}\", which has max_running = {most}."
-        );
-        return Some(notice(false, text));
-    }
-    let most = job.max_running().filter(|_| job.awaits_dispatch())?;
-    let (running, waiting) = state.queue_lengths(&job.key());
-    Some(notice(
-        false,
-        format!("The job's children: {running} of at most {most} running, {waiting} in the queue."),
-    ))
 }
 
 fn moves(state: &State, job: &Job) -> Vec<Notice> {
     let key = job.key();
     let live = || state.allocs_of_job(&key).filter(|alloc| !alloc.terminal());
     let mut notices: Vec<_> =
-        live().filter(|own| own.surges()).take(TOLD_MAX).map(|own| surge(state, own)).collect();
+        live().filter(|own| own.surges()).take(TOLD_MAX).map(|own| surge(state, job, own)).collect();
     let waiting = live().filter(|alloc| alloc.asked_move().is_some() && !alloc.is_moving()).count();
     notices.extend((waiting > 0).then(|| {
         let text = format!(
             "A rebalancing has {} left to move, at the pace of migrate.",
             counted(waiting, "allocation")
         );
-        notice(false, text)
+        Notice::new("move", Passing, text)
     }));
     notices
 }
 
-fn surge(state: &State, old: &Allocation) -> Notice {
+fn surge(state: &State, job: &Job, old: &Allocation) -> Notice {
     let (name, node) = (&old.name, &old.node_name);
     let Some(new) = state.relief_of(old) else {
-        return notice(false, format!("{name} runs on {node} until a node is found for its replacement."));
+        let (outlook, until) =
+            match job.group(&old.task_group).and_then(|group| quota_against(state, job, group)) {
+                Some(quota) => (Attention, format!("its replacement fits into {quota}")),
+                None => (Passing, "a node is found for its replacement".to_owned()),
+            };
+        return Notice::new("move", outlook, format!("{name} runs on {node} until {until}."));
     };
-    let (needs_attention, why) = match (new.client_status, new.verdict()) {
-        (ClientStatus::Failed, _) => (true, " The replacement has failed."),
-        (_, Some(false)) => (true, " The replacement is unhealthy; `drover alloc stop` on it tries another."),
-        _ => (false, ""),
+    let (outlook, why) = match (new.client_status, new.verdict()) {
+        (ClientStatus::Failed, _) => (Stopped, " The replacement has failed."),
+        (_, Some(false)) => {
+            (Stopped, " The replacement is unhealthy; `drover alloc stop` on it tries another.")
+        }
+        _ => (Passing, ""),
     };
     let there = &new.node_name;
-    notice(
-        needs_attention,
+    Notice::new(
+        "move",
+        outlook,
         format!("{name} runs on {node} until its replacement on {there} is healthy.{why}"),
     )
+}
+
+/// A move without a surge is over only when its replacement is healthy. A deployment speaks for its own allocations.
+fn arrival(state: &State, job: &Job) -> Option<Notice> {
+    let key = (job.kind == JobType::Service).then(|| job.key())?;
+    let unproven = state.allocs_of_job(&key).filter(|own| {
+        // Older agents give no verdict outside of deployments.
+        !own.terminal()
+            && own.verdict() != Some(true)
+            && own.restart().judged == 0
+            && state.alloc(own.previous_allocation).is_some_and(|old| old.terminal() && old.is_moving())
+            && state.node(own.node_id).is_some_and(|node| node.feature_level() >= FeatureLevel::PROMISES)
+    });
+    let new = unproven.max_by_key(|own| own.verdict()).filter(|_| state.open_deployment(job).is_none())?;
+    let (outlook, how) = match new.verdict() {
+        Some(_) => (Stopped, "is unhealthy there; `drover alloc stop` on it tries another"),
+        None => (Passing, "has not been found healthy there yet"),
+    };
+    Some(Notice::new("move", outlook, format!("{} has moved to {}, and {how}.", new.name, new.node_name)))
 }
 
 fn round(state: &State, job: &Job, group: &TaskGroup) -> Option<Notice> {
@@ -133,7 +114,8 @@ fn round(state: &State, job: &Job, group: &TaskGroup) -> Option<Notice> {
              on when that one is healthy after another change, or has a healthy replacement.",
             alloc.name, alloc.node_name
         );
-        return Some(notice(true, text));
+        let may_recover = !alloc.terminal() && alloc.restart().has_turn();
+        return Some(Notice::new("restart", if may_recover { Attention } else { Stopped }, text));
     }
     if !round.given_up.is_empty() {
         let text = format!(
@@ -141,11 +123,15 @@ fn round(state: &State, job: &Job, group: &TaskGroup) -> Option<Notice> {
              stopped it was removed. The next change begins a new round, and `drover job run -force` replaces all.",
             counted(round.given_up.len(), "allocation")
         );
-        return Some(notice(true, text));
+        return Some(Notice::new("restart", Stopped, text));
     }
     let text = match round.in_turn.first() {
         Some(alloc) => format!("it waits until {} on {} is healthy", alloc.name, alloc.node_name),
         None => format!("it waits for the node {}", round.waiting.first()?.node_name),
     };
-    Some(notice(false, format!("A changed template restarts group \"{name}\", with {waiting} left: {text}.")))
+    Some(Notice::new(
+        "restart",
+        Passing,
+        format!("A changed template restarts group \"{name}\", with {waiting} left: {text}."),
+    ))
 }

@@ -100,7 +100,12 @@ fn awaited(state: &State, job: &Job, group: &str, counts: impl Fn(&Allocation) -
     let key = job.key();
     let queued = state.job_summary(&key).and_then(|summary| summary.groups.get(group));
     if let Some(queued) = queued.map(|counts| counts.queued).filter(|queued| *queued > 0) {
-        return Some(format!("a node for {} of group {group}", counted(queued, "allocation")));
+        let quota = job.group(group).and_then(|group| super::quota_against(state, job, group));
+        let missing = format!("{} of group {group}", counted(queued, "allocation"));
+        return Some(match quota {
+            Some(quota) => format!("room for {missing} in {quota}"),
+            None => format!("a node for {missing}"),
+        });
     }
     let counts = |alloc: &Allocation| alloc.task_group == group && counts(alloc);
     let alive = state.allocs_of_job(&key).filter(|alloc| !alloc.terminal());

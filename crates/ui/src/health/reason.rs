@@ -29,7 +29,7 @@ pub(crate) fn of_job(state: &State, job: &Job, health: Health, worst: Option<&Al
         }
         Health::WaitsForVolume => Some(html! { (volume_waits(state, job).join(" ")) }),
         Health::Stalled => {
-            let notices = explain::paced(state, job).into_iter().filter(|notice| notice.needs_attention);
+            let notices = explain::stalls(state, job);
             Some(html! { (notices.map(|notice| notice.text).collect::<Vec<_>>().join(" ")) })
         }
         _ => None,
@@ -41,12 +41,12 @@ pub(crate) fn waits(state: &State, job: &Job, health: Health) -> Vec<String> {
     let deployment = explain::deployment_wait(state, job)
         .filter(|_| health <= Health::Unplaced || health == Health::Stalled);
     let paced = explain::paced(state, job).into_iter();
-    let paced = paced.filter(|notice| health != Health::Stalled || !notice.needs_attention);
+    let paced = paced.filter(|notice| health != Health::Stalled || !notice.needs_attention());
     let drains = explain::drain_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc));
     paced.map(|notice| notice.text).chain(deployment).chain(drains).collect()
 }
 
-pub(super) fn volume_waits(state: &State, job: &Job) -> Vec<String> {
+fn volume_waits(state: &State, job: &Job) -> Vec<String> {
     explain::volume_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc))
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{Allocation, ClientStatus, Job, NodeId};
-use scheduler::explain::{current, is_broken, is_restarting, sort_living_first};
+use scheduler::explain::{current, sort_living_first, worst};
 use state::State;
 
 use crate::part::counts::{Counts, Generation};
@@ -34,18 +34,15 @@ impl JobAllocs {
         for (name, group) in summary.into_iter().flat_map(|summary| summary.groups.iter()) {
             count(name.as_str(), Generation::New, "not placed", group.queued);
         }
-        let (mut places, mut troubled) = (Vec::new(), Vec::new());
-        for alloc in current(job, &all) {
+        let (mut places, current) = (Vec::new(), current(job, &all));
+        for alloc in &current {
             count(&alloc.task_group, Generation::of(alloc, job), alloc.client_status.as_str(), 1);
             places.push((alloc.node_id, alloc.client_status));
-            if is_broken(alloc) || is_restarting(alloc) {
-                troubled.push(alloc);
-            }
         }
         places.sort_unstable_by_key(|(node, _)| node.0.as_u128());
         JobAllocs {
             all: all.into_iter().cloned().collect(),
-            worst: troubled.into_iter().max_by_key(|alloc| (is_broken(alloc), alloc.create_index)).cloned(),
+            worst: worst(&current).cloned(),
             places,
             counts,
             by_group: by_group.into_iter().map(|(name, counts)| (name.to_owned(), counts)).collect(),

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, OnceLock};
 
-use model::{Job, JobKey, JobStatus, JobType, TaskGroup};
-use scheduler::explain::paced;
+use model::{Job, JobKey, JobStatus, JobType};
+use scheduler::explain::may_stall;
 use state::State;
 
 use super::JobAllocs;
@@ -47,22 +47,17 @@ impl JobRow {
             kind: kind(job).into(),
             submit_time_ns: job.submit_time_ns,
             running: summary.groups.values().map(|group| group.running).sum(),
-            may_stall: may_stall(job),
+            may_stall: may_stall(state, job),
             allocs: OnceLock::new(),
             allocs_changed_ns: OnceLock::new(),
         };
-        row.health = Health::of(state, job, summary, || row.allocs(state).worst.as_deref());
+        row.health = Health::by_itself(state, job, summary, || row.allocs(state).worst.as_deref());
         Some(row)
     }
 
     /// The health with [`Health::Stalled`], which the row cannot keep, because it depends on other jobs.
     pub(crate) fn health_in(&self, state: &State) -> Health {
-        let is_stalled = || paced(state, &self.job).iter().any(|notice| notice.needs_attention);
-        if self.may_stall && self.health > Health::Stalled && is_stalled() {
-            Health::Stalled
-        } else {
-            self.health
-        }
+        if self.may_stall { self.health.or_stalled(state, &self.job) } else { self.health }
     }
 
     pub(crate) fn allocs(&self, state: &State) -> &JobAllocs {
@@ -74,11 +69,6 @@ impl JobRow {
         let newest = || state.allocs_of_job(&self.key).map(|alloc| alloc.modify_time_ns).max().unwrap_or(0);
         *self.allocs_changed_ns.get_or_init(newest)
     }
-}
-
-fn may_stall(job: &Job) -> bool {
-    let is_paced = |group: &TaskGroup| group.asks_for_surge() || group.has_rolling_templates();
-    !job.stop && !job.is_queued() && (job.hold.is_some() || job.task_groups.iter().any(is_paced))
 }
 
 /// The job's type, or how it launches other jobs.

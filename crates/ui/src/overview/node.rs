@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use model::{Node, NodeId};
+use scheduler::explain::node_state;
 use state::State;
 
-use crate::part::mark::node_state;
 use crate::part::usage::Load;
 
 /// A node with copies of the fields that lists filter and sort by.

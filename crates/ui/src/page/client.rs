@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use model::Node;
 use model::node::Eligibility;
-use scheduler::explain::drain_waits;
+use scheduler::explain::{drain_waits, node_state};
 use serde_json::json;
 use sorting::Inserted;
 
@@ -11,7 +11,7 @@ use super::whatif;
 use crate::part::allocations;
 use crate::part::chart::{self, Chart};
 use crate::part::form::{self, Confirm};
-use crate::part::mark::{mark, node_state, tone};
+use crate::part::mark::{mark, tone};
 use crate::part::table::Table;
 use crate::part::text::{card, command, counted, facts, pairs, time};
 use crate::part::usage::Load;

@@ -1,7 +1,6 @@
 //! States as a mark with a word. Colour never stands alone.
 
 use maud::{Markup, html};
-use model::{Node, NodeStatus};
 
 /// The class of the stylesheet for a state's word.
 pub(crate) fn tone(word: &str) -> &'static str {
@@ -21,13 +20,4 @@ pub(crate) fn tone(word: &str) -> &'static str {
 
 pub(crate) fn mark(word: &str) -> Markup {
     html! { span class={ "mark " (tone(word)) } { (word) } }
-}
-
-/// A node's status, drain and eligibility in one word.
-pub(crate) fn node_state(node: &Node) -> &'static str {
-    match node.status {
-        NodeStatus::Ready if node.drain.is_some() => "draining",
-        NodeStatus::Ready if !node.ready() => "ineligible",
-        status => status.as_str(),
-    }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use acl::{Rights, Workload};
+use acl::{Right, Rights, Workload};
 use model::acl::{Policy, Token};
 use model::{AllocId, NodeId};
 use sorting::SliceOrder;
@@ -81,15 +81,21 @@ impl From<Denial> for ApiError {
     }
 }
 
-/// Fails with 403 unless `allowed`.
-pub fn require(allowed: bool) -> Result<(), ApiError> {
-    if allowed { Ok(()) } else { Err(Denial::Forbidden.into()) }
+/// Fails with 403 unless `allowed`, for a condition that is more than one [`Right`]. `needed` says what would do, and
+/// must tell nothing that the request does not.
+pub fn require(allowed: bool, needed: impl std::fmt::Display) -> Result<(), ApiError> {
+    if allowed { Ok(()) } else { Err(ApiError::Lacks(needed.to_string())) }
 }
 
 impl Caller {
     /// Every caller while ACLs are off.
     pub const UNCHECKED: Caller =
         Caller { identity: Identity::Unchecked, rights: Rights::MANAGEMENT, index: 0 };
+
+    /// Fails with 403 unless the caller has the right.
+    pub fn require(&self, right: Right<'_>) -> Result<(), ApiError> {
+        require(self.rights.has(right), right)
+    }
 
     pub fn token(&self) -> Option<&Arc<Token>> {
         if let Identity::Token(token) = &self.identity { Some(token) } else { None }

@@ -1,7 +1,7 @@
 //! The rights that a submitted job needs, which depend on its contents.
 
 use acl::Capability::{self, *};
-use acl::Scope;
+use acl::{Right, Scope};
 use model::Job;
 
 use super::{Caller, require};
@@ -16,39 +16,56 @@ impl Caller {
         narrower: Capability,
         policy_override: bool,
     ) -> Result<(), ApiError> {
-        let has = |any: &[Capability]| self.rights.namespace(&job.namespace, any);
-        require(has(&[SubmitJob, narrower]) && (!policy_override || has(&[SentinelOverride])))
+        self.require(Right::In(&job.namespace, &[SubmitJob, narrower]))?;
+        self.may_override(&job.namespace, policy_override)
+    }
+
+    /// Requires `sentinel-override` if the request asks for an override.
+    pub fn may_override(&self, namespace: &str, is_asked: bool) -> Result<(), ApiError> {
+        if is_asked { self.require(Right::In(namespace, &[SentinelOverride])) } else { Ok(()) }
+    }
+
+    /// Requires what `-attach` needs once the job has started.
+    pub fn may_attach(&self, namespace: &str) -> Result<(), ApiError> {
+        self.require(Right::In(namespace, &[ReadJob]))?;
+        self.require(Right::In(namespace, &[ReadLogs, ReadFs]))
     }
 
     /// Requires the rights to the job's volumes and storage plugins.
     pub(crate) fn may_mount(&self, job: &Job) -> Result<(), ApiError> {
-        let rights = &self.rights;
         for group in &job.task_groups {
             for volume in group.volumes.values() {
-                let mounts = |how| rights.named(Scope::HostVolume, &volume.source, how);
-                require(match volume.kind.as_str() {
-                    "csi" => {
-                        rights.namespace(&job.namespace, &[CsiMountVolume])
-                            && rights.cluster(Scope::Plugin, Read)
-                    }
-                    _ => mounts(MountReadwrite) || volume.read_only && mounts(MountReadonly),
-                })?;
+                let mount = |how| Right::Named(Scope::HostVolume, &volume.source, how);
+                if volume.kind == "csi" {
+                    self.require(Right::In(&job.namespace, &[CsiMountVolume]))?;
+                    self.require(Right::Cluster(Scope::Plugin, Read))?;
+                } else if !self.rights.has(mount(MountReadwrite)) {
+                    self.require(mount(if volume.read_only { MountReadonly } else { MountReadwrite }))?;
+                }
             }
             for task in &group.tasks {
-                require(
-                    task.csi_plugin_config.is_none()
-                        || rights.namespace(&job.namespace, &[CsiRegisterPlugin]),
-                )?;
+                if task.csi_plugin_config.is_some() {
+                    self.require(Right::In(&job.namespace, &[CsiRegisterPlugin]))?;
+                }
                 // Mounts that propagate to the host change the volume, even a read-only one.
                 let shared =
                     task.volume_mounts.iter().filter(|mount| mount.propagation_mode == "bidirectional");
-                let mut volumes = shared.filter_map(|mount| group.volumes.get(&mount.volume));
-                require(
-                    volumes.all(|volume| rights.named(Scope::HostVolume, &volume.source, MountReadwrite)),
-                )?;
+                for volume in shared.filter_map(|mount| group.volumes.get(&mount.volume)) {
+                    self.require(Right::Named(Scope::HostVolume, &volume.source, MountReadwrite))?;
+                }
             }
         }
         Ok(())
+    }
+
+    /// Like [`Caller::may_mount`] for a job that is not in the request, whose volumes only a reader may learn.
+    pub(crate) fn may_mount_stored(&self, job: &Job) -> Result<(), ApiError> {
+        let allowed = self.may_mount(job);
+        if self.rights.namespace(&job.namespace, &[ReadJob]) {
+            allowed
+        } else {
+            require(allowed.is_ok(), "the rights to the job's volumes")
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 //! A list of capabilities means any one of them. Handlers then show only objects for which [`Request::allows`] holds.
 
 use acl::Capability::{AllocExec, AllocNodeExec, ReadJob};
-use acl::{Capability, Rights, Scope};
+use acl::{Capability, Right, Rights, Scope};
 use model::{Allocation, NodeId};
 use state::State;
 
@@ -111,6 +111,32 @@ impl Rule {
             }
         };
         if allowed { Verdict::Allowed } else { Verdict::Denied }
+    }
+
+    /// What the request's caller lacks. It does not say where an object is, nor whether there is one.
+    pub fn missing(&self, state: &State, request: &Request, subject: &str) -> String {
+        let namespace = namespace_or_default(request.namespace());
+        let of_two = |first: &Rule, second: &Rule| {
+            let passes = first.decide(state, &request.caller, request, subject) == Verdict::Allowed;
+            if passes { second } else { first }.missing(state, request, subject)
+        };
+        let right = match self {
+            Rule::Public | Rule::InHandler => return "an ACL token".to_owned(),
+            Rule::Management | Rule::Server => Right::Management,
+            Rule::Cluster(scope, capability) => Right::Cluster(*scope, *capability),
+            Rule::Namespace(_) | Rule::NamespaceOrAll(_) | Rule::Services => {
+                Right::In(namespace, self.capabilities())
+            }
+            Rule::Pool(capability) => Right::Named(Scope::NodePool, subject, *capability),
+            Rule::Variable(capability) => Right::Variable(namespace, subject, *capability),
+            Rule::Both(first, second) => return of_two(first, second),
+            Rule::Exec => return of_two(&Rule::Alloc(&[AllocExec]), &Rule::Alloc(&[AllocNodeExec])),
+            Rule::OrAgent(rule) | Rule::OrServer(rule) => return rule.missing(state, request, subject),
+            Rule::Alloc(_) | Rule::ReadEval | Rule::ReadDeployment | Rule::ChangeDeployment(_) => {
+                return format!("{} in the object's namespace", Capability::either(self.capabilities()));
+            }
+        };
+        right.to_string()
     }
 }
 

@@ -17,6 +17,8 @@ pub struct Definition {
     pub create: bool,
     pub replaced: Replaced,
     pub policy_override: bool,
+    /// The volume exists, whether or not its controller knows the external id.
+    pub trusts_id: bool,
 }
 
 impl Csi<'_> {
@@ -32,27 +34,43 @@ impl Csi<'_> {
         self.app.policies().judge_csi_volume(caller, &volume, asked.policy_override)
     }
 
-    /// Has the plugin make, check or expand an admitted volume, and stores it. Returns the index of the write.
-    pub async fn define(self, asked: &Definition) -> Result<u64, ApiError> {
+    /// Has the plugin make, check or expand an admitted volume, and stores it. Returns the index of the write, and
+    /// a warning.
+    pub async fn define(self, asked: &Definition) -> Result<(u64, Option<String>), ApiError> {
         let mut volume = self.merged(asked)?;
         let old = self.app.state().csi_volume(&volume.key()).cloned();
         let plugin = volume.plugin_id.clone();
         let attaches = self.app.state().controllers_of(&plugin).next().map(|own| own.abilities.attach);
         volume.attaches = attaches.or(volume.attaches);
+        let mut warning = None;
         if asked.create && old.is_none() {
             self.create(&mut volume).await?;
         } else if old.as_ref().is_none_or(|old| !old.is_used_like(&volume))
             && self.app.state().plugin_needs_controller(&plugin)
         {
-            self.call_controller(&plugin, |_| true, ControllerCall::Validate { volume: volume.clone() })
-                .await?;
+            warning = self.validate(&volume, asked.trusts_id || old.is_some()).await?;
         }
         if old.as_ref().is_some_and(|old| volume.capacity_min > old.capacity.max(old.capacity_min)) {
             self.expand(&mut volume).await?;
         }
         let cas = old.map_or(0, |old| old.modify_index);
         let change = VolumeChange::Put { volume: Box::new(volume), cas, seed: self.app.seed() };
-        Ok(self.app.operate(Operation::ChangeVolume { change }).await?.index)
+        Ok((self.app.operate(Operation::ChangeVolume { change }).await?.index, warning))
+    }
+
+    /// Asks the controller about a volume. Returns a warning if that neither confirms nor refuses it.
+    async fn validate(self, volume: &Volume, trusts_id: bool) -> Result<Option<String>, ApiError> {
+        let call = ControllerCall::Validate { volume: volume.clone() };
+        match self.call_controller(&volume.plugin_id, |_| true, call).await? {
+            Reply::Unconfirmed { why, is_unknown: true } if !trusts_id => Err(ApiError::Server(format!(
+                "{why}; if the external id is right and the plugin knows only the volumes that it has made since its \
+                 start, as that of JuiceFS does, use `volume register -trust-id`"
+            ))),
+            Reply::Unconfirmed { why, .. } => {
+                Ok(Some(format!("{why}; volume \"{}\" is registered all the same", volume.id)))
+            }
+            _ => Ok(None),
+        }
     }
 
     async fn create(self, volume: &mut Volume) -> Result<(), ApiError> {

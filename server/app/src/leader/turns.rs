@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use model::codec::decode;
 use model::id::{DeploymentId, EvalId};
-use model::{Deployment, Job};
+use model::{Deployment, DeploymentStatus, Job};
 use proto::v1::federation_client::FederationClient;
 use proto::v1::{RolloutRef, StandingsRequest};
 use sorting::Inserted;
@@ -50,14 +50,17 @@ pub(super) async fn run(app: Arc<App>, tenure: u64, mut active: watch::Receiver<
         };
         let rollouts: Vec<_> = ids.iter().filter_map(with_job).collect();
         drop(state);
+        let mut blocked = Vec::new();
         for rollouts in rollouts.chunks(QUESTION_MAX) {
-            advance(&app, tenure, rollouts).await;
+            blocked.extend(advance(&app, tenure, rollouts).await);
         }
+        *app.leader.failed_elsewhere.lock() = blocked;
         tokio::time::sleep(EVERY).await;
     }
 }
 
-async fn advance(app: &Arc<App>, tenure: u64, rollouts: &[(Arc<Deployment>, Arc<Job>)]) {
+/// Returns the deployments that another region's failure keeps blocked.
+async fn advance(app: &Arc<App>, tenure: u64, rollouts: &[(Arc<Deployment>, Arc<Job>)]) -> Vec<DeploymentId> {
     let mut by_region: BTreeMap<&str, Vec<&Deployment>> = BTreeMap::new();
     for (deployment, job) in rollouts {
         for region in
@@ -79,6 +82,9 @@ async fn advance(app: &Arc<App>, tenure: u64, rollouts: &[(Arc<Deployment>, Arc<
         }
     }
     futures::future::join_all(steps).await;
+    let blocked =
+        rollouts.iter().filter(|(own, _)| own.status == DeploymentStatus::Blocked).map(|(own, _)| own.id);
+    blocked.filter(|id| standings.values().any(|region| region.get(id) == Some(&Standing::Failed))).collect()
 }
 
 /// The region's standing in the rollout of each deployment. Empty if it does not answer.

@@ -38,7 +38,10 @@ impl Policies<'_> {
             }
             tried.checked += 1;
             let mut shown = submission.show(&state, caller, &is_wanted)?;
-            require(policy.program.as_ref().is_ok_and(|program| shown.may_explain(program)))?;
+            require(
+                policy.program.as_ref().is_ok_and(|program| shown.may_explain(program)),
+                "the rights to read all that the policy looks at",
+            )?;
             if let Some(message) = policy.failure(&mut shown, now_ns) {
                 let (id, namespace) = (submission.id().to_owned(), submission.namespace().to_owned());
                 tried.failed.push(Violation { id, message, namespace });

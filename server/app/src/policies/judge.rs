@@ -4,7 +4,6 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use acl::Capability;
 use api::job_actions::ScaleRequest;
 use model::Job;
 use model::job::validate::Faults;
@@ -15,7 +14,7 @@ use state::State;
 use super::cache::Parsed;
 use super::submission::{Shown, Submission};
 use crate::Policies;
-use crate::access::{Caller, require};
+use crate::access::Caller;
 use crate::error::ApiError;
 use crate::jobs::with_resources_of;
 
@@ -85,10 +84,7 @@ impl Policies<'_> {
         let Some((count, in_force)) = request.count.zip(self.in_force(Scope::SubmitJob)) else {
             return Ok(Vec::new());
         };
-        require(
-            !request.policy_override
-                || caller.rights.namespace(&job.namespace, &[Capability::SentinelOverride]),
-        )?;
+        caller.may_override(&job.namespace, request.policy_override)?;
         let mut job = job.clone();
         for scaled in job.task_groups.iter_mut().filter(|one| one.name == group) {
             scaled.count = count;
@@ -125,14 +121,17 @@ impl InForce {
     /// `action` names the request in the log.
     fn judge(&self, caller: &Caller, submission: Submission<'_>, action: &str, overrides: bool) -> Warnings {
         let programs = || self.policies.iter().filter_map(|policy| policy.program.as_ref().ok());
-        let mut shown =
-            submission.show(&self.state, caller, &|name| programs().any(|one| one.mentions(name)))?;
+        let is_wanted = |name: &str| programs().any(|one| one.mentions(name));
+        let mut shown = submission.show(&self.state, caller, &is_wanted)?;
+        let larger = submission.lowers(&self.state).map(Submission::StoredJob);
+        let mut before = larger.map(|job| job.show(&self.state, caller, &is_wanted)).transpose()?;
         let mut warnings = Vec::new();
         // The strictest come first, so no override is logged for a request that a policy then refuses.
         for policy in &self.policies {
             let Some(report) = policy.failure(&mut shown, self.now_ns) else { continue };
             match policy.stored.enforcement_level {
                 EnforcementLevel::Advisory => {}
+                _ if before.as_mut().is_some_and(|before| policy.fails_already(before, self.now_ns)) => {}
                 EnforcementLevel::SoftMandatory if overrides => tracing::warn!(
                     policy = policy.stored.name,
                     action,
@@ -151,6 +150,13 @@ impl InForce {
 }
 
 impl Parsed {
+    /// True if the stored job fails too. A policy about who asks, or when, judges the request and not what was so.
+    fn fails_already(&self, stored: &mut Shown, now_ns: i64) -> bool {
+        let judges_request =
+            |program: &sentinel::Policy| program.mentions("nomad_acl_token") || program.reads_time();
+        !self.program.as_ref().is_ok_and(judges_request) && self.failure(stored, now_ns).is_some()
+    }
+
     /// The text for the submitter, unless the policy passes.
     pub(super) fn failure(&self, shown: &mut Shown, now_ns: i64) -> Option<String> {
         let name = &self.stored.name;

@@ -1,5 +1,7 @@
 //! What policies see of a job or a volume and of its submitter. `docs/policies.md` lists the names for users.
 
+use std::cmp::Ordering;
+
 use acl::{Capability, Scope};
 use model::Job;
 use model::node::DynamicVolume;
@@ -52,6 +54,21 @@ impl<'a> Submission<'a> {
             Submission::Volume(volume) => &volume.id,
             Submission::CsiVolume(volume) => &volume.id,
         }
+    }
+
+    /// The stored job, if this one differs from it only by lower counts.
+    pub(super) fn lowers(self, state: &State) -> Option<&Job> {
+        let (Submission::Job(job) | Submission::StoredJob(job)) = self else { return None };
+        let old = state.job(&job.key()).filter(|old| old.stop == job.stop)?;
+        let changes =
+            || job.task_groups.iter().zip(&old.task_groups).map(|(new, old)| new.count.cmp(&old.count));
+        let mut job =
+            (changes().any(Ordering::is_lt) && changes().all(Ordering::is_le)).then(|| job.clone())?;
+        // A registration gets these only when it is applied.
+        for (new, old) in job.scaling_policies_mut().zip(old.scaling_policies()) {
+            (new.id, new.create_index) = (old.id.clone(), old.create_index);
+        }
+        job.same_release(old).then_some(old)
     }
 
     /// Converts the values whose names `is_wanted` accepts.

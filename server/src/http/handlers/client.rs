@@ -260,13 +260,9 @@ async fn open_exec_stream_here(app: &Arc<HttpApp>, request: &Request) -> Result<
     let path = api::query::percent_decode(&request.path, false);
     let id = exec_alloc(&path).ok_or_else(|| ApiError::NotFound("resource not found".into()))?;
     let request = &mut request.clone();
-    if app
-        .access()
-        .authorize(request, &Rule::Exec, id)
-        .await
-        .inspect_err(|denial| guard::log_refusal(request, *denial))?
-        == Verdict::Hidden
-    {
+    let verdict = app.access().authorize(request, &Rule::Exec, id).await;
+    if verdict.map_err(|denial| guard::denied(app, request, &Rule::Exec, id, denial))? == Verdict::Hidden {
+        guard::log_hidden(app, request, &Rule::Exec, id);
         return Err(ApiError::NotFound(format!("Unknown allocation {id:?}")));
     }
     let node = node_of(app, request, id).await?;

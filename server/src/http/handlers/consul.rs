@@ -31,6 +31,7 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
         app.state()
             .namespaces("")
             .any(|one| rights.services(&one.name) || rights.anything_in(Scope::Namespace, &one.name)),
+        "read-job in a namespace",
     )?;
     let query = match Query::parse(&request.query) {
         Ok(query) => query,

@@ -6,7 +6,7 @@ mod provider;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use acl::Capability;
+use acl::{Capability, Right};
 use api::csi::{PluginStub, VolumeStub};
 use http::StatusCode;
 use model::csi::VolumeKey;
@@ -18,7 +18,6 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token};
-use app::access::require;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -32,7 +31,7 @@ pub(crate) const LIST: &[Capability] =
 /// `GET /v1/volumes?type=csi`
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (namespace, rights) = (namespace_or_default(request.namespace()), &request.caller.rights);
-    require(rights.namespace(namespace, LIST))?;
+    request.caller.require(Right::In(namespace, LIST))?;
     blocking::read(app, request, &[Table::Volumes], |state, options| {
         let on_node =
             Some(request.param("node_id")).filter(|id| !id.is_empty()).map(|id| volumes_of_node(state, id));

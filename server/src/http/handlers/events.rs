@@ -7,7 +7,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use acl::{Capability, Rights, Scope};
+use acl::{Capability, Right, Rights, Scope};
 use api::events::Batch;
 use bytes::Bytes;
 use futures::StreamExt;
@@ -18,7 +18,7 @@ use tokio::time::Instant;
 
 use crate::csi_view;
 use crate::http::{HttpApp, blocking};
-use app::access::Denial;
+use app::access::require;
 use app::error::ApiError;
 use app::events::CommandEvents;
 use app::jobs::namespace_or_default;
@@ -96,10 +96,16 @@ pub(crate) async fn stream(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
         namespace: namespace_or_default(request.namespace()).to_owned(),
         rights: request.caller.rights.clone(),
     };
-    if !subscription.is_allowed(&app.state()) {
+    if let Err(refusal) = subscription.check_rights(&app.state()) {
         // Nomad's clients expect a refused stream to open and to close without a line.
-        crate::http::pipeline::guard::log_refusal(request, Denial::Forbidden);
-        return Ok(Response::empty(StatusCode::OK).with_header(api::acl::DETAIL_HEADER, "Permission denied"));
+        crate::http::pipeline::guard::log_refusal(request, &refusal);
+        let needs = if let ApiError::Lacks(right) = refusal {
+            format!(": this needs {right}")
+        } else {
+            String::new()
+        };
+        return Ok(Response::empty(StatusCode::OK)
+            .with_header(api::acl::DETAIL_HEADER, format!("Permission denied{needs}")));
     }
     let first = app.events.number_at(u64::try_from(index).unwrap_or(0));
     let subscriber =
@@ -193,16 +199,20 @@ fn encode_matching(command: &CommandEvents, state: &State, subscription: &Subscr
 
 impl Subscription {
     /// True if the caller may read every topic that it asks for, in every namespace that it asks for.
-    fn is_allowed(&self, state: &State) -> bool {
-        self.topics.keys().all(|topic| match topic.as_str() {
-            "Job" | "Evaluation" | "Allocation" | "Deployment" | "Service" => {
-                self.reads(&self.namespace)
-                    && (self.namespace != "*" || state.namespaces("").all(|one| self.reads(&one.name)))
-            }
-            "CSIVolume" => self.reads_volumes(&self.namespace),
-            "CSIPlugin" => self.rights.cluster(Scope::Plugin, Capability::Read),
-            "Node" => self.rights.cluster(Scope::Node, Capability::Read),
-            _ => self.rights.is_management(),
+    fn check_rights(&self, state: &State) -> Result<(), ApiError> {
+        self.topics.keys().try_for_each(|topic| {
+            let right = match topic.as_str() {
+                "Job" | "Evaluation" | "Allocation" | "Deployment" | "Service" => {
+                    let reads_all = || state.namespaces("").all(|one| self.reads(&one.name));
+                    require(self.namespace != "*" || reads_all(), "read-job in every namespace")?;
+                    Right::In(&self.namespace, &[Capability::ReadJob])
+                }
+                "CSIVolume" => Right::In(&self.namespace, &[Capability::CsiReadVolume]),
+                "CSIPlugin" => Right::Cluster(Scope::Plugin, Capability::Read),
+                "Node" => Right::Cluster(Scope::Node, Capability::Read),
+                _ => Right::Management,
+            };
+            require(self.rights.has(right), right)
         })
     }
 

@@ -4,6 +4,7 @@ mod job;
 
 use std::sync::Arc;
 
+use acl::Right;
 use api::evaluations::Score;
 use api::explain::{EvaluatedGroup, EvaluationExplanation, Placement};
 use api::whatif::WhatIfRequest;
@@ -17,7 +18,6 @@ use super::jobs::key;
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::lookup;
-use app::access::require;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -58,7 +58,10 @@ pub(crate) async fn evaluation(
 pub(crate) async fn what_if(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: WhatIfRequest = api::json::from_slice(&request.body)?;
     if let Some(job) = &body.job {
-        require(request.allows(namespace_or_default(job.namespace.as_deref())))?;
+        request.caller.require(Right::In(
+            namespace_or_default(job.namespace.as_deref()),
+            &[acl::Capability::ReadJob],
+        ))?;
     }
     let simulating = app.clone();
     // A simulation may run thousands of evaluations, so keep it off the request threads.

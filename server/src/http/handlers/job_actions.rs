@@ -118,10 +118,11 @@ pub(crate) async fn dispatch(app: &HttpApp, request: &Request, id: &str) -> Resu
         same_job(&body.job_id, id)?;
     }
     app.access().accepts_jobs_from(&request.caller)?;
-    launched(
-        request,
-        app.jobs().dispatch_job(&request.caller, &key_of(request, id), body, token(request)).await?,
-    )
+    if request.params.flag("attach")? {
+        request.caller.may_attach(key_of(request, id).namespace())?;
+    }
+    let child = app.jobs().dispatch_job(&request.caller, &key_of(request, id), body, token(request)).await?;
+    launched(app, request, child)
 }
 
 /// The body is the payload itself.
@@ -132,24 +133,22 @@ pub(crate) async fn dispatch_payload(
 ) -> Result<Response, ApiError> {
     let body = DispatchRequest { payload: request.body.to_vec().into(), ..DispatchRequest::default() };
     app.access().accepts_jobs_from(&request.caller)?;
-    launched(
-        request,
-        app.jobs().dispatch_job(&request.caller, &key_of(request, id), body, token(request)).await?,
-    )
+    let child = app.jobs().dispatch_job(&request.caller, &key_of(request, id), body, token(request)).await?;
+    launched(app, request, child)
 }
 
 fn token(request: &Request) -> &str {
     request.param("idempotency_token")
 }
 
-fn launched(request: &Request, child: ChildJob) -> Result<Response, ApiError> {
+fn launched(app: &HttpApp, request: &Request, child: ChildJob) -> Result<Response, ApiError> {
     let body = DispatchResponse {
+        warnings: app.jobs().child_warnings(&request.caller, &key_of(request, &child.id)),
         dispatched_job_id: child.id,
         eval_id: child.eval_id.text(),
         eval_create_index: if child.eval_id.is_nil() { 0 } else { child.index },
         job_create_index: child.create_index,
         index: child.index,
-        warnings: String::new(),
     };
     Ok(answer(request, &body, child.index))
 }
@@ -157,10 +156,10 @@ fn launched(request: &Request, child: ChildJob) -> Result<Response, ApiError> {
 pub(crate) async fn force_periodic(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
     let child = app.jobs().force_periodic(&key_of(request, id)).await?;
     let body = PeriodicForceResponse {
+        warnings: app.jobs().child_warnings(&request.caller, &key_of(request, &child.id)),
         eval_id: child.eval_id.text(),
         eval_create_index: if child.eval_id.is_nil() { 0 } else { child.index },
         index: child.index,
-        warnings: String::new(),
     };
     Ok(answer(request, &body, child.index))
 }

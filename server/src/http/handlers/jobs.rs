@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use acl::Capability;
+use acl::{Capability, Right};
 use api::diff::JobDiff;
 use api::job::Job;
-use api::jobs::{DeregisterResponse, JobStub, JobVersions, RegisterRequest, RegisterResponse};
+use api::jobs::{DeregisterResponse, JobStub, JobVersions, RegisterRequest, RegisterResponse, VersionOrigin};
 use api::query::ReadOptions;
 use model::id::JobKey;
 use state::{State, Table};
@@ -16,7 +16,6 @@ use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token, seek};
 use crate::http::pipeline::destination;
 use crate::json_cache;
-use app::access::require;
 use app::admission::check_eval_priority;
 use app::error::ApiError;
 use app::job_summary::summary_of;
@@ -89,6 +88,12 @@ pub(crate) async fn update(
 ) -> Result<Response, ApiError> {
     let mut body: RegisterRequest = api::json::from_slice(&request.body)?;
     destination::settle(app, request, &body.region, &mut body.job);
+    if request.params.flag("attach")? {
+        let named = request.namespace().or(Some(body.namespace.as_str()).filter(|name| !name.is_empty()));
+        request
+            .caller
+            .may_attach(namespace_or_default(named.or_else(|| body.job.as_ref()?.namespace.as_deref())))?;
+    }
     if let Some(order) = request.copy_order() {
         return Ok(Response::json(
             &Box::pin(app.jobs().carry_out(order, request, body, path_id)).await?,
@@ -147,13 +152,9 @@ pub(crate) async fn deregister(
     };
     check_eval_priority(eval_priority)?;
     let key = JobKey::new(namespace_or_default(request.namespace()), id);
-    require(
-        !purge
-            || request
-                .caller
-                .rights
-                .namespace(key.namespace(), &[Capability::SubmitJob, Capability::PurgeJob]),
-    )?;
+    if purge {
+        request.caller.require(Right::In(key.namespace(), &[Capability::SubmitJob, Capability::PurgeJob]))?;
+    }
     let [earlier, later] = match request.copy_order() {
         // Another job has this id here.
         Some(_) if app.state().job(&key).is_none_or(|job| job.multiregion.is_none()) => {
@@ -221,6 +222,7 @@ pub(crate) async fn summary(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
 
 pub(crate) async fn versions(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let diffs = request.params.flag("diffs")?;
+    let origins = request.params.flag("origins")?;
     let base = match request.param("diff_version") {
         "" => None,
         text => Some(gotext::strconv::parse_uint(text).map_err(|why| ApiError::Server(why.to_string()))?),
@@ -237,7 +239,9 @@ pub(crate) async fn versions(app: &Arc<HttpApp>, request: &Request, id: &str) ->
             Some(Ok(diffs)) => Some(diffs).filter(|diffs| !diffs.is_empty()),
             None => None,
         };
-        let answer = JobVersions { versions, diffs, index, known_leader: true, ..JobVersions::default() };
+        let origins = origins.then(|| found.iter().filter_map(|job| VersionOrigin::of(job)).collect());
+        let answer =
+            JobVersions { versions, origins, diffs, index, known_leader: true, ..JobVersions::default() };
         Found::new(answer, index)
     })
     .await

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use acl::Scope;
+use acl::{Right, Scope};
 use api::namespaces::Namespace;
 use model::job::validate::Faults;
 use state::shared::{SharedKey, SharedKind};
@@ -10,7 +10,6 @@ use state::{Operation, Table};
 
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use app::access::require;
 use app::error::ApiError;
 use app::message::{Request, Response};
 
@@ -31,7 +30,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
-    require(request.caller.rights.anything_in(Scope::Namespace, name))?;
+    request.caller.require(Right::AnyIn(name))?;
     blocking::read(app, request, &TABLES, |state, _| match state.namespace(name) {
         Some(namespace) => Found::new(Namespace::from(&**namespace), namespace.modify_index),
         None => Found::missing("Namespace not found", state.table_index(Table::Namespaces)),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use acl::{Capability, Scope};
+use acl::{Capability, Right, Scope};
 use api::jobs::JobStub;
 use api::node_pools::NodePool;
 use model::job::validate::Faults;
@@ -16,7 +16,6 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token};
-use app::access::require;
 use app::error::ApiError;
 use app::job_summary::summary_of;
 use app::jobs::namespace_or_default;
@@ -69,7 +68,7 @@ async fn put_named(app: &Arc<HttpApp>, request: &Request, path: Option<&str>) ->
     if path.is_some_and(|path| path != body.name) {
         return Err(ApiError::BadRequest("Node pool name does not match request path".into()));
     }
-    require(request.caller.rights.named(Scope::NodePool, &body.name, Capability::Write))?;
+    request.caller.require(Right::Named(Scope::NodePool, &body.name, Capability::Write))?;
     let governed = body.scheduler_configuration.is_some();
     let pool = model::NodePool::from(body);
     let faults = pool.faults();

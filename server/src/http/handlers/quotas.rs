@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use acl::{Capability, Scope};
+use acl::{Capability, Right, Scope};
 use api::quotas::{QuotaSpec, QuotaUsage};
 use model::Quota;
 use model::job::validate::Faults;
@@ -83,7 +83,9 @@ async fn one<T: Serialize>(
 ) -> Result<Response, ApiError> {
     blocking::read(app, request, tables, |state, _| {
         let found = state.quota(name).ok_or_else(|| ApiError::NotFound("Quota not found".to_owned()));
-        let value = require(may_read(request, state, name)).and(found).map(|quota| show(state, quota));
+        let value = require(may_read(request, state, name), Right::Cluster(Scope::Quota, Capability::Read))
+            .and(found)
+            .map(|quota| show(state, quota));
         Found { value, index: state.last_index(tables), next_token: None }
     })
     .await

@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use acl::Capability;
+use acl::{Capability, Right};
 use api::rebalance::RebalanceRequest;
 use model::id::JobKey;
 
 use crate::http::HttpApp;
-use app::access::require;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -19,7 +18,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         if id.is_some() { Some(namespace_or_default(request.namespace())) } else { request.namespace() };
     let namespace = namespace.filter(|name| !["", "*"].contains(name)).map(str::to_owned);
     if let Some((namespace, id)) = namespace.as_ref().zip(id.as_ref()) {
-        require(request.caller.rights.namespace(namespace, &[Capability::ReadJob]))?;
+        request.caller.require(Right::In(namespace, &[Capability::ReadJob]))?;
         if app.state().job(&JobKey::new(namespace, id)).is_none() {
             return Err(ApiError::NotFound("job not found".to_owned()));
         }
@@ -37,7 +36,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 pub(crate) async fn begin(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: RebalanceRequest = api::json::from_slice(&request.body)?;
     for agreed in &body.moves {
-        require(request.caller.rights.namespace(&agreed.namespace, &[Capability::AllocLifecycle]))?;
+        request.caller.require(Right::In(&agreed.namespace, &[Capability::AllocLifecycle]))?;
     }
     Ok(Response::json(&app.jobs().begin_moves(body.moves.0).await?, request.params.pretty()))
 }

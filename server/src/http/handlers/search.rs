@@ -74,7 +74,7 @@ pub(crate) fn contexts(
         chosen.retain(|(context, _)| {
             may_search(&request.caller.rights, context, namespace_or_default(request.namespace()))
         });
-        require(asked == "all" || !chosen.is_empty())?;
+        require(asked == "all" || !chosen.is_empty(), format_args!("the right to read {asked}"))?;
         return Ok(chosen);
     }
     let names = CONTEXTS.map(|(context, _)| context).join(" ");

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use acl::Capability;
+use acl::{Capability, Right};
 use api::variables::VariableDecrypted;
 use http::StatusCode;
 use model::Variable;
@@ -16,7 +16,6 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::FilterView;
 use crate::http::page::{self, Page, Token};
-use app::access::require;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -83,7 +82,9 @@ pub(crate) async fn put(app: &Arc<HttpApp>, request: &Request, path: &str) -> Re
         named => named.to_owned(),
     };
     let variable = Variable { namespace, path: path.to_owned(), ..Variable::default() };
-    if let Err(denied) = require(may(request, &variable, Capability::Write)) {
+    if let Err(denied) = request.caller.require(Right::Variable(&variable.namespace, path, Capability::Write))
+    {
+        crate::http::pipeline::guard::log_refusal(request, &denied);
         return Ok(denied.into_response().with_header("x-nomad-index", 0));
     }
     match operation {

@@ -6,7 +6,7 @@ mod definition;
 
 use std::sync::Arc;
 
-use acl::Capability;
+use acl::{Capability, Right};
 use api::allocations::AllocStub;
 use api::volumes::HostVolume;
 use model::node::DynamicVolume;
@@ -18,7 +18,6 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token};
-use app::access::require;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -30,7 +29,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         return csi::list(app, request).await;
     }
     if request.param("type") != "host" {
-        require(rights.namespace(namespace, csi::LIST))?;
+        request.caller.require(Right::In(namespace, csi::LIST))?;
         return unsupported::volumes(app, request).await;
     }
     blocking::read(app, request, &[Table::Nodes], |state, options| {

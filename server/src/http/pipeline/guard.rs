@@ -11,12 +11,12 @@ use tokio::sync::mpsc;
 use super::router;
 use crate::http::HttpApp;
 use crate::http::routes::{Access, Route};
-use app::access::{Caller, Denial, Identity, Permit, Rule};
+use app::access::{Caller, Denial, Identity, Permit, Rule, Verdict};
 use app::error::ApiError;
 use app::exec_stream::ExecStream;
 use app::message::{Body, Request, Response};
 
-pub(crate) use refusal::log_refusal;
+pub(crate) use refusal::{denied, log_hidden, log_refusal};
 
 /// The largest body that is decoded for a caller without a token or rights, bytes.
 const ANONYMOUS_BODY_MAX: usize = 64 << 10;
@@ -29,14 +29,15 @@ pub(super) async fn answer(
 ) -> Result<Response, ApiError> {
     let (rule, subject) = (&route.row.rule, route.args.last());
     if let Rule::Public = rule {
-        return router::run(app, request, route).await;
+        return router::run(app, request, route).await.inspect_err(|error| log_refusal(request, error));
     }
     let reads = route.row.access == Access::Read;
     let mut response = loop {
-        if let Err(denial) =
-            app.access().authorize(request, rule, subject).await.and_then(|_| may_send(request, rule))
-        {
-            return refusal::answer(app, request, route, denial);
+        let verdict = app.access().authorize(request, rule, subject).await;
+        match verdict.and_then(|verdict| may_send(request, rule).map(|()| verdict)) {
+            Err(denial) => return refusal::answer(app, request, route, denial),
+            Ok(Verdict::Hidden) => log_hidden(app, request, rule, subject),
+            Ok(_) => {}
         }
         let answered = if reads && request.params.get("index").is_some() {
             tokio::select! {
@@ -48,7 +49,7 @@ pub(super) async fn answer(
         };
         // A read may have seen a newer state than the one that allowed it.
         if !reads || app.access().is_unchanged(&request.caller) {
-            break answered?;
+            break answered.inspect_err(|error| log_refusal(request, error))?;
         }
     };
     response.body = match response.body {

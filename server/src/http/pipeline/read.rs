@@ -35,7 +35,10 @@ pub(crate) async fn and_answer<F: Future<Output = Result<Response, ApiError>>>(
     let entry = Entry::admit(agent, &request, origin).await?;
     let answer = match read {
         Ok(()) => handle(request).await,
-        Err(error) => Err(error),
+        Err(error) => {
+            super::guard::log_refusal(&request, &error);
+            Err(error)
+        }
     };
     entry.finish(answer).await
 }
@@ -56,7 +59,10 @@ async fn read_body(
     if upload::wanted(&request.method, &request.path) {
         // The route's rule is applied later, when the caller could have filled the disk.
         let kind = Box::pin(agent.identify(request)).await.kind;
-        require(matches!(kind, RequesterKind::Unchecked | RequesterKind::Management))?;
+        require(
+            matches!(kind, RequesterKind::Unchecked | RequesterKind::Management),
+            acl::Right::Management,
+        )?;
         request.upload = Some(Upload::receive(body.into_data_stream(), dir).await?);
         return Ok(());
     }

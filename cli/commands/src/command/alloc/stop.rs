@@ -44,5 +44,5 @@ async fn run(args: &AllocStop, console: Console) -> Result<u8, Failure> {
         console.line(answer["EvalID"].as_str().unwrap_or_default());
         return Ok(0);
     }
-    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await
+    monitor_or_detach(&client, console, &answer, args.watch, "").await
 }

@@ -42,5 +42,5 @@ async fn run(args: &DeploymentPromote, console: Console) -> Result<u8, Failure> 
         .put::<_, Value>(&path, &[], &body)
         .await
         .map_err(|e| Failure::because("Error promoting deployment", &e))?;
-    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await
+    monitor_or_detach(&client, console, &answer, args.watch, "").await
 }

@@ -3,7 +3,7 @@
 use super::of_kind;
 use crate::args::{General, Watch};
 use crate::attach::{self, Refusal};
-use crate::command::shared::job_file;
+use crate::command::shared::{job_file, job_warnings};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
@@ -67,7 +67,11 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
     }
     let client = client.in_namespace(&stub.namespace);
     let token = args.idempotency_token.as_deref().filter(|token| !token.is_empty());
-    let query: Vec<_> = token.map(|token| ("idempotency_token", token)).into_iter().collect();
+    let query: Vec<_> = token
+        .map(|token| ("idempotency_token", token))
+        .into_iter()
+        .chain(args.attach.then_some(attach::CHECK_RIGHTS))
+        .collect();
     let path = format!("/v1/job/{}/dispatch", path_segment(&stub.id));
     let (answer, _) = client
         .put::<_, Value>(&path, &query, &body)
@@ -86,6 +90,8 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
     let place = queue_position(&client, &child).await;
     pairs.extend(place.map(|place| ("Queue Position", place.to_string())));
     console.line(output::key_values(&pairs));
+    // Scripts read the pairs from standard output, and those tell of a queue already.
+    job_warnings(&answer).into_iter().filter(|_| place.is_none()).for_each(|text| console.error(text));
     if args.watch.detach || eval.is_empty() {
         return Ok(0);
     }

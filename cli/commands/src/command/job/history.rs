@@ -50,7 +50,7 @@ async fn run(args: &JobHistory, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::job(&client, &args.job).await?;
     let client = client.in_namespace(&stub.namespace);
-    let mut query = vec![("diffs", if args.p { "true" } else { "false" })];
+    let mut query = vec![("diffs", if args.p { "true" } else { "false" }), ("origins", "true")];
     query.extend(args.diff_tag.as_deref().map(|tag| ("diff_tag", tag)));
     query.extend(args.diff_version.as_deref().map(|version| ("diff_version", version)));
     let path = format!("/v1/job/{}/versions", path_segment(&stub.id));
@@ -75,18 +75,46 @@ async fn run(args: &JobHistory, console: Console) -> Result<u8, Failure> {
     }
     let mut blocks = Vec::with_capacity(all.len());
     for (job, diff) in all {
-        blocks.push(block(job, diff, args.full, console.paint())?);
+        blocks.push(block(job, author(job, &answer["Origins"]), diff, args.full, console.paint())?);
     }
     console.line(blocks.join("\n\n"));
     Ok(0)
 }
 
-fn block(job: &Value, diff: Option<&Value>, full: bool, paint: Paint) -> Result<String, Failure> {
+/// Who made a version. One from before feature level 5 knows only the token that registered its release.
+fn author(job: &Value, origins: &Value) -> Option<(&'static str, String)> {
+    let Some(origin) = origins.as_array().into_iter().flatten().find(|own| own["Version"] == job["Version"])
+    else {
+        return job["NomadTokenID"]
+            .as_str()
+            .filter(|id| !id.is_empty())
+            .map(|id| ("Registered By", format!("token {id}")));
+    };
+    let [cause, id, name] =
+        ["Cause", "AccessorID", "Name"].map(|field| origin[field].as_str().unwrap_or_default());
+    let who = match (cause, id, name) {
+        ("auto-revert" | "autoscale", ..) => "the servers".to_owned(),
+        (_, "", "") => return None,
+        (_, "", name) => name.to_owned(),
+        (_, id, "") => format!("token {id}"),
+        (_, id, name) => format!("token {id} {name:?}"),
+    };
+    Some(("Made By", format!("{who} ({cause})")))
+}
+
+fn block(
+    job: &Value,
+    author: Option<(&str, String)>,
+    diff: Option<&Value>,
+    full: bool,
+    paint: Paint,
+) -> Result<String, Failure> {
     let mut pairs = vec![
         ("Version", job["Version"].as_u64().unwrap_or(0).to_string()),
         ("Stable", job["Stable"].as_bool().unwrap_or(false).to_string()),
         ("Submit Date", output::absolute(job["SubmitTime"].as_i64().unwrap_or(0))),
     ];
+    pairs.extend(author);
     let tag = &job["VersionTag"];
     for (name, member) in [("Tag Name", "Name"), ("Tag Description", "Description")] {
         let text = tag[member].as_str().unwrap_or_default();

@@ -50,5 +50,5 @@ async fn run(args: &JobPromote, console: Console) -> Result<u8, Failure> {
     let path = format!("/v1/deployment/promote/{}", deployment.id);
     let (answer, _) =
         client.put::<_, Value>(&path, &[], &body).await.map_err(|e| Failure::because(&error_prefix, &e))?;
-    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await
+    monitor_or_detach(&client, console, &answer, args.watch, "").await
 }

@@ -37,7 +37,6 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
     let stub = find::job(&client, prefix).await?;
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}", path_segment(&stub.id));
-    let error_prefix = "Error retrieving job versions";
     let number = match version.first().map(|version| (version.parse::<u64>(), version)) {
         Some((Ok(number), _)) => number,
         Some((Err(_), tag)) => tagged(&client, &path, tag, &stub.id).await?,
@@ -47,14 +46,18 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
     let (job_id, previous_release) = (stub.id.clone(), version.is_empty());
     let body = RevertRequest { job_id, job_version: number, previous_release, ..RevertRequest::default() };
     match client.put::<_, Value>(&format!("{path}/revert"), &[], &body).await {
-        Ok((answer, _)) => monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await,
+        Ok((answer, _)) => monitor_or_detach(&client, console, &answer, args.watch, "").await,
         Err(error) if previous_release => Err(Failure::because("Error reverting the job", &error)),
         Err(_) if current(&client, &path).await == Some(number) => Err(Failure::new(format!(
             "Job {:?} is at version {number} already. 'drover job history {}' lists its versions.",
             stub.id,
             crate::output::visible(&stub.id)
         ))),
-        Err(error) => Err(Failure::because(error_prefix, &error)),
+        // Nomad's words for a version that does not exist.
+        Err(error) if error.body_with_status(500).is_some_and(|body| body.ends_with("not found")) => {
+            Err(Failure::because("Error retrieving job versions", &error))
+        }
+        Err(error) => Err(Failure::because("Error reverting the job", &error)),
     }
 }
 

@@ -2,7 +2,9 @@
 
 use crate::args::{General, Source};
 use crate::attach::{self, Refusal};
-use crate::command::shared::{Raw, hint, job_client, job_file, multiregion, now_ns, parse_index, print_raw};
+use crate::command::shared::{
+    Raw, hint, job_client, job_file, job_warnings, multiregion, now_ns, parse_index, print_raw,
+};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion, Hint};
 use crate::flags;
@@ -90,12 +92,15 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         .filter(|job| job.parameterized_job.is_none())
         .and_then(|job| view::job::next_launch(&job, now_ns()));
     let body = request(args, job, submission)?;
-    let (answer, _) =
-        client.put::<_, Value>("/v1/jobs", &[], &body).await.map_err(|error| submit_error(&error))?;
+    let query = args.attach.then_some(attach::CHECK_RIGHTS);
+    let (answer, _) = client
+        .put::<_, Value>("/v1/jobs", query.as_slice(), &body)
+        .await
+        .map_err(|error| submit_error(&error))?;
+    let warnings = job_warnings(&answer);
     let answer: RegisterResponse = api::json::from_value(&answer)
         .map_err(|e| Failure::new(format!("Error submitting job: decoding the response: {e}")))?;
-    if !answer.warnings.is_empty() {
-        let warnings = format!("Job Warnings:\n{}\n", crate::output::listed(&answer.warnings));
+    if let Some(warnings) = warnings {
         if args.attach { console.error(warnings) } else { console.line(warnings) }
     }
     if args.attach {

@@ -80,8 +80,6 @@ async fn run(args: &JobScale, console: Console) -> Result<u8, Failure> {
         .put::<_, Value>(&format!("{path}/scale"), &[], &body)
         .await
         .map_err(|e| Failure::because("Error submitting scaling request", &e))?;
-    if let Some(warnings) = answer["Warnings"].as_str().filter(|text| !text.is_empty()) {
-        console.line(format!("Job Warnings:\n{}\n", crate::output::listed(warnings)));
-    }
-    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "Job scale successful\n").await
+
+    monitor_or_detach(&client, console, &answer, args.watch, "Job scale successful\n").await
 }

@@ -45,15 +45,21 @@ async fn run(args: &JobStart, console: Console) -> Result<u8, Failure> {
     let is_scaled = restore_scaling(&mut job, last_run.unwrap_or(&Value::Null));
     let (answer, _) =
         client.put::<_, Value>("/v1/jobs", &[], &json!({ "Job": job })).await.map_err(|e| failed(&e))?;
-    if let Some(warnings) = answer["Warnings"].as_str().filter(|_| stub.multiregion.is_some()) {
-        console.line(format!("Job Warnings:\n{}\n", crate::output::listed(warnings)));
-    }
-    if !is_scaled {
+    let has_policy =
+        job["TaskGroups"].as_array().into_iter().flatten().any(|group| group["Scaling"].is_object());
+    // Nomad says this of every job without a source, and scripts may compare the output.
+    let lacks_source = async || {
+        client
+            .get::<Value>(&format!("{path}/submission"), &[("version", &job["Version"].to_string())])
+            .await
+            .is_err()
+    };
+    if !is_scaled && (has_policy || lacks_source().await) {
         console.error(
             "All scaling policies for this job were disabled when it was stopped, resubmit it to enable them again.",
         );
     }
-    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "Job start successful\n").await
+    monitor_or_detach(&client, console, &answer, args.watch, "Job start successful\n").await
 }
 
 /// Enables the groups' scaling policies that a stop has disabled. Returns true if any policy is enabled then: an

@@ -1,16 +1,24 @@
-//! `job wait`: wait until all desired allocations of a job's present version are running or complete, or the job fails.
+//! `job wait`: wait until a job is as it was asked for, or will not get there. The servers decide which.
 
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::{ApiClient, path_segment};
+use crate::output::visible;
 use crate::{find, view};
 use api::explain::{GroupExplanation, JobExplanation};
-use std::time::Duration;
+use api::job::Job;
+use model::job::ChangeMode;
+use std::time::{Duration, Instant};
 
 /// Polling interval.
 const PAUSE: Duration = Duration::from_millis(500);
+/// How long the servers may be away, as during an election.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+/// How long nodes get to hear of a changed variable and to ask for their turns.
+const TEMPLATE_DELAY: Duration = Duration::from_secs(2);
 
 flags! {
     #[derive(Debug)]
@@ -29,8 +37,8 @@ pub(super) fn command() -> Command {
     Command::new("wait", "Wait until all desired allocations of a job are running or complete", run)
         .usage("[options] <job>")
         .note(
-            "The exit status is 0 once they are. It is 1 if the job will not get there, its update fails, or \
-             the timeout passes.",
+            "The exit status is 0 once they are, and no deployment, dependency, queue, move or rolling restart is left. \
+             It is 1 if one of those has stopped, the job will not get there, or the timeout passes.",
         )
         .example("-timeout=2m web")
         .arity(Arity::one("<job>"))
@@ -40,43 +48,80 @@ async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::job(&client, &args.job).await?;
     let client = client.in_namespace(&stub.namespace);
-    let work = until_reached(&client, console, &stub.id, args.verbose);
-    match args.timeout {
-        None => work.await?,
-        Some(limit) => tokio::time::timeout(limit, work).await.map_err(|_| {
-            Failure::new(format!(
-                "Job {:?} did not reach its desired allocations within {} s; try: drover job explain {}",
-                stub.id,
-                limit.as_secs_f64(),
-                crate::output::visible(&stub.id)
-            ))
-        })??,
-    }
+    let mut waits = Vec::new();
+    let work = async {
+        let delay = template_delay(&client, &stub.id).await.unwrap_or_default();
+        tokio::time::sleep(delay.min(args.timeout.map_or(delay, |limit| limit / 2))).await;
+        until_reached(&client, console, &stub.id, args.verbose, &mut waits).await
+    };
+    let limit = args.timeout.unwrap_or(Duration::MAX);
+    let ended = tokio::time::timeout(limit, work).await;
+    ended.map_err(|_| {
+        let first = format!(
+            "Job {:?} did not reach its desired allocations within {} s; try: drover job explain {}",
+            stub.id,
+            limit.as_secs_f64(),
+            visible(&stub.id)
+        );
+        Failure::new([vec![first], waits].concat().join("\n"))
+    })??;
     console.line(format!("Job {:?} has reached its desired allocations", stub.id));
     Ok(0)
 }
 
-/// Polls until the job has its allocations. Fails when it will not get them, or when an update fails meanwhile.
-async fn until_reached(client: &ApiClient, console: Console, id: &str, verbose: bool) -> Result<(), Failure> {
+/// The servers know of a round of restarts only when a node has rendered the change, which a script may just have made.
+async fn template_delay(client: &ApiClient, id: &str) -> Option<Duration> {
+    let (job, _) = client.get_typed::<Job>(&format!("/v1/job/{}", path_segment(id)), &[]).await.ok()?;
+    let tasks = job.task_groups.iter().flatten().flat_map(|group| group.tasks.iter().flatten());
+    let rolling = tasks
+        .flat_map(|task| task.templates.iter())
+        .filter(|own| own.change_mode == Some(ChangeMode::Rolling));
+    let quiet_ns =
+        rolling.map(|own| own.wait.as_ref().and_then(|wait| wait.min).unwrap_or_default().0).max()?;
+    Some(TEMPLATE_DELAY + Duration::from_nanos(quiet_ns.unsigned_abs()))
+}
+
+/// Polls until the job has settled. Fails when it will not, or when an update fails meanwhile. `waits` keeps what the
+/// job waited for at the last look.
+async fn until_reached(
+    client: &ApiClient,
+    console: Console,
+    id: &str,
+    verbose: bool,
+    waits: &mut Vec<String>,
+) -> Result<(), Failure> {
     let path = format!("/v1/job/{}/explain", path_segment(id));
-    let mut first_version = None;
+    let (mut first_version, mut answered) = (None, Instant::now());
     loop {
-        let (job, _) = client
-            .get_typed::<JobExplanation>(&path, &[])
-            .await
-            .map_err(|e| Failure::because("Error querying job", &e))?;
+        let job = match client.get_typed::<JobExplanation>(&path, &[]).await {
+            Ok((job, _)) => job,
+            Err(error) if error.may_pass() && answered.elapsed() < PATIENCE => {
+                tokio::time::sleep(PAUSE).await;
+                continue;
+            }
+            Err(error) => return Err(Failure::because("Error querying job", &error)),
+        };
+        answered = Instant::now();
         let first_version = *first_version.get_or_insert(job.version);
         // The version that `auto_revert` brings back may well run, but it is not the one that the caller waits for.
         let failed = job.failed_deployment.as_ref().filter(|failed| failed.job_version >= first_version);
         let failed = failed.map(|failed| view::explain::failed_deployment(failed, verbose));
-        if failed.is_none() && job.groups.iter().all(is_reached) {
+        if failed.is_none() && job.settled.unwrap_or_else(|| job.groups.iter().all(is_reached)) {
             return Ok(());
         }
         if let Some(why) = failed.or(Some(job.halted).filter(|why| !why.is_empty())) {
             return Err(Failure::new(format!("Job {id:?} will not reach its desired allocations. {why}")));
         }
+        let before = std::mem::take(waits);
+        for notice in job.notices.iter().filter(|own| own.outlook != "note") {
+            let text = visible(&notice.text).into_owned();
+            if notice.outlook == "attention" && !verbose && !before.contains(&text) {
+                console.error(&text);
+            }
+            waits.push(text);
+        }
         if verbose {
-            job.waits.iter().for_each(|wait| console.line(crate::output::visible(wait)));
+            job.waits.iter().for_each(|wait| console.line(visible(wait)));
             for group in &job.groups {
                 console.line(format!("Task Group {:?}: {}", group.name, group.summary));
             }

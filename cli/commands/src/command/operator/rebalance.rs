@@ -6,14 +6,18 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::{ApiClient, HttpError, Query, path_segment};
-use crate::{find, output, view};
+use crate::{find, output, reasons, view};
 use api::rebalance::{Move, Rebalance};
 use serde_json::{Value, json};
+use sorting::Inserted;
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 const PATH: &str = "/v1/operator/rebalance";
 /// Polling interval.
 const PAUSE: Duration = Duration::from_millis(500);
+/// When no move has ended for this long, the command says what they wait for.
+const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
 /// How many polls in a row may fail, as they do during an election.
 const FAILURES_MAX: u32 = 60;
 /// Exit status when the moves have ended and others are still possible.
@@ -86,8 +90,9 @@ async fn run(args: &OperatorRebalance, console: Console) -> Result<u8, Failure> 
     if args.detach {
         return Ok(0);
     }
-    let mut status = follow(&client, &query, say).await?;
-    for moved in &decode::<Rebalance>(failed, &answer)?.moves {
+    let begun = decode::<Rebalance>(failed, &answer)?.moves;
+    let mut status = follow(&client, &query, &begun, say).await?;
+    for moved in &begun {
         let fault = replacement_fault(&client, moved).await;
         if let Some(fault) = fault.map_err(|e| Failure::because("The moves cannot be followed", &e))? {
             say(&format!("{}: {fault}", output::visible(&moved.alloc_name)));
@@ -121,8 +126,15 @@ async fn replacement_fault(client: &ApiClient, moved: &Move) -> Result<Option<&'
 }
 
 /// Waits until no move is pending, and says whether others are left.
-async fn follow(client: &ApiClient, query: Query<'_>, say: impl Fn(&str)) -> Result<u8, Failure> {
+async fn follow(
+    client: &ApiClient,
+    query: Query<'_>,
+    begun: &[Move],
+    say: impl Fn(&str),
+) -> Result<u8, Failure> {
     let (mut pending, mut failures) = (0, 0);
+    let (mut changed, mut told) = (Instant::now(), BTreeSet::new());
+    let jobs: BTreeSet<_> = begun.iter().map(|own| (&own.namespace, &own.job_id)).inserted();
     let counting = [query, &[("pending", "true")]].concat();
     loop {
         // A plan reads every node for every group, so the servers make one only at the end.
@@ -140,6 +152,16 @@ async fn follow(client: &ApiClient, query: Query<'_>, say: impl Fn(&str)) -> Res
                 if std::mem::replace(&mut pending, now.pending) != now.pending {
                     let text = format!("Waiting for {}", view::rebalance::moves(now.pending));
                     say(&output::monitor_line(runtime::Clock::system().now_ns(), false, &text));
+                    changed = Instant::now();
+                } else if changed.elapsed() >= EXPLAIN_AFTER {
+                    for (namespace, id) in &jobs {
+                        let waits = reasons::notices(&client.in_namespace(namespace), id, "move").await;
+                        waits
+                            .into_iter()
+                            .filter(|wait| told.insert(wait.clone()))
+                            .for_each(|wait| say(&wait));
+                    }
+                    changed = Instant::now();
                 }
             }
             Err(error) if error.may_pass() && failures < FAILURES_MAX => failures += 1,

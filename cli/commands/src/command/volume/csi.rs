@@ -26,8 +26,9 @@ pub(super) async fn write(args: &VolumeWrite, volume: Volume, create: bool) -> R
         if create { ("/create", "Error creating volume") } else { ("", "Error registering volume") };
     let path = format!("{}{ending}", path_of(&volume.id));
     let body = VolumesRequest { policy_override: args.policy_override, volumes: vec![volume] };
+    let query = args.trust_id.then_some(("trust_id", "true"));
     let (VolumesWritten { volumes, warnings, .. }, _) =
-        client.put(&path, &[], &body).await.map_err(|e| Failure::because(error_prefix, &e))?;
+        client.put(&path, query.as_slice(), &body).await.map_err(|e| Failure::because(error_prefix, &e))?;
     if !warnings.is_empty() {
         console.line(format!("Volume Warnings:\n{}\n", output::listed(&warnings)));
     }

@@ -22,6 +22,8 @@ flags! {
         pub(super) verbose: bool,
         /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
         pub(super) policy_override: bool,
+        /// Register a CSI volume although its controller does not know the external ID
+        pub(super) trust_id: bool,
         /// The file, or `-`.
         pub(super) input: String = argument(),
     }

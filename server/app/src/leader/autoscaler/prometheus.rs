@@ -4,10 +4,12 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::query::percent_encode;
+use api::query::{percent_decode, percent_encode};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use config::Autoscaling;
 use serde_json::Value;
 use tokio::sync::Semaphore;
-use ureq::tls::{RootCerts, TlsConfig};
+use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
 use super::sources::SourceError;
 
@@ -21,14 +23,20 @@ const SECOND_NS: i64 = 1_000_000_000;
 
 pub(super) struct Prometheus {
     address: String,
+    headers: Vec<(String, String)>,
     agent: Result<ureq::Agent, SourceError>,
     calls: Arc<Semaphore>,
 }
 
 impl Prometheus {
-    pub(super) fn new(address: &str) -> Prometheus {
+    pub(super) fn new(settings: &Autoscaling) -> Prometheus {
         let calls = Arc::new(Semaphore::new(CALLS_MAX));
-        Prometheus { address: address.trim_end_matches('/').to_owned(), agent: agent(address), calls }
+        let (address, login) = without_login(settings.prometheus_address.trim_end_matches('/'));
+        let mut headers = Vec::from_iter(settings.prometheus_headers.clone());
+        if !headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("authorization")) {
+            headers.extend(login.map(|value| ("authorization".to_owned(), value)));
+        }
+        Prometheus { agent: agent(&address, settings), address, headers, calls }
     }
 
     /// The points of the window that ends at `end_ns`, oldest first. Without a window, that instant's.
@@ -40,13 +48,15 @@ impl Prometheus {
     ) -> Result<Vec<f64>, SourceError> {
         let agent = self.agent.clone()?;
         let url = format!("{}/api/v1/{}", self.address, target(expression, end_ns, window_ns));
+        let request =
+            self.headers.iter().fold(agent.get(url), |request, (name, value)| request.header(name, value));
         let (end, window) = (end_ns / SECOND_NS, window_ns.unwrap_or(0) / SECOND_NS);
         let too_early = (end - window) as f64..(end - step(window)) as f64;
         let turn = tokio::time::timeout(TIMEOUT, self.calls.clone().acquire_owned()).await;
         let turn = turn.map_err(|_| unreachable(&"too many queries are waiting"))?;
         let exchange = runtime::task::spawn_blocking(move || {
             let _turn = turn;
-            let mut answer = agent.get(url).call().map_err(|error| unreachable(&error))?;
+            let mut answer = request.call().map_err(|error| unreachable(&error))?;
             let body = answer.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_vec();
             points_of(answer.status().as_u16(), &body.map_err(|error| unreachable(&error))?, &too_early)
         });
@@ -58,7 +68,26 @@ fn unreachable(why: &dyn std::fmt::Display) -> SourceError {
     SourceError::Unreachable(why.to_string())
 }
 
-fn agent(address: &str) -> Result<ureq::Agent, SourceError> {
+/// Splits off a URL's user and password as the value of a header. The HTTP client would send them undecoded.
+fn without_login(address: &str) -> (String, Option<String>) {
+    let (scheme, rest) = address.split_once("://").unwrap_or_default();
+    let Some(at) = rest.split('/').next().and_then(|host| host.rfind('@')) else {
+        return (address.to_owned(), None);
+    };
+    let (user, password) = rest[..at].split_once(':').unwrap_or((&rest[..at], ""));
+    let login = format!("{}:{}", percent_decode(user, false), percent_decode(password, false));
+    (format!("{scheme}://{}", &rest[at + 1..]), Some(format!("Basic {}", BASE64_STANDARD.encode(login))))
+}
+
+fn authorities(file: &str) -> Result<RootCerts, SourceError> {
+    if file.is_empty() {
+        return Ok(RootCerts::PlatformVerifier);
+    }
+    let all = transport::pem::certificates(file).map_err(|error| unreachable(&error))?;
+    Ok(all.iter().map(|one| Certificate::from_der(one).to_owned()).into())
+}
+
+fn agent(address: &str, settings: &Autoscaling) -> Result<ureq::Agent, SourceError> {
     if address.is_empty() {
         return Err(SourceError::NoAddress);
     }
@@ -68,7 +97,8 @@ fn agent(address: &str) -> Result<ureq::Agent, SourceError> {
     let proxy = proxy.map_err(|_| unreachable(&"the proxy in the agent's environment is not a URL"))?;
     #[expect(deprecated, reason = "the other provider needs cmake and minutes to build")]
     let tls = TlsConfig::builder()
-        .root_certs(RootCerts::PlatformVerifier)
+        .root_certs(authorities(&settings.prometheus_ca_file)?)
+        .disable_verification(settings.prometheus_skip_verify)
         .unversioned_rustls_crypto_provider(rustls::crypto::ring::default_provider().into());
     let config = ureq::Agent::config_builder().tls_config(tls.build()).timeout_global(Some(TIMEOUT));
     // A connection that Prometheus has closed meanwhile would fail a query, so none is kept.

@@ -42,7 +42,7 @@ pub(super) struct Sources {
 
 impl Sources {
     pub(super) fn new(app: Arc<App>) -> Sources {
-        let prometheus = Prometheus::new(&app.options.autoscaling.prometheus_address);
+        let prometheus = Prometheus::new(&app.options.autoscaling);
         Sources { app, prometheus, usages: Usages::default() }
     }
 

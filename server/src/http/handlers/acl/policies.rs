@@ -25,7 +25,7 @@ pub(in crate::http) async fn list(app: &Arc<HttpApp>, request: &Request) -> Answ
 }
 
 pub(in crate::http) async fn own(app: &Arc<HttpApp>, request: &Request) -> Answered {
-    require(!matches!(request.caller.identity, Identity::Unchecked | Identity::Anonymous))?;
+    require(!matches!(request.caller.identity, Identity::Unchecked | Identity::Anonymous), "an ACL token")?;
     super::list(app, request, |state, prefix| List(visible(state, &request.caller, prefix))).await
 }
 
@@ -35,6 +35,7 @@ pub(in crate::http) async fn read(app: &Arc<HttpApp>, request: &Request, name: &
     require(
         caller.rights.is_management()
             || caller.identity.policies(&app.state()).iter().any(|own| own.name == name),
+        "a management token, or one with this policy",
     )?;
     super::read(app, request, "policy", |state| state.acl().get(Kind::Policy, name)).await
 }

@@ -11,6 +11,7 @@ use app::access::{Identity, require};
 use app::error::ApiError;
 use app::message::Request;
 
+const READER: &str = "a management token, or one with this role";
 const NO_ID: &str = "missing ACL role ID";
 
 pub(in crate::http) async fn list(app: &Arc<HttpApp>, request: &Request) -> Answered {
@@ -26,7 +27,7 @@ pub(in crate::http) async fn list(app: &Arc<HttpApp>, request: &Request) -> Answ
 
 pub(in crate::http) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Answered {
     not_empty(id, NO_ID)?;
-    require(may_read(request, id))?;
+    require(may_read(request, id), READER)?;
     super::read(app, request, "role", |state| state.acl().get(Kind::Role, id)).await
 }
 
@@ -35,7 +36,7 @@ pub(in crate::http) async fn read_by_name(app: &Arc<HttpApp>, request: &Request,
     let find = |state: &state::State| {
         state.acl().role_named(name).filter(|role| may_read(request, &role.id)).cloned().map(Object::Role)
     };
-    require(request.caller.rights.is_management() || find(&app.state()).is_some())?;
+    require(request.caller.rights.is_management() || find(&app.state()).is_some(), READER)?;
     super::read(app, request, "role", find).await
 }
 

@@ -56,7 +56,10 @@ pub(in crate::http) async fn list(app: &Arc<HttpApp>, request: &Request) -> Answ
 
 pub(in crate::http) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Answered {
     not_empty(id, NO_ACCESSOR)?;
-    require(request.caller.rights.is_management() || request.caller.accessor_id() == id)?;
+    require(
+        request.caller.rights.is_management() || request.caller.accessor_id() == id,
+        "a management token, or this token itself",
+    )?;
     let id = lookup::id(id, "acl token")?.to_string();
     app.keys().fetch_missing_keys().await;
     super::read(app, request, "token", |state| state.acl().get(Kind::Token, &id)).await

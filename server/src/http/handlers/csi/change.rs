@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use acl::Capability;
+use acl::{Capability, Right};
 use api::csi::{SECRETS_HEADER, VolumesRequest, VolumesWritten};
 use model::NodeId;
 use model::csi::{Replaced, Secrets, Volume};
@@ -12,7 +12,6 @@ use super::key_of;
 use crate::csi_view;
 use crate::http::HttpApp;
 use crate::http::lookup;
-use app::access::require;
 use app::csi::Definition;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
@@ -37,6 +36,7 @@ async fn define(app: &Arc<HttpApp>, request: &Request, create: bool) -> Result<R
         1..=AT_ONCE_MAX => {}
         _ => return Err(ApiError::BadRequest(format!("a request may have {AT_ONCE_MAX} volumes at most"))),
     }
+    let trusts_id = request.params.flag("trust_id")?;
     let (mut admitted, mut warnings) = (Vec::new(), Vec::new());
     for volume in volumes {
         // A file for `create` lacks the context that the plugin has returned.
@@ -46,20 +46,22 @@ async fn define(app: &Arc<HttpApp>, request: &Request, create: bool) -> Result<R
         if volume.namespace.is_empty() {
             namespace_or_default(request.namespace()).clone_into(&mut volume.namespace);
         }
-        let has = |capability| request.caller.rights.namespace(&volume.namespace, &[capability]);
-        require(has(Capability::CsiWriteVolume) && (!policy_override || has(Capability::SentinelOverride)))?;
-        let definition = Definition { volume, create, replaced, policy_override };
+        request.caller.require(Right::In(&volume.namespace, &[Capability::CsiWriteVolume]))?;
+        request.caller.may_override(&volume.namespace, policy_override)?;
+        let definition = Definition { volume, create, replaced, policy_override, trusts_id };
         warnings.extend(app.csi().admit(&request.caller, &definition).await?);
         admitted.push(definition);
     }
-    let mut written =
-        VolumesWritten { known_leader: true, warnings: warnings_text(&warnings), ..Default::default() };
+    let mut written = VolumesWritten { known_leader: true, ..Default::default() };
     for definition in &admitted {
-        written.index = app.csi().define(definition).await?;
+        let (index, warning) = app.csi().define(definition).await?;
+        written.index = index;
+        warnings.extend(warning);
         let state = app.state();
         let stored = state.csi_volume(&definition.volume.key());
         written.volumes.extend(stored.map(|volume| csi_view::volume(&state, volume)));
     }
+    written.warnings = warnings_text(&warnings);
     Ok(Response::json(&written, request.params.pretty()).with_header("x-nomad-index", written.index))
 }
 

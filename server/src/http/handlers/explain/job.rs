@@ -1,8 +1,8 @@
 //! Converts the scheduler's explanation of a job to the API's.
 
-use api::explain::{FailedDeployment, Failure, GroupExplanation, JobExplanation, Nearest, Rule};
+use api::explain::{FailedDeployment, Failure, GroupExplanation, JobExplanation, Nearest, Notice, Rule};
 use model::Job;
-use scheduler::explain;
+use scheduler::explain::{self, Progress};
 use state::State;
 
 use super::{placement, score};
@@ -14,7 +14,9 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
     let key = job.key();
     let halted = explain::halted(state, job).unwrap_or_default();
     let failures: Vec<_> = explain::failures(state, job).collect();
-    let groups = explain::explain(state, job).into_iter().map(|group| {
+    let (groups, notices) = (explain::explain(state, job), explain::notices(state, job));
+    let progress = explain::progress(state, job, &groups, &notices);
+    let groups = groups.into_iter().map(|group| {
         let alive = state.allocs_of_job(&key).filter(|own| own.task_group == group.name && !own.terminal());
         let placements = alive.map(|alloc| placement(state, alloc)).collect();
         let failures = listed(failures.iter().filter(|failure| failure.group == group.name));
@@ -25,34 +27,34 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         shown
     });
     let groups: Vec<_> = groups.collect();
-    // A summary names it only for a group that lacks allocations.
-    let failed_evaluation = explain::failed_evaluation(state, job)
-        .filter(|why| !groups.iter().any(|group| group.summary.contains(why)));
+    // A summary names a failed evaluation only for a group that lacks allocations.
+    let is_told = |own: &explain::Notice| {
+        own.kind == "evaluation" && groups.iter().any(|group| group.summary.contains(&own.text))
+    };
+    let waits = notices.iter().filter(|own| !is_told(own)).map(|own| own.text.clone()).collect();
     let failed_deployment = explain::failed_deployment(state, job).map(|(own, failures)| FailedDeployment {
         failures: listed(failures.iter()),
         id: own.id.text(),
         job_version: own.job_version,
         status_description: own.status_description.clone(),
     });
-    let drains = explain::drain_waits(state, state.allocs_of_job(&key).map(|alloc| &**alloc));
-    let volumes = explain::volume_waits(state, state.allocs_of_job(&key).map(|alloc| &**alloc));
-    let paced = explain::paced(state, job).into_iter().map(|notice| notice.text);
+    let shown = |own: explain::Notice| Notice {
+        kind: own.kind.to_owned(),
+        outlook: own.outlook.as_str().to_owned(),
+        text: own.text,
+    };
     JobExplanation {
         failed_deployment,
         groups,
-        halted,
+        settled: Some(progress == Progress::Settled),
+        halted: if let Progress::Halted(why) = progress { why } else { String::new() },
         id: job.id.clone(),
         index: state.index(),
         namespace: job.namespace.clone(),
         status: job.reported_status().as_str().to_owned(),
         version: job.version,
-        waits: paced
-            .chain(failed_evaluation)
-            .chain(explain::deployment_wait(state, job))
-            .chain(volumes)
-            .chain(drains)
-            .collect(),
-        ..JobExplanation::default()
+        notices: notices.into_iter().map(shown).collect(),
+        waits,
     }
 }
 

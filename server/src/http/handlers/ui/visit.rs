@@ -62,6 +62,9 @@ impl Visit {
                 backup_failure: &backup_failure,
                 server_warnings: &server_warnings,
                 autoscaler_status: &|job| app.autoscaler_status(&state, job),
+                log_refusal: &|missing| {
+                    tracing::info!(path = self.viewer.request.path, missing, "permission denied to a page")
+                },
                 regions: &regions,
                 preferences: Preferences::parse(
                     cookie::PREFERENCES.get(&self.viewer.request).unwrap_or_default(),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use acl::Capability;
+use acl::{Capability, Right};
 use api::volumes::{HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten};
 use http::{Method, StatusCode};
 use model::job::warnings::warnings_text;
@@ -15,7 +15,6 @@ use tokio::time::Instant;
 use super::{definition, find, shown, users};
 use crate::http::HttpApp;
 use crate::http::handlers::client;
-use app::access::require;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -72,8 +71,8 @@ fn asked(request: &Request, needed: Capability) -> Result<(DynamicVolume, bool),
     if volume.namespace.is_empty() {
         namespace_or_default(request.namespace()).clone_into(&mut volume.namespace);
     }
-    let has = |capability| request.caller.rights.namespace(&volume.namespace, &[capability]);
-    require(has(needed) && (!body.policy_override || has(Capability::SentinelOverride)))?;
+    request.caller.require(Right::In(&volume.namespace, &[needed]))?;
+    request.caller.may_override(&volume.namespace, body.policy_override)?;
     Ok((volume, body.policy_override))
 }
 

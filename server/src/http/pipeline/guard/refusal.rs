@@ -7,26 +7,66 @@ use runtime::trace::MonitorError;
 use crate::http::HttpApp;
 use crate::http::handlers::{client, events};
 use crate::http::routes::{Route, Verb};
-use app::access::Denial;
+use app::access::{Denial, Rule};
 use app::admission::require_job;
 use app::error::ApiError;
 use app::message::{Request, Response};
 
-pub(crate) fn log_refusal(request: &Request, denial: Denial) {
-    let (method, path) = (request.method.as_str(), &request.path);
-    // A path under /v1/acl/token holds a secret if its user mistook that for the accessor id.
-    let path = if path.starts_with("/v1/acl/token/") { "/v1/acl/token/…" } else { path };
+/// Logs an error if it is a refusal.
+pub(crate) fn log_refusal(request: &Request, error: &ApiError) {
+    let (missing, reason) = match error {
+        ApiError::Lacks(right) => (Some(right), None),
+        ApiError::Forbidden(reason) => (None, Some(reason)),
+        _ => return,
+    };
+    let (method, path, caller) = (request.method.as_str(), logged_path(request), &request.caller);
+    tracing::info!(
+        method,
+        path,
+        accessor = caller.accessor_id(),
+        name = caller.name(),
+        missing,
+        reason,
+        "permission denied"
+    );
+}
+
+/// Logs why a rule has turned a request away, and returns the error for its caller.
+pub(crate) fn denied(
+    app: &HttpApp,
+    request: &Request,
+    rule: &Rule,
+    subject: &str,
+    denial: Denial,
+) -> ApiError {
     match denial {
-        Denial::Forbidden => tracing::info!(
-            method,
-            path,
-            accessor = request.caller.accessor_id(),
-            name = request.caller.name(),
-            "permission denied"
-        ),
+        Denial::Forbidden => {
+            let error = ApiError::Lacks(rule.missing(&app.state(), request, subject));
+            log_refusal(request, &error);
+            return error;
+        }
         Denial::Behind => {}
-        _ => tracing::warn!(method, path, reason = %denial, "refused a token"),
+        _ => {
+            tracing::warn!(method = request.method.as_str(), path = logged_path(request), reason = %denial, "refused a token")
+        }
     }
+    denial.into()
+}
+
+/// Logs the refusal of an object that exists, and of which the caller is told that it does not.
+pub(crate) fn log_hidden(app: &HttpApp, request: &Request, rule: &Rule, subject: &str) {
+    let state = app.state();
+    let exists = subject.parse().is_ok_and(|id| state.alloc(id).is_some())
+        || subject.parse().is_ok_and(|id| state.eval(id).is_some())
+        || subject.parse().is_ok_and(|id| state.deployment(id).is_some());
+    if exists {
+        denied(app, request, rule, subject, Denial::Forbidden);
+    }
+}
+
+/// A path under `/v1/acl/token` holds a secret if its user mistook that for the accessor id.
+fn logged_path(request: &Request) -> &str {
+    if request.path.starts_with("/v1/acl/token/") { "/v1/acl/token/…" } else { &request.path }
 }
 
 pub(super) fn answer(
@@ -35,9 +75,8 @@ pub(super) fn answer(
     route: &Route,
     denial: Denial,
 ) -> Result<Response, ApiError> {
-    log_refusal(request, denial);
+    let denied = denied(app, request, &route.row.rule, route.args.last(), denial).into_response();
     check_input(request, route)?;
-    let denied = ApiError::from(denial).into_response();
     match (route.row.path, denial) {
         (_, Denial::CutOff) => Ok(denied),
         (_, Denial::Behind) => Err(denial.into()),

@@ -21,7 +21,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// - 500: The volume is invalid, its plugin is unknown or does not confirm it, or a policy refuses it.
     Put "/v1/volume/csi/:volume" Write [CSI_WRITE] => csi::register(),
-        query("namespace").takes(VolumesRequest::schema).answers(&[Json(VolumesWritten::schema)]);
+        query("namespace trust_id").takes(VolumesRequest::schema).answers(&[Json(VolumesWritten::schema)]);
     /// Deregister a CSI volume
     ///
     /// Its data stays. With `force`, a detach that keeps failing is given up.

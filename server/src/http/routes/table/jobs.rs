@@ -47,7 +47,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 500: The job is invalid, a policy refuses it, or `EnforceIndex` is set and the index differs. If the text
     ///   begins with `outcome unknown`, the job may have been stored: read it to find out.
     Put "/v1/jobs" Write [InHandler] => jobs::register(),
-        query("namespace").takes(RegisterRequest::schema).answers(&[Json(RegisterResponse::schema)]);
+        query("namespace attach").takes(RegisterRequest::schema).answers(&[Json(RegisterResponse::schema)]);
     /// List jobs with their allocations
     ///
     /// The job that was changed last comes first. Children of periodic and parameterized jobs are left out unless
@@ -83,7 +83,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 404: The job is unknown.
     /// - 500: `diff_version` or `diff_tag` names no version that is kept.
     Get "/v1/job/*job/versions" Read [READ_JOB] => jobs::versions(job),
-        query("@read diffs diff_version diff_tag").answers(&[Json(JobVersions::schema)]);
+        query("@read diffs diff_version diff_tag origins").answers(&[Json(JobVersions::schema)]);
     /// Run an action of a job
     ///
     /// Opens a WebSocket and runs the action in one allocation. `action`, `alloc_id` and `task` are required. The
@@ -153,7 +153,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 400: `JobID` differs from the path.
     /// - 500: The job is unknown, stopped or not parameterized, or it does not allow this payload or metadata.
     Put "/v1/job/*job/dispatch" Write [Namespace(&[DispatchJob])] => job_actions::dispatch(job),
-        query("namespace idempotency_token").takes(DispatchRequest::schema)
+        query("namespace idempotency_token attach").takes(DispatchRequest::schema)
             .answers(&[Json(DispatchResponse::schema)]);
     /// Revert a job to an earlier version
     ///
@@ -253,7 +253,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 500: The job is invalid, or `EnforceIndex` is set and the index differs. If the text begins with
     ///   `outcome unknown`, the job may have been stored: read it to find out.
     Put "/v1/job/*job" Write [InHandler] => jobs::update(job),
-        query("namespace").takes(RegisterRequest::schema).answers(&[Json(RegisterResponse::schema)]);
+        query("namespace attach").takes(RegisterRequest::schema).answers(&[Json(RegisterResponse::schema)]);
     /// Stop a job
     ///
     /// Stops the job's allocations. Without `purge`, the job can still be read and started again until it is collected.

@@ -26,7 +26,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// Does the same as `PUT /v1/volume/csi/:volume`.
     Put "/v1/volumes" Write [CSI_WRITE] => csi::register(),
-        query("namespace").takes(VolumesRequest::schema).answers(&[Json(VolumesWritten::schema)]);
+        query("namespace trust_id").takes(VolumesRequest::schema).answers(&[Json(VolumesWritten::schema)]);
     /// Create a host volume
     ///
     /// The servers choose a node, whose plugin makes the directory. The volume is ready when the answer comes.

@@ -36,5 +36,5 @@ async fn run(args: &JobPeriodicForce, console: Console) -> Result<u8, Failure> {
         .put::<_, Value>(&path, &[], &json!({}))
         .await
         .map_err(|e| Failure::because(&error_prefix, &e))?;
-    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "Force periodic successful\n").await
+    monitor_or_detach(&client, console, &answer, args.watch, "Force periodic successful\n").await
 }

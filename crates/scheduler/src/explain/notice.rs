@@ -1,0 +1,77 @@
+//! All that a job waits for. `job explain` and `job wait` read [`notices`].
+//!
+//! A new reason is one more notice in [`paced`]. If it needs a person, [`super::may_stall`] must be true for its job.
+//! It then reaches "Needs attention" and the metrics too, through [`super::Health`].
+
+use model::Job;
+use state::{Gate, State};
+
+use super::waiting::gate;
+use super::{awaits_promotion, deployment_wait, drain_waits, failed_evaluation, paced, volume_waits};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Notice {
+    /// What it is about, in one word. The API and the metrics show it.
+    pub kind: &'static str,
+    pub outlook: Outlook,
+    /// Whole sentences.
+    pub text: String,
+}
+
+/// How a wait will end, from the best to the worst.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Outlook {
+    /// It is no wait.
+    Note,
+    /// It ends by itself.
+    Passing,
+    /// It may not end before somebody acts, which can be the next step of a pipeline. `job wait` goes on waiting.
+    Attention,
+    /// Something has gone wrong, and `job wait` fails.
+    Stopped,
+}
+
+impl Outlook {
+    /// The name in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Outlook::Note => "note",
+            Outlook::Passing => "passing",
+            Outlook::Attention => "attention",
+            Outlook::Stopped => "stopped",
+        }
+    }
+}
+
+impl Notice {
+    pub(super) fn new(kind: &'static str, outlook: Outlook, text: String) -> Notice {
+        Notice { kind, outlook, text }
+    }
+
+    pub fn needs_attention(&self) -> bool {
+        self.outlook >= Outlook::Attention
+    }
+}
+
+/// Every notice about a stored job.
+pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
+    let key = job.key();
+    let allocs = || state.allocs_of_job(&key).map(|alloc| &**alloc);
+    let of = |kind, outlook| move |text| Notice::new(kind, outlook, text);
+    let mut all = paced(state, job);
+    all.extend(failed_evaluation(state, job).map(of("evaluation", Outlook::Stopped)));
+    all.extend(deployment(state, job));
+    all.extend(volume_waits(state, allocs()).into_iter().map(of("volume", Outlook::Attention)));
+    all.extend(drain_waits(state, allocs()).into_iter().map(of("drain", Outlook::Passing)));
+    all
+}
+
+fn deployment(state: &State, job: &Job) -> Option<Notice> {
+    let outlook = match gate(state, job) {
+        Gate::Short | Gate::Failed | Gate::FailedBeforeTurn => Outlook::Stopped,
+        Gate::Paused => Outlook::Attention,
+        Gate::Canaries if awaits_promotion(state, state.open_deployment(job)?) => Outlook::Attention,
+        _ => Outlook::Passing,
+    };
+    Some(Notice::new("deployment", outlook, deployment_wait(state, job)?))
+}
