@@ -40,8 +40,10 @@ pub(crate) async fn run(inner: Arc<Inner>) {
                 due = Instant::now() + EVERY;
                 let mut others = members_of(&inner.core.metrics().borrow());
                 others.retain(|member| member.id != inner.me.id);
-                inner.peers.links.retain(|id| others.iter().any(|member| member.id == id));
+                let is_member = |id| others.iter().any(|member| member.id == id);
+                inner.peers.links.retain(is_member);
                 term = Term::now(&inner, term);
+                inner.peers.needed.retain(|id| term.is_some() && is_member(id));
                 match &mut term {
                     // A process that did not run could not have heard an answer.
                     Some(term) if was_paused => term.listening_since = Instant::now(),

@@ -29,7 +29,11 @@ impl Peer {
             answer
         } else {
             let cargo = Cargo::Entries { after: append.prev_log_id.map_or(0, |prev| prev.index) };
-            self.with_heartbeats(vote, cargo, self.send_missing(wal, append)).await
+            let answer = self.with_heartbeats(vote, cargo, self.send_missing(wal, append)).await;
+            if answer.is_err() && !self.peers.links.answers(self.id) {
+                self.peers.needed.retain(|follower| follower != self.id);
+            }
+            answer
         };
         if answer.is_err() {
             // The follower may have got more than it has confirmed.
