@@ -47,6 +47,17 @@ def half_cut(net):
     net.nodes_kept()
 
 
+def closed_port(net):
+    """A firewall closes the leader's port, and lets its own calls pass. The others take over, and no node goes down."""
+    leader = net.build(nodes=1).form(first="leader")
+    leader.drop("tcp dport 4647")
+    net.writes(20, net.others(leader), "the two others take writes")
+    net.nodes_work(30)
+    leader.drop()
+    net.writes(20)
+    net.nodes_kept()
+
+
 def flap(net, who, down, up, seconds=30):
     """One host's link comes and goes. The rest works, and no node goes down."""
     leader = net.build(nodes=1).form(first="follower" if who == "follower" else "leader")

@@ -2,8 +2,10 @@
 
 import concurrent.futures
 import http.client
+import pathlib
+import signal
 
-from basics import Setup, Wrong, now, sleep, soon, spawn
+from basics import Setup, Wrong, now, sh, sleep, soon, spawn
 
 
 def catch_up(net, mbit=0, rtt=0, count=100, size=40000):
@@ -46,6 +48,27 @@ def newcomer(net, mbit, count):
         sleep(2)
 
     net.steady(35, 5, net.servers[:3], meanwhile=join)
+
+
+def pausing_sender(net):
+    """One snapshot is enough for a new server, although the leader takes newer ones and pauses while it sends it."""
+    leader = net.build(servers=4, server_text="raft_snapshot_threshold = 32\n raft_trailing_logs = 4").form()
+    net.fill(200)
+    net.fill(70, 40, "before")
+    new, before = net.servers[3], leader.sent()
+    sh(f"tc qdisc replace dev v{new.name} root tbf rate 5mbit burst 64k latency 200ms")
+    new.start()
+    net.within(20, "the snapshot is under way", lambda: leader.sent() - before > 0.5)
+    last = net.fill(70, 40, "meanwhile")
+    for _ in range(3):
+        sleep(1)
+        leader.proc.send_signal(signal.SIGSTOP)
+        sleep(1.15)
+        leader.proc.send_signal(signal.SIGCONT)
+    net.within(50, "the new server has the state", lambda: new.has(last))
+    installed = pathlib.Path(new.dir + ".log").read_text().count("installed a snapshot")
+    if installed != 1:
+        raise Wrong("it has installed %d snapshots (%s)" % (installed, net.roles()))
 
 
 def restore(net, mbit, count):

@@ -103,15 +103,18 @@ impl Term {
             // A refusal needs no waiting, which on a far link would use up the time that the nodes have to move.
             refused <= confirmed && links.is_recent(id, confirmed)
         };
-        let with_me =
-            others.iter().map(|peer| peer.id).filter(|id| confirms(*id)).chain([inner.me.id]).inserted();
+        // A follower that cannot call its leader passes on neither writes nor the signs of life of its nodes.
+        let follows = |id: &u64| confirms(*id) && links.is_reached_by(*id, self.listening_since);
+        let with_me = others.iter().map(|peer| peer.id).filter(follows).chain([inner.me.id]).inserted();
         let voters = Voters::of(inner.core.metrics().borrow().membership_config.membership(), inner.me.id);
         let gave_way = (!voters.agree(&with_me)).then_some(self.vote);
         let had_given_way = inner.peers.has_given_way();
         inner.peers.gave_way.send_if_modified(|before| std::mem::replace(before, gave_way) != gave_way);
         match (had_given_way, gave_way.is_some()) {
             (false, true) => {
-                tracing::warn!("no majority of the servers answers; giving up the leadership");
+                tracing::warn!(
+                    "no majority of the servers answers and reaches this one; giving up the leadership"
+                );
                 inner.proposer.give_up();
             }
             (true, false) => {

@@ -43,8 +43,12 @@ impl RaftService {
         decode(request.get_ref())
     }
 
-    /// Decodes a message between members and checks that it is one.
     fn admit<T: DeserializeOwned>(&self, request: &Request<Payload>) -> Result<T, Status> {
+        self.admit_frame(request).map(|frame| frame.body)
+    }
+
+    /// Decodes a message between members and checks that it is one.
+    fn admit_frame<T: DeserializeOwned>(&self, request: &Request<Payload>) -> Result<Frame<T>, Status> {
         let frame: Frame<T> = self.open(request)?;
         if frame.to != self.inner.me.id {
             return Err(Status::failed_precondition(format!(
@@ -52,9 +56,12 @@ impl RaftService {
                 self.inner.me.id, frame.to
             )));
         }
-        let theirs = frame.cluster.ok_or_else(|| Status::failed_precondition("the sender has no cluster"))?;
+        let theirs = frame
+            .cluster
+            .as_deref()
+            .ok_or_else(|| Status::failed_precondition("the sender has no cluster"))?;
         match self.inner.identity.cluster_id() {
-            Some(mine) if mine == theirs => Ok(frame.body),
+            Some(mine) if mine == theirs => Ok(frame),
             Some(mine) => {
                 if self.inner.may_log(frame.from) {
                     tracing::error!(mine, theirs, from = frame.from, "refused a message of another cluster");
@@ -64,10 +71,10 @@ impl RaftService {
             None if self.inner.identity.has_promised(frame.from) => {
                 self.inner
                     .identity
-                    .adopt(&theirs, false)
+                    .adopt(theirs, false)
                     .map_err(|error| Status::internal(error.to_string()))?;
                 tracing::info!(cluster = theirs, "joined the new cluster");
-                Ok(frame.body)
+                Ok(frame)
             }
             None => Err(Status::failed_precondition("this server has no cluster yet")),
         }
@@ -122,13 +129,18 @@ impl RaftService {
 
     /// Confirms a leader unless this server has voted for a later candidate.
     pub(crate) fn confirm(&self, request: &Request<Payload>) -> RpcResult {
-        let vote: Vote = self.admit(request)?;
+        let Frame { from, body: vote, .. } = self.admit_frame::<Vote>(request)?;
+        // A leader also asks for its reads, which are not regular.
+        if vote.leader_id.node_id != from {
+            self.inner.peers.links.note(from, |events| &mut events.probed);
+        }
         Ok(Response::new(encode(&self.inner.vote.confirms(&vote))?))
     }
 
     /// Whether this server would vote for the one that asks.
     pub(crate) fn pre_vote(&self, request: &Request<Payload>) -> RpcResult {
-        let last: Option<LogId> = self.admit(request)?;
+        let Frame { from, body: last, .. } = self.admit_frame::<Option<LogId>>(request)?;
+        self.inner.peers.links.note(from, |events| &mut events.canvassed);
         let granted = election::would_vote(&self.inner, last);
         if !granted {
             self.inner.election_timer.refuse();

@@ -18,6 +18,8 @@ const LEASE_ROUND_TRIPS: u32 = 6;
 const CALL_ROUND_TRIPS: u32 = 4;
 /// A peer is out of contact after this many leases without an answer.
 const CONTACT_LEASES: u32 = 4;
+/// A peer's probes may pause for this long, in which it replaces a dead connection. A node may be silent for longer.
+const PROBE_PAUSE_MAX: Duration = Duration::from_secs(7);
 
 pub(crate) struct Links {
     /// The lease on a link without delay.
@@ -40,6 +42,10 @@ pub(crate) struct Events {
     pub(crate) confirmed: Option<Instant>,
     /// It had another vote.
     pub(crate) refused: Option<Instant>,
+    /// Its own probe arrived here. Servers of 0.2 send none.
+    pub(crate) probed: Option<Instant>,
+    /// It asked for a pre-vote.
+    pub(crate) canvassed: Option<Instant>,
     /// It was ready for entries or a snapshot that were still on their way.
     pub(crate) receiving: Option<Instant>,
     /// It could not write a part of a snapshot.
@@ -96,6 +102,14 @@ impl Links {
         self.is_recent(peer, events.confirmed.max(events.refused))
     }
 
+    /// Whether `peer` can call this server, as far as its probes have shown `since` then. One that has asked for a
+    /// pre-vote after its last probe can: it may have gone back to 0.2.
+    pub(crate) fn is_reached_by(&self, peer: u64, since: Instant) -> bool {
+        let Events { probed, canvassed, .. } = self.events(peer);
+        let last = probed.filter(|_| probed > canvassed).map(|at| at.max(since));
+        last.is_none_or(|at| at.elapsed() < PROBE_PAUSE_MAX) || self.is_recent(peer, last)
+    }
+
     /// The round trip to the farthest peer.
     pub(crate) fn slowest(&self) -> Duration {
         self.by_peer.lock().values().map(|link| link.slow).max().unwrap_or_default()
@@ -131,5 +145,19 @@ mod tests {
         assert_eq!(links.stretched(ms(200)), ms(1_400));
         (0..SAMPLES).for_each(|_| links.measured(2, ms(1)));
         assert_eq!((links.lease(2), links.usual_round_trip(2)), (ms(606), ms(1)));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_peer_whose_calls_have_ceased_does_not_reach_this_server() {
+        let (links, began) = (Links::new(&Options::default()), Instant::now());
+        let reached = |since| [1, 2, 3].map(|peer| links.is_reached_by(peer, since));
+        links.note(1, |events| &mut events.probed);
+        links.note(2, |events| &mut events.probed);
+        tokio::time::advance(PROBE_PAUSE_MAX / 2).await;
+        assert_eq!(reached(began), [true; 3]);
+        links.note(2, |events| &mut events.canvassed);
+        tokio::time::advance(PROBE_PAUSE_MAX).await;
+        assert_eq!(reached(began), [false, true, true]);
+        assert_eq!(reached(Instant::now()), [true; 3], "this server has only begun to listen");
     }
 }
