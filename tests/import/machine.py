@@ -147,7 +147,7 @@ def ready(process: subprocess.Popen, port: int, client: bool) -> Agent:
     agent.token = eventually(
         "the bootstrap", lambda: agent.call("/v1/acl/bootstrap", {"BootstrapSecret": str(uuid.uuid4())})
     )["SecretID"]
-    eventually("a root key", lambda: agent.call("/.well-known/jwks.json")["keys"])
+    eventually("a root key", lambda: agent.call("/v1/operator/keyring/keys"))
     if client:
         eventually("a ready node", lambda: any(node["Status"] == "ready" for node in agent.call("/v1/nodes")))
     return agent

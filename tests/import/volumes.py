@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Moves a job with a CSI volume from a real Nomad and back, and checks the order of the calls that the plugin gets from
+"""Moves a job with a shared CSI volume from a real Nomad and back, and checks the order of the plugin's calls from
 the two. Usage: volumes.py DROVER, with NOMAD_BIN set and the tests' csi-plugin beside DROVER."""
 
 import json
@@ -18,7 +18,7 @@ PLUGIN = """csi_plugin {
 GROUP = """volume "v" {
   type            = "csi"
   source          = "data"
-  access_mode     = "single-node-writer"
+  access_mode     = "multi-node-multi-writer"
   attachment_mode = "file-system"
 }"""
 MOUNT = 'volume_mount {\nvolume = "v"\ndestination = "/data"\n}'
@@ -45,7 +45,7 @@ def main() -> None:
         nomad.run(plugin.replace("memory = 32", "memory = 200"))
         await_plugin(nomad)
         volume = {"ID": "data", "Name": "data", "PluginID": "disks", "RequestedCapacityMin": 1 << 20}
-        volume["RequestedCapabilities"] = [{"AccessMode": "single-node-writer", "AttachmentMode": "file-system"}]
+        volume["RequestedCapabilities"] = [{"AccessMode": "multi-node-multi-writer", "AttachmentMode": "file-system"}]
         volume["MountOptions"] = {"FSType": "ext4", "MountFlags": ["noatime"]}
         nomad.call("/v1/volume/csi/data/create", {"Volumes": [volume]})
         external = nomad.call("/v1/volume/csi/data")["ExternalID"]
@@ -58,11 +58,16 @@ def main() -> None:
         assert 'its plugin "disks" does not run on Drover yet' in site.imports(nomad, drover, status=2)
         drover.call("/v1/jobs", {"Job": drover.call("/v1/job/disks") | {"Stop": False}})
         await_plugin(drover)
+        trial = site.imports(nomad, drover, "-dry-run")
+        assert "comes with the import" in trial and "a volume that its plugin attaches" in trial, trial
         assert "does not give out its mount flags" in site.imports(nomad, drover)
         copy = drover.call("/v1/volume/csi/data")
         assert (copy["ExternalID"], copy["MountOptions"]["FSType"]) == (external, "ext4"), copy
         assert "CSI volume 0 0 1 0 0 0" in " ".join(site.imports(nomad, drover).split())
 
+        nomad.run(estate.job("dump", job='type = "batch"\nparameterized {}', group=GROUP))
+        assert 'job "dump" uses the volume "data" too' in site.imports(nomad, drover, "-force", "-move", "db", status=1)
+        nomad.call("/v1/job/dump", method="DELETE")
         for direction in ("-move", "-back"):
             site.imports(nomad, drover, "-timeout=1m", direction, "db")
         assert log.read_text().split() == ["nomad", "drover", "nomad"]

@@ -24,7 +24,7 @@ flags! {
         /// Change nothing, and report what would happen
         dry_run: bool,
         /// Overwrite what was changed or deleted in Drover. With -move or -back: also start a job that is stopped in
-        /// both clusters, or a system job that gets fewer nodes
+        /// both clusters, a system job that gets fewer nodes, or a job that loses keys or finds outdated variables
         force: bool,
         /// Start the jobs on Drover, one after the other, and stop them on Nomad
         forth: bool = named("move"),

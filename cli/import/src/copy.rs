@@ -17,7 +17,7 @@ use super::obstacles::{self, Places};
 use super::record::{Entry, Record};
 use super::report::{Outcome, Report};
 use super::write::{Nodes, Write, remark};
-use super::{Clusters, Error, Name, job};
+use super::{Clusters, Error, Name, inputs, job, keys, volumes};
 use commands::console::Console;
 
 /// Objects in progress at a time. Nomad allows an address 100 connections by default.
@@ -48,7 +48,7 @@ impl Import<'_> {
     /// # Errors
     /// When a cluster cannot be reached or refuses the token, or the user interrupts. What was written stays.
     pub(crate) async fn run(&self) -> Result<Report, Error> {
-        let target = self.target().await?;
+        let mut target = self.target().await?;
         let mut record = Record::load(&self.clusters.drover).await?;
         let mut report = Report::new(self.dry_run);
         if target.acls.nomad && !target.acls.drover {
@@ -61,6 +61,14 @@ impl Import<'_> {
                 continue;
             }
             let mut ours = kind.list(&self.clusters.drover).await?;
+            let new = theirs.iter().filter(|(name, _)| !ours.contains_key(name));
+            target.places.coming.extend(new.filter_map(|(name, Listed { stub, .. })| match kind {
+                Kind::CsiVolume => Some(("csi", name.clone())),
+                Kind::HostVolume => {
+                    Some(("host", Name { key: text(&stub["Name"]).to_owned(), ..name.clone() }))
+                }
+                _ => None,
+            }));
             if kind == Kind::Role {
                 follow_renamed_roles(&theirs, &mut ours, &mut record);
             }
@@ -90,7 +98,7 @@ impl Import<'_> {
         let names = |listed: Vec<Value>| listed.iter().map(|one| text(&one["Name"]).to_owned()).inserted();
         let namespaces = names(drover.list("/v1/namespaces", &[]).await?);
         let pools = names(drover.list("/v1/node/pools", &[]).await?);
-        Ok(Target { acls, nodes, places: Places { namespaces, pools } })
+        Ok(Target { acls, nodes, places: Places { namespaces, pools, coming: Vec::new() } })
     }
 
     async fn copy_all(
@@ -182,21 +190,45 @@ impl Import<'_> {
             Action::Unchanged => facts.drover.filter(|_| !self.dry_run),
             _ => {
                 write.check(drover, &target.nodes).await?;
-                if self.dry_run { None } else { Some(write.send(self.clusters, &target.nodes).await?) }
+                if self.dry_run {
+                    None
+                } else {
+                    Some(write.send(self.clusters, &target.nodes, &mut outcome.notes).await?)
+                }
             }
         };
         outcome.entry = index.map(|drover| Entry { nomad: listed.index, drover });
         outcome.notes.extend(remark(kind, &object));
+        if kind == Kind::Job {
+            outcome.notes.extend(keys::of_nomad(&object));
+        }
         if kind == Kind::Job && self.dry_run {
-            let found = obstacles::of_trial(drover, &target.places, name, &object).await?;
-            outcome.route = route(&object, found.is_empty());
-            outcome.notes.extend(job::mixed_versions(&self.clusters.nomad, name, &object).await?);
-            outcome.notes.extend(found.into_iter().chain(obstacles::cautions(&object).map(str::to_owned)));
+            self.foresee_move(target, name, &object, &mut outcome).await?;
         } else if kind == Kind::Job && outcome.action == Action::Unchanged {
             // An interrupted run may have registered the job and not tagged it.
             job::hold(drover, name).await?;
         }
         Ok(outcome)
+    }
+
+    async fn foresee_move(
+        &self,
+        target: &Target,
+        name: &Name,
+        job: &Value,
+        outcome: &mut Outcome,
+    ) -> Result<(), Error> {
+        let Clusters { nomad, drover } = self.clusters;
+        let trial = obstacles::of_trial(drover, &target.places, name, job).await?;
+        let attached = volumes::attached(nomad, name, job).await?;
+        outcome.route = route(job, trial.obstacles.is_empty(), !attached.is_empty());
+        outcome.notes.extend(job::mixed_versions(nomad, name, job).await?);
+        outcome.notes.extend(volumes::other_user(nomad, name, &attached).await?);
+        outcome
+            .notes
+            .extend([trial.obstacles, trial.notes, inputs::services(nomad, name, job).await?].concat());
+        outcome.notes.extend(obstacles::cautions(job).map(str::to_owned));
+        Ok(())
     }
 }
 
@@ -220,8 +252,8 @@ fn follow_renamed_roles(
 }
 
 /// How a job would move, for the dry run's table.
-fn route(job: &Value, would_run: bool) -> String {
-    match job::stops_first(job) {
+fn route(job: &Value, would_run: bool, is_attached: bool) -> String {
+    match job::stops_first(job).or(is_attached.then_some(volumes::ATTACHED)) {
         _ if !would_run => "it would not run".to_owned(),
         _ if job["Stop"] == true => "it is stopped".to_owned(),
         Some(why) => format!("it stops on Nomad first: {why}"),

@@ -68,7 +68,7 @@ pub(super) fn same(left: &Value, right: &Value) -> bool {
     }
 }
 
-fn is_blank(value: &Value) -> bool {
+pub(super) fn is_blank(value: &Value) -> bool {
     match value {
         Value::Null => true,
         Value::Bool(set) => !set,

@@ -43,11 +43,13 @@ impl Error {
     }
 }
 
-/// Joins a server's list of errors.
-fn one_line(body: &str) -> String {
+/// Joins a server's list of errors or warnings.
+pub(super) fn one_line(body: &str) -> String {
     let lines = body.lines().map(|line| line.trim().trim_start_matches("* "));
-    let is_heading =
-        |line: &str| line.starts_with(|c: char| c.is_ascii_digit()) && line.ends_with(" occurred:");
+    let is_heading = |line: &str| {
+        line.starts_with(|c: char| c.is_ascii_digit())
+            && [" occurred:", " warning:", " warnings:"].iter().any(|end| line.ends_with(end))
+    };
     lines
         .filter(|line| !line.is_empty() && !is_heading(line))
         .collect::<Vec<_>>()

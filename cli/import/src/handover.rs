@@ -10,7 +10,7 @@ use super::cluster::{Cluster, number};
 use super::health::{Health, Pending};
 use super::job::{self, Submission};
 use super::remains::remains;
-use super::{Error, Name, checks, obstacles};
+use super::{Error, Name, checks, keys, obstacles, volumes};
 use commands::console::Console;
 use commands::output::visible;
 
@@ -47,6 +47,8 @@ impl Handover<'_> {
             self.check_one_version(old).await?;
         }
         let plan = job::plan(self.to, self.name, &wanted.job, self.rules.policy_override).await?;
+        // Now, because the job may be stopped before it is registered.
+        job::warnings(self.to, &plan).inspect(|warnings| self.say(warnings));
         let unplaced = obstacles::of_plan(&plan);
         if !unplaced.is_empty() {
             return Err(Error::Unfit(unplaced.join("; ")));
@@ -69,7 +71,17 @@ impl Handover<'_> {
                 )));
             }
         }
-        let asked = self.rules.stop_first.then_some("-stop-first");
+        let attached = volumes::attached(self.from, self.name, &wanted.job).await?;
+        if let Some(why) = volumes::other_user(self.from, self.name, &attached).await? {
+            return Err(Error::Unfit(why));
+        }
+        if self.running.is_none() && !attached.is_empty() {
+            self.until(Some(self.interrupt), async || remains(self.from, self.name, &wanted.job).await)
+                .await?;
+        }
+        let asked = (!attached.is_empty())
+            .then_some(volumes::ATTACHED)
+            .or(self.rules.stop_first.then_some("-stop-first"));
         Ok(self.running.and_then(|old| job::stops_first(old).or(job::stops_first(&wanted.job)).or(asked)))
     }
 
@@ -95,6 +107,12 @@ impl Handover<'_> {
                 Ok(registered) => registered,
                 Err(error) => return Err(self.not_registered(error, &wanted.job, before.as_ref()).await),
             };
+        // Which fields a release of Nomad has shows only in what it stores.
+        if self.to.name == "Nomad"
+            && let Ok(stored) = self.to.get(&self.name.job_path(""), &self.name.query()).await
+        {
+            keys::lost(&wanted.job, &stored, self.to.name).inspect(|lost| self.say(lost));
+        }
         let mut result = self.healthy(self.to, &registered, Some(self.interrupt)).await;
         let overlapping = self.running.filter(|_| before.is_none());
         if let (Ok(()), Some(old)) = (&result, overlapping) {
@@ -126,6 +144,17 @@ impl Handover<'_> {
     /// Ends a move of a job that runs in both clusters. `present` is the job in the new one.
     pub(super) async fn finish(&self, old: &Value, present: &Value) -> Result<(), Error> {
         self.say(&format!("it already runs on {}", self.to.name));
+        let used = volumes::of_job(self.to, self.name, present).await?;
+        let attached = volumes::attached(self.from, self.name, old).await?;
+        if let Some(volume) =
+            attached.iter().find(|own| used.iter().any(|other| other["ExternalID"] == own["ExternalID"]))
+        {
+            return Err(Error::Unfit(format!(
+                "it has the volume {} in both clusters, and a stop in one would detach it under the other; stop it in \
+                 both, and repeat the command with -force. Nothing has changed.",
+                volume["ID"]
+            )));
+        }
         let healthy = self.healthy(self.to, present, Some(self.interrupt)).await;
         healthy.map_err(|error| {
             self.told(error, "Nothing has changed, so it is still registered in both clusters")

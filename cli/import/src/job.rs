@@ -3,21 +3,21 @@
 use serde_json::{Value, json};
 
 use super::cluster::{Cluster, items, number, text};
-use super::{Error, Name};
+use super::{Error, Name, keys};
 
 /// The version tag that keeps a stopped job from being collected in Drover.
 const TAG: &str = "imported";
 /// Fields that a cluster sets itself. Without `Region`, a job belongs to the region that gets it.
 const OF_THE_CLUSTER: &str = "Region Status StatusDescription Stable Version VersionTag SubmitTime CreateIndex \
     ModifyIndex JobModifyIndex NomadTokenID";
-/// Access modes with which both clusters can use a volume at once.
+/// Access modes with which both clusters can use a volume at once, unless its plugin attaches it.
 const SHARED_MODES: [&str; 3] =
     ["multi-node-multi-writer", "multi-node-reader-only", "single-node-multi-writer"];
 
 /// A job with its source, ready to be registered.
 pub(super) struct Submission {
     pub(super) job: Value,
-    source: Value,
+    pub(super) source: Value,
 }
 
 impl Submission {
@@ -61,6 +61,19 @@ pub(super) fn portable(job: &Value, stop: bool) -> Value {
         }
     }
     Value::Object(fields)
+}
+
+/// A job of Nomad's as Drover is to get it.
+pub(super) fn for_drover(job: &Value, stop: bool) -> Value {
+    let mut job = portable(job, stop);
+    keys::to_newer(&mut job);
+    job
+}
+
+/// The warnings of a plan or a registration, in one line.
+pub(super) fn warnings(cluster: &Cluster, answer: &Value) -> Option<String> {
+    let all = super::error::one_line(text(&answer["Warnings"]));
+    (!all.is_empty()).then(|| format!("{} warns: {all}", cluster.name))
 }
 
 /// Removes the constraints that Drover implies and Nomad does not. Drover adds them again where it needs them.

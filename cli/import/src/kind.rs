@@ -121,6 +121,13 @@ impl Kind {
         let mut stubs = match listed {
             // The free edition lacks some kinds, and older releases lack others.
             Err(error) if matches!(error.status(), Some(404 | 501)) && self != Kind::Job => Vec::new(),
+            // Before 1.6, Nomad takes the path for that of a node with the id `pools`.
+            Err(error)
+                if self == Kind::NodePool
+                    && error.refusal().is_some_and(|why| why.contains("node lookup failed")) =>
+            {
+                Vec::new()
+            }
             listed => listed?,
         };
         if self == Kind::HostVolume && !stubs.is_empty() {
@@ -180,7 +187,7 @@ impl Kind {
     /// The part of an object that is copied and compared.
     pub(super) fn content(self, object: &Value) -> Value {
         if self == Kind::Job {
-            return job::portable(object, true);
+            return job::for_drover(object, true);
         }
         let fields = self.layout().fields.split(' ').filter(|field| !object[field].is_null());
         let mut content =

@@ -11,7 +11,9 @@ mod decide;
 mod error;
 mod handover;
 mod health;
+mod inputs;
 mod job;
+mod keys;
 mod kind;
 mod moves;
 mod object;
@@ -19,6 +21,7 @@ mod obstacles;
 mod record;
 mod remains;
 mod report;
+mod volumes;
 mod write;
 
 pub use command::command;

@@ -8,7 +8,7 @@ use super::handover::{Handover, Rules};
 use super::job::{self, Submission};
 use super::kind::Kind;
 use super::record::{Entry, Record};
-use super::{Clusters, Error, Name, obstacles};
+use super::{Clusters, Error, Name, inputs, keys, obstacles};
 use commands::console::Console;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,12 +38,7 @@ impl Moves<'_> {
             stubs.retain(|stub| stub["ID"] == id.as_str());
             names.push(match stubs.as_slice() {
                 [stub] => Name { namespace: text(&stub["Namespace"]).to_owned(), key: id.clone() },
-                [] => {
-                    let why = format!(
-                        "Drover has no job {id:?} in namespace {namespace:?}; run `drover import` first"
-                    );
-                    return Err(Error::Unfit(why));
-                }
+                [] => return Err(self.not_found(namespace, id).await),
                 _ => {
                     return Err(Error::Unfit(format!(
                         "several namespaces have a job {id:?}; name one with -namespace"
@@ -52,6 +47,15 @@ impl Moves<'_> {
             });
         }
         Ok(names)
+    }
+
+    async fn not_found(&self, namespace: &str, id: &str) -> Error {
+        let all = self.clusters.drover.list("/v1/jobs", &[("namespace", "*"), ("prefix", id)]).await;
+        let advice = match all.iter().flatten().find(|stub| stub["ID"] == id) {
+            Some(stub) => format!("it has one with -namespace={}", text(&stub["Namespace"])),
+            None => "run `drover import` first".to_owned(),
+        };
+        Error::Unfit(format!("Drover has no job {id:?} in namespace {namespace:?}; {advice}"))
     }
 
     /// Moves the jobs in order, and prints a line for each.
@@ -104,6 +108,7 @@ impl Moves<'_> {
                 return Ok(format!("runs in both clusters, and would stop on {}", from.name));
             }
             (Some(old), Some(new)) => {
+                self.check_inputs(&handover, new, record).await?;
                 (handover.finish(old, new).await.map(|()| format!("runs on {}", to.name)), false)
             }
             (None, None) if !self.rules.force => {
@@ -114,7 +119,9 @@ impl Moves<'_> {
             }
             (_, None) => {
                 let (holder, job) = self.version(theirs.as_ref(), &ours, recorded)?;
-                let wanted = Submission::of(holder, name, job, false).await?;
+                let mut wanted = Submission::of(holder, name, job, false).await?;
+                self.translate(&handover, &mut wanted, new).await?;
+                self.check_inputs(&handover, job, record).await?;
                 let is_copy = self.direction == Direction::ToNomad || holder.name == nomad.name;
                 (self.start(&handover, &wanted, new).await, is_copy)
             }
@@ -154,6 +161,70 @@ impl Moves<'_> {
                     .to_owned(),
             )),
         }
+    }
+
+    /// Gives the job the form of the cluster that is to run it, which has it as `present`, and says what that changes.
+    async fn translate(
+        &self,
+        handover: &Handover<'_>,
+        wanted: &mut Submission,
+        present: Option<&Value>,
+    ) -> Result<(), Error> {
+        if self.direction == Direction::ToDrover {
+            keys::of_nomad(&wanted.job).iter().for_each(|note| handover.say(note));
+            keys::to_newer(&mut wanted.job);
+            return Ok(());
+        }
+        let own = Vec::from_iter(keys::strip_drovers(&mut wanted.job)).join(", ");
+        if !own.is_empty() {
+            self.unless_forced(
+                handover,
+                &format!("Nomad does not have {own}"),
+                "-force starts the job without that",
+            )?;
+            // It no longer describes the job.
+            wanted.source = Value::Null;
+        }
+        if job::groups(&wanted.job).iter().any(|group| group["Disconnect"].is_object())
+            && !has_disconnect(handover.to, present).await?
+        {
+            keys::to_older(&mut wanted.job);
+        }
+        Ok(())
+    }
+
+    async fn check_inputs(&self, handover: &Handover<'_>, job: &Value, record: &Record) -> Result<(), Error> {
+        let &Handover { from, name, .. } = handover;
+        let found = inputs::variables(self.clusters, self.direction, record, name, job).await?;
+        if !found.outdated.is_empty() {
+            let what = format!(
+                "these of its variables have changed on {} since the import: {}",
+                from.name,
+                found.outdated.join(", ")
+            );
+            let advice = match self.direction {
+                Direction::ToDrover => "run `drover import` again, or give -force to use Drover's",
+                Direction::ToNomad => "change them on Nomad too, or give -force to use Nomad's",
+            };
+            self.unless_forced(handover, &what, advice)?;
+        }
+        if !found.others.is_empty() {
+            handover.say(&format!(
+                "it may read variables that differ between the clusters: {}",
+                found.others.join(", ")
+            ));
+        }
+        inputs::services(from, name, job).await?.iter().for_each(|note| handover.say(note));
+        Ok(())
+    }
+
+    /// Refuses the move for a loss, or with `-force` names it.
+    fn unless_forced(&self, handover: &Handover<'_>, loss: &str, advice: &str) -> Result<(), Error> {
+        if !self.rules.force {
+            return Err(Error::Unfit(format!("{loss}; {advice}. Nothing has changed.")));
+        }
+        handover.say(&format!("{loss}; going on because of -force"));
+        Ok(())
     }
 
     async fn start(
@@ -203,6 +274,16 @@ impl Moves<'_> {
         }
         record.save(drover).await
     }
+}
+
+/// True if this Nomad knows the `disconnect` block, which came with 1.8. A job that it shows tells best.
+async fn has_disconnect(nomad: &Cluster, shown: Option<&Value>) -> Result<bool, Error> {
+    if let Some(job) = shown {
+        return Ok(job["TaskGroups"][0].get("Disconnect").is_some());
+    }
+    let members = nomad.get("/v1/agent/members", &[]).await?;
+    let build = text(&members["Members"][0]["Tags"]["build"]);
+    Ok(!["1.4.", "1.5.", "1.6.", "1.7."].iter().any(|older| build.starts_with(older)))
 }
 
 fn index(job: &Value) -> u64 {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::cluster::{Cluster, text};
-use super::{Error, Name, job};
+use super::{Error, Name, job, volumes};
 
 /// The drivers that Drover has. It loads no others.
 const DRIVERS: [&str; 7] = ["docker", "podman", "exec", "raw_exec", "java", "qemu", "mock_driver"];
@@ -15,9 +15,18 @@ const DRIVERS: [&str; 7] = ["docker", "podman", "exec", "raw_exec", "java", "qem
 pub(super) struct Places {
     pub(super) namespaces: BTreeSet<String>,
     pub(super) pools: BTreeSet<String>,
+    /// The type and the name of each volume that Nomad has and Drover lacks.
+    pub(super) coming: Vec<(&'static str, Name)>,
 }
 
-/// Plans a job in Drover without changing anything. Returns what would keep it from running.
+/// What a dry run finds out about a job.
+pub(super) struct Trial {
+    /// What would keep it from running.
+    pub(super) obstacles: Vec<String>,
+    pub(super) notes: Vec<String>,
+}
+
+/// Plans a job in Drover without changing anything.
 ///
 /// # Errors
 /// A refusal if Drover would not even register it.
@@ -26,8 +35,9 @@ pub(super) async fn of_trial(
     places: &Places,
     name: &Name,
     job: &Value,
-) -> Result<Vec<String>, Error> {
-    let (mut name, mut job) = (name.clone(), job::portable(job, false));
+) -> Result<Trial, Error> {
+    let (mut name, mut job) = (name.clone(), job::for_drover(job, false));
+    let mut notes = without_coming_volumes(places, &name, &mut job);
     // The import would create these first.
     if !places.namespaces.contains(&name.namespace) {
         // The default namespace may have another job with this id.
@@ -42,7 +52,35 @@ pub(super) async fn of_trial(
     }
     let plan = job::plan(drover, &name, &job, false).await?;
     let own = of_tasks(&job);
-    Ok(if own.is_empty() { of_plan(&plan) } else { own })
+    notes.extend(job::warnings(drover, &plan));
+    Ok(Trial { obstacles: if own.is_empty() { of_plan(&plan) } else { own }, notes })
+}
+
+/// Takes out the volumes that the import has yet to register, for which no plan could find a node, and names them.
+fn without_coming_volumes(places: &Places, name: &Name, job: &mut Value) -> Vec<String> {
+    let comes = |asked: &Value| {
+        places.coming.iter().any(|(kind, volume)| {
+            asked["Type"] == *kind && volume.namespace == name.namespace && volumes::names(asked, &volume.key)
+        })
+    };
+    let mut notes = Vec::new();
+    for group in job["TaskGroups"].as_array_mut().into_iter().flatten() {
+        let (coming, others): (Map<_, _>, Map<_, _>) = group["Volumes"]
+            .as_object()
+            .cloned()
+            .unwrap_or_default()
+            .into_iter()
+            .partition(|(_, asked)| comes(asked));
+        group["Volumes"] = others.into();
+        let tasks = group["Tasks"].as_array_mut().into_iter().flatten();
+        for mounts in tasks.filter_map(|task| task["VolumeMounts"].as_array_mut()) {
+            mounts.retain(|mount| !coming.contains_key(text(&mount["Volume"])));
+        }
+        notes.extend(coming.values().map(|asked| {
+            format!("its volume {} comes with the import, so it was planned without it", asked["Source"])
+        }));
+    }
+    notes
 }
 
 /// What the servers accept and no node of Drover's can run.

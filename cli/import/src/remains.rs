@@ -6,22 +6,26 @@ use serde_json::Value;
 
 use super::cluster::{Cluster, text};
 use super::health::Pending;
-use super::kind::Kind;
-use super::{Error, Name, job};
+use super::{Error, Name, job, volumes};
 
 /// Waits for the job's allocations and their volumes, or for those children that must not overlap with new ones.
 pub(super) async fn remains(cluster: &Cluster, name: &Name, job: &Value) -> Result<Pending, Error> {
     let not_ended =
         |left, what| (left > 0).then(|| format!("{left} of its {what} have not ended on {}", cluster.name));
     if job::launches_children(job) {
-        if job["Periodic"]["ProhibitOverlap"] != true && job::exclusive(job).is_none() {
+        if job["Periodic"]["ProhibitOverlap"] != true
+            && job::exclusive(job).is_none()
+            && volumes::attached(cluster, name, job).await?.is_empty()
+        {
             return Ok(None);
         }
         let prefix = format!("{}/", name.key);
         let jobs = cluster.list("/v1/jobs", &[("namespace", &name.namespace), ("prefix", &prefix)]).await?;
         let live =
             jobs.iter().filter(|child| child["ParentID"] == name.key.as_str() && child["Status"] != "dead");
-        return Ok(not_ended(live.count(), "children"));
+        if let Some(pending) = not_ended(live.count(), "children") {
+            return Ok(Some(pending));
+        }
     }
     let allocs = cluster.list(&name.job_path("/allocations"), &name.query()).await?;
     let live =
@@ -35,26 +39,10 @@ pub(super) async fn remains(cluster: &Cluster, name: &Name, job: &Value) -> Resu
 /// A cluster detaches a CSI volume some time after its allocation has ended. By then the other could have attached it.
 async fn claimed(cluster: &Cluster, name: &Name, job: &Value, allocs: &[Value]) -> Result<Pending, Error> {
     let ids: HashSet<_> = allocs.iter().map(|alloc| text(&alloc["ID"])).collect();
-    for asked in job::volumes(job).filter(|volume| volume["Type"] == "csi") {
-        let source = text(&asked["Source"]);
-        let query = [("namespace", name.namespace.as_str()), ("type", "csi"), ("prefix", source)];
-        for stub in cluster.list("/v1/volumes", &query).await? {
-            // With `per_alloc`, the index follows in brackets.
-            let rest = text(&stub["ID"]).strip_prefix(source);
-            if !rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('[')) {
-                continue;
-            }
-            let volume = Kind::CsiVolume.read(cluster, name, &stub).await?.unwrap_or_default();
-            let claims =
-                ["ReadAllocs", "WriteAllocs"].into_iter().filter_map(|field| volume[field].as_object());
-            if claims.flat_map(|claims| claims.keys()).any(|id| ids.contains(id.as_str())) {
-                return Ok(Some(format!(
-                    "{} has not released the volume {:?}",
-                    cluster.name,
-                    text(&stub["ID"])
-                )));
-            }
-        }
-    }
-    Ok(None)
+    let is_held = |volume: &Value| {
+        volumes::claims(volume).any(|id| ids.contains(id))
+            || volumes::holders(volume).any(|id| volumes::is_own(name, id))
+    };
+    let held = volumes::of_job(cluster, name, job).await?.into_iter().find(is_held);
+    Ok(held.map(|volume| format!("{} has not released the volume {}", cluster.name, volume["ID"])))
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::cluster::{Cluster, number, text};
 use super::job::{self, Submission};
 use super::kind::{Kind, Listed};
-use super::{Clusters, Error, Name};
+use super::{Clusters, Error, Name, keys};
 
 /// Creates a token, a role or a binding rule under the ids that it has.
 const ACL_IMPORT: &str = "/v1/acl/import";
@@ -57,20 +57,30 @@ impl Write<'_> {
     }
 
     /// Returns the object's new modify index in Drover. Jobs, variables and the scheduler's configuration are refused
-    /// if they have changed since they were listed.
-    pub(super) async fn send(&self, clusters: &Clusters, nodes: &Nodes) -> Result<u64, Error> {
+    /// if they have changed since they were listed. Drover's warnings are added to `notes`.
+    pub(super) async fn send(
+        &self,
+        clusters: &Clusters,
+        nodes: &Nodes,
+        notes: &mut Vec<String>,
+    ) -> Result<u64, Error> {
         let (kind, drover, mut query) = (self.kind, &clusters.drover, self.name.query());
         let index = self.present.map_or(0, |present| present.index);
         if kind == Kind::Job {
-            let submission = Submission::of(&clusters.nomad, self.name, self.object, true).await?;
+            let mut submission = Submission::of(&clusters.nomad, self.name, self.object, true).await?;
+            keys::to_newer(&mut submission.job);
             let answer = submission.register(drover, self.name, Some(index), false).await?;
+            notes.extend(job::warnings(drover, &answer));
             job::hold(drover, self.name).await?;
             return Ok(number(&answer["JobModifyIndex"]));
         }
         let cas = index.to_string();
         query.extend(matches!(kind, Kind::Variable | Kind::Scheduler).then_some(("cas", cas.as_str())));
+        // Nomad has the volume, although a controller that has just started may not know it.
+        query.extend((kind == Kind::CsiVolume).then_some(("trust_id", "true")));
         let (path, body) = self.request(nodes)?;
         let answer = drover.put(&path, &query, &body).await?;
+        notes.extend(job::warnings(drover, &answer));
         let index = match kind {
             Kind::Scheduler if answer["Updated"] != true => {
                 return Err(Error::Unfit("it has just been changed".to_owned()));

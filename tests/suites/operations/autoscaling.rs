@@ -13,16 +13,17 @@ use tests::job::raw_exec;
 use super::tasks::until;
 use super::{bin, succeeds};
 
-/// Serves one value, or no series while it is 0. It never answers the query `slow`.
+/// Serves one value, or no series while it is 0. It never answers the query `slow`, nor a stranger.
 fn prometheus(value: Arc<AtomicU32>) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = format!("http://{}", listener.local_addr().unwrap());
+    let address = format!("http://u:p%40ss@{}", listener.local_addr().unwrap());
     std::thread::spawn(move || {
         let mut unanswered = Vec::new();
         for mut stream in listener.incoming().flatten() {
             let lines = BufReader::new(&stream).lines().map_while(Result::ok);
             let head: String = lines.take_while(|line| !line.is_empty()).collect();
-            if !head.starts_with("GET /api/v1/query_range?query=load&") {
+            let is_known = head.contains("Basic dTpwQHNz") && head.contains("x-scope-orgid: shop");
+            if !is_known || !head.starts_with("GET /api/v1/query_range?query=load&") {
                 unanswered.push(stream);
                 continue;
             }
@@ -63,7 +64,9 @@ async fn says(cluster: &Cluster, job: &str, text: &str) -> Value {
 #[tokio::test]
 async fn a_group_follows_prometheus_through_a_new_version_and_a_new_leader() {
     let load = Arc::new(AtomicU32::new(3));
-    let mut cluster = start(3, 1, &format!("prometheus_address = {:?}", prometheus(load.clone()))).await;
+    let headers = r#"prometheus_headers { "X-Scope-OrgID" = "shop" }"#;
+    let mut cluster =
+        start(3, 1, &format!("{headers}\nprometheus_address = {:?}", prometheus(load.clone()))).await;
     let check =
         |query| json!({ "source": "prometheus", "query": query, "strategy": [{ "pass-through": [{}] }] });
     let mut web = job("web", "1h", &check("load"));

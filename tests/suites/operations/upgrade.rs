@@ -112,6 +112,12 @@ async fn too_early(cluster: &Cluster, leader: usize, older: &BTreeSet<usize>, ba
     let refusal = attempt(cluster, leader, &restore).unwrap_err();
     let expected = if older.contains(&leader) { "this program knows only level 4" } else { &remedy };
     assert!(refusal.contains(expected), "{refusal}");
+    if !older.contains(&leader) {
+        let mut job = unplaceable("early");
+        job["Job"]["DependsOn"] = serde_json::json!([{ "Job": "schema", "Meta": { "release": "2" } }]);
+        let refusal = cluster.put(leader, "/v1/jobs", &job).await.unwrap_err().to_string();
+        assert!(refusal.contains(&remedy), "{refusal}");
+    }
 }
 
 async fn replicas_are_equal_at(cluster: &Cluster, level: FeatureLevel) {

@@ -10,7 +10,9 @@ use crate::promises::site::Site;
 async fn token(site: &Site, name: &str, keys: &str) -> String {
     let policy = json!({ "Name": name, "Rules": block("namespace \"default\"", keys) });
     site.put(&format!("/v1/acl/policy/{name}"), policy).await;
-    text(&site.put("/v1/acl/token", json!({ "Type": "client", "Policies": [name] })).await["SecretID"])
+    text(
+        &site.put("/v1/acl/token", json!({ "Name": name, "Type": "client", "Policies": [name] })).await["SecretID"],
+    )
 }
 
 #[tokio::test]
@@ -23,8 +25,13 @@ async fn commands_take_a_whole_id_from_a_token_that_may_not_list_jobs() {
     let scaler = token(&site, "scaler", r#"policy = "scale""#).await;
     let reader = token(&site, "reader", r#"capabilities = ["read-job"]"#).await;
     let writer = token(&site, "writer", r#"capabilities = ["submit-job"]"#).await;
+    let owner = token(&site, "owner", r#"policy = "write""#).await;
+    let modes = r#"access_mode = "single-node-writer", attachment_mode = "file-system""#;
+    let volume = block("volume \"v\"", &format!(r#"type = "csi", source = "v", {modes}"#));
+    site.write("db", &service("db").with(volume).text());
     for (token, command, arguments, status, part) in [
         (&dispatcher, "dispatch -detach", "report", 0, "Dispatched Job ID"),
+        (&dispatcher, "dispatch -attach", "report", 1, "(Permission denied): this needs read-job in"),
         (&scaler, "scale -detach", "web 2", 0, "Job scale successful"),
         (&reader, "status", "web", 0, "Summary"),
         (&reader, "status", "report", 0, "may not list the jobs"),
@@ -33,14 +40,24 @@ async fn commands_take_a_whole_id_from_a_token_that_may_not_list_jobs() {
         (&reader, "history", "web", 0, "Stable"),
         (&reader, "allocs", "web", 0, "No allocations placed"),
         (&reader, "deployments", "web", 0, "No deployments found"),
-        (&reader, "stop -detach", "web", 1, "403"),
+        (&reader, "stop -detach", "web", 1, "this needs submit-job or"),
         (&writer, "eval -detach", "web", 0, "Created eval ID"),
         (&writer, "revert -detach", "web 0", 0, "Evaluation ID"),
         (&writer, "periodic force -detach", "tidy", 0, "Force periodic successful"),
         (&writer, "stop -detach", "web", 0, "-"),
+        (&writer, "run", "db", 1, "this needs csi-mount-volume in namespace \"default\""),
+        (&owner, "run", "db", 1, "this needs plugin:read"),
+        (&reader, "history -version 1", "web", 0, "\"scaler\" (scale)"),
+        (&reader, "history -version 2", "web", 0, "\"writer\" (revert)"),
+        (&reader, "history -version 3", "web", 0, "\"writer\" (stop)"),
     ] {
         site.prints(&format!("job {command} -token {token} {arguments}"), status, part).await;
     }
+    assert_eq!(site.children("report").await.len(), 1);
+    tests::eventually::eventually("the refusal in the log", async || {
+        site.cluster.log(0).contains("plugin:read").then_some(())
+    })
+    .await;
 }
 
 #[tokio::test]

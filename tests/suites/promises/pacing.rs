@@ -28,7 +28,7 @@ impl Site {
     }
 
     /// Waits until tasks have written at least this many words to a file, and returns them all.
-    async fn await_words(&self, name: &str, count: usize) -> Vec<String> {
+    pub(super) async fn await_words(&self, name: &str, count: usize) -> Vec<String> {
         eventually(&format!("{count} words in {name}"), || async {
             let words = self.words(name);
             if words.len() >= count { Ok(words) } else { Err(words) }
@@ -57,5 +57,18 @@ impl Site {
             if page.contains("Needs attention") == needed { Ok(()) } else { Err(page) }
         })
         .await;
+        eventually("the metric", || async {
+            let jobs = self.gauge("nomad.attention.items", "job").await;
+            if jobs.map(|count| count > 0.0) == Some(needed) { Ok(()) } else { Err(jobs) }
+        })
+        .await;
+    }
+
+    /// The gauge of this name that has a label with this value.
+    async fn gauge(&self, name: &str, label: &str) -> Option<f64> {
+        let metrics = self.get("/v1/metrics").await;
+        let mut named = metrics["Gauges"].as_array()?.iter().filter(|own| own["Name"] == name);
+        named.find(|own| own["Labels"].as_object().unwrap().values().any(|value| value == label))?["Value"]
+            .as_f64()
     }
 }

@@ -148,6 +148,7 @@ async fn validate(attempt: &Attempt<'_>, volume: Volume, counts_writers: bool) -
         }
         answer => answer?,
     };
+    let is_silent = confirmed.is_none();
     let confirmed = confirmed.unwrap_or_default().volume_capabilities;
     // Plugins need not repeat the mount options.
     let modes = |one: &wire::Capability| (one.access_mode, one.form.as_ref().map(std::mem::discriminant));
@@ -163,11 +164,7 @@ async fn validate(attempt: &Attempt<'_>, volume: Volume, counts_writers: bool) -
     );
     let refusal = attempt.refusal(why.trim_end_matches([':', ' ']));
     // Ceph's RBD and SeaweedFS confirm nothing for modes that they do serve.
-    if confirmed.is_empty() {
-        Ok(Reply::Unconfirmed { why: refusal.error, is_unknown: false })
-    } else {
-        Err(refusal)
-    }
+    if is_silent { Ok(Reply::Unconfirmed { why: refusal.error, is_unknown: false }) } else { Err(refusal) }
 }
 
 async fn expand(attempt: &Attempt<'_>, volume: Volume, counts_writers: bool) -> Answer {

@@ -56,7 +56,9 @@ impl Controller for Plugin {
             volume.must_exist()?;
             let mut volume_capabilities = asked.volume_capabilities.clone();
             volume_capabilities.retain(|one| mode(Some(one)) != Mode::MultiNodeSingleWriter);
-            let confirmed = Some(wire::Confirmed { volume_capabilities });
+            // Like some real plugins, it confirms nothing for a mode that it serves.
+            let answers = volume_capabilities.iter().all(|one| mode(Some(one)) != Mode::MultiNodeMultiWriter);
+            let confirmed = answers.then_some(wire::Confirmed { volume_capabilities });
             Ok(wire::Validated { confirmed, message: "it cannot count writers".into() })
         };
         self.store.serve("Validate", request, |asked| (&asked.volume_id, None), validate).await

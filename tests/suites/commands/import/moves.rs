@@ -33,6 +33,8 @@ fn a_job_moves_or_stays_where_it_was() {
     }
     let yearly = json!({"Spec": "@yearly", "SpecType": "cron", "Enabled": true, "ProhibitOverlap": true});
     pair.old.put("/v1/jobs", with(batch("nightly", "sleep 600"), "/Periodic", yearly));
+    pair.old.put("/v1/jobs", with(batch("report", "true"), "/ParameterizedJob", json!({})));
+    pair.old.put("/v1/var/nomad/jobs/report", json!({"Items": {"key": "first"}}));
     pair.import("").ok();
     // The commands share the record, as they do when an operator runs several at once.
     std::thread::scope(|scope| {
@@ -41,6 +43,7 @@ fn a_job_moves_or_stays_where_it_was() {
         scope.spawn(|| a_failed_move_is_undone(&pair, dir));
         scope.spawn(|| an_interrupted_move_is_undone_or_finished(&pair, dir));
         scope.spawn(|| a_version_that_does_not_serve_is_not_started(&pair, dir));
+        scope.spawn(|| nothing_is_lost_in_silence(&pair));
         scope.spawn(|| a_schedule_waits_for_its_child(&pair));
     });
 }
@@ -169,4 +172,24 @@ fn a_schedule_waits_for_its_child(pair: &Pair) {
     pair.old.delete(&format!("/v1/job/{}", child.as_str().unwrap()));
     pair.import("-move nightly").ok();
     assert_eq!(stops(pair, "nightly"), [true, false]);
+}
+
+fn nothing_is_lost_in_silence(pair @ Pair { old, new }: &Pair) {
+    let refused = |words: &str, why: &str| {
+        let error = pair.import(words).failed(1);
+        assert!(error.contains(why) && !error.contains("second"), "{error}");
+    };
+    refused("-namespace=other -move report", "it has one with -namespace=default");
+    let (path, second) = ("/v1/var/nomad/jobs/report", json!({"Items": {"key": "second"}}));
+    old.put(path, second.clone());
+    refused("-move report", "have changed on Nomad since the import: \"nomad/jobs/report\"");
+    new.put(path, second);
+    pair.import("-move report").ok();
+    new.delete(path);
+    refused("-back report", "have changed on Drover");
+    new.put("/v1/jobs", with(batch("report", "true"), "/ParameterizedJob", json!({"MaxRunning": 2})));
+    refused("-back report", "Nomad does not have parameterized.max_running");
+    assert_eq!(stops(pair, "report"), [true, false]);
+    pair.import("-force -back report").ok();
+    assert_eq!(old.get("/v1/job/report")["ParameterizedJob"]["MaxRunning"], Value::Null);
 }

@@ -180,6 +180,19 @@ pub(super) async fn a_volume_grows_and_is_copied(site: &Site) {
     let mut other = volume("other", "dirs", ONE_WRITER);
     other["CloneID"] = json!("copy");
     assert!(refused("/create", other).await.contains("clon"));
+
+    let mut other = volume("other", "dirs", "multi-node-multi-writer");
+    other["ExternalID"] = json!("forgotten");
+    assert!(refused("", other.clone()).await.contains("-trust-id"));
+    for (id, query, warning) in
+        [("forgotten", "?trust_id=true", "NOT_FOUND"), ("snap", "", "does not confirm")]
+    {
+        other["ExternalID"] = json!(id);
+        let (path, body) = (format!("/v1/volume/csi/other{query}"), json!({ "Volumes": [other] }));
+        let answer = site.cluster.put(0, &path, &body).await.unwrap();
+        assert!(answer["Warnings"].as_str().unwrap().contains(warning), "{answer}");
+        crate::operations::attempt(&site.cluster, 0, &["volume", "deregister", "other"]).unwrap();
+    }
 }
 
 /// A loop device, which is given back when this is dropped.

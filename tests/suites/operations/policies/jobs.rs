@@ -79,6 +79,22 @@ pub(super) async fn revert_and_scale_are_judged(world: &World) {
     let said = world.run(&["job", "scale", "-detach", "-policy-override", "sized", "4"]).unwrap();
     assert!(said.contains("Job Warnings:") && said.contains("\n      group.count = 4\n"), "{said}");
     has(&scale(None, false).await, 200, "");
+    // A lower count passes what failed before, unless the policy is about the request.
+    for text in [
+        "main = rule { job.task_groups[0].count > 3 }",
+        "main = rule { nomad_acl_token.name is \"root\" }",
+        "import \"time\" as t\nmain = rule { t.now.year < 2000 }",
+    ] {
+        world.install("few", "hard-mandatory", text).await;
+        has(&scale(Some(3), false).await, 500, "* few : Result: false");
+    }
+    world.install("few", "hard-mandatory", NEVER).await;
+    has(&scale(Some(3), false).await, 200, "* few : Result: false");
+    submit(world, &world.root, &batch("sized", 2), 200, "* few : Result: false").await;
+    let mut changed = batch("sized", 1);
+    changed["Job"]["Priority"] = json!(60);
+    submit(world, &world.root, &changed, 500, "* few : Result: false").await;
+    assert!(world.run(&["job", "revert", "sized", "0"]).unwrap_err().contains("Error reverting the job"));
 
     world.install("few", "advisory", FEW).await;
     has(&world.ask(&world.root, "PUT /v1/job/sized/revert", &revert).await, 200, "* few : Result: false");

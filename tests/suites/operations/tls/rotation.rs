@@ -61,6 +61,16 @@ async fn a_cluster_turns_tls_on_and_changes_its_authority_while_it_works() {
         prints(agent, "alloc logs -job web", "started").await;
         prints(agent, "alloc exec -job web /bin/echo inside", "inside").await;
     }
+    for agent in [0, CLIENT] {
+        let metrics: serde_json::Value =
+            serde_json::from_str(&prints(agent, "operator api /v1/metrics", "Gauges").await).unwrap();
+        let years = ["cert", "ca"].map(|which| {
+            let name = format!("nomad.agent.tls.{which}.expiration_seconds");
+            let gauge = metrics["Gauges"].as_array().unwrap().iter().find(|own| own["Name"] == name).unwrap();
+            (gauge["Value"].as_f64().unwrap() / (365.0 * 86_400.0)).round()
+        });
+        assert_eq!(years, [1.0, 5.0]);
+    }
     prints(CLIENT, "node status -self -json", "\"TLSEnabled\": true").await;
     assert!(old.ask(&cluster, 0, "job status -tls-skip-verify").is_err());
 

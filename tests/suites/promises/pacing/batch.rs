@@ -39,8 +39,11 @@ async fn children_wait_in_order_and_show_their_place() {
     assert!(status.contains("Queue Position = 2"), "{status}");
     site.prints("job status report", 0, "Queue Position").await;
     assert!(site.page("/ui/jobs/report@default").await.contains("Running at most"));
+    assert_eq!(site.gauge("nomad.queue.waiting", "report").await, Some(2.0));
+    let drained = site.begin("job wait report");
 
     site.write("go", "");
+    assert_eq!((drained.end().await.0, site.words("marks").len()), (0, 6));
     let (exit, out, _) = last.end().await;
     assert_eq!((exit, out.as_str()), (2, "done\n"));
     assert_eq!(site.words("marks"), ["+0", "-0", "+1", "-1", "+2", "-2"]);

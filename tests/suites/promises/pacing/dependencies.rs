@@ -24,6 +24,11 @@ async fn a_service_waits_for_a_batch_job_that_does_not_exist_yet() {
     site.save(&once("schema", format!("[ -e {} ]", site.file("mended"))));
     site.prints("job run -attach schema", 1, "has failed").await;
     site.prints("job explain api", 0, "failed").await;
+    site.prints("job wait web", 1, "until job \"schema\" is complete. That job has failed.").await;
+    let report = once("report", "true").with_on_job("parameterized {}");
+    site.run(&report.with_on_job(block("depends_on \"schema\"", r#"condition = "complete""#))).await;
+    site.prints("job dispatch -detach report", 0, "That job has failed.").await;
+    site.prints("job dispatch -attach report", 1, "It stays registered").await;
     assert!(site.page("/ui/jobs?search=api").await.contains("Needs attention"));
     assert!(site.evaluated("api").await.allocs.is_empty());
 
@@ -70,4 +75,34 @@ async fn a_dependency_that_stays_unhealthy_or_empty_is_named() {
     .await;
     site.prints("job scale -detach db 0", 0, "").await;
     site.prints("job explain web", 0, "has a count of 0").await;
+}
+
+#[tokio::test]
+async fn a_release_waits_for_its_own_migration_and_a_revert_for_none() {
+    let site = Site::start(1).await;
+    let meta = |release: u8| format!("meta {{ release = {release} }}");
+    let web = |release| {
+        let needs = block("depends_on \"schema\"", &format!(r#"condition = "complete", {}"#, meta(release)));
+        service("web").with(update("")).with_on_job(needs)
+    };
+    site.run(&once("schema", "true").with_on_job(meta(1))).await;
+    site.deploy(&web(1)).await;
+    site.save(&web(2));
+    site.prints("job plan web", 0, "Meta[release]").await;
+    site.prints("job run web", 0, "is complete with release = \"2\". That job has not been").await;
+    assert_eq!(site.gauge("nomad.attention.job", "dependency").await, Some(1.0));
+    assert!(site.gauge("nomad.held.seconds", "web").await.is_some());
+    site.run(&once("schema", "true").with_on_job(meta(2))).await;
+    site.prints("job wait web", 0, "has reached").await;
+
+    // The old file waits, and a revert to the same specification does not.
+    site.save(&web(1));
+    site.prints("job run web", 0, "The job waits").await;
+    site.prints("job revert -detach web 0", 0, "Version 3 is a revert, so it does not wait").await;
+    site.prints("job wait web", 0, "has reached").await;
+    site.save(&web(3));
+    site.prints("job run web", 0, "The job waits").await;
+    site.stop("web").await;
+    let (_, said) = site.command("job start -detach web").await;
+    assert!(said.contains("The job waits") && !said.contains("scaling"), "{said}");
 }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::promises::job_file::{NEVER, NO_RESTART, block, likes, service, update};
+use crate::promises::job_file::{CHECK, NEVER, NO_RESTART, block, likes, service, update};
 use crate::promises::site::Site;
 
 const QUICK: &str = r#"health_check = "task_states", min_healthy_time = "200ms""#;
@@ -68,4 +68,33 @@ async fn a_surge_counts_as_one_allocation_while_it_waits_for_the_time_of_migrate
     site.until("db", "the replacement", |db| db.nodes() == [1, 2]).await;
     site.prints("job explain db", 0, "1 of 1 are placed").await;
     site.prints("job explain db", 0, "until its replacement on client2 is healthy").await;
+    site.prints("job wait -timeout=1s db", 1, "did not reach").await;
+    assert_eq!(site.gauge("nomad.attention.node", "draining").await, Some(1.0));
+}
+
+#[tokio::test]
+async fn a_full_quota_holds_up_only_a_surge_and_an_unhealthy_replacement_stops_a_move() {
+    let mut site = Site::start(1).await;
+    let plain =
+        |id, migrate: &str| service(id).with(update("max_parallel = 0")).with(block("migrate", migrate));
+    site.run(&plain("web", QUICK)).await;
+    site.run(&plain("deaf", r#"min_healthy_time = "100ms", healthy_deadline = "1s""#).with(CHECK)).await;
+    site.run(&plain("db", &format!("{QUICK}, surge = true")).with(likes(2))).await;
+    site.prints("job wait db", 0, "has reached").await;
+    let memory =
+        site.get("/v1/job/db").await["TaskGroups"][0]["Tasks"][0]["Resources"]["MemoryMB"].as_u64().unwrap();
+    let limits = json!([{ "Region": "global", "RegionLimit": { "MemoryMB": 3 * memory } }]);
+    site.put("/v1/quota/q", json!({ "Name": "q", "Limits": limits })).await;
+    site.prints("namespace apply -quota q default", 0, "").await;
+    assert_eq!(site.gauge("nomad.quota.used", "memory").await, Some(3.0 * memory as f64));
+    site.add_node("").await;
+    let (exit, said) = site.command("operator whatif -drain client1").await;
+    assert!(exit == 0 && !said.contains("could not be placed"), "{said}");
+    site.prints("operator rebalance -dry-run", 0, "its quota has no room").await;
+
+    site.stop_alloc(&site.see("deaf").await.allocs[0]).await;
+    site.prints("job wait deaf", 1, "is unhealthy there").await;
+    assert_eq!(site.gauge("nomad.attention.job", "move").await, Some(1.0));
+    site.drain(1).await;
+    site.until_explained("db", "until its replacement fits into quota \"q\"").await;
 }

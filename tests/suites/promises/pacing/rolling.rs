@@ -61,8 +61,9 @@ async fn a_crash_stops_the_round_until_the_value_is_mended() {
     site.await_attention(true).await;
     let allocs = site.list("/v1/job/web/allocations").await;
     assert_eq!(allocs.iter().filter(|alloc| alloc["TaskStates"]["t"]["Restarts"] == 0).count(), 1);
+    site.prints("job scale web 1", 1, "keeps web.g[0], which has stopped a rolling restart").await;
     set(&site, "good").await;
-    await_events(&site, "is healthy after its rolling restart", 2).await;
+    site.prints("job wait web", 0, "has reached").await;
     assert_eq!(site.words("starts").iter().filter(|value| *value == "good").count(), 2);
     site.await_attention(false).await;
 }
@@ -84,6 +85,7 @@ async fn a_check_that_fails_after_the_restart_stops_the_round() {
     set(&site, "deaf").await;
     await_events(&site, "healthy_deadline of 1s has passed", 1).await;
     site.await_attention(true).await;
+    site.prints("job wait web", 1, "was unhealthy after its restart").await;
 }
 
 #[tokio::test]

@@ -1,0 +1,131 @@
+//! What a job reads from its cluster, and may not find in the other: variables and services.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use sorting::Inserted;
+
+use super::cluster::{Cluster, items, text};
+use super::kind::{Kind, Listed};
+use super::record::Record;
+use super::{Clusters, Direction, Error, Name, job};
+use commands::http::path_segment;
+
+/// The variables whose items differ between the clusters, by name.
+#[derive(Default)]
+pub(super) struct Differences {
+    /// The job reads them, and the cluster that it leaves has changed them since the import.
+    pub(super) outdated: Vec<String>,
+    /// Only the other cluster has changed them, or it is not certain that the job reads them.
+    pub(super) others: Vec<String>,
+}
+
+pub(super) async fn variables(
+    clusters: &Clusters,
+    direction: Direction,
+    record: &Record,
+    name: &Name,
+    job: &Value,
+) -> Result<Differences, Error> {
+    let Clusters { nomad, drover } = clusters;
+    let (theirs, ours) = (Kind::Variable.list(nomad).await?, Kind::Variable.list(drover).await?);
+    let (all, mut found): (BTreeSet<_>, _) =
+        (theirs.keys().chain(ours.keys()).inserted(), Differences::default());
+    // A template can compute a path.
+    let may_read_any = templates(job).any(|own| own.contains("nomadVar"));
+    for variable in all {
+        let (theirs, ours, entry) =
+            (theirs.get(variable), ours.get(variable), record.get(Kind::Variable, variable));
+        let on_nomad = theirs.map(|own| own.index) != entry.map(|entry| entry.nomad);
+        let on_drover = ours.map(|own| own.index) != entry.map(|entry| entry.drover);
+        if !on_nomad && !on_drover {
+            continue;
+        }
+        let is_read = reads(name, job, variable);
+        let is_shared = variable.namespace == name.namespace && !variable.key.starts_with("nomad/jobs/");
+        if (is_read || may_read_any && is_shared)
+            && items_in(nomad, variable, theirs).await? != items_in(drover, variable, ours).await?
+        {
+            let is_outdated = is_read && if direction == Direction::ToDrover { on_nomad } else { on_drover };
+            if is_outdated { &mut found.outdated } else { &mut found.others }.push(variable.to_string());
+        }
+    }
+    Ok(found)
+}
+
+/// Names the other jobs whose services this one's templates look up in its own cluster.
+pub(super) async fn services(cluster: &Cluster, name: &Name, job: &Value) -> Result<Vec<String>, Error> {
+    let mut notes = BTreeSet::new();
+    for service in looked_up(job) {
+        let instances = cluster
+            .find(&format!("/v1/service/{}", path_segment(service)), &name.query())
+            .await?
+            .unwrap_or_default();
+        let owners = items(&instances).iter().map(|own| text(&own["JobID"])).filter(|id| *id != name.key);
+        notes.extend(owners.map(|owner| format!(
+                "it reads the service {service:?} of job {owner:?}, and finds none while they are in different \
+                 clusters; move that job first, and this one in the same command")));
+    }
+    Ok(Vec::from_iter(notes))
+}
+
+/// A variable that only holds a lock is like none.
+async fn items_in(
+    cluster: &Cluster,
+    name: &Name,
+    listed: Option<&Listed>,
+) -> Result<serde_json::Map<String, Value>, Error> {
+    let Some(listed) = listed else { return Ok(serde_json::Map::new()) };
+    let variable = Kind::Variable.read(cluster, name, &listed.stub).await?.unwrap_or_default();
+    Ok(variable["Items"].as_object().cloned().unwrap_or_default())
+}
+
+/// True for the job's own variables, and for those that a template or a `secret` block names or lists.
+fn reads(name: &Name, job: &Value, variable: &Name) -> bool {
+    let path = variable.key.as_str();
+    let is_below =
+        |prefix: &str| format!("{path}/").starts_with(&format!("{}/", prefix.trim_end_matches('/')));
+    let is_meant = |literal: &str| {
+        let (prefix, namespace) = literal.split_once('@').unwrap_or((literal, &name.namespace));
+        namespace == variable.namespace
+            && if prefix == "nomad/jobs" { prefix == path } else { is_below(prefix) }
+    };
+    let secrets = job::tasks(job).flat_map(|task| items(&task["Secrets"])).map(|own| text(&own["Path"]));
+    is_meant(&format!("nomad/jobs/{}", name.key))
+        || arguments(job, "nomadVar").flatten().chain(secrets).any(is_meant)
+}
+
+fn looked_up(job: &Value) -> BTreeSet<&str> {
+    // The name is the last argument, and a tag may precede it.
+    let names = arguments(job, "nomadService ").filter_map(|all| all.last()?.rsplit('.').next());
+    names.filter(|name| !name.is_empty()).inserted()
+}
+
+/// For each call of a function in the job's templates, the quoted texts that follow it.
+fn arguments<'a>(job: &'a Value, function: &'a str) -> impl Iterator<Item = impl Iterator<Item = &'a str>> {
+    let calls = templates(job).flat_map(move |own| own.split(function).skip(1));
+    calls
+        .filter_map(|rest| rest.split(['}', '|']).next())
+        .map(|call| call.split(['"', '`']).skip(1).step_by(2))
+}
+
+fn templates(job: &Value) -> impl Iterator<Item = &str> {
+    job::tasks(job).flat_map(|task| items(&task["Templates"])).map(|own| text(&own["EmbeddedTmpl"]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn templates_tell_what_a_job_reads() {
+        let data =
+            r#"{{ nomadVar "key@b" }}{{ nomadVarList `all/` }}"x"{{ nomadService 1 (env "A") "tag.db" }}"#;
+        let job = serde_json::json!({"TaskGroups": [{"Tasks": [{"Templates": [{"EmbeddedTmpl": data}]}]}]});
+        let name = |text: &str| Name { namespace: text[..1].to_owned(), key: text[2..].to_owned() };
+        let is_read = |variable| reads(&name("a web"), &job, &name(variable));
+        assert_eq!(["b key", "a all/one", "a nomad/jobs/web/g"].map(is_read), [true; 3]);
+        assert_eq!(["a key", "a x", "a nomad/jobs/web2", "b nomad/jobs/web"].map(is_read), [false; 4]);
+        assert_eq!(Vec::from_iter(looked_up(&job)), ["db"]);
+    }
+}

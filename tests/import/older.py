@@ -1,0 +1,44 @@
+#!/usr/bin/env python3
+"""Moves jobs with the keys of Nomad 1.4 to 1.9 to Drover and back. Usage: older.py DROVER, with such a NOMAD_BIN."""
+
+import sys
+
+import estate
+from machine import eventually, isolate, machine
+
+HOUR = 3600 * 10**9
+SERVICE = 'network {\nport "p" {}\n}\nservice {\nname = "db"\nprovider = "nomad"\nport = "p"\n}\n'
+READS = 'template {\ndata = "{{ range nomadService `db` }}{{ end }}"\ndestination = "local/db"\n}'
+# For each job, the older field and the one in Disconnect.
+FIELDS = {"db": ("MaxClientDisconnect", "LostAfter"), "worker": ("StopAfterClientDisconnect", "StopOnClientAfter")}
+
+
+def main() -> None:
+    isolate("the import from an older Nomad")
+    with machine(sys.argv[1]) as site:
+        nomad, anywhere = site.start_nomad(""), 'datacenters = ["dc1"]'
+        nomad.run(estate.job("db", job=anywhere, group=estate.SOON + SERVICE + 'max_client_disconnect = "1h"'))
+        stops = 'stop_after_client_disconnect = "1h"'
+        nomad.run(estate.job("worker", job=anywhere, group=estate.SOON + stops, task=READS))
+        eventually("the tasks", lambda: len(nomad.running()) == 2, 60)
+        drover = site.start_drover("")
+
+        trial = site.imports(nomad, drover, "-dry-run")
+        for part in ("for max_client_disconnect", "for stop_after_client_disconnect", 'the service "db" of job "db"'):
+            assert part in trial, trial
+        assert "does not have these fields" not in trial, trial
+        site.imports(nomad, drover)
+        site.imports(nomad, drover, "-timeout=1m", "-move", *FIELDS)
+        for name, (_, new) in FIELDS.items():
+            assert drover.call(f"/v1/job/{name}")["TaskGroups"][0]["Disconnect"][new] == HOUR
+
+        nomad.call("/v1/job/worker?purge=true", method="DELETE")
+        site.imports(nomad, drover, "-timeout=1m", "-back", *FIELDS)
+        for name, (old, new) in FIELDS.items():
+            group = nomad.call(f"/v1/job/{name}")["TaskGroups"][0]
+            assert (group[old] or group["Disconnect"][new]) == HOUR, group
+        print("the jobs kept their settings for a lost node, to Drover and back")
+
+
+if __name__ == "__main__":
+    main()
