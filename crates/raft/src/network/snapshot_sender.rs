@@ -5,6 +5,7 @@ use std::time::Duration;
 use openraft::error::{InstallSnapshotError, RPCError, RaftError, RemoteError};
 use openraft::raft::{AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse};
 
+use super::frame::chunk_fields;
 use super::heartbeats::{Cargo, empty};
 use super::method::Method;
 use super::replication::{Failure, Peer};
@@ -43,7 +44,7 @@ impl Peer {
                 return Ok(InstallSnapshotResponse { vote });
             }
             let answer: Result<InstallSnapshotResponse<u64>, _> =
-                self.send_as_leader(vote, Method::InstallSnapshot, chunk).await;
+                self.send_as_leader(vote, Method::InstallSnapshot, chunk_fields(chunk)).await;
             match &answer {
                 Ok(answer) if answer.vote <= vote && !done => {
                     self.received.under(vote).snapshot = Some((id, end))
