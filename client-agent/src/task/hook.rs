@@ -23,7 +23,7 @@ use super::config::{TaskSite, task_config_within};
 use super::context::TaskContext;
 use super::interpolate::Budget;
 use super::scope::Scope;
-use super::{event, unused_keys};
+use super::{event, identities, unused_keys};
 use crate::clock::now_ns;
 use crate::task::templates::Templates;
 use crate::task::vault_token::Token;
@@ -116,6 +116,8 @@ impl Preparation {
         let templates = templates::render(&self, driver.as_ref()).await?;
         self.done("templates");
         let config = self.config(driver.as_ref())?;
+        identities::hand_to(&self.site, &config.user)
+            .map_err(|why| HookFailure::of_step("identity", &why))?;
         directories::open_to_user(&config, driver.abilities().root).map_err(|error| {
             HookFailure::of_step(
                 "task_dir",

@@ -63,10 +63,22 @@ pub(crate) fn provide_kept(site: &TaskSite) -> Result<bool, String> {
     if kept.is_empty() || kept.iter().any(|old| (1..=now).contains(&old.expires_at) && is_seen(&old.name)) {
         return Ok(false);
     }
+    write_again(&site.dirs, &site.task, kept).map(|()| true)
+}
+
+/// Gives the files to the user whom a reference in the task's `user` stands for. Templates can decide that, and they
+/// are rendered after the files were first written.
+pub(crate) fn hand_to(site: &TaskSite, user: &str) -> Result<(), String> {
+    if user == site.task.user || !needed(&site.task) {
+        return Ok(());
+    }
+    write_again(&site.dirs, &Task { user: user.to_owned(), ..Task::clone(&site.task) }, kept(&site.dirs))
+}
+
+fn write_again(dirs: &TaskDirs, task: &Task, kept: Vec<SavedIdentity>) -> Result<(), String> {
     let signed = |SavedIdentity { name, token, expires_at }| SignedIdentity { name, token, expires_at };
-    write(&site.dirs, &site.task, kept.into_iter().map(signed).collect(), Due::All)
-        .map_err(|error| format!("cannot write the identities: {error}"))?;
-    Ok(true)
+    write(dirs, task, kept.into_iter().map(signed).collect(), Due::All)
+        .map_err(|error| format!("cannot write the identities: {error}"))
 }
 
 /// Which identities to replace.
@@ -175,12 +187,17 @@ impl Renewals {
     }
 }
 
-/// Renews the identities of a running task that expire.
-pub(crate) fn follow(context: &Arc<TaskContext>, site: &TaskSite, overlay_pid: Option<i32>) -> Renewals {
+/// Renews the identities of a running task that expire. `user` gives its user with references replaced.
+pub(crate) fn follow(
+    context: &Arc<TaskContext>,
+    site: &TaskSite,
+    overlay_pid: Option<i32>,
+    user: impl FnOnce() -> String,
+) -> Renewals {
     let (sender, renewed) = mpsc::channel(RENEWALS_MAX);
     let expires = needed(&site.task) && wanted(&site.task).any(|identity| identity.ttl.0 > 0);
     let renewing = expires.then(|| {
-        let (context, task) = (Arc::clone(context), site.task.clone());
+        let (context, task) = (Arc::clone(context), Task { user: user(), ..Task::clone(&site.task) });
         let (dirs, alloc) = (site.dirs.clone(), Arc::clone(&site.alloc));
         runtime::task::spawn_owned("identities", async move {
             while let Some((pause, due)) = next_renewal(&task, &kept(&dirs), now_ns()) {

@@ -32,6 +32,8 @@ pub(crate) struct JobFile {
     job_blocks: String,
     group_blocks: String,
     task_blocks: String,
+    driver_options: String,
+    migrates: bool,
     count: u64,
     script: String,
     release: u64,
@@ -49,6 +51,8 @@ pub(crate) fn of_type(kind: &'static str, id: &'static str) -> JobFile {
         job_blocks,
         group_blocks,
         task_blocks,
+        driver_options: String::new(),
+        migrates: false,
         count: 1,
         script: "exec sleep 3600".to_owned(),
         release: 0,
@@ -71,6 +75,16 @@ impl JobFile {
         JobFile { task_blocks: format!("{}{}\n", self.task_blocks, block.as_ref()), ..self.clone() }
     }
 
+    /// Adds a key to the task's `config`.
+    pub(crate) fn with_option(&self, key: &str) -> JobFile {
+        JobFile { driver_options: format!("{}{key}\n", self.driver_options), ..self.clone() }
+    }
+
+    /// Sets `migrate` of the group's disk.
+    pub(crate) fn migrating(&self) -> JobFile {
+        JobFile { migrates: true, ..self.clone() }
+    }
+
     pub(crate) fn count(&self, count: u64) -> JobFile {
         JobFile { count, ..self.clone() }
     }
@@ -86,9 +100,21 @@ impl JobFile {
     }
 
     pub(crate) fn text(&self) -> String {
-        let JobFile { id, kind, job_blocks, group_blocks, task_blocks, count, script, release } = self;
+        let JobFile {
+            id,
+            kind,
+            job_blocks,
+            group_blocks,
+            task_blocks,
+            driver_options,
+            migrates,
+            count,
+            script,
+            release,
+        } = self;
         let small_logs = block("logs", "max_files = 1, max_file_size = 1");
         let logs = if task_blocks.contains("logs {") { "" } else { &small_logs };
+        let disk = if *migrates { "\nsize = 10\nmigrate = true\n" } else { "size = 10" };
         let script = json!(script);
         format!(
             r#"job "{id}" {{
@@ -97,12 +123,13 @@ impl JobFile {
   group "g" {{
     count = {count}
     {group_blocks}
-    ephemeral_disk {{ size = 10 }}
+    ephemeral_disk {{ {disk} }}
     task "t" {{
       driver = "raw_exec"
       config {{
         command = "/bin/sh"
         args    = ["-c", {script}]
+        {driver_options}
       }}
       env {{ RELEASE = "{release}" }}
       {logs}

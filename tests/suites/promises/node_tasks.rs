@@ -6,7 +6,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use serde_json::json;
 use tests::eventually::eventually;
 
-use crate::promises::job_file::{CHECK, NEVER, NO_RESTART, block, of_type, only_on, service};
+use crate::promises::job_file::{CHECK, NEVER, NO_RESTART, block, of_type, only_on, service, update};
 use crate::promises::site::Site;
 
 /// The shell would change its own signals, so other programs show theirs.
@@ -61,6 +61,13 @@ async fn tasks_and_their_commands_are_alike_under_two_agents_that_were_started_v
         words.contains("core file size 4096 8192") && words.contains("SigBlk: 0000000000000000"),
         "{words}"
     );
+
+    // A job's own score is there before the task's first child, and in its commands.
+    let script = format!("cat /proc/self/oom_score_adj >{} & exec sleep 3600", site.file("score"));
+    site.run(&service("d").with_option("oom_score_adj = 500").runs(script)).await;
+    site.until("d", "its start", |seen| seen.live().len() == 1).await;
+    site.prints("alloc exec -i=false -job d cat /proc/self/oom_score_adj", 0, "500").await;
+    assert_eq!(eventually("the score", async || site.words("score").pop().ok_or("none")).await, "500");
 }
 
 #[tokio::test]
@@ -74,6 +81,19 @@ async fn an_identity_belongs_to_its_user_and_a_task_that_never_ran_has_empty_log
     let token =
         fs::metadata(site.cluster.data_dir(1).join(format!("alloc/{web}/t/secrets/nomad_token"))).unwrap();
     assert_eq!((token.mode() & 0o777, token.uid()), (0o600, 65534));
+
+    let renewed = block("identity", r#"name = "x", aud = ["x"], file = true, ttl = "2s""#);
+    let named = "meta { who = \"nobody\" }\nuser = \"${NOMAD_META_who}\"\nidentity { file = true }";
+    site.run(&service("named").with_on_task(named).with_on_task(renewed)).await;
+    let named = site.until("named", "its start", |seen| seen.live().len() == 1).await.allocs.remove(0).id;
+    let secrets = site.cluster.data_dir(1).join(format!("alloc/{named}/t/secrets"));
+    let read = || fs::read(secrets.join("nomad_x.jwt")).unwrap();
+    let first = read();
+    eventually("a renewal", async || (read() != first).then_some(()).ok_or("the first token")).await;
+    for name in ["nomad_token", "nomad_x.jwt"] {
+        let token = fs::metadata(secrets.join(name)).unwrap();
+        assert_eq!((token.mode() & 0o777, token.uid()), (0o600, 65534), "{name}");
+    }
 
     let broken = block("template", r#"data = "{{ nothing }}", destination = "local/x""#);
     site.run(&of_type("batch", "etl").with(NO_RESTART).with(NEVER).with_on_task(broken)).await;
@@ -161,6 +181,24 @@ async fn a_groups_service_stays_out_through_a_restart_until_its_check_passes() {
     assert!(site.list("/v1/service/x").await.is_empty());
     let _port = std::net::TcpListener::bind(format!("127.0.0.1:{}", site.words("ports")[0])).unwrap();
     eventually("its return", async || site.list("/v1/service/x").await.pop().ok_or("it is missing")).await;
+}
+
+#[tokio::test]
+async fn a_rolling_restart_withdraws_the_groups_service_and_waits_for_its_delay() {
+    let site = Site::start(1).await;
+    let data = r#"data = "{{ with nomadVar `nomad/jobs` }}{{ .v }}{{ end }}""#;
+    let template = block("template", &format!(r#"{data}, destination = "local/v", change_mode = "rolling""#));
+    let web = service("web").with(block("service", r#"name = "x", provider = "nomad""#));
+    site.put("/v1/var/nomad/jobs", json!({ "Items": { "v": "old" } })).await;
+    site.deploy(
+        &web.with(r#"shutdown_delay = "1h""#).with(update("max_parallel = 1")).with_on_task(template),
+    )
+    .await;
+    assert_eq!(site.list("/v1/service/x").await.len(), 1);
+    site.put("/v1/var/nomad/jobs", json!({ "Items": { "v": "new" } })).await;
+    eventually("the withdrawal", async || site.list("/v1/service/x").await.pop().map_or(Ok(()), Err)).await;
+    site.prints("alloc exec -i=false -job web echo still running", 0, "still running").await;
+    assert_eq!(site.list("/v1/job/web/allocations").await[0]["TaskStates"]["t"]["Restarts"], 0);
 }
 
 #[tokio::test]

@@ -19,7 +19,8 @@ impl TaskRunner {
         let site = self.site(self.row.generation);
         self.serve_api();
         let overlay_pid = handle.pid().filter(|_| self.has_overlays());
-        let mut renewals = identities::follow(&self.context, &site, overlay_pid);
+        let user = || self.driver().map(|driver| self.config(driver.as_ref()).user).unwrap_or_default();
+        let mut renewals = identities::follow(&self.context, &site, overlay_pid, user);
         let (rendered, vault) = (self.templates.take(), self.vault_token());
         let mut new_tokens = vault.as_deref().map(Token::replacements);
         let mut following = self.driver().and_then(|driver| {
