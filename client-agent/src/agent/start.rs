@@ -4,14 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use drivers::network::Networks;
-use drivers::{Drivers, NodeFacts};
+use drivers::{Drivers, NodeFacts, supervised};
 use futures::FutureExt;
-use model::NodeId;
+use model::{DesiredStatus, NodeId};
 use parking_lot::Mutex;
 use runtime::task::{restarting, vital};
 use tokio::sync::{OnceCell, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+use workdir::AllocDir;
 
 use super::lock::take_lock;
 use super::{ClientAgent, Inner, StartError};
@@ -26,12 +27,13 @@ use crate::clock::now_ns;
 use crate::node::access::Access;
 use crate::node::csi::Csi;
 use crate::node::devices::DeviceFinder;
-use crate::node::disk_watch::{self, Probe};
+use crate::node::disk_watch;
 use crate::node::fingerprint;
 use crate::node::identity::Identity;
 use crate::node::live::{DynamicMeta, LiveNode};
 use crate::node::store::Store;
 use crate::node::store::rows::Restored;
+use crate::node::store::task_row::Phase;
 use crate::node::tokens::NodeTokens;
 use crate::node::volumes::Volumes;
 use crate::options::Options;
@@ -55,13 +57,11 @@ pub(super) async fn begin(
     let lock = take_lock(&options.state_dir).await?;
     let identity = Identity::load(&options.state_dir)?;
     let (store, mut restored) = open_store(&options).await?;
+    distrust_lost_tasks(&options, &mut restored);
     let (node, drivers) = find_node(&options, identity.id, std::mem::take(&mut restored.dynamic_meta)).await;
     // Before any task starts again, and before the servers hear of the node.
     let mut devices = DeviceFinder::new(options.devices.clone());
     devices.update(&node).await;
-    let dirs = [options.alloc_dir.clone(), options.state_dir.clone()];
-    let disk: Probe = Arc::new(move || dirs.iter().find_map(|dir| disk_watch::trouble_of(dir)));
-    disk_watch::look(&node, &store, &disk).await;
     tracing::info!(node = %node.id(), name = node.now().name, allocs = restored.allocs.len(), "starting client agent");
 
     let directory =
@@ -69,11 +69,12 @@ pub(super) async fn begin(
     let directory = directory.transpose().map_err(StartError::Settings)?;
     let contact = watch::Sender::new(Some(now_ns()));
     let allocs = Arc::new(alloc_context(&options, node, drivers, store, contact.subscribe())?);
+    disk_watch::look(&allocs.tasks.node, &allocs.tasks.store, &allocs.tasks.disk).await;
     let responder = Arc::new(responder(&options, &allocs).await);
 
     let tracker = TaskTracker::new();
     discovery::start(&allocs, options.dns, &tracker).await;
-    spawn_watchers(&options, &allocs, &responder, disk, &tracker);
+    spawn_watchers(&options, &allocs, &responder, &tracker);
     let watching = vital("devices", devices.watch(Arc::clone(&allocs.tasks.node)));
     tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());
     let cluster_id = std::mem::take(&mut restored.cluster_id);
@@ -122,6 +123,20 @@ async fn open_store(options: &Options) -> Result<(Store, Restored), StartError> 
     opened.map_err(|error| StartError::State(error.to_string()))
 }
 
+/// Tasks that went down with the agent, as when its whole unit was killed, may have been replaced since. So their
+/// allocations need a server's word again, as after a reboot.
+fn distrust_lost_tasks(options: &Options, restored: &mut Restored) {
+    for (id, found) in &mut restored.allocs {
+        let root = AllocDir::of(&options.alloc_dir, *id);
+        let mut running = found.tasks.iter().filter(|(_, task)| task.phase == Phase::Running);
+        if let Some(row) = found.row.as_mut().filter(|row| row.alloc.desired_status == DesiredStatus::Run)
+            && running.any(|(name, task)| supervised::is_lost(&root.task(name).control, task.generation))
+        {
+            row.confirmed_in.clear();
+        }
+    }
+}
+
 async fn find_node(options: &Options, id: NodeId, meta: DynamicMeta) -> (Arc<LiveNode>, Drivers) {
     let node = fingerprint::node(options, id);
     let drivers = Drivers::new(options.drivers(), NodeFacts { id, cpu_mhz: node.resources.cpu_shares });
@@ -166,6 +181,7 @@ fn task_context(
             vault: Vault::new(&options.vault).map_err(StartError::Settings)?,
         }),
         node,
+        disk: disk_watch::probe_of([options.alloc_dir.clone(), options.state_dir.clone()]),
         access: Arc::new(Access::load(&options.state_dir)),
         tallies: Arc::default(),
         remotes: Arc::new(RemoteSources::new(Arc::clone(consul), secrets_from_variables)),
@@ -219,7 +235,6 @@ fn spawn_watchers(
     options: &Options,
     allocs: &Arc<AllocContext>,
     responder: &Arc<Responder>,
-    disk: Probe,
     tracker: &TaskTracker,
 ) {
     let until_end =
@@ -227,7 +242,7 @@ fn spawn_watchers(
     let (drivers, node) = (allocs.tasks.drivers.clone(), Arc::clone(&allocs.tasks.node));
     let tasks = Arc::clone(&allocs.tasks);
     until_end(restarting("disk-watch", move || {
-        disk_watch::watch(Arc::clone(&tasks.node), tasks.store.clone(), Arc::clone(&disk))
+        disk_watch::watch(Arc::clone(&tasks.node), tasks.store.clone(), Arc::clone(&tasks.disk))
     }));
     if let Some(docker) = drivers.docker() {
         until_end(restarting("image-collection", move || {

@@ -35,7 +35,7 @@ const ATTEMPT_PAUSE: Duration = Duration::from_secs(5);
 
 /// Why a download has failed.
 enum Failure {
-    /// The way to the other node is broken, and may work again.
+    /// The way to the other node is broken or this node lacks room, which may both pass.
     Broken(String),
     Final(String),
 }
@@ -188,16 +188,23 @@ async fn transfer(context: &AllocContext, target: &str, root: &AllocDir) -> Resu
     let root = root.clone();
     let unpacked = runtime::task::spawn_blocking(move || {
         let mut reader = ChunkReader { pieces, rest: Bytes::new(), has_broken: false };
-        unpack(&mut reader, &root).map_err(|error| match error.to_string() {
-            why if reader.has_broken => Failure::Broken(why),
-            why => Failure::Final(why),
+        unpack(&mut reader, &root).map_err(|error| {
+            // The part that has arrived must not keep the disk full until the next attempt.
+            let _ = root.open_control().and_then(|control| control.remove_all(ARRIVING));
+            match error.kind() {
+                io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
+                    Failure::Broken("this node has no room for it".to_owned())
+                }
+                _ if reader.has_broken => Failure::Broken(error.to_string()),
+                _ => Failure::Final(error.to_string()),
+            }
         })
     });
     unpacked.await.map_err(|error| Failure::Final(error.to_string()))?
 }
 
 fn unpack(reader: &mut ChunkReader, root: &AllocDir) -> io::Result<Dir> {
-    // An earlier attempt may have left a part.
+    // An earlier agent may have left a part.
     let control = root.open_control()?;
     control.remove_all(ARRIVING)?;
     let into = control.keep_dir(ARRIVING, 0o700)?;

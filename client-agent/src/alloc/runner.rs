@@ -19,7 +19,7 @@ use super::network_lease::NetworkLease;
 use super::record::AllocRecord;
 use super::rolling_restart::RollingRestart;
 use super::service_registrations::ServiceRegistrations;
-use super::setup::{Prepared, Setup};
+use super::setup::{Prepared, Setup, Unprepared};
 use super::status_reporter::StatusReporter;
 use super::stop_after_disconnect::DisconnectTimer;
 use super::task_order::{Order, decide, ends};
@@ -287,7 +287,7 @@ impl AllocRunner {
     }
 
     fn ready_to_start(&mut self) -> bool {
-        // The setup would fail for good on a full disk. An allocation that ends must not wait for room, though.
+        // The setup would fail on a full disk. An allocation that ends must not wait for room, though.
         let waits_for_disk =
             matches!(self.setup, Setup::Idle) && self.has_trouble() && !self.record.stopping();
         self.record.is_confirmed()
@@ -337,7 +337,7 @@ impl AllocRunner {
         }
     }
 
-    fn finish_setup(&mut self, result: Result<Prepared, String>) {
+    fn finish_setup(&mut self, result: Result<Prepared, Unprepared>) {
         match result {
             Ok(Prepared { network, disk }) => {
                 self.network.set(self.record.alloc(), network);
@@ -345,7 +345,8 @@ impl AllocRunner {
                     self.tasks.broadcast(&Control::Note(event::disk(now_ns(), &message)));
                 }
             }
-            Err(why) => {
+            Err(Unprepared::Postponed) => {}
+            Err(Unprepared::Failed(why)) => {
                 log_alloc!(warn, self.record.alloc(), why, "allocation setup failed");
                 self.tasks.broadcast(&Control::Kill(KillReason::Unprepared(why)));
             }

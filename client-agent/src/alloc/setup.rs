@@ -13,12 +13,13 @@ use workdir::AllocDir;
 use super::context::AllocContext;
 use super::record::AllocRecord;
 use super::{disk_migration, sticky_disk};
+use crate::node::disk_watch;
 use crate::task::resolv_conf::network_names;
 use crate::task::services;
 
 pub(super) enum Setup {
     Idle,
-    UnderWay(AbortOnDropHandle<Result<Prepared, String>>),
+    UnderWay(AbortOnDropHandle<Result<Prepared, Unprepared>>),
     Done,
     /// No task will start.
     Failed,
@@ -28,6 +29,12 @@ pub(super) struct Prepared {
     pub(super) network: AllocNetwork,
     /// A task event message about the migration of the predecessor's disk from another node.
     pub(super) disk: Option<String>,
+}
+
+pub(super) enum Unprepared {
+    /// The node's disk has filled meanwhile, so the setup begins again when there is room.
+    Postponed,
+    Failed(String),
 }
 
 impl Setup {
@@ -46,34 +53,46 @@ impl Setup {
             let line = if fresh && sticky_disk::inherits(&alloc) { &record.row().line[..] } else { &[] };
             // Not in the background, where it could still move the data after the allocation has reported its end.
             let elsewhere = sticky_disk::inherit_here(context, &alloc, line);
-            let work = prepare(Arc::clone(context), alloc, elsewhere);
+            let work = prepare(Arc::clone(context), alloc, elsewhere, !record.stopping());
             *self = Setup::UnderWay(AbortOnDropHandle::new(runtime::task::spawn(work)));
         }
         matches!(self, Setup::Done)
     }
 
     /// Waits for the setup to finish; never returns if none is running. Cancel-safe.
-    pub(super) async fn finished(&mut self) -> Result<Prepared, String> {
+    pub(super) async fn finished(&mut self) -> Result<Prepared, Unprepared> {
         let Setup::UnderWay(work) = self else { return future::pending().await };
-        let outcome = work.await.unwrap_or_else(|error| Err(error.to_string()));
-        *self = if outcome.is_ok() { Setup::Done } else { Setup::Failed };
+        let outcome = work.await.unwrap_or_else(|error| Err(Unprepared::Failed(error.to_string())));
+        *self = match outcome {
+            Ok(_) => Setup::Done,
+            Err(Unprepared::Postponed) => Setup::Idle,
+            Err(Unprepared::Failed(_)) => Setup::Failed,
+        };
         outcome
     }
 }
 
-/// `elsewhere` is the result of [`sticky_disk::inherit_here`].
+/// `elsewhere` is the result of [`sticky_disk::inherit_here`]. An allocation that is to end may not wait for room.
 async fn prepare(
     context: Arc<AllocContext>,
     alloc: Arc<Allocation>,
     elsewhere: Result<Option<AllocId>, String>,
-) -> Result<Prepared, String> {
-    let failed =
-        |hook: &str, why: String| format!("failed to setup alloc: pre-run hook {hook:?} failed: {why}");
+    may_wait: bool,
+) -> Result<Prepared, Unprepared> {
     let node = &context.tasks.node;
+    let waits_for_room = || may_wait && disk_watch::suspect(node, &context.tasks.disk);
+    let failed = |hook: &str, why: String| match waits_for_room() {
+        true => Unprepared::Postponed,
+        false => Unprepared::Failed(format!("failed to setup alloc: pre-run hook {hook:?} failed: {why}")),
+    };
     services::check(&alloc).map_err(|why| failed("group_services", why))?;
     let (root, mut disk) = (AllocDir::of(&context.alloc_dir, alloc.id), None);
     if let Some(previous) = elsewhere.map_err(|why| failed("migrate_disk", why))? {
-        disk = Some(disk_migration::fetch(&context, &alloc, previous, &root).await.unwrap_or_else(|why| {
+        let fetched = disk_migration::fetch(&context, &alloc, previous, &root).await;
+        if fetched.is_err() && waits_for_room() {
+            return Err(Unprepared::Postponed);
+        }
+        disk = Some(fetched.unwrap_or_else(|why| {
             log_alloc!(warn, alloc, why, "disk migration failed; starting with empty directories");
             format!("Started with empty directories: {why}")
         }));

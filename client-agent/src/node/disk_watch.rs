@@ -1,6 +1,6 @@
 //! Tells the node when its disk is full or fails, and heals the store when the disk works again.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,8 +17,13 @@ const FREE_INODES_MIN: u64 = 64;
 /// Says what keeps a disk from taking new files, if anything does.
 pub(crate) type Probe = Arc<dyn Fn() -> Option<String> + Send + Sync>;
 
+/// The probe of the real disks that hold these directories.
+pub(crate) fn probe_of(dirs: [PathBuf; 2]) -> Probe {
+    Arc::new(move || dirs.iter().find_map(|dir| trouble_of(dir)))
+}
+
 /// Why nothing can be written in this directory.
-pub(crate) fn trouble_of(dir: &Path) -> Option<String> {
+fn trouble_of(dir: &Path) -> Option<String> {
     let why = match statvfs(dir) {
         Err(error) => format!("cannot be reached: {}", error.desc()),
         Ok(found) if found.flags().contains(FsFlags::ST_RDONLY) => "is read-only".to_owned(),
@@ -40,7 +45,19 @@ pub(crate) fn trouble_of(dir: &Path) -> Option<String> {
 pub(crate) async fn look(node: &LiveNode, store: &Store, probe: &Probe) {
     let stored = store.heal().await.and(store.flush().await);
     let unstored = stored.err().map(|error| format!("The agent cannot write its {error}"));
-    let trouble = probe().or(unstored).unwrap_or_default();
+    set_trouble(node, probe().or(unstored).unwrap_or_default());
+}
+
+/// Call this when work on the disk has failed, because the last look may be too old to explain that. Returns true if
+/// the node has trouble.
+pub(crate) fn suspect(node: &LiveNode, probe: &Probe) -> bool {
+    if let Some(trouble) = probe() {
+        set_trouble(node, trouble);
+    }
+    !node.now().trouble.is_empty()
+}
+
+fn set_trouble(node: &LiveNode, trouble: String) {
     if node.now().trouble == trouble {
         return;
     }

@@ -11,6 +11,7 @@ use super::config::ConfigInputs;
 use super::counters::Tallies;
 use super::templates::remote::RemoteSources;
 use crate::node::access::Access;
+use crate::node::disk_watch::Probe;
 use crate::node::live::LiveNode;
 use crate::node::signing::Signing;
 use crate::node::store::Store;
@@ -27,6 +28,7 @@ pub(crate) struct TaskContext {
     pub(crate) answers: Arc<TemplateData>,
     pub(crate) signing: Arc<Signing>,
     pub(crate) store: Store,
+    pub(crate) disk: Probe,
     pub(crate) drivers: Drivers,
     pub(crate) users: UserRules,
     /// Where the agent's HTTP server listens, `host:port`.

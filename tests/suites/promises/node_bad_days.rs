@@ -14,21 +14,37 @@ use crate::promises::site::Site;
 /// A small file system, which is unmounted when this is dropped.
 struct Disk(PathBuf);
 
+impl Disk {
+    /// Mounts 100 MB where a node that is yet to be added keeps its data.
+    fn of_node(site: &Site, node: usize) -> Option<Disk> {
+        let dir = site.cluster.dir().join(format!("client{node}"));
+        fs::create_dir(&dir).unwrap();
+        let mounted = mount(Some("tmpfs"), &dir, Some("tmpfs"), MsFlags::empty(), Some("size=100m"));
+        require::require_some("the right to mount", mounted.ok()).map(|()| Disk(dir))
+    }
+}
+
 impl Drop for Disk {
     fn drop(&mut self) {
         umount2(&self.0, MntFlags::MNT_DETACH).unwrap();
     }
 }
 
+async fn await_log(site: &Site, node: usize, text: &str) {
+    eventually(text, async || site.cluster.log(node).contains(text).then_some(()).ok_or("not logged")).await;
+}
+
+async fn await_lines(site: &Site, file: &str, lines: &[&str]) {
+    eventually(file, async || (site.words(file) == lines).then_some(()).ok_or(site.words(file))).await;
+}
+
 #[tokio::test]
 async fn a_node_stops_and_reports_on_a_full_disk_and_goes_on_after_it() {
     let mut site = Site::start(0).await;
-    let dir = site.cluster.dir().join("client1");
-    fs::create_dir(&dir).unwrap();
-    let mounted = mount(Some("tmpfs"), &dir, Some("tmpfs"), MsFlags::empty(), Some("size=100m"));
-    let Some(()) = require::require_some("the right to mount", mounted.ok()) else { return };
-    let _disk = Disk(dir.clone());
+    let Some(Disk(dir)) = &Disk::of_node(&site, 1) else { return };
     site.cluster.add_client("").unwrap();
+    let data = r#"data = "{{ with nomadVar `nomad/jobs` }}{{ .v }}{{ end }}", destination = "local/v""#;
+    site.run(&service("begun").with(NO_RESTART).with(NEVER).with_on_task(block("template", data))).await;
     let crash = format!("until [ -e {} ]; do sleep 0.1; done; exit 1", site.file("crash"));
     for job in
         [service("first"), service("second"), service("crash").with(NO_RESTART).with(NEVER).runs(crash)]
@@ -38,6 +54,8 @@ async fn a_node_stops_and_reports_on_a_full_disk_and_goes_on_after_it() {
     }
 
     assert!(fs::write(dir.join("filler"), vec![1; 100 << 20]).is_err());
+    site.put("/v1/var/nomad/jobs", json!({ "Items": { "v": "needs room" } })).await;
+    await_log(&site, 1, "task not started").await;
     let node = site.until_node(1, "the trouble", |node| node["StatusDescription"] != "").await;
     site.prints(&format!("node status {}", node["ID"].as_str().unwrap()), 0, "is full").await;
     assert!(site.cluster.get(1, "/v1/agent/health").await.unwrap_err().to_string().contains("is full"));
@@ -56,6 +74,7 @@ async fn a_node_stops_and_reports_on_a_full_disk_and_goes_on_after_it() {
 
     fs::remove_file(dir.join("filler")).unwrap();
     site.until("later", "its start", |seen| seen.live().len() == 1).await;
+    site.until("begun", "a start without a further attempt", |seen| seen.live().len() == 1).await;
     let node = site.until_node(1, "the end of the trouble", |node| node["StatusDescription"] == "").await;
     let node = site.get(&format!("/v1/node/{}", node["ID"].as_str().unwrap())).await;
     assert_eq!(node["NodeResources"]["Disk"]["DiskMB"], 100, "it was measured while the disk was full");
@@ -66,17 +85,42 @@ async fn a_node_stops_and_reports_on_a_full_disk_and_goes_on_after_it() {
     assert!(!site.cluster.log(1).contains("set aside"));
 }
 
+#[tokio::test]
+async fn a_migration_that_finds_no_room_is_tried_again() {
+    let mut site = Site::start(1).await;
+    let Some(Disk(dir)) = &Disk::of_node(&site, 2) else { return };
+    fs::write(dir.join("filler"), vec![1; 95 << 20]).unwrap();
+    site.add_node("").await;
+    let script = format!(
+        "head -c 6000000 /dev/zero >>local/f; wc -c <local/f >>{}; exec sleep 3600",
+        site.file("sizes")
+    );
+    let web = service("web").migrating().runs(script);
+    site.run(&web.with(only_on(1))).await;
+    await_lines(&site, "sizes", &["6000000"]).await;
+    site.run(&web.changed().with(only_on(2))).await;
+    await_log(&site, 2, "no room for it").await;
+    fs::remove_file(dir.join("filler")).unwrap();
+    await_lines(&site, "sizes", &["6000000", "12000000"]).await;
+}
+
+/// Kills the task `t`. Returns the record of its start, and where that is.
+fn kill_with_supervisor(site: &Site, alloc: &str) -> (PathBuf, Value) {
+    let path = site.cluster.data_dir(1).join(format!("alloc/{alloc}/.drover/t/supervisor.start"));
+    let start: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+    for process in ["supervisor", "task"] {
+        send(u32::try_from(start[process]["pid"].as_u64().unwrap()).unwrap(), Signal::Kill).unwrap();
+    }
+    (path, start)
+}
+
 /// Ends the agent and the task `t` of these allocations, and leaves their records as a power cut would.
 fn cut_power(site: &mut Site, allocs: &[&String]) {
     site.cluster.kill(1).unwrap();
     let data = site.cluster.data_dir(1);
     fs::write(data.join("client/state.life"), "of an earlier boot").unwrap();
     for alloc in allocs {
-        let path = data.join(format!("alloc/{alloc}/.drover/t/supervisor.start"));
-        let mut start: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
-        for process in ["supervisor", "task"] {
-            send(u32::try_from(start[process]["pid"].as_u64().unwrap()).unwrap(), Signal::Kill).unwrap();
-        }
+        let (path, mut start) = kill_with_supervisor(site, alloc);
         start["boot_id"] = json!("earlier");
         fs::write(path, start.to_string()).unwrap();
     }
@@ -119,6 +163,19 @@ async fn after_a_reboot_only_what_is_still_wanted_starts_and_gets_its_secrets_ag
     })
     .await;
     assert_eq!([site.words("kept"), site.words("stale")].concat(), ["keykey", "keyown", "start"]);
+
+    // The same holds without a reboot, for a task that went down with its agent.
+    let lost = service("lost").with(block("restart", r#"delay = "0s""#));
+    site.run(&lost.runs(format!("echo start >>{}; exec sleep 3600", site.file("lost")))).await;
+    let lost = site.until("lost", "its start", |seen| seen.live().len() == 1).await.allocs.remove(0).id;
+    await_lines(&site, "lost", &["start"]).await;
+    site.cluster.kill(1).unwrap();
+    kill_with_supervisor(&site, &lost);
+    site.prints("job stop -detach lost", 0, "").await;
+    site.until("lost", "the servers' decision", |seen| seen.allocs[0].desired == "stop").await;
+    site.cluster.spawn(1).unwrap();
+    site.until("lost", "its end", |seen| seen.count("complete") == 1).await;
+    assert_eq!(site.words("lost"), ["start"]);
 }
 
 #[tokio::test]
@@ -135,26 +192,15 @@ async fn a_disk_migrates_past_an_allocation_that_never_started() {
         site.file("go"),
     );
     let web = service("web")
+        .migrating()
         .with(block("update", "max_parallel = 0"))
         .with_on_task(r#"kill_timeout = "30s""#)
         .runs(script);
-    let submit = async |job: JobFile| {
-        let text = job
-            .text()
-            .replace("size = 10", "size = 10\nmigrate = true")
-            .replace("ephemeral_disk { ", "ephemeral_disk {\n")
-            .replace("true }", "true\n}");
-        let job = site.put("/v1/jobs/parse", json!({ "JobHCL": text })).await;
-        site.put("/v1/jobs", json!({ "Job": job })).await;
-    };
     let run = async |job: JobFile, node| {
-        submit(job.with(only_on(node))).await;
+        site.run(&job.with(only_on(node))).await;
         site.until("web", "the placement", |seen| seen.allocs.len() == node).await;
     };
-    let has = async |words: &[&str]| {
-        eventually("the data", async || (site.words("log") == words).then_some(()).ok_or(site.words("log")))
-            .await;
-    };
+    let has = async |lines: &[&str]| await_lines(&site, "log", lines).await;
     run(web.clone(), 1).await;
     has(&["0"]).await;
     run(web.changed(), 2).await;
@@ -167,9 +213,8 @@ async fn a_disk_migrates_past_an_allocation_that_never_started() {
     has(&["0", "2"]).await;
 
     // An agent that drains its node stays until the disk has been fetched.
-    submit(web.changed().changed()).await;
+    site.run(&web.changed().changed()).await;
     site.evaluated("web").await;
     site.cluster.stop(3).await.unwrap();
-    let log = || site.words("log");
-    eventually("the data", async || (log() == ["0", "2", "2"]).then_some(()).ok_or(log())).await;
+    await_lines(&site, "log", &["0", "2", "2"]).await;
 }

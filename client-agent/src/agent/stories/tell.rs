@@ -104,10 +104,11 @@ impl Teller {
         let machine = self.machine.clone();
         let disk: Probe = Arc::new(move || machine.read().is_full.then(|| "The disk is full".to_owned()));
         disk_watch::look(&node, &store, &disk).await;
-        tokio::spawn(disk_watch::watch(Arc::clone(&node), store.clone(), disk));
+        tokio::spawn(disk_watch::watch(Arc::clone(&node), store.clone(), Arc::clone(&disk)));
         let (drivers, contact) = (Drivers::only(Arc::new(self.machine.clone())), watch::channel(None).1);
         let mut context = alloc_context(&self.options, node, drivers, store, contact).unwrap();
-        Arc::get_mut(&mut context.tasks).unwrap().mint = runtime::Mint::seeded(seed);
+        let tasks = Arc::get_mut(&mut context.tasks).unwrap();
+        (tasks.mint, tasks.disk) = (runtime::Mint::seeded(seed), disk);
         let context = Arc::new(context);
         let agent = allocations::begin(&context, &TaskTracker::new(), restored);
         tokio::spawn(servers::serve(self.servers.clone(), self.machine.clone(), Arc::clone(&context), agent));

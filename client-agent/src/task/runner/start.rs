@@ -8,6 +8,7 @@ use tracing::{Instrument, info_span};
 
 use super::{RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
+use crate::node::disk_watch;
 use crate::node::store::task_row::{Phase, TaskRow};
 use crate::task::hook::{HookFailure, Preparation};
 use crate::task::templates::Templates;
@@ -154,6 +155,12 @@ impl TaskRunner {
 
     async fn not_started(&mut self, failure: HookFailure) -> Result<(), RunnerCancelled> {
         self.hold = None;
+        disk_watch::suspect(&self.context.node, &self.context.disk);
+        if self.disk_trouble().is_some() && !self.row.killing {
+            // The disk has filled during this start, which therefore does not count. The next one waits for room.
+            self.row.phase = Phase::Waiting { until_ns: now_ns() };
+            return self.save().await;
+        }
         if failure.ends {
             self.row.fail(*failure.event, now_ns());
             return self.save().await;

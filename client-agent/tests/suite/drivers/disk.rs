@@ -48,24 +48,19 @@ async fn waits_for_room(kit: TestDriver) {
     let full = || nix::sys::statvfs::statvfs(&home.allocs()).unwrap().blocks_free() == 0;
     eventually("the disk is full", || full().then_some(())).await;
 
-    let mut late = kit.task("while :; do echo ready; sleep 0.1; done");
-    late.restart_policy.attempts = 1000;
-    late.restart_policy.delay_ns = 100_000_000;
-    let late = kit.place(&server, "late", late).await;
-    if kit.driver == DOCKER.driver {
-        // A container can start anyway. Only its output is lost while the disk is full.
-        server.until(late, ClientStatus::Running).await;
-    } else {
-        let told = eventually("it is told why it does not start", || {
-            let events = server.task(late, "t")?.events;
-            events.into_iter().find(|event| event.display_message.contains("No space left on device"))
-        });
-        println!("{}: {}", kit.driver, told.await.display_message);
-    }
+    let late = kit.place(&server, "late", kit.task("while :; do echo ready; sleep 0.1; done")).await;
+    eventually("it is told why it does not start", || {
+        let task = server.task(late, "t")?;
+        // A container needs no room, so it starts if the agent has not looked at the disk yet.
+        let has_started = kit.driver == DOCKER.driver && task.started_at_ns > 0;
+        let is_told = task.events.iter().any(|event| event.display_message.contains("is full"));
+        (is_told || has_started).then_some(())
+    })
+    .await;
     assert_eq!(server.status(neighbour), Some(ClientStatus::Running));
     server.remove(greedy);
     until_ready(&home, &server, late).await;
-    assert_eq!(server.task(neighbour, "t").unwrap().restarts, 0);
+    assert_eq!([neighbour, late].map(|id| server.task(id, "t").unwrap().restarts), [0, 0]);
     assert_eq!(output(&home, neighbour, "stderr"), "");
     agent.shutdown().await;
 }

@@ -51,6 +51,11 @@ fn read_on_disk(dir: &Path, generation: u64) -> std::io::Result<OnDisk> {
     })
 }
 
+/// True if the supervisor of this generation is gone from the control directory `dir` and has recorded no exit.
+pub fn is_lost(dir: &Path, generation: u64) -> bool {
+    matches!(read_on_disk(dir, generation), Ok(OnDisk::Vanished(_) | OnDisk::Rebooted(_)))
+}
+
 /// Starts a task, or attaches to it if an earlier attempt has started it.
 pub(super) async fn start(
     exe: &Path,
