@@ -13,13 +13,18 @@ READS = 'template {\ndata = "{{ range nomadService `db` }}{{ end }}"\ndestinatio
 FIELDS = {"db": ("MaxClientDisconnect", "LostAfter"), "worker": ("StopAfterClientDisconnect", "StopOnClientAfter")}
 
 
+def job(name: str, group: str, task: str = "") -> str:
+    """A file that Nomad 1.4 takes too."""
+    text = estate.job(name, job='datacenters = ["dc1"]', group=estate.SOON + group, task=task)
+    return text.replace("disabled      = true", "")
+
+
 def main() -> None:
     isolate("the import from an older Nomad")
     with machine(sys.argv[1]) as site:
-        nomad, anywhere = site.start_nomad(""), 'datacenters = ["dc1"]'
-        nomad.run(estate.job("db", job=anywhere, group=estate.SOON + SERVICE + 'max_client_disconnect = "1h"'))
-        stops = 'stop_after_client_disconnect = "1h"'
-        nomad.run(estate.job("worker", job=anywhere, group=estate.SOON + stops, task=READS))
+        nomad = site.start_nomad("")
+        nomad.run(job("db", SERVICE + 'max_client_disconnect = "1h"'))
+        nomad.run(job("worker", 'stop_after_client_disconnect = "1h"', READS))
         eventually("the tasks", lambda: len(nomad.running()) == 2, 60)
         drover = site.start_drover("")
 
