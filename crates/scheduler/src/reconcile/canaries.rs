@@ -25,6 +25,8 @@ pub(crate) enum Difference {
     OtherNodes,
     /// It can be updated in place, wherever it runs.
     Harmless,
+    /// It is of the same release, and has to move only because its node has changed. There is nothing to try out.
+    ChangedNode,
 }
 
 /// What becomes of that allocation without the update.
@@ -40,7 +42,7 @@ pub(crate) enum Outlook {
 
 pub(crate) fn calls_for_canaries(stage: Stage, difference: Difference, outlook: Outlook) -> bool {
     match (stage, difference, outlook) {
-        (Stage::Begun, ..) | (_, Difference::Harmless, _) => false,
+        (Stage::Begun, ..) | (_, Difference::Harmless | Difference::ChangedNode, _) => false,
         // By the time that it begins, the old version may run in this slot again, and on any of its nodes.
         (Stage::Waiting, ..) => true,
         (Stage::Due, Difference::Tasks, Outlook::Stays | Outlook::Ends) => true,
@@ -51,17 +53,17 @@ pub(crate) fn calls_for_canaries(stage: Stage, difference: Difference, outlook: 
 
 #[cfg(test)]
 mod tests {
+    use super::Difference::*;
     use super::*;
 
     #[test]
     fn the_rule_is_this_table() {
-        let differences =
-            [Difference::Tasks, Difference::ThisNode, Difference::OtherNodes, Difference::Harmless];
+        let differences = [Tasks, ThisNode, OtherNodes, Harmless, ChangedNode];
         // One word for each difference, and in it one letter for each outlook.
         for (stage, row) in [
-            (Stage::Due, "yyn ynn nnn nnn"),
-            (Stage::Waiting, "yyy yyy yyy nnn"),
-            (Stage::Begun, "nnn nnn nnn nnn"),
+            (Stage::Due, "yyn ynn nnn nnn nnn"),
+            (Stage::Waiting, "yyy yyy yyy nnn nnn"),
+            (Stage::Begun, "nnn nnn nnn nnn nnn"),
         ] {
             let letter =
                 |difference, outlook| if calls_for_canaries(stage, difference, outlook) { 'y' } else { 'n' };

@@ -111,20 +111,22 @@ impl<'a> GroupReconciler<'a> {
             }
             let difference = match () {
                 () if needs_replacing(alloc, job, group) => Difference::Tasks,
-                () if outlook == Outlook::Stays && !staying.admits(group, alloc) => Difference::ThisNode,
+                () if outlook == Outlook::Stays && !staying.admits(group, alloc) => {
+                    staying.why_not(group, alloc)
+                }
                 () if has_other_nodes(alloc, job, group) => Difference::OtherNodes,
                 () => Difference::Harmless,
             };
             older.push((difference, outlook));
             match difference {
                 _ if !is_settled => {}
-                Difference::Tasks | Difference::ThisNode if matches!(occupant, Occupant::Awaited(_)) => {}
-                Difference::Tasks | Difference::ThisNode => outdated.push((index, alloc)),
-                _ if self.rollout.gate.is_halted() => {}
-                _ => {
+                Difference::OtherNodes | Difference::Harmless if self.rollout.gate.is_halted() => {}
+                Difference::OtherNodes | Difference::Harmless => {
                     self.changes.in_place.push(alloc.id);
                     self.in_place.insert(alloc.id);
                 }
+                _ if matches!(occupant, Occupant::Awaited(_)) => {}
+                _ => outdated.push((index, alloc)),
             }
         }
         self.changes.updates.in_place_update = self.changes.in_place.len() as u64;

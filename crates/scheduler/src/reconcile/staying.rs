@@ -6,6 +6,7 @@ use model::injected_faults::{self, Bug};
 use model::{Allocation, Job, TaskGroup};
 use state::State;
 
+use super::canaries::Difference;
 use crate::feasible::distinct::{self, Scope};
 use crate::feasible::{NodeFilter, target};
 
@@ -34,6 +35,13 @@ impl<'a> Staying<'a> {
     /// True if the allocation may stay. It then counts against those that are asked about later.
     pub(crate) fn admits(&mut self, group: &'a TaskGroup, alloc: &Allocation) -> bool {
         self.filter(group).stays(alloc) && self.takes_properties(group, alloc)
+    }
+
+    /// Tells, for an allocation that may not stay, whether the version or the node is the cause.
+    pub(crate) fn why_not(&mut self, group: &'a TaskGroup, alloc: &Allocation) -> Difference {
+        let is_unfit = self.state.node(alloc.node_id).is_some_and(|node| !self.filter(group).node(node));
+        let has_changed = is_unfit && alloc.job.same_release(self.job);
+        if has_changed { Difference::ChangedNode } else { Difference::ThisNode }
     }
 
     /// The part of [`Staying::admits`] that concerns `distinct_property`.

@@ -1,9 +1,11 @@
-//! Compares in-place and destructive updates with Nomad's recorded plan annotations.
+//! Which updates are in place, destructive or tried with canaries, mostly by Nomad's recorded plan annotations.
 
 use std::collections::BTreeMap;
 
 use crate::cluster::{self, Cluster};
-use serde_json::Value;
+use serde_json::{Value, json};
+use state::Command;
+use state::command::Seed;
 
 const CASES: &str = include_str!("../../../../tests/vectors/jobdiff.json");
 
@@ -57,4 +59,27 @@ fn update_annotations_match_nomad() {
         }
     }
     assert!(bad.is_empty(), "{} of {looked_at}\n{}", bad.len(), bad.join("\n"));
+}
+
+#[test]
+fn a_new_count_gets_no_canaries_for_a_node_that_has_changed() {
+    let web = |count: u64, rack: &str| {
+        let rack = json!({"LTarget": "${meta.rack}", "Operand": "=", "RTarget": rack});
+        let task = json!({"Name": "t", "Driver": "raw_exec"});
+        let group = json!({"Name": "g", "Count": count, "Update": {"Canary": 1}, "Tasks": [task]});
+        cluster::job(&json!({"ID": "web", "Constraints": [rack], "TaskGroups": [group]})).unwrap()
+    };
+    let mut cluster = Cluster::default();
+    let id = cluster.add_node(cluster::one_node());
+    cluster.register(web(2, "r1"));
+    cluster.settle();
+    assert_eq!(cluster.plan(web(1, "r2"))["g"].get("Canary"), Some(&1));
+
+    let mut node = Box::new((**cluster.state.node(id).unwrap()).clone());
+    node.meta.insert("rack".into(), "r2".into());
+    let seed = Seed(cluster.mint());
+    cluster.apply(Command::RegisterNode { node, seed });
+    cluster.add_node(cluster::one_node());
+    let moved = [("DestructiveUpdate".into(), 1), ("Stop".into(), 1)];
+    assert_eq!(cluster.plan(web(1, "r1"))["g"], moved.into());
 }
