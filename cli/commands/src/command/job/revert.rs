@@ -15,8 +15,7 @@ flags! {
     struct JobRevert {
         general: General,
         watch: Watch,
-        /// The job, and its version or the name of a tag. Without either, the job goes back one release and keeps its
-        /// present counts.
+        /// The job, and its version or the name of a tag.
         arguments: Vec<String> = argument(),
     }
 }
@@ -26,7 +25,7 @@ const ARGUMENTS: &str = "This command takes one or two arguments: <job> [<versio
 pub(super) fn command() -> Command {
     Command::new("revert", "Revert to a prior version of the job", run)
         .usage("[options] <job> [<version|tag>]")
-        .example("web 3")
+        .note("Without a version or a tag, the job goes back one release and keeps its present counts.")
         .example("web")
         .arity(Arity::between(1, 2, ARGUMENTS))
 }
