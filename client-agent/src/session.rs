@@ -181,6 +181,9 @@ impl Session {
         let Established { welcome, outgoing, mut incoming } = established;
         let _heartbeat =
             runtime::task::spawn_owned("heartbeat", heartbeat(outgoing.clone(), welcome.heartbeat_ttl_ms));
+        if welcome.wants_inventory && !allocs::send_inventory(&self.allocations, &outgoing).await {
+            return "cannot send to the server";
+        }
         let mut status = StatusSender::new(self.pace.status_gather_ms);
         let requests =
             http::Requests::new(&self.responder, answer::Ways::new(&self.transport, address, &outgoing));

@@ -1,12 +1,13 @@
 //! `operator snapshot`: save, inspect and restore snapshots of the cluster state.
 //!
-//! `save` and `restore` contact the servers. `inspect` and `state` only read the file.
+//! `save`, `restore` and `status` contact the servers. `inspect` and `state` only read the file.
 
 mod inspect;
 mod key;
 mod restore;
 mod save;
 mod state;
+mod status;
 
 use api::snapshot::KEY_HEADER;
 use commands::command::shared::job_file::reason;
@@ -19,7 +20,8 @@ use std::path::Path;
 const PATH: &str = "/v1/operator/snapshot";
 
 pub(super) fn command() -> Command {
-    let subcommands = vec![save::command(), inspect::command(), restore::command(), state::command()];
+    let subcommands =
+        vec![save::command(), inspect::command(), restore::command(), status::command(), state::command()];
     Command::group("snapshot", "Save, inspect and restore snapshots of the cluster state", subcommands)
         .usage("<subcommand> [options]")
 }

@@ -2,6 +2,8 @@
 //!
 //! `reconcile.rs` decides the actions; this module carries them out.
 
+mod inventory;
+
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,6 +11,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use model::codec::decode;
+use model::takeover::Inventory;
 use model::{AllocId, AllocUpdate, Allocation, ClientStatus, DesiredStatus, Job, NodeId};
 use proto::v1;
 use sorting::{Inserted, SliceOrder};
@@ -35,6 +38,8 @@ pub(crate) type Session = mpsc::Sender<v1::AgentMessage>;
 pub(crate) enum Message {
     /// The epoch of a session that begins.
     Epoch(String),
+    /// Asks for the parts of the inventory.
+    Inventory(oneshot::Sender<Vec<Inventory>>),
     /// A complete set.
     Desired(v1::DesiredSet, Session),
     /// Bodies and jobs that were asked for.
@@ -47,8 +52,8 @@ struct Entry {
     alloc_modify_index: u64,
     stopping: bool,
     forgetting: bool,
-    job: JobId,
-    previous: AllocId,
+    /// As the servers last sent it.
+    alloc: Arc<Allocation>,
     /// `None` if the allocation was already stopped or terminal when it arrived.
     commands: Option<mpsc::Sender<AllocCommand>>,
 }
@@ -128,8 +133,7 @@ impl Allocations {
             alloc_modify_index: alloc.alloc_modify_index,
             stopping: alloc.desired_status != DesiredStatus::Run,
             forgetting: false,
-            job: JobId::of_alloc(alloc),
-            previous: alloc.previous_allocation,
+            alloc: Arc::new(alloc.clone()),
             commands: None,
         }
     }
@@ -140,6 +144,8 @@ impl Allocations {
                 () = self.context.tasks.cancel.cancelled() => return,
                 message = inbox.recv() => match message {
                     Some(Message::Epoch(epoch)) => self.enter_epoch(epoch),
+                    // The session may have ended.
+                    Some(Message::Inventory(reply)) => drop(reply.send(self.inventory())),
                     Some(Message::Desired(set, session)) => self.desired(set, &session).await,
                     Some(Message::Bodies(bodies, session)) => self.bodies(bodies, &session).await,
                     Some(Message::Shutdown { kill, done }) => {
@@ -405,7 +411,10 @@ impl Allocations {
     /// The value of [`AllocRow::line`].
     fn line(&self, alloc: &Allocation) -> Vec<AllocId> {
         let earlier = |id: &AllocId| {
-            self.entries.get(id).filter(|_| !self.context.registry.has_begun(*id)).map(|entry| entry.previous)
+            self.entries
+                .get(id)
+                .filter(|_| !self.context.registry.has_begun(*id))
+                .map(|entry| entry.alloc.previous_allocation)
         };
         std::iter::successors(Some(alloc.previous_allocation), earlier)
             .filter(|id| !id.is_nil())
@@ -414,7 +423,8 @@ impl Allocations {
     }
 
     fn drop_jobs(&mut self) {
-        let used: BTreeSet<JobId> = self.entries.values().map(|entry| entry.job.clone()).inserted();
+        let used: BTreeSet<JobId> =
+            self.entries.values().map(|entry| JobId::of_alloc(&entry.alloc)).inserted();
         let waiting: BTreeSet<JobId> = self.waiting.values().map(JobId::of_alloc).inserted();
         let store = &self.context.tasks.store;
         self.jobs.retain(|id, _| {

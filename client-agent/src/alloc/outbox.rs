@@ -53,6 +53,12 @@ impl Outbox {
         self.filled.notify_one();
     }
 
+    /// The last update of an allocation, whether or not it was acknowledged.
+    pub(crate) fn newest(&self, id: AllocId) -> Option<AllocUpdate> {
+        let inner = self.inner.lock();
+        inner.waiting.get(&id).map(|(update, _)| update).or(inner.acknowledged.get(&id)).cloned()
+    }
+
     /// The next batch, without taking it out.
     pub(crate) fn batch(&self) -> Vec<(AllocUpdate, String)> {
         self.inner.lock().waiting.values().take(BATCH_MAX).cloned().collect()

@@ -1,9 +1,10 @@
-//! Forwards desired sets and allocation bodies to `alloc/allocations.rs`, in order.
+//! Forwards desired sets and allocation bodies to `alloc/allocations.rs`, in order, and sends its inventory.
 
+use model::codec::encode;
 use proto::v1;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 
-use super::Outgoing;
+use super::{AgentBody, Outgoing, message, send};
 use crate::alloc::allocations::Message;
 
 /// Returns false if the agent is shutting down.
@@ -22,4 +23,19 @@ pub(super) async fn bodies(
     outgoing: &Outgoing,
 ) -> bool {
     allocations.send(Message::Bodies(bodies, outgoing.clone())).await.is_ok()
+}
+
+/// Returns false if the session or the agent has ended.
+pub(super) async fn send_inventory(allocations: &mpsc::Sender<Message>, outgoing: &Outgoing) -> bool {
+    let (reply, parts) = oneshot::channel();
+    // A failure drops `reply`.
+    let _ = allocations.send(Message::Inventory(reply)).await;
+    let Ok(parts) = parts.await else { return false };
+    tracing::info!("a backup was restored; telling the servers what this node runs");
+    for part in parts {
+        if !send(outgoing, message(AgentBody::Inventory(encode(&part).into()))).await {
+            return false;
+        }
+    }
+    true
 }

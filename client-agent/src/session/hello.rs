@@ -86,6 +86,7 @@ pub(super) async fn greet(
         cluster_id: cluster_id.to_owned(),
         tokens,
         region: region.to_owned(),
+        has_inventory: true,
     };
     let first = super::message(AgentBody::Hello(hello));
     outgoing.try_send(first).map_err(|_| HelloError::Confused)?;

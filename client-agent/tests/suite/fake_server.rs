@@ -196,6 +196,7 @@ impl NodeAgent for Service {
                         servers: Vec::new(),
                         answers: !inner.old,
                         signs: true,
+                        wants_inventory: false,
                         access: inner.acls.then(v1::SessionAccess::default),
                     }),
                 }

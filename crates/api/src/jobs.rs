@@ -146,7 +146,7 @@ shape! {
     VersionOrigin {
         /// The accessor id of the token that asked for it. Empty without ACLs, for a task and for the servers.
         "AccessorID" accessor_id: String,
-        /// `run`, `revert`, `auto-revert`, `scale`, `autoscale`, `stop` or `dispatch`.
+        /// `run`, `revert`, `auto-revert`, `scale`, `autoscale`, `stop`, `dispatch` or `restore`.
         "Cause" cause: String,
         /// The name that the token had then, or that of the task.
         "Name" name: String,

@@ -1,4 +1,72 @@
-//! HTTP headers for backups that include root keys.
+//! What the API says about backups and restores, and the headers for a backup's root keys.
+
+use model::wire::List;
+
+use crate::shape::shape;
+
+shape! {
+    /// What a restore changes, compared with the state that the servers have before it.
+    RestoreReport {
+        /// The jobs, tokens and CSI volumes that differ, in this order.
+        "Changes" changes: List<Change>,
+        /// How many of the backup's variables cannot be read, because their root key is missing.
+        "UnreadableVariables" unreadable_variables: u64,
+    }
+    /// One object that differs in a backup.
+    Change as "RestoreChange" {
+        /// `comes back`, `changes` or `goes`.
+        "Effect" effect: String,
+        /// The id of a job or a volume, or a token's accessor id.
+        "ID" id: String,
+        /// `job`, `token` or `volume`.
+        "Kind" kind: String,
+        /// Empty for a token.
+        "Namespace" namespace: String,
+        /// A job's versions, or a token's name.
+        "Note" note: String,
+        /// True for a token that these servers have deleted, and that works again.
+        "Revoked" revoked: bool,
+    }
+    /// What the servers have found on the nodes since the last restore.
+    RestoreStatus {
+        /// The names of the nodes that have not reported and are not down.
+        "AwaitedNodes" awaited_nodes: List<String>,
+        /// The CSI plugins that have not yet said where their volumes are attached.
+        "AwaitedPlugins" awaited_plugins: List<String>,
+        /// The jobs of which a newer version runs on until an operator decides.
+        "Kept" kept: List<Kept>,
+        /// The names of the nodes that are down and have not reported.
+        "MissedNodes" missed_nodes: List<String>,
+        /// The time of the restore, or null if there has been none.
+        "RestoredAt" restored_at: Option<String>,
+        /// The first 1,000 of the running allocations that the backup has no place for.
+        "Stopped" stopped: List<Stopped>,
+        /// How many of those there are.
+        "StoppedCount" stopped_count: u64,
+        /// How many running allocations the backup did not know, and were taken over.
+        "TakenOver" taken_over: u64,
+        /// True while the servers wait for the nodes, and place or stop nothing unasked.
+        "Waiting" waiting: bool,
+    }
+    /// A job of which a newer version than the backup's runs on.
+    Kept as "RestoreKeptJob" {
+        "JobID" job_id: String,
+        "Namespace" namespace: String,
+        /// The version that runs.
+        "Version" version: u64,
+    }
+    /// An allocation that a restore stops.
+    Stopped as "RestoreStoppedAllocation" {
+        /// The allocation's id.
+        "AllocID" alloc_id: String,
+        /// The allocation's name.
+        "AllocName" alloc_name: String,
+        "JobID" job_id: String,
+        "Namespace" namespace: String,
+        /// The name of its node.
+        "NodeName" node_name: String,
+    }
+}
 
 /// Request header: the operator's key, which seals and unseals the root keys.
 pub const KEY_HEADER: &str = "x-drover-snapshot-key";

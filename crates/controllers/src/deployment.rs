@@ -108,7 +108,7 @@ impl Deployments {
             let again_ns = now_ns.saturating_add(if soon { SOON_NS } else { AGAIN_NS });
             active.due_ns = Some(again_ns);
             self.due.insert((again_ns, id));
-            effects.extend(effect);
+            effects.extend(effect.filter(|_| state.may_schedule(&active.deployment.job_key())));
         }
         effects
     }

@@ -4,6 +4,7 @@
 
 mod assignment;
 mod orders;
+mod wait_for_nodes;
 mod workers;
 
 use std::collections::BTreeMap;
@@ -15,6 +16,7 @@ use state::{Event, State, Table};
 
 pub use self::assignment::{Assignment, Draft, Verdict};
 pub use self::orders::{Order, Topic};
+use self::wait_for_nodes::WaitForNodes;
 use self::workers::Workers;
 use crate::blocked_evals::BlockedEvals;
 use crate::deployment::Deployments;
@@ -60,6 +62,7 @@ pub struct Leader {
     deployments: Deployments,
     drainer: Drainer,
     periodic: PeriodicJobs,
+    wait_for_nodes: WaitForNodes,
     orders: Vec<Order>,
     /// For each topic with an order under way, the index from which the state shows its result.
     under_way: BTreeMap<Topic, u64>,
@@ -84,6 +87,7 @@ impl Leader {
             deployments: Deployments::default(),
             drainer: Drainer::new(state),
             periodic: PeriodicJobs::new(state, now.wall_ns),
+            wait_for_nodes: WaitForNodes::new(now.ticks_ns),
             orders: Vec::new(),
             under_way: BTreeMap::new(),
         };
@@ -160,6 +164,8 @@ impl Leader {
         now: Now,
     ) -> Option<Assignment> {
         let is_open = !state.scheduler_configuration().pause_eval_broker && self.workers.busy < workers;
+        let take =
+            |eval: &Evaluation| take(eval) && (!state.awaits_nodes() || state.may_schedule(&eval.job_key()));
         is_open.then(|| self.workers.assign(take, now)).flatten()
     }
 
@@ -171,7 +177,10 @@ impl Leader {
     /// True if there is nothing that time alone could change.
     pub fn is_idle(&self, state: &State) -> bool {
         let counts = [self.workers.broker.known_count(), self.blocked.count(), self.deployments.count()];
-        counts == [0; 3] && self.periodic.count() == 0 && state.nodes().next().is_none()
+        counts == [0; 3]
+            && self.periodic.count() == 0
+            && state.nodes().next().is_none()
+            && !state.awaits_nodes()
     }
 
     /// True while a node is being drained.

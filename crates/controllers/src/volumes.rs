@@ -130,7 +130,9 @@ impl Volumes {
         for place in std::mem::take(&mut self.to_look_at) {
             self.pauses.entry(place.clone()).and_modify(|pause| pause.forget_unless(step_of(state, &place)));
             let pauses = self.pauses.get(&place).is_some_and(|pause| pause.until_ms.is_some());
-            if self.busy.contains_key(&place) {
+            let is_unknown =
+                state.csi_volume(&place.0).is_some_and(|own| !state.knows_attachments(&own.plugin_id));
+            if is_unknown || self.busy.contains_key(&place) {
                 continue;
             }
             match state.next_volume_step(&place.0, place.1) {

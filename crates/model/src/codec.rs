@@ -51,6 +51,7 @@ pub static DECODERS: &[fn(&[u8]) -> bool] = &[
     decodes::<crate::AllocUpdate>,
     decodes::<crate::Job>,
     decodes::<crate::Node>,
+    decodes::<crate::takeover::Inventory>,
 ];
 
 fn decodes<T: DeserializeOwned>(bytes: &[u8]) -> bool {

@@ -32,6 +32,7 @@ pub mod resources;
 pub mod root_key;
 pub mod sentinel;
 pub mod service_registration;
+pub mod takeover;
 pub mod variable;
 pub mod wire;
 

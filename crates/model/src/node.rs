@@ -146,6 +146,9 @@ pub struct Node {
     /// Why the node's agent cannot start tasks for now, such as a full disk; empty if it can.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub trouble: String,
+    /// A backup was restored, and the node has not yet said what it runs.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub owes_inventory: bool,
     /// The drain that the node's agent asks for because it is about to end.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shutdown_drain: Option<DrainStrategy>,
@@ -172,6 +175,12 @@ impl Node {
             && self.eligibility == Eligibility::Eligible
             && self.drain.is_none()
             && self.trouble.is_empty()
+            && !self.owes_inventory
+    }
+
+    /// True if it owes its inventory, and may send it at any moment.
+    pub fn is_awaited(&self) -> bool {
+        self.owes_inventory && !self.is_unreachable()
     }
 
     /// True if the node is down.

@@ -234,10 +234,13 @@ impl Raft {
     /// An error of the file system or of `sealed_keys`.
     pub async fn save_snapshot(
         &self,
+        now_ns: i64,
         sealed_keys: impl FnOnce(&State) -> std::io::Result<Vec<String>> + Send + 'static,
     ) -> std::io::Result<SavedSnapshot> {
         let (machine, cluster) = (Arc::clone(&self.inner.machine), self.cluster_id());
-        host::blocking(move || machine.save(cluster, sealed_keys)).await.map_err(std::io::Error::other)?
+        host::blocking(move || machine.save(cluster, now_ns, sealed_keys))
+            .await
+            .map_err(std::io::Error::other)?
     }
 
     /// True when the log waits for room, or the disk has less than the smallest segment takes.

@@ -54,7 +54,9 @@ pub use options::Options;
 pub use proposal::{Committed, ProposeError};
 pub use read::ReadError;
 pub use service::RaftService;
-pub use snapshot::archive::{SavedSnapshot, SnapshotArchive, SnapshotInfo, SnapshotRows, TableInfo};
+pub use snapshot::archive::{
+    Origin as SnapshotOrigin, SavedSnapshot, SnapshotArchive, SnapshotInfo, SnapshotRows, TableInfo,
+};
 pub use snapshot::format::SnapshotError;
 pub use start::{StartError, start};
 pub use stats::Stats;

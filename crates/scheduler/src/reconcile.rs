@@ -147,7 +147,8 @@ impl<'a> ReconcileInput<'a> {
 
 /// Compares a job with its existing allocations.
 pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
-    let changes = compare(input, input.deployment.is_some_and(Deployment::keeps_surplus));
+    let is_undecided = input.job.and_then(Job::kept_version).is_some();
+    let changes = compare(input, is_undecided || input.deployment.is_some_and(Deployment::keeps_surplus));
     let begins_with_canaries = input.deployment.is_none() && changes.iter().any(|group| group.canaries > 0);
     if begins_with_canaries { compare(input, true) } else { changes }
 }

@@ -26,6 +26,7 @@ mod restore;
 mod root_key;
 mod service;
 mod succession;
+mod takeover;
 mod tenure;
 mod versions;
 mod volume;
@@ -364,6 +365,8 @@ impl<'a> Tx<'a> {
             touched.dedup();
             touched.iter().for_each(|key| self.settle_job_status(key));
             touched.append(&mut self.parents);
+            // What a backup says of running and healthy work ends no wait.
+            touched.retain(|_| !self.state.awaits_nodes());
             for key in touched {
                 self.admit_children(&key);
                 self.release_dependents(&key);

@@ -43,7 +43,10 @@ impl State {
         if self.reindexed_csi() != *self.csi {
             return Err("the indexes of claims and plugins differ from a recount".to_owned());
         }
-        let mut used = self.claimed_volumes().chain(self.attachments().map(|(key, ..)| key));
+        // What was taken over after a restore may use a volume that the backup lacks.
+        let is_placed = |key: &&_| self.claims_on(key).any(|(own, _)| own.create_index > self.restored_index);
+        let mut used =
+            self.claimed_volumes().filter(is_placed).chain(self.attachments().map(|(key, ..)| key));
         match used.find(|key| self.csi_volume(key).is_none_or(|volume| volume.deleting)) {
             Some(key) => Err(format!("volume {} is in use, and is gone or being deleted", key.id)),
             None => Ok(()),

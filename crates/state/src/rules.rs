@@ -72,6 +72,8 @@ pub enum Rule {
     NodesLimitTheirWork,
     /// An allocation stores its address in its own network.
     NetworkAddressesAreStored,
+    /// After a restore, the servers take over what the nodes run. Before, they went on from the backup alone.
+    RestoresTakeOver,
 }
 
 impl Rule {
@@ -106,6 +108,7 @@ impl Rule {
             | VersionsBorrowNothing
             | VersionsRememberFailures
             | VersionsKnowTheirOrigin
+            | RestoresTakeOver
             | NodesLimitTheirWork
             | NetworkAddressesAreStored => FeatureLevel::RELEASE_0_3,
         }

@@ -13,6 +13,7 @@ mod quota;
 mod retention;
 pub(crate) mod seek;
 pub(crate) mod standing;
+mod takeover;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -8,6 +8,7 @@ use state::State;
 
 use super::Keys;
 use crate::error::ApiError;
+use crate::keystore::Secrets;
 use crate::keystore::snapshot_key::SnapshotKey;
 
 impl Keys<'_> {
@@ -28,28 +29,34 @@ impl Keys<'_> {
         sealed.ok_or_else(|| io::Error::other("a root key could not be sealed"))
     }
 
-    /// Distributes a backup's root keys to a majority of servers. Returns the number of variables that remain
-    /// unreadable, or an error if there are any and the operator's key is wrong.
-    pub(super) async fn take_root_keys(
-        self,
-        saved: State,
-        sealed: &[String],
-        keys: &[SnapshotKey],
-    ) -> Result<usize, ApiError> {
-        let opened: BTreeSet<_> =
-            sealed.iter().filter_map(|sealed| keys.iter().find_map(|key| key.open(sealed))).inserted();
-        let wrong_key = !keys.is_empty() && !sealed.is_empty() && opened.is_empty();
-        for file in opened {
+    /// Distributes the files of a backup's root keys to a majority of servers.
+    pub(super) async fn take_root_keys(self, files: BTreeSet<Vec<u8>>) -> Result<(), ApiError> {
+        for file in files {
             let failed = |error| ApiError::Server(format!("{}: {error}", self.app.keystore.dir().display()));
             self.share_key(&*self.app.keystore.receive(file).await.map_err(failed)?).await?;
         }
-        let mut by_key: BTreeMap<&str, usize> = BTreeMap::new();
+        Ok(())
+    }
+
+    /// Returns the files of a backup's root keys and the number of variables that would remain unreadable, or an error
+    /// if there are any and the operator's key is wrong.
+    pub(super) async fn open_root_keys(
+        self,
+        saved: &State,
+        sealed: &[String],
+        keys: &[SnapshotKey],
+    ) -> Result<(BTreeSet<Vec<u8>>, u64), ApiError> {
+        let opened: BTreeSet<_> =
+            sealed.iter().filter_map(|sealed| keys.iter().find_map(|key| key.open(sealed))).inserted();
+        let wrong_key = !keys.is_empty() && !sealed.is_empty() && opened.is_empty();
+        let brought: Vec<_> = opened.iter().filter_map(|file| Secrets::read(file.clone()).ok()).collect();
+        let mut by_key: BTreeMap<&str, u64> = BTreeMap::new();
         for variable in saved.variables_with_prefix(None, "") {
             *by_key.entry(&variable.key_id).or_default() += 1;
         }
         let mut unreadable = 0;
         for (id, variables) in by_key {
-            if !id.is_empty() && self.key(id).await.is_none() {
+            if !id.is_empty() && !brought.iter().any(|own| own.id == id) && self.key(id).await.is_none() {
                 unreadable += variables;
             }
         }
@@ -58,6 +65,6 @@ impl Keys<'_> {
                 "nothing was restored: the snapshot was saved with another key, and {unreadable} of its variables need it"
             )));
         }
-        Ok(unreadable)
+        Ok((opened, unreadable))
     }
 }

@@ -50,7 +50,7 @@ struct KeyFile {
 
 /// The secret parts of a root key.
 pub struct Secrets {
-    id: String,
+    pub(crate) id: String,
     data_key: [u8; 32],
     signing_key: RsaPrivateKey,
     file: Vec<u8>,
@@ -133,7 +133,7 @@ impl Keystore {
 }
 
 impl Secrets {
-    fn read(file: Vec<u8>) -> io::Result<Self> {
+    pub(crate) fn read(file: Vec<u8>) -> io::Result<Self> {
         let content: KeyFile = serde_json::from_slice(&file).map_err(io::Error::other)?;
         let data_key = STANDARD.decode(&content.data_key).map_err(io::Error::other)?;
         let data_key =

@@ -12,6 +12,7 @@ pub(crate) mod locks;
 mod node_status;
 mod orders;
 mod replication;
+mod restored_volumes;
 mod settings;
 pub(crate) mod tenure;
 mod turns;

@@ -42,7 +42,7 @@ pub(crate) mod plan;
 pub(crate) mod policies;
 mod rebalance;
 pub(crate) mod regions;
-mod restore;
+pub mod restore;
 pub mod route_to_agent;
 pub mod sessions;
 mod tasks;

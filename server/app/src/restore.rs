@@ -1,16 +1,22 @@
 //! Restores a saved snapshot. Its rows go through the raft log like any other write, so all servers agree on what was
 //! restored and when. Only the final command changes the visible state.
 
+mod report;
+mod takeover;
+
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::snapshot::RestoreReport;
 use model::id::Seed;
 use raft::{SnapshotArchive, SnapshotError};
 use state::command::restore::chain;
 use state::{Command, Outcome, Refusal, RestoreStep, RestoredRow};
 use tokio::sync::mpsc;
 
+pub use self::report::status;
 use super::{App, CommandError};
 use crate::error::ApiError;
 use crate::keystore::snapshot_key::SnapshotKey;
@@ -38,32 +44,59 @@ impl<E: Into<ApiError>> From<E> for RestoreError {
 }
 
 impl App {
-    /// Restores the snapshot in a file. Returns the resulting state index and the number of unreadable variables. Runs
-    /// to completion even if the caller disconnects. Fails on a follower.
+    /// Checks the snapshot in a file as a restore does, and says what that would change.
+    pub async fn preview_restore(
+        self: &Arc<Self>,
+        file: Arc<File>,
+        keys: &[SnapshotKey],
+    ) -> Result<RestoreReport, ApiError> {
+        Ok(self.examine(SnapshotArchive::of(file), keys).await?.0)
+    }
+
+    /// Restores the snapshot in a file. Returns the resulting state index and what has changed. Runs to completion even
+    /// if the caller disconnects. Fails on a follower.
     pub async fn restore(
         self: &Arc<Self>,
         file: Arc<File>,
         keys: &[SnapshotKey],
-    ) -> Result<(u64, usize), ApiError> {
+    ) -> Result<(u64, RestoreReport), ApiError> {
         let archive = SnapshotArchive::of(file);
-        let checked = archive.clone();
-        let check =
-            runtime::task::spawn_blocking(move || Ok((checked.state()?, checked.sealed_keys()?))).await;
-        let refused = |error: SnapshotError| ApiError::BadRequest(format!("invalid snapshot: {error}"));
-        let (saved, sealed) =
-            check.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
-        self.require_level(saved.feature_level(), "this snapshot").await?;
-        let unreadable = self.keys().take_root_keys(saved, &sealed, keys).await?;
+        let (report, root_keys) = self.examine(archive.clone(), keys).await?;
+        self.keys().take_root_keys(root_keys).await?;
         let app = self.clone();
         let work = runtime::task::spawn(async move { app.restore_checked(archive).await });
         let index = work.await.map_err(|error| ApiError::Internal(error.to_string()))??;
-        if unreadable > 0 {
+        for token in report.changes.iter().filter(|change| change.revoked) {
             tracing::warn!(
-                variables = unreadable,
-                "restored variables cannot be read: no server has their root key"
+                accessor = token.id,
+                name = token.note,
+                "a deleted token works again after the restore"
             );
         }
-        Ok((index, unreadable))
+        if let variables @ 1.. = report.unreadable_variables {
+            tracing::warn!(variables, "restored variables cannot be read: no server has their root key");
+        }
+        Ok((index, report))
+    }
+
+    /// Changes nothing. Also returns the files of the snapshot's root keys.
+    async fn examine(
+        self: &Arc<Self>,
+        archive: SnapshotArchive,
+        keys: &[SnapshotKey],
+    ) -> Result<(RestoreReport, BTreeSet<Vec<u8>>), ApiError> {
+        let (now, cluster, now_ns) = (self.state(), self.raft.cluster_id(), self.clock.now_ns());
+        let read = runtime::task::spawn_blocking(move || {
+            let saved = archive.state()?;
+            let knows_since = now.saved_by(cluster).comes_after(&saved);
+            Ok((report::changes(&now, &saved, knows_since, now_ns).into(), saved, archive.sealed_keys()?))
+        });
+        let refused = |error: SnapshotError| ApiError::BadRequest(format!("invalid snapshot: {error}"));
+        let (changes, saved, sealed) =
+            read.await.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
+        self.require_level(saved.feature_level(), "this snapshot").await?;
+        let (root_keys, unreadable_variables) = self.keys().open_root_keys(&saved, &sealed, keys).await?;
+        Ok((RestoreReport { changes, unreadable_variables }, root_keys))
     }
 
     async fn restore_checked(&self, archive: SnapshotArchive) -> Result<u64, ApiError> {

@@ -14,8 +14,8 @@ use tokio::io::AsyncWriteExt;
 
 use crate::error::ApiError;
 
-/// The only path that accepts an upload.
-pub(crate) const SNAPSHOT: &str = "/v1/operator/snapshot";
+/// The paths that accept an upload.
+const PATHS: [&str; 2] = ["/v1/operator/snapshot", "/v1/operator/snapshot/dry-run"];
 /// Maximum size of an upload.
 const UPLOAD_BYTES: u64 = 4 << 30;
 /// The longest pause of an upload. It has no limit as a whole, because only an operator can send one.
@@ -32,7 +32,7 @@ pub struct Upload {
 
 /// True for a request whose body goes into a file.
 pub fn wanted(method: &Method, path: &str) -> bool {
-    (method == Method::PUT || method == Method::POST) && path == SNAPSHOT
+    (method == Method::PUT || method == Method::POST) && PATHS.contains(&path)
 }
 
 impl Upload {

@@ -94,6 +94,10 @@ async fn read_as<T>(
         let tables_index = state.last_index(tables).max(options.index.min(state.index()));
         ControlFlow::Continue(Unchanged { state_index: state.index(), tables_index })
     };
+    let reads_services = tables.contains(&Table::Services);
+    if reads_services {
+        app.until_services_are_current().await;
+    }
     let mut unchanged = match run(wait.is_zero()) {
         ControlFlow::Break(response) => return Ok(response),
         ControlFlow::Continue(unchanged) => unchanged,
@@ -110,6 +114,9 @@ async fn read_as<T>(
                 }
                 continue;
             }
+        }
+        if reads_services {
+            app.until_services_are_current().await;
         }
         let newest = app.state().index();
         let step = match Instant::now() < deadline {

@@ -3,6 +3,7 @@
 mod admit;
 mod answer;
 mod desired;
+mod inventory;
 mod messages;
 mod refusals;
 
@@ -108,6 +109,7 @@ async fn run_session(
         .session_signer(agent.node_id)
         .await
         .map_err(|error| Status::unavailable(format!("{error:?}")))?;
+    let owed = Box::pin(inventory::owed(&app, &agent, &hello)).await?;
     let welcome = Welcome {
         consul_url: app.options.consul_url.clone(),
         access: signer.as_ref().map(|signer| signer.access.clone()),
@@ -118,6 +120,7 @@ async fn run_session(
         servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
         answers: true,
         signs: true,
+        wants_inventory: owed.is_some(),
     };
     send(&to_agent, ToAgent::Welcome(welcome)).await?;
     let session_guard = Sessions::enter(&app, agent.node_id, signer.clone(), to_agent.clone());
@@ -125,6 +128,9 @@ async fn run_session(
         return Err(Status::unavailable("a snapshot was restored meanwhile"));
     }
     tracing::info!(node = %agent.node_id, "agent session opened");
+    if let Some(restored_index) = owed {
+        Box::pin(inventory::receive(&app, &agent, restored_index, &mut messages)).await?;
+    }
     let pushing = push_desired(&app, &agent, &session_guard, &to_agent);
     let subscriptions = Subscriptions::default();
     let answering = subscriptions.answer(&app, agent.node_id, &to_agent);

@@ -13,8 +13,9 @@ use proto::peer_connection;
 use proto::status::RpcError;
 use proto::v1::server_server::Server;
 use proto::v1::{
-    AliveBatch, AliveReply, ConverseInput, Header, HttpChunk, HttpRequest, Payload, RegisterNodeRequest,
-    RootKeyMaterial, RootKeyRequest, RootKeyStored, UpdateAllocsRequest, UploadInput, VolumeCall, WriteReply,
+    AliveBatch, AliveReply, ConverseInput, Header, HttpChunk, HttpRequest, InventoryRequest, Payload,
+    RegisterNodeRequest, RootKeyMaterial, RootKeyRequest, RootKeyStored, UpdateAllocsRequest, UploadInput,
+    VolumeCall, WriteReply,
 };
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
@@ -213,6 +214,16 @@ impl Server for PeerService {
         let updates: Result<Vec<_>, _> = message.updates.iter().map(|update| decode(update)).collect();
         let updates = updates.map_err(malformed("update"))?;
         Ok(Response::new(reply(self.app.update_allocs_here(node_id, &message.secret_hash, updates).await)))
+    }
+
+    async fn take_inventory(
+        &self,
+        request: Request<InventoryRequest>,
+    ) -> Result<Response<WriteReply>, Status> {
+        let message = request.into_inner();
+        let node_id: NodeId = message.node_id.parse().map_err(malformed("node id"))?;
+        let part = decode(&message.part).map_err(malformed("inventory"))?;
+        Ok(Response::new(reply(self.app.take_inventory_here(node_id, message.restored_index, part).await)))
     }
 
     async fn fetch_root_key(

@@ -25,8 +25,8 @@ async fn agents_rejoin_with_their_tasks() {
     tasks::until(&cluster, "/v1/job/stopped/allocations", |all| all[0]["ClientStatus"] == "complete").await;
     cluster.add_client("node_pool = \"late\"\n").unwrap();
     cluster.await_ready_nodes(2).await.unwrap();
-    // The second restore gives out indexes that the agent has seen before.
-    for (later, stopped) in [("later1", &[false, true][..]), ("later2", &[false, false, true])] {
+    // The second restore takes over what the first one has started.
+    for later in ["later1", "later2"] {
         tasks::run(&cluster, later).await;
         lose_the_server(&mut cluster).await;
         let advised =
@@ -35,7 +35,7 @@ async fn agents_rejoin_with_their_tasks() {
         succeeds(&cluster, 0, &["operator", "snapshot", "restore", &file]);
         cluster.await_ready_nodes(2).await.unwrap();
         processes(&cluster, later, &[false]).await;
-        processes(&cluster, "stopped", stopped).await;
+        processes(&cluster, "stopped", &[false, true]).await;
         processes(&cluster, "kept", &[true]).await;
     }
 }

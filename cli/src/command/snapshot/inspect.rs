@@ -1,6 +1,7 @@
 //! `operator snapshot inspect`: display the metadata and table sizes of a snapshot file.
 
-use super::describe;
+use super::key::{self, SnapshotKey};
+use super::{describe, open};
 use commands::args::Format;
 use commands::command::shared::{print_raw, raw};
 use commands::console::{Console, Failure};
@@ -15,6 +16,7 @@ flags! {
     #[derive(Debug)]
     struct SnapshotInspect {
         format: Format,
+        key: SnapshotKey,
         file: String = argument(),
     }
 }
@@ -30,21 +32,53 @@ pub(super) fn command() -> Command {
 async fn run(args: &SnapshotInspect, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
     let info = describe(&args.file)?;
+    let key = try_key(args)?;
     if let Some(raw) = &raw {
-        return print_raw(console, raw, &document(&info));
+        return print_raw(console, raw, &document(&info, &key));
     }
-    console.line(text(&info));
+    console.line(text(&info, &key));
     Ok(0)
 }
 
+/// Whether the operator's key opens the root keys in a file.
+struct KeyTrial {
+    opens: bool,
+    sentence: String,
+}
+
+fn try_key(args: &SnapshotInspect) -> Result<KeyTrial, Failure> {
+    let sealed = open(&args.file)?.sealed_keys().map_err(|error| Failure::new(error.to_string()))?;
+    let opens = |key: &key::Key| {
+        server::SnapshotKey::new(key.text.as_bytes())
+            .is_ok_and(|key| sealed.iter().any(|own| key.open(own).is_some()))
+    };
+    let (opens, sentence) = match key::to_restore(&args.key)? {
+        _ if sealed.is_empty() => {
+            (false, "the file has no root keys, so new servers cannot read its variables".to_owned())
+        }
+        None => (false, "not tried; -key-file names the key".to_owned()),
+        Some(key) if opens(&key) => (true, format!("{} opens it", key.path)),
+        Some(key) => (false, format!("{} does not open it", key.path)),
+    };
+    Ok(KeyTrial { opens, sentence })
+}
+
+/// The time and the cluster, if the file has them.
+fn origin(info: &SnapshotInfo) -> (Option<String>, Option<String>) {
+    let whole_seconds = |ns: i64| api::time::rfc3339(ns - ns % 1_000_000_000);
+    info.origin.clone().map(|own| (whole_seconds(own.saved_ns), own.cluster_id)).unzip()
+}
+
 /// The metadata as JSON.
-fn document(info: &SnapshotInfo) -> Value {
+fn document(info: &SnapshotInfo, key: &KeyTrial) -> Value {
+    let (time, cluster) = origin(info);
     let tables = info.tables.iter();
     let tables: Vec<Value> =
         tables.map(|table| json!({ "Name": table.name, "Count": table.rows, "Size": table.bytes })).collect();
     json!({
         "Meta": {
             "ID": info.id, "Size": info.size, "Index": info.index, "Term": info.term, "Version": info.version,
+            "Time": time, "Cluster": cluster, "KeyOpens": key.opens,
         },
         "Stats": tables,
         "TotalSize": info.tables.iter().map(|table| table.bytes).sum::<u64>(),
@@ -52,13 +86,17 @@ fn document(info: &SnapshotInfo) -> Value {
 }
 
 /// The metadata as text, largest tables first.
-fn text(info: &SnapshotInfo) -> String {
+fn text(info: &SnapshotInfo, key: &KeyTrial) -> String {
+    let ((time, cluster), unknown) = (origin(info), || "not recorded before release 0.3.0".to_owned());
     let head = output::key_values(&[
         ("ID", info.id.clone()),
         ("Size", info.size.to_string()),
         ("Index", info.index.to_string()),
         ("Term", info.term.to_string()),
         ("Version", info.version.to_string()),
+        ("Time", time.unwrap_or_else(unknown)),
+        ("Cluster", cluster.unwrap_or_else(unknown)),
+        ("Key", key.sentence.clone()),
     ]);
     let mut tables: Vec<_> = info.tables.iter().collect();
     tables.order_by_key(|table| std::cmp::Reverse(table.bytes));
@@ -118,11 +156,15 @@ mod tests {
             index: 41,
             term: 3,
             version: 1,
+            origin: None,
             tables: vec![table("Counters", 1, 100), table("Jobs", 2, 3_072)],
         };
-        let expected = "ID      = 3-40-x\nSize    = 4000\nIndex   = 41\nTerm    = 3\nVersion = 1\n\n\
+        let expected = "ID      = 3-40-x\nSize    = 4000\nIndex   = 41\nTerm    = 3\nVersion = 1\n\
+                        Time    = not recorded before release 0.3.0\nCluster = not recorded before release 0.3.0\n\
+                        Key     = k opens it\n\n\
                         Type      Count  Size\nJobs      2      3.0KiB\nCounters  1      100B\n\nTotal = 3.1KiB";
-        assert_eq!(text(&info), expected);
-        assert_eq!(document(&info)["Stats"][1], json!({ "Name": "Jobs", "Count": 2, "Size": 3072 }));
+        let key = KeyTrial { opens: true, sentence: "k opens it".to_owned() };
+        assert_eq!(text(&info, &key), expected);
+        assert_eq!(document(&info, &key)["Stats"][1], json!({ "Name": "Jobs", "Count": 2, "Size": 3072 }));
     }
 }

@@ -1,14 +1,15 @@
 //! `operator snapshot restore`: restore the cluster state from a snapshot file.
 
 use super::key::{self, SnapshotKey};
-use super::{PATH, has_root_keys, with_key};
-use api::snapshot::UNREADABLE_HEADER;
+use super::{PATH, has_root_keys, status, with_key};
+use api::snapshot::{RestoreReport, UNREADABLE_HEADER};
 use commands::args::General;
 use commands::command::shared::job_file::reason;
 use commands::console::{Console, Failure, client};
 use commands::definition::{Arity, Command, Completion};
 use commands::flags;
 use commands::http::Request;
+use commands::output;
 
 const NEEDS_A_TOKEN: &str = "\nA restore needs a management token of the running cluster. New servers know no token \
     yet: run `drover acl bootstrap`, and restore with the token that it prints.";
@@ -18,6 +19,8 @@ flags! {
     struct SnapshotRestore {
         general: General,
         key: SnapshotKey,
+        /// List the jobs, tokens and volumes that would come back, change or go, and restore nothing
+        dry_run: bool,
         file: String = argument(),
     }
 }
@@ -43,7 +46,10 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
     let client = with_key(client, key.as_ref());
     let request = Request {
         method: "PUT".to_owned(),
-        url: client.url(PATH, &[]),
+        url: match args.dry_run {
+            true => client.url(&format!("{PATH}/dry-run"), &[]),
+            false => client.url(PATH, &[("report", "true")]),
+        },
         headers: Vec::new(),
         body: Some(body),
     };
@@ -52,8 +58,29 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
     let code = answer.status.split(' ').nth(1).unwrap_or_default();
     if !code.starts_with('2') {
         let said = String::from_utf8_lossy(&answer.body);
-        let advice = if code == "403" { NEEDS_A_TOKEN } else { "" };
+        let advice = match code {
+            "403" => NEEDS_A_TOKEN,
+            "404" if args.dry_run => "\nA dry run needs servers of release 0.3.0 or later.",
+            _ => "",
+        };
         return Err(failed(format!("Unexpected response code: {code} ({}){advice}", said.trim())));
+    }
+    let report = serde_json::from_slice(&answer.body)
+        .ok()
+        .and_then(|value| api::json::from_value::<RestoreReport>(&value).ok());
+    if args.dry_run {
+        let report = report.ok_or_else(|| failed("the answer is no report".to_owned()))?;
+        console.line(changes(&report));
+        if report.unreadable_variables > 0 {
+            console.line(format!("{} of its variables could not be read.", report.unreadable_variables));
+        }
+        console.line("This was a dry run. Nothing was restored.");
+        return Ok(0);
+    }
+    // Scripts compare the standard output. Servers before release 0.3.0 send no report.
+    if let Some(report) = report {
+        console.error(changes(&report));
+        console.error(status::after_restore(&client).await);
     }
     console.line("Snapshot Restored");
     let unreadable = answer.headers.iter().find(|(name, count)| name == UNREADABLE_HEADER && count != "0");
@@ -67,4 +94,20 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
         console.error(format!("{count} of its variables cannot be read. {advice}"));
     }
     Ok(0)
+}
+
+fn changes(report: &RestoreReport) -> String {
+    if report.changes.is_empty() {
+        return "No job, token or volume differs in the backup.".to_owned();
+    }
+    let mut rows = vec![["Kind", "Namespace", "ID", "Effect", "Note"].map(str::to_owned)];
+    for own in report.changes.iter().cloned() {
+        let effect = if own.revoked { "was deleted, and works again".to_owned() } else { own.effect };
+        rows.push([own.kind, own.namespace, own.id, effect, own.note]);
+    }
+    let advice = match report.changes.iter().any(|own| own.kind == "token") {
+        true => "\n\nAfter the restore, delete again each token that was revoked since the backup.",
+        false => "",
+    };
+    output::list(&rows) + advice + "\n"
 }

@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use model::csi::VolumeKey;
 use model::csi::grant::NodeVolumes;
+use model::takeover::Mounted;
 use model::{AllocId, Allocation};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -21,7 +22,7 @@ use tokio_util::sync::CancellationToken;
 use workdir::CsiDirs;
 
 use super::plugins::Plugins;
-use record::Target;
+use record::{Record, Target};
 pub(crate) use volume::Standing;
 use volume::Volume;
 
@@ -133,6 +134,17 @@ impl Mounts {
         let table = self.table.lock();
         let records = table.volumes.values().filter_map(|volume| volume.record.as_ref());
         records.flat_map(|record| &record.holders).copied().collect()
+    }
+
+    /// The volumes that may be mounted.
+    pub(crate) fn mounted(&self) -> Vec<Mounted> {
+        let table = self.table.lock();
+        let records = table.volumes.values().filter_map(|volume| volume.record.clone());
+        let mounted =
+            |Record { volume, external_id, attachment, capability, attached_read_only, holders, .. }| {
+                Mounted { volume, external_id, attachment, capability, attached_read_only, holders }
+            };
+        records.map(mounted).collect()
     }
 
     /// The most urgent among those of the allocation's volumes.

@@ -107,6 +107,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("pretty", Boolean, "Indent the JSON of the answer. Any value but 0 does, also false."),
     ("prune", Boolean, "Accepted for Nomad's clients. The server is removed in any case."),
     ("purge", Boolean, "If true, also delete the job and its versions."),
+    ("report", Boolean, "If true, answer with what has changed, as the dry run does."),
     ("region", Text, "The region. It must be the cluster's own."),
     ("related", Boolean, "If true, include the evaluations before and after this one."),
     (

@@ -16,6 +16,8 @@ pub enum Pause {
         until_ns: i64,
     },
     Deploying,
+    /// The servers wait for the nodes or for an operator after a restore.
+    Restored,
     /// The version waits for another job, and a higher count would start nothing.
     Waiting,
     /// A new count makes a new version, whose deployment would go on with an update that has failed.
@@ -35,6 +37,7 @@ impl fmt::Display for Pause {
                 write!(f, "the cooldown of {length} after the last change has not ended")
             }
             Pause::Deploying => f.write_str("the job has an active deployment"),
+            Pause::Restored => f.write_str("the job waits after the restore of a backup"),
             Pause::Waiting => f.write_str("the job's new version waits for another job"),
             Pause::UpdateFailed => {
                 f.write_str("the job's update has failed, and a new count would deploy it further")
@@ -52,6 +55,7 @@ pub fn pause(state: &State, job: &Job, group: &str, policy: &Policy, now_ns: i64
     }
     let is_deploying = state.deployments_of_job(&job.key()).any(|deployment| deployment.status.active());
     cooldown(state, job, group, policy, now_ns)
+        .or((state.awaits_nodes() || job.kept_version().is_some()).then_some(Pause::Restored))
         .or(is_deploying.then_some(Pause::Deploying))
         .or(job.hold.is_some().then_some(Pause::Waiting))
         .or_else(|| has_failed_update(state, job).then_some(Pause::UpdateFailed))

@@ -40,6 +40,7 @@ pub enum Topic {
     Drains,
     Moves,
     Launch(JobKey),
+    Takeover,
 }
 
 impl Leader {
@@ -65,6 +66,15 @@ impl Leader {
         let tenure = self.tenure;
         for effect in self.heartbeats.tick(now.ms(), |node| is_given_up(state, node)) {
             self.order_status(effect);
+        }
+        if state.awaits_nodes() {
+            if self.wait_for_nodes.is_over(state, now.ticks_ns) {
+                self.order(
+                    Topic::Takeover,
+                    Command::Operate { operation: Operation::EndWaitForNodes { tenure } },
+                );
+            }
+            return;
         }
         // A decision counts the allocations that are moving, so it has to see the last one.
         if [Topic::Drains, Topic::Moves].iter().all(|topic| !self.under_way.contains_key(topic)) {

@@ -50,6 +50,8 @@ pub struct Mount {
     /// The attachment's `create_index`. What a node staged under another one must be unstaged first.
     pub attachment: u64,
     pub capability: VolumeCapability,
+    /// The node keeps this for its inventory, because a repeated attach has to say the same.
+    pub attached_read_only: bool,
     pub read_only: bool,
     /// The volume's options, with those of the job in their place.
     pub options: MountOptions,

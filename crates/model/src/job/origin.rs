@@ -25,6 +25,8 @@ pub enum Cause {
     Autoscale,
     Stop,
     Dispatch,
+    /// It repeats what a restored backup wants.
+    Restore,
 }
 
 impl Cause {
@@ -38,6 +40,7 @@ impl Cause {
             Cause::Autoscale => "autoscale",
             Cause::Stop => "stop",
             Cause::Dispatch => "dispatch",
+            Cause::Restore => "restore",
         }
     }
 }

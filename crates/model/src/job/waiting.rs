@@ -52,6 +52,9 @@ pub struct Hold {
     pub groups: Vec<String>,
     /// The dependencies of those groups that were not met at the last look.
     pub awaited: Vec<Dependency>,
+    /// A version that is newer than the restored backup, and runs on until an operator registers one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kept_version: Option<u64>,
 }
 
 impl Job {
@@ -63,7 +66,12 @@ impl Job {
     /// True while the group may neither get first placements nor be updated to this version.
     pub fn holds(&self, group: &TaskGroup) -> bool {
         let named = |hold: &Hold| hold.groups.binary_search(&group.name).is_ok();
-        self.is_queued() || self.hold.as_deref().is_some_and(named)
+        self.is_queued() || self.kept_version().is_some() || self.hold.as_deref().is_some_and(named)
+    }
+
+    /// See [`Hold::kept_version`].
+    pub fn kept_version(&self) -> Option<u64> {
+        self.hold.as_ref()?.kept_version
     }
 
     /// True for a child that waits in its parent's queue.

@@ -24,6 +24,14 @@ pub struct SavedSnapshot {
     pub index: u64,
 }
 
+/// Who saved a backup, and when.
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Origin {
+    pub cluster_id: String,
+    /// Nanoseconds since 1970.
+    pub saved_ns: i64,
+}
+
 /// The summary of a snapshot file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SnapshotInfo {
@@ -37,6 +45,8 @@ pub struct SnapshotInfo {
     pub term: u64,
     /// Version of the format.
     pub version: u64,
+    /// `None` in raft's own snapshots, and in backups from before release 0.3.0.
+    pub origin: Option<Origin>,
     /// The tables, in file order.
     pub tables: Vec<TableInfo>,
 }
@@ -132,6 +142,7 @@ impl SnapshotArchive {
             index: header.index,
             term: header.last_log_id.map_or(0, |last| last.leader_id.term),
             version: u64::from(VERSION),
+            origin: header.origin,
             tables,
         })
     }
@@ -204,6 +215,7 @@ mod tests {
             membership: Default::default(),
             snapshot_id: "1-2-x".into(),
             sealed_keys: Vec::new(),
+            origin: None,
             index: state.index(),
         };
         save(&std::env::temp_dir(), &header, &state).unwrap()

@@ -43,6 +43,8 @@ pub(crate) struct Header {
     /// In a backup: the root keys, each sealed with the operator's key.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) sealed_keys: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) origin: Option<super::archive::Origin>,
 }
 
 impl Header {

@@ -30,6 +30,7 @@ impl Current {
             snapshot_id: format!("{term}-{index}-{}", host::mint().simple()),
             index: self.state.index(),
             sealed_keys: Vec::new(),
+            origin: None,
         }
     }
 }

@@ -215,10 +215,13 @@ impl Machine {
     pub(crate) fn save(
         &self,
         cluster: Option<String>,
+        now_ns: i64,
         sealed_keys: impl FnOnce(&State) -> io::Result<Vec<String>>,
     ) -> io::Result<SavedSnapshot> {
         let current = self.current();
-        let header = Header { sealed_keys: sealed_keys(&current.state)?, ..current.header() };
+        let origin =
+            Some(archive::Origin { cluster_id: cluster.clone().unwrap_or_default(), saved_ns: now_ns });
+        let header = Header { origin, sealed_keys: sealed_keys(&current.state)?, ..current.header() };
         archive::save(self.snapshots.dir(), &header, &current.state.saved_by(cluster))
     }
 

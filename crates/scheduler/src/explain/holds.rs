@@ -1,4 +1,4 @@
-//! Says what a version waits for in other jobs and in its queue.
+//! Says what a version waits for in other jobs, in its queue and after a restore.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ const TOLD_MAX: usize = 8;
 
 /// What keeps a stored version from beginning, and what a revert has not waited for.
 pub fn holds(state: &State, job: &Job) -> Vec<Notice> {
-    let mut notices: Vec<_> = queue(state, job).into_iter().collect();
+    let mut notices: Vec<_> = restore(state, job).into_iter().chain(queue(state, job)).collect();
     notices.extend(job.hold.iter().flat_map(|hold| dependencies(state, job, hold)));
     let has_pending_children = || state.job_summary(&job.key()).is_some_and(|own| own.children.pending > 0);
     // Dependencies come after the queue, but one that has failed already makes the wait pointless.
@@ -94,6 +94,19 @@ fn stopped_behind<'a>(state: &'a State, namespace: &str, first: &'a Dependency) 
         }
     }
     None
+}
+
+fn restore(state: &State, job: &Job) -> Option<Notice> {
+    let Some(version) = job.kept_version() else {
+        let text = "A backup was restored, and the servers wait for the nodes to say what they run.";
+        return (!state.may_schedule(&job.key())).then(|| Notice::new("restore", Passing, text.to_owned()));
+    };
+    let text = format!(
+        "Version {version} is newer than the restored backup, and runs on until you decide. `drover job revert {} \
+         {version}` keeps it, and any other version that you run or revert to replaces it.",
+        job.id
+    );
+    Some(Notice::new("restore", Stopped, text))
 }
 
 fn queue(state: &State, job: &Job) -> Option<Notice> {

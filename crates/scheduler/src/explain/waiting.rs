@@ -41,7 +41,7 @@ pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
         Gate::Canaries if awaits_promotion(state, deployment) => {
             format!("The canaries of version {version} are healthy and wait for promotion.")
         }
-        Gate::Open | Gate::Canaries | Gate::Queue | Gate::Dependency => {
+        Gate::Open | Gate::Canaries | Gate::Queue | Gate::Dependency | Gate::Decision => {
             let own = |alloc: &Allocation| {
                 alloc.job_version == version || alloc.client_status == ClientStatus::Unknown
             };

@@ -24,22 +24,7 @@ impl Tx<'_> {
             else {
                 continue;
             };
-            let mut alloc = with_update(&old, update);
-            if update.network_address.is_some() && self.has_rule(Rule::NetworkAddressesAreStored) {
-                alloc.network_address = update.network_address.map(Box::new);
-            }
-            if alloc.reports_finished_work() {
-                self.note_leaving(&mut alloc, Leaving::Finished);
-            }
-            self.take_verdict(&old, update, &mut alloc);
-            restarts::take_report(&old, update.restart, &mut alloc);
-            if self.has_rule(Rule::OpenVerdictsAreStored) {
-                let is_open = update.judged_again && update.healthy.is_none();
-                alloc.change_pacing(|pacing| pacing.is_judged_again = is_open);
-            }
-            if alloc != *old {
-                alloc.modify_time_ns = update.modify_time_ns;
-            }
+            let alloc = self.reported(&old, update);
             if let Some(services) = update.services.as_ref().filter(|_| !alloc.client_status.terminal()) {
                 self.set_services(&alloc, services);
                 // A check that passes may be all that another job waits for.
@@ -73,6 +58,27 @@ impl Tx<'_> {
         self.evaluate_jobs_of(&back, Trigger::Reconnect, seed, &mut number);
         self.evaluate_deployments(decisions, seed, &mut number);
         Outcome::Done
+    }
+
+    /// What an allocation becomes by its agent's report.
+    pub(super) fn reported(&self, old: &Allocation, update: &AllocUpdate) -> Allocation {
+        let mut alloc = with_update(old, update);
+        if update.network_address.is_some() && self.has_rule(Rule::NetworkAddressesAreStored) {
+            alloc.network_address = update.network_address.map(Box::new);
+        }
+        if alloc.reports_finished_work() {
+            self.note_leaving(&mut alloc, Leaving::Finished);
+        }
+        self.take_verdict(old, update, &mut alloc);
+        restarts::take_report(old, update.restart, &mut alloc);
+        if self.has_rule(Rule::OpenVerdictsAreStored) {
+            let is_open = update.judged_again && update.healthy.is_none();
+            alloc.change_pacing(|pacing| pacing.is_judged_again = is_open);
+        }
+        if alloc != *old {
+            alloc.modify_time_ns = update.modify_time_ns;
+        }
+        alloc
     }
 
     fn take_verdict(&self, old: &Allocation, update: &AllocUpdate, alloc: &mut Allocation) {

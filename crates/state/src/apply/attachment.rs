@@ -21,6 +21,9 @@ impl Tx<'_> {
         if *news == AttachmentNews::StepIsDue {
             return self.take_due_step(volume, *node);
         }
+        if *news == AttachmentNews::Suspected {
+            return self.release_unrecorded(volume, *node);
+        }
         let Some(old) =
             self.state.attachment(volume, *node).filter(|own| own.create_index == change.attachment)
         else {
@@ -41,6 +44,22 @@ impl Tx<'_> {
             _ => return,
         }
         self.set_attachment(volume, *node, Some(new));
+    }
+
+    /// Has a volume detached from a node's machine, unless the state has an attachment there.
+    pub(super) fn release_unrecorded(&mut self, key: &VolumeKey, node: NodeId) {
+        let both = self.state.csi_volume(key).filter(|own| !own.deleting).zip(self.state.node(node));
+        let Some(new) = both.and_then(|(volume, node)| self.state.unrecorded_attachment(volume, node)) else {
+            return;
+        };
+        // A machine that was set up anew has two nodes.
+        if !self
+            .state
+            .attachments_of(key)
+            .any(|(at, own)| at == node || own.external_node_id == new.external_node_id)
+        {
+            self.set_attachment(key, node, Some(new));
+        }
     }
 
     fn take_due_step(&mut self, volume: &VolumeKey, node: NodeId) {
@@ -93,6 +112,8 @@ impl Tx<'_> {
                     let releasing = Attachment { releasing: true, trouble: None, ..own.clone() };
                     self.set_attachment(&key, new.node_id, Some(releasing));
                 }
+                // The rest of the node's inventory says who else needs the attachment.
+                _ if self.state.node(new.node_id).is_some_and(|own| own.is_awaited()) => {}
                 _ => self.take_due_step(&key, new.node_id),
             }
         }

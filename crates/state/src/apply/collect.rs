@@ -18,6 +18,10 @@ impl Tx<'_> {
         if let Err(refused) = self.holds_tenure(tenure) {
             return refused;
         }
+        // A job that the backup has as finished may have been started again.
+        if self.state.awaits_nodes() {
+            return Outcome::Done;
+        }
         if self.has_rule(Rule::CollectionKeepsWhatDecides) {
             what.jobs.iter().for_each(|key| self.empty_finished_job(key));
         }

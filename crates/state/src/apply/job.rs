@@ -131,7 +131,7 @@ impl Tx<'_> {
         job.status = existing.status;
         // Every region takes part in a rollout, even one whose copy stays the same.
         let is_rollout = !job.rollout_id.is_nil() && job.rollout_id != existing.rollout_id;
-        let ends_wait = job.is_revert() && job.hold != existing.hold;
+        let ends_wait = job.is_revert() && job.hold != existing.hold || existing.kept_version().is_some();
         if !is_rollout && !ends_wait && job.same_specification(existing) {
             // An unchanged specification is re-evaluated without creating a version.
             return existing.job_modify_index;
@@ -144,7 +144,7 @@ impl Tx<'_> {
     }
 
     /// Adds a summary entry for every group of the job.
-    fn sync_summary_groups(&mut self, key: &JobKey) {
+    pub(super) fn sync_summary_groups(&mut self, key: &JobKey) {
         let Some(job) = self.state.job(key).cloned() else {
             return;
         };

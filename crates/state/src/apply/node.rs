@@ -24,6 +24,7 @@ impl Tx<'_> {
         if old.as_ref().is_some_and(|old| unchanged(old, &fresh)) {
             return Outcome::Done;
         }
+        fresh.owes_inventory |= old.is_none() && self.state.asks_strangers(self.now_ns);
         fresh.status_updated_at = self.now_ns / 1_000_000_000;
         let message = match &old {
             Some(old) if old.status == NodeStatus::Ready => None,
@@ -191,6 +192,7 @@ fn with_kept_fields(old: Option<&Node>, node: &Node) -> Node {
         status_description: String::new(),
         computed_class: computed_class(node),
         eligibility: Eligibility::Eligible,
+        owes_inventory: old.is_some_and(|old| old.owes_inventory),
         events: Vec::new(),
         create_index: 0,
         ..node.clone()

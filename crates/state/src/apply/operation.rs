@@ -21,6 +21,9 @@ use crate::outcome::answer::Answer;
 
 impl Tx<'_> {
     pub(super) fn operate(&mut self, operation: &Operation) -> Outcome {
+        if let Some(Err(refused)) = operation.tenure().map(|tenure| self.holds_tenure(tenure)) {
+            return refused;
+        }
         let result = match operation {
             Operation::PutNamespace { namespace } => self.put_namespace(namespace),
             Operation::DeleteNamespace { name } => self.delete_namespace(name),
@@ -48,10 +51,7 @@ impl Tx<'_> {
             Operation::PutVariable { variable, cas, acquire } => self.put_variable(variable, *cas, *acquire),
             Operation::DeleteVariable { namespace, path, cas } => self.delete_variable(namespace, path, *cas),
             Operation::ReleaseLock { namespace, path, id } => self.release_lock(namespace, path, *id),
-            Operation::ExpireLock { tenure, namespace, path, id } => match self.holds_tenure(*tenure) {
-                Ok(()) => self.expire_lock(namespace, path, *id),
-                Err(refused) => return refused,
-            },
+            Operation::ExpireLock { namespace, path, id, .. } => self.expire_lock(namespace, path, *id),
             Operation::ReconcileSummaries => {
                 self.recount_summaries();
                 Ok(DONE)
@@ -65,36 +65,31 @@ impl Tx<'_> {
             Operation::DeleteSentinelPolicy { name } => Ok(self.delete_sentinel_policy(name)),
             Operation::PutRegion { region } => Ok(self.put_region(region)),
             Operation::FollowCluster { cluster_id } => Ok(self.follow_cluster(cluster_id)),
-            Operation::TakeTurn { tenure, id, step, eval_id } => match self.holds_tenure(*tenure) {
-                Ok(()) => self.take_turn(*id, *step, *eval_id),
-                Err(refused) => return refused,
-            },
+            Operation::TakeTurn { id, step, eval_id, .. } => self.take_turn(*id, *step, *eval_id),
             Operation::ChangeVolume { change } => self.change_volume(change),
-            Operation::ChangeAttachments { tenure, changes } => match self.holds_tenure(*tenure) {
-                Ok(()) => {
-                    changes.iter().for_each(|change| self.change_attachment(change));
-                    Ok(DONE)
-                }
-                Err(refused) => return refused,
-            },
+            Operation::ChangeAttachments { changes, .. } => {
+                changes.iter().for_each(|change| self.change_attachment(change));
+                Ok(DONE)
+            }
             Operation::AskMoves { moves } => {
                 self.ask_moves(moves);
                 Ok(DONE)
             }
-            Operation::AdvanceMoves { tenure, steps } => match self.holds_tenure(*tenure) {
-                Ok(()) => {
-                    self.advance_moves(steps);
-                    Ok(DONE)
-                }
-                Err(refused) => return refused,
-            },
-            Operation::AdvanceDrains { tenure, allocs, nodes, seed } => match self.holds_tenure(*tenure) {
-                Ok(()) => {
-                    self.advance_drains(allocs, nodes, *seed);
-                    Ok(DONE)
-                }
-                Err(refused) => return refused,
-            },
+            Operation::AdvanceMoves { steps, .. } => {
+                self.advance_moves(steps);
+                Ok(DONE)
+            }
+            Operation::AdvanceDrains { allocs, nodes, seed, .. } => {
+                self.advance_drains(allocs, nodes, *seed);
+                Ok(DONE)
+            }
+            Operation::TakeInventory { node_id, restored_index, part } => {
+                self.take_inventory(*node_id, *restored_index, part).map(|()| DONE)
+            }
+            Operation::EndWaitForNodes { .. } => Ok(self.end_wait_for_nodes()),
+            Operation::CompareAttachments { plugin_id, attached, .. } => {
+                Ok(self.compare_attachments(plugin_id, attached))
+            }
         };
         match result {
             Ok(answer) => Outcome::Operated(answer),

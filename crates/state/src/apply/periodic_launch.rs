@@ -27,7 +27,7 @@ impl Tx<'_> {
         }
     }
 
-    fn put_launch(&mut self, key: &JobKey, launch_ns: i64) {
+    pub(super) fn put_launch(&mut self, key: &JobKey, launch_ns: i64) {
         self.state.jobs.launches.insert(key.clone(), PeriodicLaunch { launch_ns });
         self.dirty.push(RowKey::launch(key));
         self.events.push(Event::Launched(key.clone()));

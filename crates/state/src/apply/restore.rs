@@ -6,6 +6,7 @@ use model::RootKey;
 use model::id::Seed;
 
 use super::Tx;
+use crate::Rule;
 use crate::command::restore::{RestorePart, RestoreStep, RestoredRow, chain};
 use crate::outcome::answer::Answer;
 use crate::outcome::{Outcome, Refusal};
@@ -16,6 +17,9 @@ use crate::table::Table;
 /// How far the index jumps past the highest known one. The source cluster may have advanced after the snapshot was
 /// saved, and none of its indexes may be reused.
 const INDEX_JUMP: u64 = 1_000_000_000;
+/// The index also rises with the time, so that new servers do not repeat the indexes of an earlier restore of the same
+/// backup. It stays below 2^53, which JSON readers can hold.
+const NS_PER_INDEX: u64 = 10_000;
 
 impl Tx<'_> {
     pub(super) fn restore(&mut self, step: &RestoreStep) -> Outcome {
@@ -73,8 +77,10 @@ impl Tx<'_> {
             self.discard_restore();
             Refusal::RestoreRefused { why }
         })?;
-        let index = self.index.max(restored.index).saturating_add(INDEX_JUMP);
-        restored.index = index;
+        let takes_over = self.has_rule(Rule::RestoresTakeOver);
+        let by_clock = if takes_over { self.now_ns.unsigned_abs() / NS_PER_INDEX } else { 0 };
+        let index = self.index.max(restored.index).saturating_add(INDEX_JUMP).max(by_clock);
+        let saved_index = std::mem::replace(&mut restored.index, index);
         restored.restored_index = index;
         restored.table_index = [index; Table::ALL.len()];
         restored.epoch = Some(id);
@@ -88,13 +94,16 @@ impl Tx<'_> {
         restored.cluster.followed = self.state.cluster.followed.clone();
         Arc::make_mut(&mut restored.former_clusters).extend(self.state.former_clusters.iter().cloned());
         let keys: Vec<Arc<RootKey>> = self.state.root_keys().cloned().collect();
-        *self.state = restored;
+        let replaced = std::mem::replace(self.state, restored);
         self.index = index;
         self.replaced = true;
         self.dirty.clear();
         self.keep_root_keys(keys);
         self.ensure_built_ins();
         self.adapt_rows();
+        if takes_over {
+            self.begin_takeover(&replaced, saved_index);
+        }
         Ok(())
     }
 

@@ -40,6 +40,8 @@ pub enum AttachmentNews {
     /// The next step needs no call. `apply` finds it anew.
     #[default]
     StepIsDue,
+    /// An operator says that the volume is attached, although the state may have no attachment.
+    Suspected,
     Attached {
         granted: Access,
         publish_context: BTreeMap<String, String>,

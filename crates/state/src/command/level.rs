@@ -3,6 +3,7 @@
 use model::FeatureLevel;
 
 use super::Command;
+use super::csi::AttachmentNews;
 use super::job_operation::JobOperation;
 use super::operation::{DeploymentAction, Operation};
 
@@ -53,6 +54,14 @@ impl JobOperation {
 impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
+            Operation::TakeInventory { .. }
+            | Operation::EndWaitForNodes { .. }
+            | Operation::CompareAttachments { .. } => FeatureLevel::RELEASE_0_3,
+            Operation::ChangeAttachments { changes, .. }
+                if changes.iter().any(|own| own.news == AttachmentNews::Suspected) =>
+            {
+                FeatureLevel::RELEASE_0_3
+            }
             Operation::AskMoves { .. } | Operation::AdvanceMoves { .. } => FeatureLevel::PACING,
             Operation::ChangeVolume { .. } | Operation::ChangeAttachments { .. } => FeatureLevel::STORAGE,
             Operation::PutSentinelPolicy { .. }

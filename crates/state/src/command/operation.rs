@@ -9,6 +9,7 @@ use model::alloc::AskedMove;
 use model::id::{AllocId, DeploymentId, EvalId, LockId, NodeId};
 use model::region::Region;
 use model::sentinel::SentinelPolicy;
+use model::takeover::Inventory;
 use model::{
     AutopilotConfiguration, DrainStrategy, Namespace, NodePool, Quota, SchedulerConfiguration, Variable,
 };
@@ -118,6 +119,33 @@ pub enum Operation {
     AskMoves { moves: Vec<(AllocId, AskedMove)> },
     /// Takes moves and surges a step further, and evaluates their jobs. Leader only.
     AdvanceMoves { tenure: u64, steps: MoveSteps },
+    /// Takes over a part of what a node has, after the restore that began at `restored_index`.
+    TakeInventory { node_id: NodeId, restored_index: u64, part: Box<Inventory> },
+    /// Ends the wait for the nodes' inventories. Leader only.
+    EndWaitForNodes { tenure: u64 },
+    /// Records where a CSI plugin has its volumes attached after a restore. Leader only.
+    CompareAttachments {
+        tenure: u64,
+        plugin_id: String,
+        /// The provider's ids of a volume and of a node.
+        attached: Vec<(String, String)>,
+    },
+}
+
+impl Operation {
+    /// The tenure in which the leader has decided on it, if only a leader can.
+    pub(crate) fn tenure(&self) -> Option<u64> {
+        match self {
+            Operation::ExpireLock { tenure, .. }
+            | Operation::TakeTurn { tenure, .. }
+            | Operation::ChangeAttachments { tenure, .. }
+            | Operation::AdvanceMoves { tenure, .. }
+            | Operation::AdvanceDrains { tenure, .. }
+            | Operation::EndWaitForNodes { tenure }
+            | Operation::CompareAttachments { tenure, .. } => Some(*tenure),
+            _ => None,
+        }
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

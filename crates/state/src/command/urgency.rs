@@ -36,7 +36,8 @@ impl Command {
             | Command::PutRootKey { .. }
             | Command::RegisterNode { .. }
             | Command::SetNodeStatus { .. } => Urgency::Liveness,
-            Command::UpdateAllocs { .. } => Urgency::Reports,
+            Command::UpdateAllocs { .. }
+            | Command::Operate { operation: Operation::TakeInventory { .. } } => Urgency::Reports,
             Command::UpdateEvals { .. }
             | Command::ApplyPlan { .. }
             | Command::UpdateDeployment { .. }
@@ -47,6 +48,8 @@ impl Command {
                     Operation::AdvanceDrains { .. }
                     | Operation::AdvanceMoves { .. }
                     | Operation::ExpireLock { .. }
+                    | Operation::EndWaitForNodes { .. }
+                    | Operation::CompareAttachments { .. }
                     | Operation::TakeTurn { .. }
                     | Operation::ChangeAttachments { .. },
             } => Urgency::Plans,
@@ -83,6 +86,7 @@ impl Command {
             Command::Operate { operation: Operation::AdvanceDrains { allocs, .. } } => allocs.len(),
             Command::Operate { operation: Operation::ChangeAttachments { changes, .. } } => changes.len(),
             Command::Operate { operation: Operation::AskMoves { moves } } => moves.len(),
+            Command::Operate { operation: Operation::TakeInventory { part, .. } } => part.allocs.len(),
             _ => 0,
         }
     }

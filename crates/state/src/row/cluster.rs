@@ -19,6 +19,7 @@ pub(super) const REGION: u8 = 39;
 const SCHEDULER: &str = "scheduler";
 const AUTOPILOT: &str = "autopilot";
 const FOLLOWED: &str = "followed";
+const TAKEOVER: &str = "takeover";
 
 impl RowKey {
     fn of_name(tag: u8, name: &str) -> Self {
@@ -53,6 +54,10 @@ impl RowKey {
         Self::of_name(CONFIGURATION, FOLLOWED)
     }
 
+    pub(crate) fn takeover() -> Self {
+        Self::of_name(CONFIGURATION, TAKEOVER)
+    }
+
     pub(crate) fn scheduler_configuration() -> Self {
         Self::of_name(CONFIGURATION, SCHEDULER)
     }
@@ -82,6 +87,7 @@ impl State {
             (CONFIGURATION, SCHEDULER) => self.cluster.scheduler.as_ref().map(|row| encode(&**row)),
             (CONFIGURATION, AUTOPILOT) => self.cluster.autopilot.as_ref().map(|row| encode(&**row)),
             (CONFIGURATION, FOLLOWED) => self.cluster.followed.as_ref().map(|row| encode(&**row)),
+            (CONFIGURATION, TAKEOVER) => self.cluster.takeover.as_ref().map(|row| encode(&**row)),
             (SENTINEL_POLICY, _) => self.cluster.sentinel_policies.get(name).map(|row| encode(&**row)),
             (REGION, _) => self.cluster.regions.get(name).map(|row| encode(&**row)),
             (VARIABLE, _) => self.variables.named(name).map(|row| encode(&**row)),
@@ -95,6 +101,7 @@ impl State {
             self.cluster.scheduler.as_ref().map(|_| RowKey::scheduler_configuration()),
             self.cluster.autopilot.as_ref().map(|_| RowKey::autopilot_configuration()),
             self.cluster.followed.as_ref().map(|_| RowKey::followed_cluster()),
+            self.cluster.takeover.as_ref().map(|_| RowKey::takeover()),
         ];
         let namespaces = self.cluster.namespaces.names().map(|name| RowKey::namespace(name));
         namespaces
@@ -118,6 +125,7 @@ impl State {
             (CONFIGURATION, SCHEDULER) => self.cluster.scheduler = Some(Arc::new(read(&key, value)?)),
             (CONFIGURATION, AUTOPILOT) => self.cluster.autopilot = Some(Arc::new(read(&key, value)?)),
             (CONFIGURATION, FOLLOWED) => self.cluster.followed = Some(Arc::new(read(&key, value)?)),
+            (CONFIGURATION, TAKEOVER) => self.cluster.takeover = Some(Arc::new(read(&key, value)?)),
             (SENTINEL_POLICY, name) => self.cluster.sentinel_policies.put(name, Arc::new(read(&key, value)?)),
             (REGION, name) => self.cluster.regions.put(name, Arc::new(read(&key, value)?)),
             (VARIABLE, _) => self.variables.put(Arc::new(read(&key, value)?)),

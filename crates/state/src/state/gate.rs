@@ -13,6 +13,8 @@ pub enum Gate {
     Queue,
     /// The group waits for another job.
     Dependency,
+    /// A version that is newer than the restored backup runs on until an operator decides.
+    Decision,
     /// Only canaries start until they are promoted.
     Canaries,
     /// Other regions come first.
@@ -44,7 +46,7 @@ impl Gate {
 
     /// False while the version may not start at all, not even on a node that has no older one.
     pub fn has_begun(self) -> bool {
-        !matches!(self, Gate::Queue | Gate::Dependency | Gate::Turn | Gate::FailedBeforeTurn)
+        !matches!(self, Gate::Queue | Gate::Dependency | Gate::Decision | Gate::Turn | Gate::FailedBeforeTurn)
     }
 }
 
@@ -66,6 +68,7 @@ impl State {
             Some((DeploymentStatus::Failed, true)) => Gate::FailedBeforeTurn,
             Some((_, true)) => Gate::Turn,
             _ if job.is_queued() => Gate::Queue,
+            _ if job.kept_version().is_some() => Gate::Decision,
             _ if job.holds(group) => Gate::Dependency,
             // With canaries it has tried to replace an older release, although none was stable.
             Some((DeploymentStatus::Failed, _))

@@ -6,6 +6,7 @@ use imbl::OrdMap;
 use model::quota::{Quota, Usage};
 use model::region::Region;
 use model::sentinel::SentinelPolicy;
+use model::takeover::Takeover;
 use model::{AutopilotConfiguration, Namespace, NodePool, SchedulerConfiguration};
 
 use super::named::Named;
@@ -21,6 +22,8 @@ pub(crate) struct Cluster {
     pub(crate) regions: Named<Region>,
     /// The id of the authoritative region's cluster, once this one has begun to copy it.
     pub(crate) followed: Option<Arc<String>>,
+    /// `None` until a backup is restored.
+    pub(crate) takeover: Option<Arc<Takeover>>,
     /// `None` until the first leader has begun.
     pub(crate) scheduler: Option<Arc<SchedulerConfiguration>>,
     /// `None` until the first leader has begun.

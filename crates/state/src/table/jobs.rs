@@ -328,8 +328,12 @@ impl Jobs {
 
     /// Versions of a job's incarnation, oldest first.
     pub(crate) fn versions_of(&self, key: &JobKey, incarnation: u64) -> impl Iterator<Item = &Arc<Job>> {
-        let versions = self.records.get(key).map(|record| record.versions.as_slice()).unwrap_or_default();
-        versions.iter().filter(move |job| job.create_index == incarnation)
+        self.stored_versions(key).iter().filter(move |job| job.create_index == incarnation)
+    }
+
+    /// Versions of all of a job's incarnations.
+    pub(crate) fn stored_versions(&self, key: &JobKey) -> &[Arc<Job>] {
+        self.records.get(key).map(|record| record.versions.as_slice()).unwrap_or_default()
     }
 
     /// All versions of all incarnations, by name.

@@ -8,7 +8,7 @@ use model::NodeId;
 use model::csi::call::{Call, ControllerCall, Reply};
 use model::csi::{BEING_DELETED, Secrets, Volume, VolumeKey};
 use sorting::Inserted;
-use state::{Operation, State, Table, VolumeChange, VolumeStep};
+use state::{AttachmentChange, AttachmentNews, Operation, Rule, State, Table, VolumeChange, VolumeStep};
 use tokio::time::Instant;
 
 use crate::Csi;
@@ -50,10 +50,10 @@ impl Csi<'_> {
         }
     }
 
-    /// Ends a volume's use on a node whose plugin cannot, or whose controller no longer knows it. It succeeds if nothing
-    /// is left to do.
+    /// Ends a volume's use on a node whose plugin cannot, or whose controller no longer knows it. The plugin is asked
+    /// even if the state has no attachment, because a restored backup may lack one.
     pub async fn detach(self, key: VolumeKey, node: NodeId) -> Result<u64, ApiError> {
-        self.known(&key)?;
+        let volume = self.known(&key)?;
         if let Some(user) = user_that_stays(&self.app.state(), &key, Some(node)) {
             return Err(ApiError::Server(format!("volume in use: {}: stop allocation {user} first", key.id)));
         }
@@ -61,6 +61,7 @@ impl Csi<'_> {
         if self.app.state().attachment(&key, node).is_some() && !self.app.state().node_is_gone(node) {
             self.ask(node, &Call::Abandon { volume: key.clone() }).await.map_err(refused)?;
         }
+        self.suspect(&volume, node).await?;
         self.let_go(&key, Some(node)).await?;
         let errand = {
             let state = self.app.state();
@@ -80,6 +81,32 @@ impl Csi<'_> {
         let changes = errand.outcome(Ok(Reply::Done)).into_iter().collect();
         let tenure = self.app.state().tenure();
         Ok(self.app.operate(Operation::ChangeAttachments { tenure, changes }).await?.index)
+    }
+
+    /// Records an attachment to release, if the state has none.
+    async fn suspect(self, volume: &Volume, node: NodeId) -> Result<(), ApiError> {
+        let (state, id) = (self.app.state(), &volume.id);
+        let refused = |why| Err(ApiError::Server(format!("volume {id} is not detached: {why}")));
+        if !state.knows_attachments(&volume.plugin_id) {
+            return refused("the servers still wait for the nodes or the controller plugin after a restore");
+        }
+        if state.attachment(&volume.key(), node).is_some() || !state.has_rule(Rule::RestoresTakeOver) {
+            return Ok(());
+        }
+        if state.takeover().is_some()
+            && state.node(node).and_then(|own| state.unrecorded_attachment(volume, own)).is_none()
+        {
+            return refused(
+                "the servers know of no attachment, and cannot ask, because the node does not run the plugin",
+            );
+        }
+        let changes = vec![AttachmentChange {
+            volume: volume.key(),
+            node,
+            attachment: 0,
+            news: AttachmentNews::Suspected,
+        }];
+        self.app.operate(Operation::ChangeAttachments { tenure: state.tenure(), changes }).await.map(drop)
     }
 
     fn known(self, key: &VolumeKey) -> Result<Arc<Volume>, ApiError> {

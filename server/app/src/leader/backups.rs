@@ -88,7 +88,10 @@ async fn back_up(
         app.keys().fetch_missing_keys().await;
     }
     let holder = app.clone();
-    let saved = app.raft.save_snapshot(move |state| holder.keys().seal_root_keys(state, &keys)).await;
+    let saved = app
+        .raft
+        .save_snapshot(app.clock.now_ns(), move |state| holder.keys().seal_root_keys(state, &keys))
+        .await;
     let mut saved = saved.map_err(BackupError::Save)?;
     let (directory, retain, path) =
         (directory.clone(), schedule.retain as usize, PathBuf::from(&schedule.path));

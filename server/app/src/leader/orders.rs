@@ -57,6 +57,13 @@ fn log(state: &State, command: &Command, outcome: &Outcome) {
         (Command::SetNodeStatus { node_id, status, event, .. }, _) => {
             tracing::warn!(node = %node_id, name = name(*node_id), status = status.as_str(), "{}", event.message);
         }
+        (Command::Operate { operation: Operation::EndWaitForNodes { .. } }, _) => {
+            let silent_nodes = state.nodes().filter(|node| node.owes_inventory).count();
+            tracing::info!(
+                silent_nodes,
+                "the wait for the nodes after the restore is over, and scheduling goes on"
+            );
+        }
         (Command::Operate { operation: Operation::AdvanceMoves { steps, .. } }, _)
             if !steps.cancel.is_empty() =>
         {

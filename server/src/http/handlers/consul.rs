@@ -47,6 +47,7 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
     let deadline = Instant::now() + query.wait + query.wait * app.mint.below(64) as u32 / 1024;
     let (hasher, mut first) = (RandomState::new(), None);
     loop {
+        app.until_services_are_current().await;
         let (began, state) = (Instant::now(), app.state());
         let (seen, index) =
             (state.last_index(tables), state.last_index(tables).max(state.restored_index()).max(1));

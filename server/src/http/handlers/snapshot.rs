@@ -1,5 +1,6 @@
 //! Handlers that save the whole cluster state to one file and restore it.
 
+use std::fs::File;
 use std::io;
 use std::sync::Arc;
 
@@ -10,10 +11,11 @@ use bytes::Bytes;
 use futures::StreamExt;
 use http::StatusCode;
 use http::header::CONTENT_LENGTH;
+use state::Table;
 use tokio_util::io::ReaderStream;
 
 use crate::http::HttpApp;
-use crate::http::blocking::{barrier, indexed};
+use crate::http::blocking::{Found, barrier, indexed, read};
 use app::error::ApiError;
 use app::keystore::snapshot_key::SnapshotKey;
 use app::message::{Body, Request, Response};
@@ -35,7 +37,10 @@ pub(crate) async fn save(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     } else {
         app.keys().fetch_missing_keys().await;
     }
-    let saved = app.raft.save_snapshot(move |state| holder.keys().seal_root_keys(state, &keys)).await;
+    let saved = app
+        .raft
+        .save_snapshot(app.clock.now_ns(), move |state| holder.keys().seal_root_keys(state, &keys))
+        .await;
     let saved = saved.map_err(|error| ApiError::Internal(format!("failed to write snapshot: {error}")))?;
     let parts = ReaderStream::with_capacity(tokio::fs::File::from_std(saved.file), PART);
     let mut response = Response::typed(StatusCode::OK, "application/octet-stream", Bytes::new())
@@ -47,11 +52,32 @@ pub(crate) async fn save(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 
 /// Replaces the state with an uploaded snapshot.
 pub(crate) async fn restore(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let Some(upload) = &request.upload else {
-        return Err(ApiError::BadRequest("the request body must contain the snapshot".to_owned()));
+    let wants_report = request.params.flag("report")?;
+    let (index, report) = app.restore(uploaded(request)?, &keys(app, request)?).await?;
+    let response = match wants_report {
+        true => Response::json(&report, request.params.pretty()).with_header("x-nomad-index", index),
+        false => Response::written(index),
     };
-    let (index, unreadable) = app.restore(upload.file(), &keys(app, request)?).await?;
-    Ok(Response::written(index).with_header(UNREADABLE_HEADER, unreadable))
+    Ok(response.with_header(UNREADABLE_HEADER, report.unreadable_variables))
+}
+
+/// This has a path of its own, because an older server would ignore a parameter and restore.
+pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
+    let report = app.preview_restore(uploaded(request)?, &keys(app, request)?).await?;
+    Ok(Response::json(&report, request.params.pretty()))
+}
+
+pub(crate) async fn status(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
+    const TABLES: [Table; 2] = [Table::Nodes, Table::Jobs];
+    read(app, request, &TABLES, |state, _| {
+        Found::new(app::restore::status(state), state.last_index(&TABLES).max(1))
+    })
+    .await
+}
+
+fn uploaded(request: &Request) -> Result<Arc<File>, ApiError> {
+    let file = request.upload.as_ref().map(|upload| upload.file());
+    file.ok_or_else(|| ApiError::BadRequest("the request body must contain the snapshot".to_owned()))
 }
 
 /// The operator's snapshot keys, from the request and from the configuration.

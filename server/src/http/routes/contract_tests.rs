@@ -32,6 +32,8 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("PUT /v1/operator/whatif", "what would move"),
     ("GET /v1/operator/rebalance", "the moves that would better a placement"),
     ("PUT /v1/operator/rebalance", "makes those moves"),
+    ("PUT /v1/operator/snapshot/dry-run", "what a restore would change"),
+    ("GET /v1/operator/snapshot/status", "what a restore has found on the nodes"),
     ("GET /v1/quotas", "Nomad Enterprise has it"),
     ("GET /v1/quota-usages", "Nomad Enterprise has it"),
     ("PUT /v1/quota", "Nomad Enterprise has it"),

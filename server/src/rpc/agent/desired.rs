@@ -60,8 +60,11 @@ type Version = (usize, u64);
 fn desired(app: &App, node: NodeId) -> Result<(DesiredSet, Version, String), Status> {
     let _timing = timers::DESIRED_SET.start();
     let state = app.state();
-    // The node was purged or collected. Only a new session registers it again.
-    state.node(node).ok_or_else(|| Status::not_found("the servers no longer know the node"))?;
+    // The node was purged or collected, or a backup was restored. Only a new session makes it known again.
+    state
+        .node(node)
+        .filter(|own| !own.owes_inventory)
+        .ok_or_else(|| Status::not_found("the servers no longer know the node"))?;
     let allocs: Vec<_> = state.allocs_for_agent(node).collect();
     let newest = allocs.iter().max_by_key(|alloc| alloc.alloc_modify_index);
     let (index, trace) =

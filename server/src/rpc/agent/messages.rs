@@ -45,6 +45,33 @@ pub(super) async fn serve(
     .map(drop)
 }
 
+/// The agent's next message, which is also a sign of life.
+pub(super) async fn next(
+    app: &App,
+    agent: &Agent,
+    messages: &mut Streaming<AgentMessage>,
+) -> Result<Option<AgentMessage>, Status> {
+    let limit = Duration::from_millis(app.options.heartbeats.ttl_ms) * SILENCE_TTLS;
+    let silent = |_| Status::deadline_exceeded("timed out waiting for a message from the agent");
+    let message = tokio::time::timeout(limit, messages.message()).await.map_err(silent)??;
+    Ok(message.inspect(|_| app.sessions.heard(agent.node_id)))
+}
+
+/// Waits for `work`. The time in which this server does not read is not the node's silence.
+pub(super) async fn without_reading<T>(
+    app: &App,
+    agent: &Agent,
+    mut work: impl Future<Output = T> + Unpin,
+) -> T {
+    loop {
+        match tokio::time::timeout(Duration::from_millis(app.options.heartbeats.ttl_ms) / 3, &mut work).await
+        {
+            Ok(result) => return result,
+            Err(_) => app.sessions.heard(agent.node_id),
+        }
+    }
+}
+
 struct Handler<'a> {
     app: &'a Arc<App>,
     agent: &'a Agent,
@@ -59,22 +86,14 @@ impl Handler<'_> {
         mut writes: Sender<AgentMessage>,
         mut others: Sender<AgentMessage>,
     ) -> Result<(), Status> {
-        let ttl = Duration::from_millis(self.app.options.heartbeats.ttl_ms);
-        let silent = |_| Status::deadline_exceeded("timed out waiting for a message from the agent");
-        while let Some(message) =
-            tokio::time::timeout(ttl * SILENCE_TTLS, messages.message()).await.map_err(silent)??
-        {
-            self.app.sessions.heard(self.agent.node_id);
+        while let Some(message) = next(self.app, self.agent, messages).await? {
             let queue = match message.body {
                 Some(FromAgent::Heartbeat(_) | FromAgent::Hello(_)) | None => continue,
                 Some(FromAgent::Status(_) | FromAgent::Node(_)) => &mut writes,
                 Some(_) => &mut others,
             };
-            let mut queued = queue.feed(message);
-            // The time in which this server does not read is not the node's silence.
-            while tokio::time::timeout(ttl / 3, &mut queued).await.is_err() {
-                self.app.sessions.heard(self.agent.node_id);
-            }
+            // The queue closes only with the session.
+            let _ = without_reading(self.app, self.agent, queue.feed(message)).await;
         }
         Ok(())
     }
@@ -124,7 +143,7 @@ impl Handler<'_> {
                 // A reader that is gone has cancelled the request.
                 app.sessions.frame(agent.node_id, frame).await;
             }
-            FromAgent::Heartbeat(_) | FromAgent::Hello(_) => {}
+            FromAgent::Heartbeat(_) | FromAgent::Hello(_) | FromAgent::Inventory(_) => {}
         }
         Ok(())
     }

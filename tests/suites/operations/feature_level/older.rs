@@ -132,6 +132,10 @@ impl Server for Release {
         cannot_lead()
     }
 
+    async fn take_inventory(&self, _: Request<proto::v1::InventoryRequest>) -> Answer<WriteReply> {
+        cannot_lead()
+    }
+
     async fn fetch_root_key(&self, _: Request<RootKeyRequest>) -> Answer<RootKeyMaterial> {
         cannot_lead()
     }

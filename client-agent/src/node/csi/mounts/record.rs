@@ -38,6 +38,7 @@ pub(super) struct Record {
     /// The `create_index` of the attachment through which it is mounted.
     pub(super) attachment: u64,
     pub(super) capability: VolumeCapability,
+    pub(super) attached_read_only: bool,
     /// The boot of the machine in which the calls were made.
     pub(super) boot_id: String,
     /// The allocations that may not report their end yet. The last one waits until the volume is unstaged.
@@ -56,6 +57,7 @@ impl Record {
             external_id: grant.external_id.clone(),
             attachment: grant.attachment,
             capability: grant.capability.clone(),
+            attached_read_only: grant.attached_read_only,
             boot_id: boot_id.to_owned(),
             ..Record::default()
         }

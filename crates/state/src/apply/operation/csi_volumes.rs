@@ -110,6 +110,12 @@ impl State {
     }
 
     fn check_deletion(&self, volume: &Volume) -> Result<(), String> {
+        if !self.knows_attachments(&volume.plugin_id) {
+            return Err(format!(
+                "volume {} may be in use: the nodes or its plugin have not reported since the restore",
+                volume.id
+            ));
+        }
         self.check_unused(&volume.key(), false)?;
         match self.aliases_of(volume).next() {
             Some(alias) => Err(format!(

@@ -105,6 +105,7 @@ fn mount(volume: &Volume, attachment: &Attachment, claim: &Claim<'_>) -> Mount {
         external_id: volume.external_id.clone(),
         attachment: attachment.create_index,
         capability: attachment.capability.clone(),
+        attached_read_only: attachment.read_only,
         read_only: claim.request.read_only,
         options: volume.options_for(claim),
         secrets: volume.secrets.clone(),

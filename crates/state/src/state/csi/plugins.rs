@@ -98,7 +98,7 @@ impl State {
     }
 
     /// True if a controller has to attach the volume, or may have to, before a node can mount it.
-    pub(super) fn needs_attaching(&self, volume: &Volume) -> bool {
+    pub(crate) fn needs_attaching(&self, volume: &Volume) -> bool {
         let running = self.controllers_of(&volume.plugin_id).next().map(|own| own.abilities.attach);
         running.or(volume.attaches).unwrap_or_else(|| self.plugin_needs_controller(&volume.plugin_id))
     }

@@ -1,10 +1,10 @@
 //! What has to happen next between one volume and one node. The leader and `apply` both ask this.
 
-use model::Allocation;
 use model::csi::{Access, Attachment, Claim, Sharing, Trouble, Volume, VolumeKey};
 use model::id::NodeId;
 use model::injected_faults::{self, Bug};
 use model::job::MountOptions;
+use model::{Allocation, Node};
 
 use crate::State;
 
@@ -97,6 +97,20 @@ impl State {
                 && controllers.all(|own| own.abilities.read_only_attach),
             granted: if needs_controller { Access::None } else { asked },
             needs_controller,
+            ..Attachment::default()
+        })
+    }
+
+    /// An attachment that the storage provider may have without the servers' knowledge, and that is to be released.
+    /// `None` if the node does not say what the provider calls it.
+    pub fn unrecorded_attachment(&self, volume: &Volume, node: &Node) -> Option<Attachment> {
+        Some(Attachment {
+            external_node_id: node.csi_nodes.get(&volume.plugin_id)?.node.as_ref()?.id.clone(),
+            capability: volume.capabilities.first().cloned().unwrap_or_default(),
+            asked: Access::Write,
+            needs_controller: self.needs_attaching(volume),
+            releasing: true,
+            create_index: self.index,
             ..Attachment::default()
         })
     }

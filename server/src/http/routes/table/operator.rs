@@ -7,6 +7,7 @@ use api::openapi::{no_query, query};
 use api::operator::{Autopilot, AutopilotHealth, SchedulerAnswer, SchedulerConfiguration, SchedulerUpdated};
 use api::rebalance::{Rebalance, RebalanceRequest};
 use api::replication::ReplicationStatus;
+use api::snapshot::{RestoreReport, RestoreStatus};
 use api::whatif::{WhatIf, WhatIfRequest};
 use model::openapi_schema::Described;
 
@@ -120,7 +121,19 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// - 400: The body is empty.
     Put "/v1/operator/snapshot" Write [Management] => snapshot::restore(),
-        no_query().takes_bytes();
+        query("report").takes_bytes();
+    /// Try a restore
+    ///
+    /// Checks the snapshot and its key as a restore does, and changes nothing. Nomad does not have this endpoint.
+    ///
+    /// - 400: The body is no snapshot, or the key is wrong.
+    Put "/v1/operator/snapshot/dry-run" Write [Management] => snapshot::dry_run(),
+        no_query().takes_bytes().answers(&[Json(RestoreReport::schema)]);
+    /// Read what the last restore has found on the nodes
+    ///
+    /// Nomad does not have this endpoint.
+    Get "/v1/operator/snapshot/status" Read [Management] => snapshot::status(),
+        query("@read").answers(&[Json(RestoreStatus::schema)]);
     /// Read the public keys that verify identities
     ///
     /// The request waits until the first leader has made a key.

@@ -1,0 +1,91 @@
+//! Says what a restore changes, and what the servers have found on the nodes since.
+
+use std::collections::BTreeMap;
+
+use api::snapshot::{Change, Kept, RestoreStatus, Stopped};
+use model::Job;
+use state::State;
+
+const COMES_BACK: &str = "comes back";
+
+/// The jobs, tokens and volumes that differ between the servers' state and a backup. `knows_since` says that the state
+/// has the backup's past, so that a token which it lacks was deleted.
+pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64) -> Vec<Change> {
+    let mut changes = Vec::new();
+    let jobs =
+        [now, saved].map(|state| state.jobs().map(|(key, job, _)| ((key.namespace(), key.id()), &**job)));
+    for (change, sides) in differences("job", jobs, Job::same_specification) {
+        let version =
+            |job: &Job| format!("version {}{}", job.version, if job.stop { " (stopped)" } else { "" });
+        changes.push(Change { note: Vec::from_iter(sides.into_iter().map(version)).join(" -> "), ..change });
+    }
+    let tokens = [now, saved].map(|state| {
+        let valid =
+            state.acl().tokens.starting_with("").filter(|own| own.expires_ns == 0 || own.expires_ns > now_ns);
+        valid.map(|own| (("", own.accessor_id.as_str()), &**own))
+    });
+    for (change, sides) in differences("token", tokens, |one, other| one.written == other.written) {
+        changes.push(Change {
+            note: sides[0].name.clone(),
+            revoked: knows_since && change.effect == COMES_BACK,
+            ..change
+        });
+    }
+    let volumes =
+        [now, saved].map(|state| state.csi_volumes("*", "").map(|own| ((&*own.namespace, &*own.id), &**own)));
+    changes.extend(differences("volume", volumes, |one, other| one == other).map(|(change, _)| change));
+    changes
+}
+
+/// Compares the present objects with the saved ones, by namespace and id. Each difference comes with the one or two
+/// objects, the present one first.
+fn differences<'a, T: 'a>(
+    kind: &str,
+    sides: [impl Iterator<Item = ((&'a str, &'a str), &'a T)>; 2],
+    are_equal: fn(&T, &T) -> bool,
+) -> impl Iterator<Item = (Change, Vec<&'a T>)> {
+    let mut pairs: BTreeMap<_, [Option<&T>; 2]> = BTreeMap::new();
+    for (side, objects) in sides.into_iter().enumerate() {
+        objects.for_each(|(name, object)| pairs.entry(name).or_default()[side] = Some(object));
+    }
+    pairs.into_iter().filter_map(move |((namespace, id), pair)| {
+        let effect = match pair {
+            [Some(now), Some(saved)] if are_equal(now, saved) => return None,
+            [Some(_), Some(_)] => "changes",
+            [Some(_), None] => "goes",
+            [None, _] => COMES_BACK,
+        };
+        let [kind, namespace, id, effect] = [kind, namespace, id, effect].map(str::to_owned);
+        Some((
+            Change { kind, namespace, id, effect, ..Change::default() },
+            pair.into_iter().flatten().collect(),
+        ))
+    })
+}
+
+/// The answer of `GET /v1/operator/snapshot/status`.
+pub fn status(state: &State) -> RestoreStatus {
+    let Some(takeover) = state.takeover() else { return RestoreStatus::default() };
+    let missed = state.nodes().filter(|node| node.owes_inventory && node.is_unreachable());
+    let kept = state.jobs().filter_map(|(_, job, _)| {
+        Some(Kept { version: job.kept_version()?, job_id: job.id.clone(), namespace: job.namespace.clone() })
+    });
+    let stopped = takeover.stopped_list.iter().cloned().map(|own| Stopped {
+        alloc_id: own.id.text(),
+        alloc_name: own.name,
+        job_id: own.job_id,
+        namespace: own.namespace,
+        node_name: own.node_name,
+    });
+    RestoreStatus {
+        awaited_nodes: Vec::from_iter(state.awaited_nodes().map(|node| node.name.clone())).into(),
+        awaited_plugins: Vec::from_iter(takeover.unasked_plugins.clone()).into(),
+        kept: Vec::from_iter(kept).into(),
+        missed_nodes: Vec::from_iter(missed.map(|node| node.name.clone())).into(),
+        restored_at: api::time::rfc3339_or_null(takeover.began_ns),
+        stopped: Vec::from_iter(stopped).into(),
+        stopped_count: takeover.stopped,
+        taken_over: takeover.taken_over,
+        waiting: takeover.awaits_nodes,
+    }
+}
