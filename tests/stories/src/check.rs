@@ -11,6 +11,7 @@ mod hangs;
 mod holds;
 mod moves;
 mod restarts;
+mod restores;
 mod room;
 mod success;
 mod turn;
@@ -33,8 +34,8 @@ use crate::machine::Machine;
 const PATIENCE_NS: i64 = 12 * SECOND_NS;
 
 /// The promises that stories about volumes are judged by.
-const WITH_VOLUMES: [&str; 5] =
-    ["OneWriter", "DetachComesLast", "NoVolumeSticks", "VolumeDataStays", "Capacity"];
+const WITH_VOLUMES: [&str; 6] =
+    ["OneWriter", "DetachComesLast", "NoVolumeSticks", "VolumeDataStays", "Capacity", "RestoreKeepsServing"];
 
 /// A broken promise.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -75,6 +76,7 @@ pub(crate) struct Checker {
     convergence: convergence::Ledger,
     holds: holds::Ledger,
     moves: moves::Ledger,
+    restores: restores::Ledger,
     /// The allocations whose agents last reported an unhealthy restart.
     sick: BTreeSet<AllocId>,
     /// The allocations that were canaries at some time.
@@ -95,6 +97,7 @@ impl Checker {
     }
 
     pub(crate) fn asked_to_stop(&mut self, state: &State, job: &JobKey) {
+        self.restores.ordered.insert(job.id().to_owned());
         self.finality.stopped.insert(job.id().to_owned());
         self.finality.abandoned.extend(state.allocs_of_job(job).map(|alloc| alloc.id));
     }
@@ -107,6 +110,7 @@ impl Checker {
 
     /// Judges a plan by the state that it was made from. What the nodes report meanwhile is not its fault.
     pub(crate) fn before_plan(&mut self, state: &State, plan: &Plan) {
+        self.plan_spares_what_runs(state, plan);
         self.note_plan(state, plan);
         self.update_stops_few(state, plan);
         self.lower_count_is_careful(state, plan);
@@ -156,8 +160,11 @@ impl Checker {
     }
 
     pub(crate) fn after_second(&mut self, state: &State, machines: &[Machine], now_ns: i64) {
+        self.note_absent_nodes(state, machines);
         self.no_doubles(machines, now_ns);
-        self.nothing_hangs(state, machines, now_ns);
+        if !state.awaits_nodes() {
+            self.nothing_hangs(state, machines, now_ns);
+        }
     }
 
     /// The deployments that this version of a job has had.

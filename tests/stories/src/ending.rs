@@ -21,6 +21,12 @@ impl World {
         for name in self.machines.iter().map(|machine| machine.node.name.clone()).collect::<Vec<_>>() {
             self.step(&format!("back {name}"));
         }
+        while self.state.awaits_nodes() {
+            self.tick();
+        }
+        if self.state.quota_of("default").is_some() {
+            self.step("quota 1000000");
+        }
         let unready = self.state.nodes().filter(|node| node.drain.is_some() || !node.ready());
         for name in unready.map(|node| node.name.clone()).collect::<Vec<_>>() {
             self.step(&format!("undrain {name}"));
@@ -82,7 +88,8 @@ impl World {
         };
         let counted = jobs.iter().filter(|job| matches!(job.kind, JobType::Service | JobType::Batch));
         for number in 0..counted.filter(distinct).map(needs).max().unwrap_or(0).max(1) {
-            self.step(&format!("node spare{number} cpu=3000"));
+            let plugin = if self.state.csi_volumes("*", "").next().is_some() { " csi" } else { "" };
+            self.step(&format!("node spare{number} cpu=3000{plugin}"));
         }
         // A job that needs room on every node may never find it, and would hold the good version back.
         let will_run: Vec<_> = jobs

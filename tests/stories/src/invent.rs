@@ -2,9 +2,11 @@
 
 mod pacing;
 mod regions;
+mod restores;
 
 pub use pacing::invent_pacing;
 pub use regions::invent_regions;
+pub use restores::invent_restores;
 
 use crate::random::Random;
 

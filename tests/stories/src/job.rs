@@ -139,6 +139,7 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
                 VolumeRequest { kind, source, access_mode, attachment_mode, read_only, ..Default::default() };
             group.volumes.insert("data".into(), request);
         }
+        "sticky" => group.ephemeral_disk.sticky = true,
         "cpu" => group.tasks[0].resources.cpu = number(value),
         "release" | "run" | "shutdown" => drop(group.tasks[0].env.insert(key.into(), value.into())),
         other => panic!("no word of a job: {other}"),

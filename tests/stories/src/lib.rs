@@ -1,7 +1,7 @@
 //! Tells generated stories to the real state, scheduler and controllers, and checks the promises of
 //! `docs/promises.md` after every command.
 //!
-//! A story is text, one step on a line; `step.rs` and `pacing.rs` list the steps. Nodes and the clock are modelled,
+//! A story is text, one step on a line; `step.rs`, `pacing.rs` and `restore.rs` list the steps. Nodes and the clock are modelled,
 //! and there is no raft.
 //!
 //! A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps. One whose
@@ -18,6 +18,7 @@ mod machine;
 mod pacing;
 mod process;
 mod random;
+mod restore;
 mod scaling;
 mod shrink;
 mod step;
@@ -25,7 +26,7 @@ mod storage;
 mod world;
 
 pub use check::Breach;
-pub use invent::{invent, invent_pacing, invent_regions};
+pub use invent::{invent, invent_pacing, invent_regions, invent_restores};
 pub use shrink::shrink;
 pub use storage::invent_volumes;
 

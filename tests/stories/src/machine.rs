@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::node::{DriverInfo, NodeResources};
-use model::{AllocId, ClientStatus, DesiredStatus, Node, NodeId};
+use model::{AllocId, DesiredStatus, Node, NodeId};
 use state::Command;
 
 use crate::job::number;
@@ -23,6 +23,10 @@ pub(crate) struct Machine {
     /// The index of the allocations when the agent last read its list.
     followed_index: u64,
     pub(crate) processes: BTreeMap<AllocId, Process>,
+    /// Those whose end it has reported. It keeps them for as long as the servers list them.
+    pub(crate) ended: BTreeMap<AllocId, Process>,
+    /// A backup was restored, and the agent has not registered since.
+    is_in_old_epoch: bool,
 }
 
 impl Machine {
@@ -66,7 +70,13 @@ impl Machine {
             dead: false,
             followed_index: 0,
             processes,
+            ended: BTreeMap::new(),
+            is_in_old_epoch: false,
         }
+    }
+
+    pub(crate) fn enter_epoch(&mut self) {
+        (self.followed_index, self.is_in_old_epoch) = (0, true);
     }
 
     pub(crate) fn connected(&self) -> bool {
@@ -87,13 +97,14 @@ impl World {
         if !known || !connected {
             self.machines[at].last_away_ns = self.now_ns;
         }
-        if connected && !known {
+        if connected && (std::mem::take(&mut self.machines[at].is_in_old_epoch) || !known) {
             self.register_machine(at);
         }
+        let connected = connected && self.send_inventory(at);
         if connected {
             self.follow_servers(at);
         }
-        let unmounted = self.mount_volumes(at);
+        let unmounted = self.mount_volumes(at, connected);
         let Machine { processes, node, old_agent, silent_since_ns, .. } = &mut self.machines[at];
         let busy: Vec<AllocId> =
             processes.iter().filter(|(_, own)| !own.ended()).map(|(id, _)| *id).collect();
@@ -123,9 +134,13 @@ impl World {
     fn follow_servers(&mut self, at: usize) {
         let machine = &mut self.machines[at];
         let index = self.state.table_index(state::Table::Allocs);
-        if std::mem::replace(&mut machine.followed_index, index) == index {
+        let followed_index = std::mem::replace(&mut machine.followed_index, index);
+        if followed_index == index {
             return;
         }
+        machine.ended.retain(|id, own| {
+            self.state.alloc(*id).map(|alloc| own.hear(alloc, followed_index == 0)).is_some()
+        });
         machine.processes.values_mut().for_each(|process| process.listed = false);
         for alloc in self.state.allocs_for_agent(machine.id) {
             if alloc.client_status.terminal() && !machine.processes.contains_key(&alloc.id) {
@@ -133,16 +148,14 @@ impl World {
             }
             let process = machine.processes.entry(alloc.id).or_insert_with(|| Process::new(alloc.clone()));
             process.listed = true;
-            if process.alloc.alloc_modify_index < alloc.alloc_modify_index {
-                process.alloc = alloc.clone();
-                process.unreported |= alloc.client_status == ClientStatus::Unknown;
-            }
+            process.hear(alloc, followed_index == 0);
         }
         for process in machine.processes.values_mut() {
             if !process.listed || process.alloc.desired_status != DesiredStatus::Run {
                 process.stop(self.now_ns);
             }
         }
-        machine.processes.retain(|_, process| !process.ended() || process.listed && process.unreported);
+        let over = machine.processes.extract_if(.., |_, own| own.ended() && !(own.listed && own.unreported));
+        machine.ended.extend(over.filter(|(_, own)| own.listed));
     }
 }

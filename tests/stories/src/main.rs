@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use clap::Parser;
 use model::injected_faults::{self, Bug};
-use stories::{Breach, invent, invent_pacing, invent_regions, invent_volumes, shrink, tell};
+use stories::{Breach, invent, invent_pacing, invent_regions, invent_restores, invent_volumes, shrink, tell};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -40,6 +40,9 @@ struct Arguments {
     /// Tell stories with dependencies, queues, surges, rebalancing, rolling restarts, autoscaling and backups.
     #[arg(long, conflicts_with_all = ["regions", "volumes"])]
     pacing: bool,
+    /// Tell stories with all features of one region, in which a backup is restored.
+    #[arg(long, conflicts_with_all = ["regions", "volumes", "pacing"])]
+    restores: bool,
     /// Tell the story in this file, and print its course.
     #[arg(long)]
     file: Option<std::path::PathBuf>,
@@ -92,6 +95,7 @@ fn tell_many(arguments: &Arguments) -> bool {
         Arguments { regions: true, .. } => invent_regions,
         Arguments { volumes: true, .. } => invent_volumes,
         Arguments { pacing: true, .. } => invent_pacing,
+        Arguments { restores: true, .. } => invent_restores,
         _ => invent,
     };
     let work = || {

@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use model::service_registration::{CheckState, Details, Health};
 use model::{
-    AllocUpdate, Allocation, ClientStatus, DeploymentId, JobType, ServiceRegistration, TaskEvent,
-    TaskRunState, TaskState,
+    AllocUpdate, Allocation, ClientStatus, DeploymentId, DesiredStatus, JobType, ServiceRegistration,
+    TaskEvent, TaskRunState, TaskState,
 };
 
 use crate::SECOND_NS;
@@ -61,6 +61,24 @@ impl Process {
             judged_again: false,
             turns: turn::Turns::default(),
         }
+    }
+
+    /// Takes the servers' copy if they have changed it, or if the agent fetches all its allocations anew.
+    pub(crate) fn hear(&mut self, alloc: &Arc<Allocation>, anew: bool) {
+        if anew || self.alloc.alloc_modify_index < alloc.alloc_modify_index {
+            self.alloc = alloc.clone();
+            self.unreported |= alloc.client_status == ClientStatus::Unknown;
+        }
+    }
+
+    pub(crate) fn as_last_told(&self) -> Allocation {
+        let desired_status = if self.listed { self.alloc.desired_status } else { DesiredStatus::Stop };
+        Allocation { desired_status, ..Allocation::clone(&self.alloc) }
+    }
+
+    /// True for batch work that has come to its own end, and has given its volumes back.
+    pub(crate) fn has_done_its_work(&self) -> bool {
+        self.phase == Phase::Ended(ClientStatus::Complete) && self.task.events.is_empty() && !self.has_mounts
     }
 
     pub(crate) fn alive(&self) -> bool {
@@ -178,9 +196,14 @@ impl Process {
 
     pub(crate) fn report(&mut self, now_ns: i64, node: &str, old_agent: bool) -> AllocUpdate {
         self.unreported = false;
+        self.status(now_ns, node, old_agent)
+    }
+
+    pub(crate) fn status(&self, now_ns: i64, node: &str, old_agent: bool) -> AllocUpdate {
         let client_status = match self.phase {
             Phase::Waiting(_) => ClientStatus::Pending,
             Phase::Running(_) | Phase::Stopping(_) => ClientStatus::Running,
+            Phase::Ended(_) if self.has_mounts => ClientStatus::Running,
             Phase::Ended(status) => status,
         };
         AllocUpdate {

@@ -9,7 +9,8 @@ use model::id::{JobKey, RolloutId};
 use model::job::{Cause, Origin};
 use model::node::Eligibility;
 use model::{
-    Allocation, ClientStatus, DrainStrategy, Evaluation, FeatureLevel, Job, JobType, NodeId, Trigger,
+    Allocation, ClientStatus, DrainStrategy, Evaluation, FeatureLevel, Job, JobType, Namespace, NodeId,
+    Quota, Trigger,
 };
 use state::{Command, DeploymentAction, JobOperation, Operation};
 
@@ -44,6 +45,9 @@ impl World {
                 self.register(Job { forced_ns, ..job(name, words) });
             }
             "rebalance" => drop(self.rebalance()),
+            "save" => self.backup = Some(self.state.clone()),
+            "restore" => self.restore(name == "new"),
+            "quota" => self.set_quota(number(name)),
             "backup" => self.go_on_from_backup(),
             "node" => {
                 let id = NodeId(self.seed().0);
@@ -87,6 +91,18 @@ impl World {
         let (id, namespace, job_id) = (self.seed().eval_id(0), job.namespace.clone(), job.id.clone());
         let (kind, priority) = (job.kind.clone(), job.priority);
         Evaluation { id, namespace, job_id, kind, priority, triggered_by, ..Evaluation::default() }
+    }
+
+    /// Limits what all jobs together may use, in MHz.
+    fn set_quota(&mut self, cpu: i64) {
+        let (name, region) = ("q".to_owned(), "global".to_owned());
+        let limits = [(model::quota::CPU.to_owned(), cpu)].into();
+        let namespace =
+            Box::new(Namespace { name: "default".into(), quota: name.clone(), ..Namespace::default() });
+        let quota = Box::new(Quota { name, region, limits, ..Quota::default() });
+        for operation in [Operation::PutQuota { quota }, Operation::PutNamespace { namespace }] {
+            self.apply(Command::Operate { operation });
+        }
     }
 
     /// `system gc`, or with `young_jobs` a collection for which only the jobs are too young.

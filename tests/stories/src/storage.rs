@@ -18,6 +18,7 @@ use controllers::volumes::Volumes;
 use model::csi::grant::NodeVolumes;
 use model::csi::{ControllerInfo, NodeInfo, PluginInfo, Volume, VolumeKey};
 use model::node::volume::VolumeCapability;
+use model::takeover::Mounted;
 use model::{AllocId, Node, NodeId};
 use state::{Command, Operation, Outcome, VolumeChange};
 
@@ -40,9 +41,31 @@ pub(crate) struct Storage {
     last_call: BTreeMap<String, u64>,
     /// Machine, volume and allocation, with the attachment and whether it writes.
     mounts: BTreeMap<(NodeId, String, AllocId), (u64, bool)>,
+    /// What each agent has noted of its last mount of each volume.
+    records: BTreeMap<(NodeId, String), Mounted>,
     /// What each agent was told last.
     told: BTreeMap<NodeId, NodeVolumes>,
     broken: BTreeSet<String>,
+}
+
+impl Storage {
+    pub(crate) fn mounted_on(&self, node: NodeId) -> Vec<Mounted> {
+        let mut mounted = BTreeMap::new();
+        for (_, id, alloc) in self.mounts.keys().filter(|(own, ..)| *own == node) {
+            mounted
+                .entry(id)
+                .or_insert_with(|| self.records[&(node, id.clone())].clone())
+                .holders
+                .insert(*alloc);
+        }
+        mounted.into_values().collect()
+    }
+
+    /// A restore ends all sessions, and the calls on them.
+    pub(crate) fn enter_epoch(&mut self) {
+        self.under_way.clear();
+        self.last_call.clear();
+    }
 }
 
 /// Lets a node report the node plugin.
@@ -61,6 +84,24 @@ impl World {
             "volume" => self.register_volume(name, mode),
             _ => self.delete_volume(name),
         }
+    }
+
+    /// After a restore, the plugin says where its volumes are attached.
+    fn list_attachments(&mut self) {
+        let state = &self.state;
+        if state.awaits_nodes() || state.knows_attachments(PLUGIN) || state.controller_of(PLUGIN).is_err() {
+            return;
+        }
+        // An operator detaches a volume that no job uses, and one on a machine that is no node.
+        let is_used = state.jobs().any(|(_, job, _)| !job.stop) || state.allocs().next().is_some();
+        let mut attached = Vec::new();
+        for (id, nodes) in &mut self.storage.disks {
+            nodes.retain(|node| is_used && state.node(*node).is_some());
+            attached.extend(nodes.iter().map(|node| (id.clone(), node.text())));
+        }
+        let operation =
+            Operation::CompareAttachments { tenure: state.tenure(), plugin_id: PLUGIN.into(), attached };
+        self.apply(Command::Operate { operation });
     }
 
     /// The controller runs on a machine of its own, which has no room for other work.

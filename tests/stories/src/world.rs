@@ -26,6 +26,7 @@ pub(crate) struct World {
     pub(crate) checker: Checker,
     pub(crate) storage: Storage,
     pub(crate) outside: Outside,
+    pub(crate) backup: Option<State>,
     /// The leader's commands that are applied only after whatever happens next.
     pub(crate) late: Vec<Proposal>,
     /// Decides which commands and reports are late. Without it, none is.
@@ -47,6 +48,7 @@ impl World {
             checker: Checker::default(),
             storage: Storage::default(),
             outside: Outside::default(),
+            backup: None,
             late: Vec::new(),
             delays: None,
             flaked: BTreeSet::new(),
@@ -85,6 +87,8 @@ impl World {
         if matches!(envelope.command, Command::Operate { .. }) {
             envelope = Envelope::decode(&envelope.encode()).expect("a command can be read back");
         }
+        let is_inventory =
+            matches!(envelope.command, Command::Operate { operation: Operation::TakeInventory { .. } });
         let applied = self.state.apply(envelope);
         let events = applied.events.iter().map(|event| (applied.index, event));
         self.leader.on_events(&self.state, events, at(self.now_ns));
@@ -92,7 +96,10 @@ impl World {
         if self.verbose {
             applied.events.iter().filter_map(describe).for_each(|line| self.say(&format!("    {line}")));
         }
-        self.checker.after_command(&self.state, &applied.events, &self.machines, self.now_ns);
+        match is_inventory {
+            true => self.checker.learn(&self.state),
+            false => self.checker.after_command(&self.state, &applied.events, &self.machines, self.now_ns),
+        }
         applied.outcome
     }
 

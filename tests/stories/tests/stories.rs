@@ -1,6 +1,6 @@
 //! The short stories of mended faults, and a few generated ones. `.ci/run` tells thousands.
 
-use stories::{invent, invent_pacing, invent_regions, invent_volumes, tell};
+use stories::{invent, invent_pacing, invent_regions, invent_restores, invent_volumes, tell};
 
 #[test]
 fn mended_faults_stay_mended() {
@@ -36,5 +36,12 @@ fn generated_stories_about_volumes_keep_every_promise() {
 fn generated_stories_of_waits_moves_and_restarts_keep_every_promise() {
     for seed in 1_000_000..1_000_100 {
         assert_eq!(tell(&invent_pacing(seed), false), Ok(()), "seed {seed}");
+    }
+}
+
+#[test]
+fn generated_stories_with_restores_keep_every_promise() {
+    for seed in 1_000_000..1_000_200 {
+        assert_eq!(tell(&invent_restores(seed), false), Ok(()), "seed {seed}");
     }
 }

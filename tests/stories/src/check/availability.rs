@@ -14,7 +14,7 @@ use crate::machine::Machine;
 #[derive(Default)]
 pub(super) struct Ledger {
     /// An update in place takes an allocation's verdict away, but the allocation serves on.
-    once_healthy: BTreeSet<AllocId>,
+    pub(super) once_healthy: BTreeSet<AllocId>,
     /// The places whose healthy allocation each version has stopped.
     updated: BTreeMap<Version, BTreeSet<Place>>,
     /// The places where an allocation of the version has crashed or was unhealthy, and none has been healthy since.
@@ -51,6 +51,7 @@ impl Checker {
             && !is_of(job, alloc)
             && !(is_canary(alloc) || alloc.is_moving() || is_surplus(job, alloc))
             && !excluded()
+            && !self.restores.came_too_late(state, alloc)
             && (on_every_node(job) || !reconnected())
     }
 

@@ -47,6 +47,7 @@ impl Checker {
             // plan may be applied just after the promotion.
             let has_canaries = |group: &TaskGroup| group.update.as_ref().is_some_and(|own| own.canary > 0);
             let waits = job.takes_turns()
+                || job.kept_version().is_some()
                 || !job.depends_on.is_empty() && job.task_groups.iter().any(has_canaries)
                 || self
                     .deployments_of(job)

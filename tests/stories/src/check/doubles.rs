@@ -27,7 +27,11 @@ impl Checker {
             {
                 let apart = on_every_node(&alloc.job) && machine.id != other_machine.id;
                 let apart = apart || self.moves.surged.contains(&alloc.id);
-                if apart || self.canaries.contains(&alloc.id) || self.canaries.contains(&other.alloc.id) {
+                if apart
+                    || self.restores.excuses(alloc, &other.alloc)
+                    || self.canaries.contains(&alloc.id)
+                    || self.canaries.contains(&other.alloc.id)
+                {
                     continue;
                 }
                 let away = |machine: &Machine| now_ns - machine.last_away_ns < PATIENCE_NS;

@@ -30,6 +30,7 @@ pub(super) struct Ledger {
 impl Checker {
     /// An operator has registered or evaluated the job, which may run it again.
     pub(crate) fn asked_to_run(&mut self, job: &str) {
+        self.restores.ordered.insert(job.to_owned());
         self.finality.finished.remove(job);
         self.finality.started.remove(job);
     }

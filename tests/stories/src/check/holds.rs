@@ -18,7 +18,7 @@ pub(super) struct Ledger {
 
 impl Checker {
     pub(crate) fn after_registration(&mut self, state: &State, job: &Job) {
-        self.holds.has_queues |= job.max_running().is_some();
+        self.holds.has_queues |= job.max_running().is_some() && state.takeover().is_none();
         let unmet =
             job.dependencies().filter(|dependency| !job.is_revert() && !may_count_as_met(state, dependency));
         self.holds.unmet.insert(job.id.clone(), unmet.cloned().collect());
@@ -84,7 +84,9 @@ impl Checker {
 
 pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
     for (_, job, _) in state.jobs().filter(|(_, job, _)| job.hold.is_some() && !job.is_queued()) {
-        if job.dependencies().all(|dependency| is_surely_met(state, dependency)) {
+        if job.kept_version().is_none()
+            && job.dependencies().all(|dependency| is_surely_met(state, dependency))
+        {
             facts.push(("a job waits although its dependencies are met", job.id.clone()));
         }
     }

@@ -69,6 +69,9 @@ impl Checker {
 
 /// True if the job has yet to start, waits for nothing but room, and may have it on any node.
 fn is_new_and_free(state: &State, job: &Job) -> bool {
+    if state.quota_of(&job.namespace).is_some() || !state.may_schedule(&job.key()) {
+        return false;
+    }
     let [group] = &job.task_groups[..] else { return false };
     !(job.stop || on_every_node(job))
         && (job.version == 0 && job.hold.is_none() && job.rollout_id.is_nil())

@@ -27,6 +27,7 @@ enum Stage {
 impl World {
     pub(crate) fn lead_volumes(&mut self) {
         let (tenure, now_ms) = (self.state.tenure(), at(self.now_ns).ms());
+        self.list_attachments();
         let work = self.storage.volumes.take(&self.state, now_ms);
         if !work.writes.is_empty() {
             let operation = Operation::ChangeAttachments { tenure, changes: work.writes.clone() };
@@ -98,6 +99,17 @@ impl World {
         if attaches {
             self.storage.works("refuse").map_err(|trouble| Trouble { permanent: true, ..trouble })?;
             let is_new = self.storage.disks.entry(id.clone()).or_default().insert(node);
+            // A backup cannot know that the volume was attached anew. The refusal has the attachment released.
+            let is_saved = self
+                .state
+                .attachment(&own.errand.volume.key(), node)
+                .is_some_and(|own| own.create_index < self.state.restored_index());
+            if is_saved && !is_new && self.storage.read_only.contains(&(id.clone(), node)) != read_only {
+                return Err(Trouble {
+                    permanent: true,
+                    ..Trouble::new("attach", "it is attached in another way")
+                });
+            }
             if self.storage.read_only.remove(&(id.clone(), node)) != read_only && !is_new {
                 self.checker.broken(
                     "NoVolumeSticks",

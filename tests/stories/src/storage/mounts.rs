@@ -3,19 +3,20 @@
 use model::csi::Trouble;
 use model::csi::call::Call;
 use model::csi::grant::Verdict;
+use model::takeover::Mounted;
 use model::{AllocId, NodeId};
 
 use crate::world::World;
 
 impl World {
     /// Mounts what is granted and unmounts what has ended. Returns the allocations that still lack a volume.
-    pub(crate) fn mount_volumes(&mut self, at: usize) -> Vec<AllocId> {
+    pub(crate) fn mount_volumes(&mut self, at: usize, connected: bool) -> Vec<AllocId> {
         let (machine, storage) = (&mut self.machines[at], &mut self.storage);
         let node = machine.id;
         if machine.node.csi_nodes.is_empty() {
             return Vec::new();
         }
-        if machine.connected() {
+        if connected {
             storage.told.insert(node, self.state.volumes_for_agent(node));
         }
         let unmounts = storage.works("unmount").is_ok() || machine.dead;
@@ -53,6 +54,15 @@ impl World {
                         if is_attached && !is_stale(own.attachment) && storage.works("mount").is_ok() =>
                     {
                         storage.mounts.insert(mount.clone(), (own.attachment, !claim.request.read_only));
+                        let mounted = Mounted {
+                            volume: claim.key(&alloc.namespace),
+                            external_id: own.external_id.clone(),
+                            attachment: own.attachment,
+                            capability: own.capability.clone(),
+                            attached_read_only: own.attached_read_only,
+                            holders: Default::default(),
+                        };
+                        storage.records.insert((node, claim.source.clone()), mounted);
                     }
                     Some(Verdict::Hindered(trouble)) if trouble.permanent => process.fail(self.now_ns),
                     _ => waiting.push(*id),
