@@ -15,6 +15,7 @@ mod node_keys;
 mod node_tasks;
 mod pacing;
 mod reasons;
+mod restores;
 mod room;
 mod seen;
 mod site;

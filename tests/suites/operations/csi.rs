@@ -1,6 +1,7 @@
 //! CSI volumes with the program `csi-plugin`. The scenes of one test share a cluster, and each has volumes of its own.
 
 mod deaths;
+mod disaster;
 mod generated;
 mod mounts;
 mod operator;

@@ -107,8 +107,13 @@ impl Controller for Plugin {
 
     async fn list_volumes(&self, _: Request<wire::Page>) -> Answer<wire::Volumes> {
         let volumes = self.store.all()?.into_iter().filter(|(_, volume)| volume.source.is_empty());
-        let entries =
-            volumes.map(|(id, volume)| wire::Listed { volume: Some(described(&id, &volume)), status: None });
+        let entries = volumes.map(|(id, volume)| {
+            let status = wire::Whereabouts {
+                published_node_ids: Vec::from_iter(volume.attached.clone()),
+                volume_condition: None,
+            };
+            wire::Listed { volume: Some(described(&id, &volume)), status: Some(status) }
+        });
         Ok(Response::new(wire::Volumes { entries: entries.collect(), next_token: String::new() }))
     }
 

@@ -103,7 +103,10 @@ pub(super) async fn a_wait_shows_everywhere_and_can_be_ended(site: &Site) {
     shows(site, "/v1/volume/csi/stuck", "NodeUnpublishVolume").await;
     says(site, "volume detach stuck client1", "is not attached");
     assert_eq!(site.mounts("stuck"), Vec::<String>::new());
+    // The plugin is asked although the servers have no attachment any more.
+    site.fault("Detach", "stuck", "");
     says(site, "volume detach stuck client1", "is not attached");
+    assert!(!site.storage.is_attached("stuck"));
     says(site, "volume deregister stuck", "Successfully deregistered");
     assert!(site.storage.data("stuck").exists());
 }

@@ -1,0 +1,65 @@
+//! RestoreKeepsServing for jobs that have changed since the backup, and what the commands say about a restore.
+
+use serde_json::json;
+use tests::eventually::eventually;
+
+use super::job_file::{block, service, update};
+use super::site::Site;
+
+#[tokio::test]
+async fn a_newer_version_is_replaced_at_its_pace_unless_it_has_data() {
+    let mut site = Site::start(0).await;
+    site.add_node(&block("host_volume \"v\"", &format!("path = {:?}", site.cluster.dir()))).await;
+    let web = service("web").count(2).with(update("max_parallel = 1"));
+    let volume = block("volume \"v\"", r#"type = "host", source = "v""#);
+    let db = service("db").with(update("max_parallel = 1")).with(volume);
+    tokio::join!(site.deploy(&web), site.deploy(&db));
+    // A backup has a root key only once the leader has made one.
+    eventually("a root key", || site.cluster.get(0, "/.well-known/jwks.json")).await;
+    site.prints("operator snapshot save -key-file key backup", 0, "").await;
+    let newer = [web.changed(), db.changed(), service("later").with(update("max_parallel = 1"))];
+    let seen = futures::future::join_all(newer.iter().map(|job| site.deploy(job))).await;
+    let database = &seen[1].live()[0].id;
+
+    site.write("other", &"x".repeat(40));
+    site.prints("operator snapshot inspect -key-file key backup", 0, "key opens it").await;
+    site.prints("operator snapshot inspect -key-file other backup", 0, "other does not open it").await;
+    site.prints("operator snapshot inspect -no-key backup", 0, "Time    = 20").await;
+    for part in ["web    changes  version 1 -> version 0", "later  goes"] {
+        site.prints("operator snapshot restore -dry-run -key-file key backup", 0, part).await;
+    }
+    site.prints("operator snapshot status", 0, "No backup has been restored").await;
+
+    site.suspend(1);
+    site.prints("operator snapshot restore -key-file key backup", 0, "= client1").await;
+    site.prints("job explain web", 0, "wait for the nodes").await;
+    site.resume(1).await;
+    site.until("web", "the backup's version", |seen| {
+        assert!(!seen.live().is_empty(), "{seen:?}");
+        seen.deployment(2) == "successful"
+    })
+    .await;
+    site.prints("operator snapshot status", 0, "later.g[0]").await;
+    site.prints("job wait db", 1, "Version 1 is newer than the restored backup").await;
+    site.prints("job revert db 1", 0, "").await;
+    assert_eq!(&site.see("db").await.live_of(3)[0].id, database);
+}
+
+#[tokio::test]
+async fn a_restore_names_the_deleted_tokens_that_work_again() {
+    let site = Site::with_acls().await;
+    let leaked = site.put("/v1/acl/token", json!({ "Name": "leaked", "Type": "management" })).await;
+    let (client, url) = (site.cluster.client(), site.cluster.address(0) + "/v1/operator/snapshot");
+    let backup = client.get(&url).send().await.unwrap().bytes().await.unwrap();
+    site.cluster
+        .delete(0, &format!("/v1/acl/token/{}", leaked["AccessorID"].as_str().unwrap()))
+        .await
+        .unwrap();
+    for (suffix, tokens) in [("/dry-run", 1), ("?report=true", 2)] {
+        let answer = client.put(url.clone() + suffix).body(backup.clone()).send().await.unwrap();
+        let report: serde_json::Value = answer.json().await.unwrap();
+        let change = &report["Changes"][0];
+        assert_eq!((&change["Note"], &change["Revoked"]), (&json!("leaked"), &json!(true)), "{report}");
+        assert_eq!(site.list("/v1/acl/tokens").await.len(), tokens);
+    }
+}
