@@ -25,7 +25,8 @@ def main() -> None:
         nomad = site.start_nomad("")
         nomad.run(job("db", SERVICE + 'max_client_disconnect = "1h"'))
         nomad.run(job("worker", 'stop_after_client_disconnect = "1h"', READS))
-        eventually("the tasks", lambda: len(nomad.running()) == 2, 60)
+        nomad.run(job("agent", "").replace(estate.SOON, "").replace("datacenters", 'type = "system"\ndatacenters'))
+        eventually("the tasks", lambda: len(nomad.running()) == 3, 60)
         drover = site.start_drover("")
 
         trial = site.imports(nomad, drover, "-dry-run")
@@ -33,12 +34,12 @@ def main() -> None:
             assert part in trial, trial
         assert "does not have these fields" not in trial, trial
         site.imports(nomad, drover)
-        site.imports(nomad, drover, "-timeout=1m", "-move", *FIELDS)
+        site.imports(nomad, drover, "-timeout=1m", "-move", *FIELDS, "agent")
         for name, (_, new) in FIELDS.items():
             assert drover.call(f"/v1/job/{name}")["TaskGroups"][0]["Disconnect"][new] == HOUR
 
         nomad.call("/v1/job/worker?purge=true", method="DELETE")
-        site.imports(nomad, drover, "-timeout=1m", "-back", *FIELDS)
+        site.imports(nomad, drover, "-timeout=1m", "-back", *FIELDS, "agent")
         for name, (old, new) in FIELDS.items():
             group = nomad.call(f"/v1/job/{name}")["TaskGroups"][0]
             assert (group[old] or group["Disconnect"][new]) == HOUR, group

@@ -18,6 +18,7 @@ const IDLE: [&str; 5] = ["ForcedTime", "VaultGrace", "IOPS", "CreateIndex", "Mod
 
 /// Rewrites the older keys of each group as a `disconnect` block. As in Nomad, they take precedence.
 pub(super) fn to_newer(job: &mut Value) {
+    drop_older_fillers(job);
     for group in each(job, "TaskGroups") {
         for (old, new) in OLDER_TIMES {
             if let Some(time) = take(group, old) {
@@ -27,6 +28,19 @@ pub(super) fn to_newer(job: &mut Value) {
         if take(group, NO_REPLACEMENT).is_some() {
             group["Disconnect"]["Replace"] = json!(false);
         }
+    }
+}
+
+/// Removes what older releases store in a system job without being asked, and what newer ones refuse.
+fn drop_older_fillers(job: &mut Value) {
+    if !job::is_on_every_node(job) {
+        return;
+    }
+    each(job, "TaskGroups").for_each(|group| drop(take(group, "ReschedulePolicy")));
+    // A group without a block would inherit the zeros. That of `MaxParallel` keeps its updates all at once.
+    let is_inherited = !job::is_batch(job) && job::groups(job).iter().any(|group| group["Update"].is_null());
+    if let Some(update) = job["Update"].as_object_mut().filter(|_| is_inherited) {
+        update.retain(|field, value| field == "MaxParallel" || !is_blank(value));
     }
 }
 
@@ -149,6 +163,15 @@ mod tests {
         let [first, second, _] = job::groups(&job) else { panic!("{job}") };
         assert!(first["MaxClientDisconnect"] == 5 && first[NO_REPLACEMENT] == true, "{first}");
         assert!(second["StopAfterClientDisconnect"] == 7 && second[NO_REPLACEMENT] == false, "{second}");
+    }
+
+    #[test]
+    fn an_older_system_job_is_valid() {
+        let group = json!({"Name": "g", "ReschedulePolicy": {"Attempts": 0}, "Tasks": [{"Name": "t", "Driver": "exec"}]});
+        let update = json!({"MaxParallel": 0, "Stagger": 0, "HealthCheck": "", "HealthyDeadline": 0});
+        let mut job = json!({"ID": "a", "Type": "system", "Update": update, "TaskGroups": [group]});
+        to_newer(&mut job);
+        api::json::from_value::<api::job::Job>(&job).unwrap().into_model().unwrap().validate().unwrap();
     }
 
     #[test]

@@ -33,7 +33,7 @@ shape! {
     Notice as "JobNotice" {
         /// What it is about, such as `dependency`, `queue`, `deployment`, `move` or `restart`. More kinds may come.
         "Kind" kind: String,
-        /// `note` is no wait, `passing` ends by itself, `attention` ends when somebody acts, and `stopped` has gone wrong.
+        /// `note` is no wait, `passing` ends by itself, `attention` ends when a user acts, and `stopped` has gone wrong.
         "Outlook" outlook: String,
         /// Whole sentences.
         "Text" text: String,

@@ -33,6 +33,10 @@ async fn a_rollout_is_followed_unblocked_and_stopped_in_all_regions() {
     assert!(!visitor.get("jobs").await.text.contains("Needs attention"));
     change(&visitor, "jobs/shop?region=west", &west, "deployment-fail").await;
     visitor.sees("jobs", "1 needs attention").await;
+    tests::eventually::eventually("the metric", async || {
+        east.get(0, "/v1/metrics").await.ok()?.to_string().contains(r#""state":"blocked""#).then_some(())
+    })
+    .await;
     for page in ["jobs", "jobs/shop"] {
         visitor.get(page).await.is(200, "Version 1 is deployed here, but has failed in region");
     }

@@ -25,7 +25,7 @@ pub enum Outlook {
     Note,
     /// It ends by itself.
     Passing,
-    /// It may not end before somebody acts, which can be the next step of a pipeline. `job wait` goes on waiting.
+    /// It may not end before a user acts, which can be the next step of a pipeline. `job wait` goes on waiting.
     Attention,
     /// Something has gone wrong, and `job wait` fails.
     Stopped,

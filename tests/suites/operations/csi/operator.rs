@@ -117,6 +117,11 @@ pub(super) async fn a_failing_detach_needs_attention(site: &Site) {
     site.fault("Detach", "owed", INTERNAL);
     site.stop("owed").await;
     shows(site, "/ui/jobs", "is not detached from").await;
+    eventually("the leader's metric", async || {
+        let metrics = site.cluster.get(site.cluster.leader().await.ok()?, "/v1/metrics").await.ok()?;
+        metrics.to_string().contains("nomad.attention.volume").then_some(())
+    })
+    .await;
     refuses(site, "volume deregister owed", "ControllerUnpublishVolume: INTERNAL: the storage says no");
     says(site, "volume deregister -force owed", "Successfully deregistered");
 }

@@ -29,14 +29,14 @@ pub(super) struct Prometheus {
 }
 
 impl Prometheus {
-    pub(super) fn new(settings: &Autoscaling) -> Prometheus {
+    pub(super) fn new(autoscaling: &Autoscaling) -> Prometheus {
         let calls = Arc::new(Semaphore::new(CALLS_MAX));
-        let (address, login) = without_login(settings.prometheus_address.trim_end_matches('/'));
-        let mut headers = Vec::from_iter(settings.prometheus_headers.clone());
+        let (address, login) = without_login(autoscaling.prometheus_address.trim_end_matches('/'));
+        let mut headers = Vec::from_iter(autoscaling.prometheus_headers.clone());
         if !headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("authorization")) {
             headers.extend(login.map(|value| ("authorization".to_owned(), value)));
         }
-        Prometheus { agent: agent(&address, settings), address, headers, calls }
+        Prometheus { agent: agent(&address, autoscaling), address, headers, calls }
     }
 
     /// The points of the window that ends at `end_ns`, oldest first. Without a window, that instant's.
@@ -87,7 +87,7 @@ fn authorities(file: &str) -> Result<RootCerts, SourceError> {
     Ok(all.iter().map(|one| Certificate::from_der(one).to_owned()).into())
 }
 
-fn agent(address: &str, settings: &Autoscaling) -> Result<ureq::Agent, SourceError> {
+fn agent(address: &str, autoscaling: &Autoscaling) -> Result<ureq::Agent, SourceError> {
     if address.is_empty() {
         return Err(SourceError::NoAddress);
     }
@@ -97,8 +97,8 @@ fn agent(address: &str, settings: &Autoscaling) -> Result<ureq::Agent, SourceErr
     let proxy = proxy.map_err(|_| unreachable(&"the proxy in the agent's environment is not a URL"))?;
     #[expect(deprecated, reason = "the other provider needs cmake and minutes to build")]
     let tls = TlsConfig::builder()
-        .root_certs(authorities(&settings.prometheus_ca_file)?)
-        .disable_verification(settings.prometheus_skip_verify)
+        .root_certs(authorities(&autoscaling.prometheus_ca_file)?)
+        .disable_verification(autoscaling.prometheus_skip_verify)
         .unversioned_rustls_crypto_provider(rustls::crypto::ring::default_provider().into());
     let config = ureq::Agent::config_builder().tls_config(tls.build()).timeout_global(Some(TIMEOUT));
     // A connection that Prometheus has closed meanwhile would fail a query, so none is kept.
