@@ -51,6 +51,10 @@ impl Checker {
         self.finality.abandoned.extend(old.given_up.into_keys());
         self.availability.drained_jobs = old.availability.drained_jobs;
         self.restores.saved = backup.jobs().map(|(_, job, _)| (job.id.clone(), job.clone())).collect();
+        // A job that the backup lacks is stopped as by a purge, which gives up allocations that cannot be reached.
+        let all = machines.iter().flat_map(|own| own.processes.values()).map(|own| &own.alloc);
+        let lacking = all.filter(|own| backup.job(&own.job_key()).is_none_or(|job| job.stop));
+        self.finality.abandoned.extend(lacking.map(|own| own.id));
         // Of two processes that have one name already, neither is the restore's fault.
         let alive = || machines.iter().flat_map(|own| own.processes.values()).filter(|own| !own.ended());
         let doubles = alive()

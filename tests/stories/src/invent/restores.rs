@@ -10,7 +10,9 @@ pub fn invent_restores(seed: u64) -> String {
     let story = random.pick(&[invent, invent_pacing, invent_pacing, invent_volumes])(seed);
     // Older agents and older levels know no inventory.
     let story = story.replace(" old-agent", "").replace("level 4\n", "");
-    let mut lines: Vec<String> = story.lines().map(str::to_owned).collect();
+    // The servers can do nothing for a volume that a backup lacks, so none is saved while the volume is deleted.
+    let story = story.replace("delete v\n", "delete v;");
+    let mut lines: Vec<String> = story.lines().map(|line| line.replace(';', "\n")).collect();
     if lines[0] != "volumes" {
         add_data(&mut random, &mut lines);
     }
