@@ -54,8 +54,7 @@ pub(super) fn options(
         max_allocs: client.node_max_allocs,
         begins_ineligible: client.default_ineligible,
         asks_firmware: !client.cpu_disable_dmidecode,
-        task_rlimits: client_agent::Rlimits::read(&client.task_rlimits)
-            .map_err(|error| AgentError::Flag(error.to_string()))?,
+        task_rlimits: rlimits(client)?,
         host_networks,
         min_dynamic_port: client.min_dynamic_port,
         max_dynamic_port: client.max_dynamic_port,
@@ -176,6 +175,10 @@ fn isolation(config: &Config, driver: &str) -> Result<ExecSettings, AgentError> 
         .map_err(|error| AgentError::Flag(error.to_string()))
 }
 
+fn rlimits(client: &Client) -> Result<client_agent::Rlimits, AgentError> {
+    client_agent::Rlimits::read(&client.task_rlimits).map_err(|error| AgentError::Flag(error.to_string()))
+}
+
 /// Errors in plugin blocks and client-only values. For most of them the agent only warns, as earlier releases did.
 pub(crate) fn client_errors(config: &Config) -> Vec<String> {
     let of = |driver: &str| own(config, driver);
@@ -192,6 +195,7 @@ pub(crate) fn client_errors(config: &Config) -> Vec<String> {
         let client = &config.client;
         let refusals = [
             reserved(&client.reserved).err(),
+            rlimits(client).err(),
             artifacts::limits(&client.artifact).err(),
             artifacts::isolation(&client.artifact, Vec::new()).err(),
         ];
@@ -336,6 +340,14 @@ mod tests {
         assert_eq!(numbers("22, 80,8000-8002"), Some(BTreeSet::from([22, 80, 8000, 8001, 8002])));
         assert_eq!(numbers(""), Some(BTreeSet::new()));
         assert!(numbers("x").is_none() && numbers("3-2").is_none() && numbers("70000").is_none());
+    }
+
+    #[test]
+    fn validation_names_a_limit_that_the_agent_would_refuse() {
+        let mut config = Config::default();
+        config.client.enabled = true;
+        config.client.task_rlimits.insert("files".to_owned(), "1".to_owned());
+        assert!(client_errors(&config).concat().contains("task_rlimits has no limit \"files\""));
     }
 
     #[test]
