@@ -213,6 +213,12 @@ impl Jobs<'_> {
         if request.count > job.group(&group).map(|group| group.count) {
             self.admit_stored(job)?;
         }
+        if request.count.is_some() && job.kept_version().is_some() {
+            return Err(ApiError::BadRequest(format!(
+                "the count cannot change yet. {}",
+                self.hold_warnings(&key).join(" ")
+            )));
+        }
         let busy = state.deployments_of_job(&key).any(|deployment| deployment.status.active());
         if request.count.is_some() && busy {
             return Err(ApiError::BadRequest("job scaling blocked due to active deployment".to_owned()));

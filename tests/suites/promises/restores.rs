@@ -3,7 +3,7 @@
 use serde_json::json;
 use tests::eventually::eventually;
 
-use super::job_file::{block, service, update};
+use super::job_file::{block, of_type, service, update};
 use super::site::Site;
 
 #[tokio::test]
@@ -33,6 +33,8 @@ async fn a_newer_version_is_replaced_at_its_pace_unless_it_has_data() {
     site.suspend(1);
     site.prints("operator snapshot restore -key-file key backup", 0, "= client1").await;
     site.prints("job explain web", 0, "wait for the nodes").await;
+    // A new count is no decision for the older release.
+    site.prints("job scale -detach db 1", 0, "").await;
     site.resume(1).await;
     site.until("web", "the backup's version", |seen| {
         assert!(!seen.live().is_empty(), "{seen:?}");
@@ -40,9 +42,44 @@ async fn a_newer_version_is_replaced_at_its_pace_unless_it_has_data() {
     })
     .await;
     site.prints("operator snapshot status", 0, "later.g[0]").await;
-    site.prints("job wait db", 1, "Version 1 is newer than the restored backup").await;
-    site.prints("job revert db 1", 0, "").await;
-    assert_eq!(&site.see("db").await.live_of(3)[0].id, database);
+    site.prints("job wait db", 1, "Version 2 is newer than the restored backup").await;
+    site.prints("job scale db 2", 1, "the count cannot change yet").await;
+    site.prints("job revert db 2", 0, "").await;
+    assert_eq!(&site.see("db").await.live_of(4)[0].id, database);
+}
+
+#[tokio::test]
+async fn promotions_dispatches_and_stops_since_the_backup_are_not_undone() {
+    let mut site = Site::start(0).await;
+    site.add_node(&block("host_volume \"v\"", &format!("path = {:?}", site.cluster.dir()))).await;
+    let web = service("web").with(update("canary = 1"));
+    let db = service("db")
+        .with(update("max_parallel = 1"))
+        .with(block("volume \"v\"", r#"type = "host", source = "v""#));
+    tokio::join!(site.deploy(&web), site.deploy(&db));
+    site.run(&of_type("batch", "bill").with_on_job("parameterized {}\n").runs("true")).await;
+    site.run(&web.changed()).await;
+    site.until("web", "a healthy canary", |seen| seen.healthy(1).len() == 1).await;
+    site.prints("operator snapshot save -no-key backup", 0, "").await;
+
+    site.promote("web").await.unwrap();
+    let dispatch = async || {
+        site.put("/v1/job/bill/dispatch?idempotency_token=k", json!({})).await["DispatchedJobID"].clone()
+    };
+    let child = dispatch().await;
+    site.deploy(&db.changed()).await;
+    site.stop("db").await;
+    site.until("db", "its end", |seen| seen.count("complete") == 2).await;
+    site.until("web", "the promotion", |seen| seen.count("complete") == 1).await;
+
+    site.prints("operator snapshot restore -no-key backup", 0, "Snapshot Restored").await;
+    let seen = site.until("web", "the end of its rollout", |seen| seen.deployment(2) == "successful").await;
+    assert_eq!(seen.allocs.len(), 2, "{seen:?}");
+    assert_eq!(dispatch().await, child);
+    assert_eq!(site.evaluated("db").await.allocs.len(), 2);
+    site.stop("db").await;
+    site.prints("job start db", 0, "").await;
+    assert_eq!(site.get("/v1/job/db").await["TaskGroups"][0]["Tasks"][0]["Env"]["RELEASE"], "1");
 }
 
 #[tokio::test]

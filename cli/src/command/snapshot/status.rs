@@ -80,8 +80,7 @@ fn text(status: &RestoreStatus) -> String {
         rows.extend(
             status.kept.iter().cloned().map(|own| [own.namespace, own.job_id, own.version.to_string()]),
         );
-        text +=
-            "\n\nThese versions are newer than the backup. Each runs on until you run or revert its job.\n";
+        text += "\n\nThese versions are newer than the backup. Each stays until you run or revert its job.\n";
         text += &output::list(&rows);
     }
     if !status.stopped.is_empty() {

@@ -102,7 +102,7 @@ fn restore(state: &State, job: &Job) -> Option<Notice> {
         return (!state.may_schedule(&job.key())).then(|| Notice::new("restore", Passing, text.to_owned()));
     };
     let text = format!(
-        "Version {version} is newer than the restored backup, and runs on until you decide. `drover job revert {} \
+        "Version {version} is newer than the restored backup, and stays until you decide. `drover job revert {} \
          {version}` keeps it, and any other version that you run or revert to replaces it.",
         job.id
     );

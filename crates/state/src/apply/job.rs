@@ -169,6 +169,9 @@ impl Tx<'_> {
         if purge {
             self.purge_job(key, job.create_index);
         } else if !job.stop || self.has_rule(Rule::StopsAreVersions) {
+            // `job start` runs this version again, and must not undo a newer one than a backup's in passing.
+            let running =
+                job.kept_version().and_then(|kept| self.state.job_version(key, job.create_index, kept));
             let mut stopped = Job {
                 stop: true,
                 hold: None,
@@ -182,7 +185,8 @@ impl Tx<'_> {
                 submit_time_ns: self.now_ns,
                 modify_index: self.index,
                 job_modify_index: self.index,
-                ..(*job).clone()
+                status: job.status,
+                ..Job::clone(running.unwrap_or(&job))
             };
             if self.has_rule(Rule::StopsAreVersions) {
                 // An autoscaler must not act on a stopped job.

@@ -2,6 +2,7 @@
 
 mod allocs;
 mod attachments;
+mod holds;
 mod versions;
 
 use std::collections::BTreeMap;

@@ -148,7 +148,14 @@ impl Checker {
             let has_double = state
                 .allocs_of_job(&plan.job)
                 .any(|own| own.id != alloc.id && place(own) == place(alloc) && is_wanted(own));
-            if self.restores.precious.contains(&alloc.id) && !has_double {
+            // The operator may have begun to return to the backup's release before the restore.
+            let since = alloc.job.job_modify_index + 1..state.restored_index();
+            let was_given_up = self.allocs.values().any(|own| {
+                own.job_id == job.id
+                    && since.contains(&own.job.job_modify_index)
+                    && own.job.task_groups[0].tasks == job.task_groups[0].tasks
+            });
+            if self.restores.precious.contains(&alloc.id) && !has_double && !was_given_up {
                 self.broken(PROMISE, "a newer version with data is replaced unasked", describe(alloc));
             }
         }

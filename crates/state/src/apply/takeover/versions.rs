@@ -1,11 +1,11 @@
-//! Finds a place in a job's history for a version that only the nodes know, and decides which version the job wants.
+//! Finds a place in a job's history for a version that only the nodes know.
 
 use std::sync::Arc;
 
 use model::id::RolloutId;
-use model::job::{Cause, Hold, Origin};
+use model::job::{Cause, Origin};
 use model::takeover::Found;
-use model::{DeploymentStatus, Job, JobStatus, JobType};
+use model::{Job, JobKey, JobStatus, JobType};
 
 use crate::RowKey;
 use crate::apply::Tx;
@@ -23,8 +23,8 @@ impl Tx<'_> {
         {
             if wanted.version == version.version {
                 self.note_start(found, &wanted);
-            } else if wanted.job_modify_index == self.state.restored_index {
-                self.keep_if_precious(found, &version, &wanted);
+            } else {
+                self.decide_hold(found, &version, &wanted);
             }
         }
         version
@@ -41,6 +41,12 @@ impl Tx<'_> {
             ..theirs.clone()
         };
         let is_work = matches!(job.kind, JobType::Batch | JobType::Sysbatch);
+        let launches = |parent: &_| self.state.job(parent).is_some_and(|own| own.launches_children());
+        if let Some(parent) =
+            job.parent_key().filter(launches).filter(|_| self.state.job(&job.key()).is_none())
+        {
+            return self.add_child(&parent, job);
+        }
         let succeeds = |own: &&Arc<Job>| {
             own.kind == job.kind
                 && !own.launches_children()
@@ -73,15 +79,26 @@ impl Tx<'_> {
         job
     }
 
+    /// A child is work of a job that the backup has. Its row also keeps a repeated dispatch from running it again.
+    fn add_child(&mut self, parent: &JobKey, child: Job) -> Arc<Job> {
+        // The schedule would make up for this launch.
+        if self.state.periodic_launch(parent).is_some_and(|last| last < child.submit_time_ns) {
+            self.put_launch(parent, child.submit_time_ns.min(self.now_ns));
+        }
+        let child = Job {
+            create_index: self.before_restore(child.create_index),
+            status: JobStatus::Pending,
+            ..child
+        };
+        self.put_job(child.clone());
+        self.sync_summary_groups(&child.key());
+        self.count_child(parent, None, Some(JobStatus::Pending));
+        Arc::new(child)
+    }
+
     /// Stores the version of a job that the backup lacks, so that its allocations hold their room and volumes until they
     /// have ended.
     fn add_as_purged(&mut self, job: Job) -> Arc<Job> {
-        // The schedule would make up for this launch.
-        let is_missed =
-            |parent: &_| self.state.periodic_launch(parent).is_some_and(|last| last < job.submit_time_ns);
-        if let Some(parent) = job.parent_key().filter(is_missed) {
-            self.put_launch(&parent, job.submit_time_ns.min(self.now_ns));
-        }
         self.add_under_free_number(Job {
             create_index: self.state.restored_index,
             status: JobStatus::Dead,
@@ -101,7 +118,7 @@ impl Tx<'_> {
     }
 
     /// Makes what the backup wants the newest version, as a revert does. The index of the restore marks such a version.
-    fn want_again(&mut self, wanted: &Job, version: u64) {
+    pub(super) fn want_again(&mut self, wanted: &Job, version: u64) {
         self.put_job(Job {
             version,
             modify_index: self.index,
@@ -115,55 +132,6 @@ impl Tx<'_> {
             version_tag: None,
             ..wanted.clone()
         });
-    }
-
-    /// The backup's version has started since, so it waits no longer.
-    fn note_start(&mut self, found: &Found, wanted: &Job) {
-        let mut job = Job { modify_index: self.index, ..wanted.clone() };
-        job.hold = job.hold.take().filter(|_| !wanted.is_queued()).and_then(|mut hold| {
-            hold.groups.retain(|name| *name != found.alloc.task_group);
-            (!hold.groups.is_empty()).then_some(hold)
-        });
-        if job.hold != wanted.hold {
-            self.put_job(job.clone());
-        }
-        // Only a deployment that has this allocation too can keep the pace of the update, and come to an end.
-        let deployment = found.alloc.deployment_id;
-        let is_outside = match self.state.open_deployment(wanted).filter(|own| own.status.active()) {
-            Some(own) => own.id != deployment && own.task_groups.contains_key(&found.alloc.task_group),
-            None => !deployment.is_nil() && self.state.deployment(deployment).is_none() && !wanted.stable,
-        };
-        if is_outside {
-            self.want_again(&job, job.version + 1);
-            self.keep_submission(&job.key(), None);
-        }
-    }
-
-    /// Holds the backup's version back if it must not replace a newer one unasked: it might not read the data that the
-    /// newer one has written, or its own deployment had failed or was paused.
-    fn keep_if_precious(&mut self, found: &Found, version: &Job, wanted: &Job) {
-        let Some(group) = version.group(&found.alloc.task_group) else { return };
-        let saved_index = self.saved_index();
-        let supersedes =
-            |own: &Arc<Job>| (version.job_modify_index + 1..=saved_index).contains(&own.job_modify_index);
-        if self.state.jobs.stored_versions(&wanted.key()).iter().any(supersedes)
-            || found.alloc.terminal()
-            || wanted.kept_version() >= Some(version.version)
-        {
-            return;
-        }
-        let has_data =
-            !group.volumes.is_empty() || group.ephemeral_disk.sticky || group.ephemeral_disk.migrate;
-        let count = wanted.group(&group.name).filter(|_| !wanted.stop).map_or(0, |own| own.count);
-        let was_halted = self.state.latest_deployment(&wanted.key()).is_some_and(|own| {
-            let of = self.state.job_version(&wanted.key(), own.job_create_index, own.job_version);
-            matches!(own.status, DeploymentStatus::Failed | DeploymentStatus::Paused)
-                && of.is_some_and(|of| !of.only_counts && of.same_specification(wanted))
-        });
-        if (has_data || was_halted) && (count < group.count || !version.same_release(wanted)) {
-            let hold = Some(Box::new(Hold { kept_version: Some(version.version), ..Hold::default() }));
-            self.put_job(Job { hold, stop: false, modify_index: self.index, ..wanted.clone() });
-        }
     }
 }
 

@@ -1,0 +1,91 @@
+//! Decides, by the allocations that the nodes report, whether the version that a backup wants may go on.
+
+use std::sync::Arc;
+
+use model::alloc::Leaving;
+use model::job::{Cause, Hold};
+use model::takeover::Found;
+use model::{DeploymentStatus, Job, TaskGroup};
+
+use crate::apply::Tx;
+
+impl Tx<'_> {
+    /// The backup's version has started since, so it waits no longer.
+    pub(super) fn note_start(&mut self, found: &Found, wanted: &Job) {
+        let mut job = Job { modify_index: self.index, ..wanted.clone() };
+        job.hold = job.hold.take().filter(|_| !wanted.is_queued()).and_then(|mut hold| {
+            hold.groups.retain(|name| *name != found.alloc.task_group);
+            (!hold.groups.is_empty()).then_some(hold)
+        });
+        // An operator has cancelled this child, so it must not begin again.
+        job.stop |= !job.parent_id.is_empty()
+            && found.alloc.leaving() == Some(Leaving::NotNeeded)
+            && !found.alloc.went_wrong();
+        if job.hold != wanted.hold || job.stop != wanted.stop {
+            self.put_job(job.clone());
+        }
+        // If the allocation shows that the rollout has gone past the backup's, a new deployment takes in all that runs.
+        let deployment = found.alloc.deployment_id;
+        let has_gone_on = match self.state.open_deployment(wanted).filter(|own| own.status.active()) {
+            Some(own) => own.task_groups.get(&found.alloc.task_group).is_some_and(|group| {
+                let was_promoted = group.awaits_promotion()
+                    && found.alloc.create_index >= own.create_index
+                    && !found.alloc.is_canary();
+                own.id != deployment || was_promoted
+            }),
+            None => !deployment.is_nil() && self.state.deployment(deployment).is_none() && !wanted.stable,
+        };
+        if has_gone_on {
+            self.want_again(&job, job.version + 1);
+            self.keep_submission(&job.key(), None);
+        }
+    }
+
+    /// Holds `wanted` back or lets it go, if `version` is the newest that the nodes know.
+    pub(super) fn decide_hold(&mut self, found: &Found, version: &Job, wanted: &Job) {
+        let (key, restored_index) = (wanted.key(), self.state.restored_index);
+        let versions = || self.state.jobs.versions_of(&key, wanted.create_index);
+        let saved = versions().filter(|own| own.job_modify_index <= self.saved_index());
+        let Some(saved) = saved.max_by_key(|own| own.job_modify_index) else { return };
+        let supersedes = |own: &Arc<Job>| {
+            (version.job_modify_index + 1..restored_index).contains(&own.job_modify_index)
+                && own.origin.as_ref().is_none_or(|origin| origin.cause != Cause::Restore)
+        };
+        // A new count says nothing about which release the operator wants.
+        let is_decided = || {
+            wanted.job_modify_index > restored_index
+                && (wanted.stop || wanted.is_revert() || !wanted.same_release(saved))
+        };
+        let stays_stopped = wanted.stop && !found.goes_on();
+        if version.job_modify_index <= saved.job_modify_index
+            || versions().any(supersedes)
+            || stays_stopped
+            || is_decided()
+        {
+            return;
+        }
+        let kept_version = self.needs_decision(version, saved).then_some(version.version);
+        if kept_version != wanted.kept_version() {
+            let hold = kept_version.map(|_| Box::new(Hold { kept_version, ..Hold::default() }));
+            self.put_job(Job { hold, stop: false, modify_index: self.index, ..wanted.clone() });
+        }
+    }
+
+    /// True if the backup's version must not replace a newer one unasked: it might not read the data that the newer one
+    /// has written, or its own deployment had failed or was paused.
+    fn needs_decision(&self, newer: &Job, saved: &Job) -> bool {
+        let has_data = |own: &TaskGroup| {
+            !own.volumes.is_empty() || own.ephemeral_disk.sticky || own.ephemeral_disk.migrate
+        };
+        let has_grown = |group: &TaskGroup| {
+            saved.stop || saved.group(&group.name).is_none_or(|own| own.count < group.count)
+        };
+        let was_halted = !saved.only_counts
+            && self
+                .state
+                .open_deployment(saved)
+                .is_some_and(|own| matches!(own.status, DeploymentStatus::Failed | DeploymentStatus::Paused));
+        let mut at_risk = newer.task_groups.iter().filter(|group| was_halted || has_data(group)).peekable();
+        at_risk.peek().is_some() && (at_risk.any(has_grown) || !newer.same_release(saved))
+    }
+}
