@@ -1,11 +1,12 @@
 //! What a version of a job waits for before it runs: other jobs, or a place in its parent's queue.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
 use super::{DependencyCondition, Job, TaskGroup};
-use crate::wire::{Dict, wire};
+use crate::wire::wire;
 
 wire! {
     /// Another job of the namespace that first placements and new versions wait for. Replacements never wait. Nomad
@@ -18,14 +19,14 @@ wire! {
         "Job" job: String,
         /// Values that the other job's own `meta` must have, such as the number of a release. Until it has them, the
         /// condition does not hold.
-        "Meta" meta: Option<Dict> = empty,
+        "Meta" meta: Option<BTreeMap<String, String>> = empty,
     }
 }
 
 impl Dependency {
     /// The keys and values that the other job's `meta` must have.
     pub fn wanted_meta(&self) -> impl Iterator<Item = (&String, &String)> {
-        self.meta.iter().flat_map(|meta| &meta.0)
+        self.meta.iter().flatten()
     }
 
     /// The condition with the values of `meta`, as in `complete with release = "2"`.

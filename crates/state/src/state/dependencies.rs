@@ -108,7 +108,7 @@ impl State {
         for group in job.task_groups.iter().filter(|group| before.is_none() || job.holds(group)) {
             let mut waits = false;
             for own in job.depends_on.iter().chain(&group.depends_on) {
-                waits |= *known.entry((&own.job, &own.condition, own.meta.as_deref())).or_insert_with(|| {
+                waits |= *known.entry((&own.job, &own.condition, &own.meta)).or_insert_with(|| {
                     let waits = !was_complete(own) && self.unmet(&job.namespace, own).is_some();
                     hold.awaited.extend(waits.then(|| own.clone()));
                     waits
