@@ -46,7 +46,9 @@ impl Tx<'_> {
         let (key, restored_index) = (wanted.key(), self.state.restored_index);
         let versions = || self.state.jobs.versions_of(&key, wanted.create_index);
         let saved = versions().filter(|own| own.job_modify_index <= self.saved_index());
-        let Some(saved) = saved.max_by_key(|own| own.job_modify_index) else { return };
+        // The index is that of an earlier backup if this one is from the middle of a takeover.
+        let saved = saved.max_by_key(|own| own.job_modify_index).or_else(|| versions().next());
+        let Some(saved) = saved else { return };
         let supersedes = |own: &Arc<Job>| {
             (version.job_modify_index + 1..restored_index).contains(&own.job_modify_index)
                 && own.origin.as_ref().is_none_or(|origin| origin.cause != Cause::Restore)
