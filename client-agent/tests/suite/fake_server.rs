@@ -228,7 +228,7 @@ impl NodeAgent for Service {
                             }
                             Some(AgentBody::Sign(asked)) => vec![ServerBody::Signed(inner.signed(&asked))],
                             Some(AgentBody::Heartbeat(_)) => { inner.heartbeats += 1; vec![] }
-                            Some(AgentBody::InputAck(_) | AgentBody::Node(_) | AgentBody::Hello(_)) | None => vec![],
+                            Some(AgentBody::InputAck(_) | AgentBody::Node(_) | AgentBody::Hello(_) | AgentBody::Inventory(_)) | None => vec![],
                         }
                     }
                     Ok(()) = changed.changed() => vec![ServerBody::Desired(inner.lock().unwrap().set())],

@@ -7,7 +7,7 @@ use api::snapshot::RestoreStatus;
 use commands::args::{Format, General};
 use commands::command::shared::{print_raw, raw};
 use commands::console::{Console, Failure, client};
-use commands::definition::Command;
+use commands::definition::{Arity, Command};
 use commands::http::ApiClient;
 use commands::{flags, output};
 
@@ -28,6 +28,7 @@ pub(super) fn command() -> Command {
     Command::new("status", "Display what the last restore has found on the nodes", run)
         .usage("[options]")
         .example("-json")
+        .arity(Arity::none())
 }
 
 async fn run(args: &SnapshotStatus, console: Console) -> Result<u8, Failure> {
