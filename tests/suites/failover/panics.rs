@@ -82,7 +82,8 @@ async fn a_task_that_cannot_start_again_ends_its_process() {
         let ended =
             eventually("the agent's end", || std::future::ready(cluster.ended(agent).ok_or(()))).await;
         assert_eq!(ended.code(), Some(70));
-        assert!(cluster.log(agent).contains(&format!("ended with a panic task=\"{task}\"")));
+        let names_it = |line: &str| line.contains("a panic") && line.contains(&format!("=\"{task}\""));
+        assert!(cluster.log(agent).lines().any(names_it));
         cluster.spawn(agent).unwrap();
         next_job_runs(&cluster, task).await;
     }

@@ -24,7 +24,9 @@ pub fn log_panics() {
     std::panic::set_hook(Box::new(|panic| {
         let place = panic.location().map(ToString::to_string).unwrap_or_default();
         let backtrace = std::backtrace::Backtrace::capture();
-        tracing::error!(place, %backtrace, "a panic, which is a bug: {}", panic.payload_as_str().unwrap_or_default());
+        // Another thread may notice the end of this one, and end the process, before the task is named.
+        let thread = std::thread::current();
+        tracing::error!(thread = thread.name(), place, %backtrace, "a panic, which is a bug: {}", panic.payload_as_str().unwrap_or_default());
         Metrics::global().counter("nomad.runtime.panics", &[]).add(1);
     }));
 }
