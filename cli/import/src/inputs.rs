@@ -101,12 +101,15 @@ fn looked_up(job: &Value) -> BTreeSet<&str> {
     names.filter(|name| !name.is_empty()).inserted()
 }
 
-/// For each call of a function in the job's templates, the quoted texts that follow it.
+/// For each call of a function in the job's templates, the quoted texts that follow it or are piped into it.
 fn arguments<'a>(job: &'a Value, function: &'a str) -> impl Iterator<Item = impl Iterator<Item = &'a str>> {
-    let calls = templates(job).flat_map(move |own| own.split(function).skip(1));
-    calls
-        .filter_map(|rest| rest.split(['}', '|']).next())
-        .map(|call| call.split(['"', '`']).skip(1).step_by(2))
+    let calls =
+        templates(job).flat_map(move |own| own.match_indices(function).map(|(at, _)| own.split_at(at)));
+    calls.map(|(before, after)| {
+        let piped = before.trim_end().strip_suffix('|').and_then(|own| own.rsplit(['{', '|']).next());
+        let parts = after.split(['}', '|']).next().into_iter().chain(piped);
+        parts.flat_map(|part| part.split(['"', '`']).skip(1).step_by(2))
+    })
 }
 
 fn templates(job: &Value) -> impl Iterator<Item = &str> {
@@ -120,7 +123,7 @@ mod tests {
     #[test]
     fn templates_tell_what_a_job_reads() {
         let data =
-            r#"{{ nomadVar "key@b" }}{{ nomadVarList `all/` }}"x"{{ nomadService 1 (env "A") "tag.db" }}"#;
+            r#"{{ "key@b" | nomadVar }}{{ nomadVarList `all/` }}"x"{{ nomadService 1 (env "A") "tag.db" }}"#;
         let job = serde_json::json!({"TaskGroups": [{"Tasks": [{"Templates": [{"EmbeddedTmpl": data}]}]}]});
         let name = |text: &str| Name { namespace: text[..1].to_owned(), key: text[2..].to_owned() };
         let is_read = |variable| reads(&name("a web"), &job, &name(variable));

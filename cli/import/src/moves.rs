@@ -203,7 +203,9 @@ impl Moves<'_> {
                 found.outdated.join(", ")
             );
             let advice = match self.direction {
-                Direction::ToDrover => "run `drover import` again, or give -force to use Drover's",
+                Direction::ToDrover => {
+                    "run `drover import` again, and make those equal by hand that it leaves alone; or give -force to use Drover's"
+                }
                 Direction::ToNomad => "change them on Nomad too, or give -force to use Nomad's",
             };
             self.unless_forced(handover, &what, advice)?;
