@@ -37,6 +37,13 @@ fn has_root_keys(file: &str) -> bool {
     open(file).is_ok_and(|archive| archive.sealed_keys().is_ok_and(|keys| !keys.is_empty()))
 }
 
+/// True if the key opens the root keys in the file.
+fn opens(key: &key::Key, file: &str) -> bool {
+    let sealed = open(file).ok().and_then(|archive| archive.sealed_keys().ok()).unwrap_or_default();
+    server::SnapshotKey::new(key.text.as_bytes())
+        .is_ok_and(|key| sealed.iter().any(|own| key.open(own).is_some()))
+}
+
 fn open(file: &str) -> Result<SnapshotArchive, Failure> {
     SnapshotArchive::open(Path::new(file))
         .map_err(|e| Failure::new(format!("Error opening snapshot file: open {file}: {}", reason(&e))))

@@ -68,6 +68,8 @@ impl Volumes {
             Event::Volume { volume, .. } => {
                 let key = volume.key();
                 state.attachments_of(&key).for_each(|(node, _)| self.look_now((key.clone(), node)));
+                // What was taken over after a restore may have waited for the volume's registration.
+                self.to_look_at.extend(state.claims_on(&key).map(|(alloc, _)| (key.clone(), alloc.node_id)));
             }
             Event::Plugin { id, node }
                 if state.node(*node).is_some_and(|own| own.csi_controllers.contains_key(id)) =>

@@ -9,7 +9,7 @@ use sorting::SliceOrder;
 use crate::codec::encode;
 use crate::csi::VolumeKey;
 use crate::node::volume::VolumeCapability;
-use crate::{AllocId, AllocUpdate, Allocation, Job};
+use crate::{AllocId, AllocUpdate, Allocation, Job, NodeId};
 
 /// How far the servers have come since the last restore.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
@@ -29,6 +29,8 @@ pub struct Takeover {
     pub stopped: u64,
     /// The first [`Takeover::LISTED_MAX`] of those.
     pub stopped_list: Vec<Stopped>,
+    /// The first [`Takeover::LISTED_MAX`] mounts of volumes that the backup lacks, until those are registered again.
+    pub unregistered_mounts: Vec<(NodeId, Mounted)>,
 }
 
 impl Takeover {

@@ -28,6 +28,8 @@ async fn a_newer_version_is_replaced_at_its_pace_unless_it_has_data() {
     for part in ["web    changes  version 1 -> version 0", "later  goes"] {
         site.prints("operator snapshot restore -dry-run -key-file key backup", 0, part).await;
     }
+    site.prints("operator snapshot restore -dry-run -key-file other backup", 0, "does not open this backup")
+        .await;
     site.prints("operator snapshot status", 0, "No backup has been restored").await;
 
     site.suspend(1);
@@ -42,6 +44,7 @@ async fn a_newer_version_is_replaced_at_its_pace_unless_it_has_data() {
     })
     .await;
     site.prints("operator snapshot status", 0, "later.g[0]").await;
+    site.prints("job history web", 0, "the servers (restore)").await;
     site.prints("job wait db", 1, "Version 2 is newer than the restored backup").await;
     site.prints("job scale db 2", 1, "the count cannot change yet").await;
     site.prints("job revert db 2", 0, "").await;
@@ -76,7 +79,7 @@ async fn promotions_dispatches_and_stops_since_the_backup_are_not_undone() {
     let seen = site.until("web", "the end of its rollout", |seen| seen.deployment(2) == "successful").await;
     assert_eq!(seen.allocs.len(), 2, "{seen:?}");
     assert_eq!(dispatch().await, child);
-    assert_eq!(site.evaluated("db").await.allocs.len(), 2);
+    site.until("db", "a start of the newer version", |seen| seen.live_of(1).len() == 1).await;
     site.stop("db").await;
     site.prints("job start db", 0, "").await;
     assert_eq!(site.get("/v1/job/db").await["TaskGroups"][0]["Tasks"][0]["Env"]["RELEASE"], "1");

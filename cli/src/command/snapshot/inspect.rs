@@ -1,7 +1,7 @@
 //! `operator snapshot inspect`: display the metadata and table sizes of a snapshot file.
 
 use super::key::{self, SnapshotKey};
-use super::{describe, open};
+use super::{describe, has_root_keys, opens};
 use commands::args::Format;
 use commands::command::shared::{print_raw, raw};
 use commands::console::{Console, Failure};
@@ -47,17 +47,12 @@ struct KeyTrial {
 }
 
 fn try_key(args: &SnapshotInspect) -> Result<KeyTrial, Failure> {
-    let sealed = open(&args.file)?.sealed_keys().map_err(|error| Failure::new(error.to_string()))?;
-    let opens = |key: &key::Key| {
-        server::SnapshotKey::new(key.text.as_bytes())
-            .is_ok_and(|key| sealed.iter().any(|own| key.open(own).is_some()))
-    };
     let (opens, sentence) = match key::to_restore(&args.key)? {
-        _ if sealed.is_empty() => {
+        _ if !has_root_keys(&args.file) => {
             (false, "the file has no root keys, so new servers cannot read its variables".to_owned())
         }
         None => (false, "not tried; -key-file names the key".to_owned()),
-        Some(key) if opens(&key) => (true, format!("{} opens it", key.path)),
+        Some(key) if opens(&key, &args.file) => (true, format!("{} opens it", key.path)),
         Some(key) => (false, format!("{} does not open it", key.path)),
     };
     Ok(KeyTrial { opens, sentence })

@@ -1,7 +1,7 @@
 //! `operator snapshot restore`: restore the cluster state from a snapshot file.
 
 use super::key::{self, SnapshotKey};
-use super::{PATH, has_root_keys, status, with_key};
+use super::{PATH, has_root_keys, opens, status, with_key};
 use api::snapshot::{RestoreReport, UNREADABLE_HEADER};
 use commands::args::General;
 use commands::command::shared::job_file::reason;
@@ -42,6 +42,11 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
     let key = if sealed { key::to_restore(&args.key)? } else { None };
     if let Some(key) = &key {
         console.error(format!("Using the key in {} (-key-file names another, -no-key none)", key.path));
+        if !opens(key, file) {
+            console.error(
+                "That key does not open this backup, so new servers would not get its root keys from it.",
+            );
+        }
     }
     let client = with_key(client, key.as_ref());
     let request = Request {

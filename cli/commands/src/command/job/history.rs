@@ -93,7 +93,7 @@ fn author(job: &Value, origins: &Value) -> Option<(&'static str, String)> {
     let [cause, id, name] =
         ["Cause", "AccessorID", "Name"].map(|field| origin[field].as_str().unwrap_or_default());
     let who = match (cause, id, name) {
-        ("auto-revert" | "autoscale", ..) => "the servers".to_owned(),
+        ("auto-revert" | "autoscale" | "restore", ..) => "the servers".to_owned(),
         (_, "", "") => return None,
         (_, "", name) => name.to_owned(),
         (_, id, "") => format!("token {id}"),

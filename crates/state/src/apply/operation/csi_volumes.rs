@@ -52,6 +52,7 @@ impl Tx<'_> {
         let (create_index, create_time_ns) =
             old.map_or((self.index, self.now_ns), |old| (old.create_index, old.create_time_ns));
         self.put_volume(Volume { create_index, create_time_ns, ..volume.clone() });
+        self.take_mounts_of(&key);
         // A system or sysbatch job has no blocked evaluation for the nodes that it could not use.
         let names = |job: &Job| {
             let mut claims = job.task_groups.iter().flat_map(|group| group.csi_claims(0));

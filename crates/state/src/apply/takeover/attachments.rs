@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::csi::{Access, Attachment, Volume, VolumeKey};
-use model::takeover::Mounted;
+use model::takeover::{Mounted, Takeover};
 use model::{Allocation, ClientStatus, Node};
 use sorting::Inserted;
 
@@ -25,7 +25,12 @@ impl Tx<'_> {
     /// Stores the attachment through which the node has mounted a volume, unless the servers have acted since.
     pub(super) fn take_mount(&mut self, node: &Node, mounted: &Mounted) {
         let is_its = |own: &&Arc<Volume>| own.external_id == mounted.external_id && !own.deleting;
-        let Some(volume) = self.state.csi_volume(&mounted.volume).filter(is_its) else { return };
+        let Some(volume) = self.state.csi_volume(&mounted.volume).filter(is_its) else {
+            return self.change_takeover(|takeover| {
+                takeover.unregistered_mounts.push((node.id, mounted.clone()));
+                takeover.unregistered_mounts.truncate(Takeover::LISTED_MAX);
+            });
+        };
         let was_taken = self.was_taken(mounted);
         match self.state.attachment(&mounted.volume, node.id).cloned() {
             Some(own) if own.create_index == mounted.attachment && was_taken => {
@@ -56,6 +61,22 @@ impl Tx<'_> {
             self.state.attachments_of(&mounted.volume).filter(is_here).map(|(at, _)| at).collect();
         earlier.into_iter().for_each(|at| self.set_attachment(&mounted.volume, at, None));
         self.set_attachment(&mounted.volume, node.id, Some(attachment));
+    }
+
+    /// Gives a volume that is registered again the attachments that the nodes have reported for it.
+    pub(in crate::apply) fn take_mounts_of(&mut self, key: &VolumeKey) {
+        let all = self.state.takeover().into_iter().flat_map(|own| &own.unregistered_mounts);
+        let mounts: Vec<_> = all.filter(|(_, own)| own.volume == *key).cloned().collect();
+        if !mounts.is_empty() {
+            self.change_takeover(|takeover| {
+                takeover.unregistered_mounts.retain(|(_, own)| own.volume != *key)
+            });
+        }
+        for (node, mounted) in mounts {
+            if let Some(node) = self.state.node(node).cloned() {
+                self.take_mount(&node, &mounted);
+            }
+        }
     }
 
     /// True if the mount's attachment was released while its node was away. To attach the volume again would let a lost

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::alloc::Leaving;
 use model::job::{Cause, Hold};
 use model::takeover::Found;
-use model::{DeploymentStatus, Job, TaskGroup};
+use model::{Allocation, DeploymentStatus, Job, JobType, TaskGroup};
 
 use crate::apply::Tx;
 
@@ -58,11 +58,20 @@ impl Tx<'_> {
             wanted.job_modify_index > restored_index
                 && (wanted.stop || wanted.is_revert() || !wanted.same_release(saved))
         };
+        // If the node comes after its allocation was replaced, a hold would keep nothing.
+        let replaces_it = |own: &Arc<Allocation>| {
+            own.create_index > restored_index
+                && own.name == found.alloc.name
+                && own.job.kind == JobType::Service
+                && own.job.same_release(saved)
+        };
+        let is_too_late = || !self.state.awaits_nodes() && self.state.allocs_of_job(&key).any(replaces_it);
         let stays_stopped = wanted.stop && !found.goes_on();
         if version.job_modify_index <= saved.job_modify_index
             || versions().any(supersedes)
             || stays_stopped
             || is_decided()
+            || is_too_late()
         {
             return;
         }
