@@ -89,6 +89,9 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     runtime::task::spawn(vital("certificates", expiry::announce(transport.clone())));
     let shutdown = Shutdown::new();
     shutdown.end_on_signals().map_err(AgentError::Signals)?;
+    // Before the start, or a reload that comes during it would end the process.
+    let signals =
+        [shutdown::reloads().map_err(AgentError::Signals)?, shutdown::dumps().map_err(AgentError::Signals)?];
     let running = Running::start(&settings, transport).await;
     let running = match running {
         Ok(running) => running,
@@ -111,7 +114,8 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         http,
         client,
     };
-    let listening = runtime::task::spawn(vital("signals", on_signals(reloader, trace, shutdown.clone())));
+    let listening =
+        runtime::task::spawn(vital("signals", on_signals(signals, reloader, trace, shutdown.clone())));
     let reason = shutdown.triggered().await;
     systemd::tell(systemd::STOPPING);
     tracing::info!(?reason, "agent is shutting down");
@@ -134,7 +138,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
             .await;
     }
     running.stop(leaves).await;
-    if let Ok(Some(trace)) = listening.await {
+    if let Ok(trace) = listening.await {
         trace.shutdown().await;
     }
     Ok(())
@@ -249,20 +253,16 @@ impl Running {
 
 /// Handles signals until the agent stops: SIGHUP reloads a part of the configuration, SIGUSR1 dumps the
 /// metrics to standard error. Returns the trace, which is shut down last.
-async fn on_signals(mut reloader: Reloader, trace: trace::Trace, end: Shutdown) -> Option<trace::Trace> {
-    let (mut reloads, mut dumps) = match (shutdown::reloads(), shutdown::dumps()) {
-        (Ok(reloads), Ok(dumps)) => (reloads, dumps),
-        (Err(error), _) | (_, Err(error)) => {
-            tracing::error!(%error, "cannot listen for SIGHUP and SIGUSR1");
-            end.triggered().await;
-            return Some(trace);
-        }
-    };
-    // Only now, because a reload's SIGHUP would have ended the process before.
+async fn on_signals(
+    [mut reloads, mut dumps]: [shutdown::Occurrences; 2],
+    mut reloader: Reloader,
+    trace: trace::Trace,
+    end: Shutdown,
+) -> trace::Trace {
     systemd::tell(systemd::READY);
     loop {
         tokio::select! {
-            _reason = end.triggered() => return Some(trace),
+            _reason = end.triggered() => return trace,
             Some(()) = reloads.next() => {
                 systemd::tell(&systemd::reloading());
                 reloader.reload(&trace);
