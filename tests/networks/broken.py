@@ -58,6 +58,30 @@ def closed_port(net):
     net.nodes_kept()
 
 
+def silent_after_a_hiccup(net):
+    """A node's link pauses once, which makes the node more patient. Then only its way to its own server falls silent."""
+    leader = net.build(nodes=1, wired="n").form(first="follower")
+    own, node = net.others(leader)[0], net.nodes[0]
+    node.wire(0, 0, 1, 1)
+    sleep(1.9)
+    node.wire()
+    sleep(6)
+    node.deaf_to(own)
+    own.deaf_to(node)
+    sleep(18)
+    net.nodes_kept()
+
+
+def read_through_a_node(net):
+    """A node passes a read on to the next server if its own is cut off from the others."""
+    leader = net.build(nodes=1).form(first="follower")
+    cut = net.others(leader)[0]
+    cut.deaf_to(*net.others(cut))
+    status, answer = net.nodes[0].ask("GET", "/v1/var/first", timeout=30)
+    if status != 200:
+        raise Wrong("a read through the node got %s %s" % (status, answer))
+
+
 def flap(net, who, down, up, seconds=30):
     """One host's link comes and goes. The rest works, and no node goes down."""
     leader = net.build(nodes=1).form(first="follower" if who == "follower" else "leader")

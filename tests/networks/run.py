@@ -62,6 +62,8 @@ CASES = {
     "leader_mute": lambda net: broken.cut_off(net, "leader", False, True, node_on_it=False),
     "leader_deaf_with_node": lambda net: broken.cut_off(net, "leader", True, False),
     "leader_port_closed": broken.closed_port,
+    "node_silent_after_a_hiccup": broken.silent_after_a_hiccup,
+    "read_through_a_node": broken.read_through_a_node,
     "follower_cut_from_leader": broken.half_cut,
     "follower_cut_off_while_logs_are_followed": lambda net: broken.cut_off(net, "follower", True, True, follow=FOLLOW),
     "follower_flaps": lambda net: broken.flap(net, "follower", 3, 3, 24),

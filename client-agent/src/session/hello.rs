@@ -76,7 +76,7 @@ pub(super) async fn greet(
 ) -> Result<Established, HelloError> {
     let began = Instant::now();
     let channel =
-        transport.open_channel(&address.to_string(), Lane::Liveness).await.map_err(HelloError::Connect)?;
+        transport.open_channel(&address.to_string(), Lane::Session).await.map_err(HelloError::Connect)?;
     let limit = HELLO_TIMEOUT + began.elapsed() * HELLO_ROUND_TRIPS;
     let (outgoing, messages) = mpsc::channel(OUTGOING_MAX);
     let hello = v1::Hello {

@@ -39,9 +39,9 @@ impl Patience {
         self.delay = self.delay.saturating_sub(gap / MEMORY).max(late);
     }
 
-    /// Between one and four times the lane's own limit.
+    /// The silence after which the connection is dead.
     pub fn limit(&self) -> Duration {
-        self.lane.silence() + self.delay * STRETCH
+        self.lane.silence_max().min(self.lane.silence() + self.delay * STRETCH)
     }
 }
 
@@ -98,6 +98,13 @@ mod tests {
         assert_eq!(patience.limit(), 16 * SECOND);
         (0..100).for_each(|_| patience.heard_after(SECOND));
         assert_eq!(patience.limit(), 4 * SECOND);
+    }
+
+    #[test]
+    fn a_session_is_left_before_its_node_is_down() {
+        let mut patience = Patience::new(Lane::Session, Duration::ZERO);
+        patience.heard_after(3 * SECOND);
+        assert_eq!(patience.limit(), 6 * SECOND);
     }
 
     #[tokio::test(start_paused = true)]

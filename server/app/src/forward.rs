@@ -11,7 +11,6 @@ use http::Method;
 use prost::Message;
 use proto::v1::{Header, HttpChunk, HttpRequest, Subject, UploadInput};
 use raft::{Leadership, Member};
-use tokio::time::Instant;
 use tracing::Instrument;
 use transport::Lane;
 
@@ -25,9 +24,6 @@ use crate::upload::Upload;
 pub const HOPS_MAX: u32 = 3;
 /// How long to keep waiting for a response from a leader that has been replaced, on a LAN.
 const OLD_LEADER_GRACE: Duration = Duration::from_millis(200);
-/// For how long a client agent goes on to the next server after one has said that it has no leader. Each holds a request
-/// for five seconds, so the caller waits for two of them when the whole cluster has none.
-const NEXT_SERVER_FOR: Duration = Duration::from_secs(8);
 /// Larger bodies use their own gRPC call, so that they do not block the shared connection.
 const SMALL_BODY_MAX: usize = 64 << 10;
 /// The headers that are forwarded.
@@ -50,22 +46,26 @@ pub enum ForwardResult {
     NoEffect,
 }
 
-/// Forwards a request to the first server that can answer it. A follower forwards writes to the leader itself.
+/// Forwards a request to the first server that can answer it, or until a majority has said that there is no leader. A
+/// follower forwards writes to the leader itself.
 pub async fn forward_to_any(
     peers: &Peers,
     servers: &[String],
     request: &Request,
 ) -> Result<Response, ApiError> {
-    let (began, mut failure) = (Instant::now(), ApiError::NoLeader);
+    let (mut leaderless, mut failure) = (0, ApiError::NoLeader);
     for server in peers.working_first(servers) {
         let result = forward_to_address(peers, server, request, 0).await;
         let is_answered = matches!(&result, Ok(ForwardResult::Answer(response)) if !says_no_leader(response));
         peers.note_outcome(server, !is_answered);
         match result {
-            Ok(ForwardResult::Answer(response)) if is_answered || began.elapsed() >= NEXT_SERVER_FOR => {
-                return Ok(response);
+            Ok(ForwardResult::Answer(response)) => {
+                leaderless += 1;
+                if is_answered || leaderless > servers.len() / 2 {
+                    return Ok(response);
+                }
             }
-            Ok(_) => {}
+            Ok(ForwardResult::NoEffect) => {}
             // A proxy in front of a dead server accepts the connection and then breaks it. A read may be sent again.
             // A write may not, but the next one tries that server last.
             Err(error) if request.method == Method::GET => failure = error,
