@@ -164,7 +164,7 @@ impl From<&model::Node> for NodeStub {
         NodeStub {
             id: node.id.text(),
             name: node.name.clone(),
-            address: node.http_addr.rsplit_once(':').map_or("", |(host, _)| host).to_owned(),
+            address: gotext::split_host_port(&node.http_addr).map_or("", |(host, _)| host).to_owned(),
             datacenter: node.datacenter.clone(),
             node_class: node.node_class.clone(),
             node_pool: node.node_pool.clone(),

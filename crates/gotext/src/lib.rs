@@ -14,7 +14,7 @@ mod trim;
 mod unquote;
 pub mod version;
 
-pub use host_port::host_port;
+pub use host_port::{host_port, split_host_port};
 pub use quote::{is_printed, quote, quote_ascii, quote_letter, quote_letter_ascii};
 pub use trim::trim;
 pub use unquote::{unquote, unquote_letter};

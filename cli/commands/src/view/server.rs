@@ -18,7 +18,7 @@ pub fn members(members: &[Member], leaders: &BTreeMap<&str, String>, verbose: bo
     let mut rows: Vec<Vec<String>> = vec![heading.into_iter().map(str::to_owned).collect()];
     for member in members {
         let tag = |name: &str| member.tags.get(name).cloned().unwrap_or_default();
-        let rpc = format!("{}:{}", tag("rpc_addr"), tag("port"));
+        let rpc = gotext::host_port(&tag("rpc_addr"), tag("port"));
         let mut row = vec![
             member.name.clone(),
             member.addr.clone(),

@@ -147,7 +147,7 @@ fn member_of(app: &HttpApp, member: raft::Member) -> Member {
 }
 
 fn shown(region: &str, server: RegionServer, status: Status) -> Member {
-    let (addr, port) = server.rpc_addr.rsplit_once(':').unwrap_or((&server.rpc_addr, "0"));
+    let (addr, port) = gotext::split_host_port(&server.rpc_addr).unwrap_or((&server.rpc_addr, "0"));
     let tags = [
         ("role", "nomad"),
         ("region", region),
