@@ -91,6 +91,11 @@ impl Deployment {
             || self.status == DeploymentStatus::Cancelled && self.task_groups.values().any(is_unproven)
     }
 
+    /// True if one of its allocations has crashed or was found unhealthy.
+    pub fn has_unhealthy(&self) -> bool {
+        self.task_groups.values().any(|group| group.unhealthy_allocs > 0)
+    }
+
     /// True before its region's turn and before its canaries are promoted. Its version may still be given up, so what
     /// is beyond that version's counts stays.
     pub fn keeps_surplus(&self) -> bool {

@@ -35,6 +35,19 @@ pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision 
         !(injected_faults::is_active(Bug::SchedulerPanics) && eval.job_id.starts_with("panic")),
         "planted"
     );
+    match decide(state, eval, context, &BTreeMap::new()) {
+        (decision, without_room) if without_room.is_empty() => decision,
+        (_, without_room) => decide(state, eval, context, &without_room).0,
+    }
+}
+
+/// Also returns, by group, how many new names have found no room and so would hold up an update for ever.
+fn decide(
+    state: &State,
+    eval: &Evaluation,
+    context: &Context,
+    without_room: &BTreeMap<String, usize>,
+) -> (Decision, BTreeMap<String, usize>) {
     let key = eval.job_key();
     let job = state.job(&key).filter(|job| !job.stop).map(|job| &**job);
     let mut work = PlanBuilder::new(state, eval, context, job);
@@ -46,6 +59,7 @@ pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision 
         rolled_out: job.is_some_and(|job| deployment::rolled_out(state, job)),
         eval,
         now_ns: context.now_ns,
+        without_room,
     };
     let pending = work.pending_deployment(&input);
     if let Some(pending) = &pending {
@@ -78,7 +92,8 @@ pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision 
             false => work.recount_deployment(&changes, input.rolled_out),
         }
     }
-    work.finish(&changes)
+    let without_room = job.map(|job| work.names_without_room(job, &changes)).unwrap_or_default();
+    (work.finish(&changes), without_room)
 }
 
 struct PlanBuilder<'a> {

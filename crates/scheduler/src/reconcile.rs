@@ -18,7 +18,7 @@ use model::eval::DesiredUpdates;
 use model::id::{AllocId, JobKey, NodeId};
 use model::job::limits::CANARIES_MAX;
 use model::plan::{Mark, PlannedStop, Rescheduled};
-use model::{Allocation, ClientStatus, Deployment, Evaluation, Job, JobType, Trigger};
+use model::{Allocation, ClientStatus, Deployment, Evaluation, Job, JobType, TaskGroup, Trigger};
 use state::{Gate, State};
 
 use crate::kind;
@@ -66,8 +66,6 @@ pub struct GroupChanges {
     pub name: String,
     /// Allocations to stop.
     pub stops: Vec<PlannedStop>,
-    /// Allocations that the version no longer asks for. They are stopped once it may take something away.
-    pub(crate) surplus: Vec<AllocId>,
     /// Allocations to make.
     pub wanted: Vec<PlacementRequest>,
     /// Allocations to update in place.
@@ -121,27 +119,15 @@ pub struct ReconcileInput<'a> {
     pub eval: &'a Evaluation,
     /// Now, ns since 1970.
     pub now_ns: i64,
+    /// By group, how many of the names that never had an allocation are known to find no room.
+    pub without_room: &'a BTreeMap<String, usize>,
 }
 
-impl<'a> ReconcileInput<'a> {
-    /// False for an allocation that has to go whatever the version waits for. One that has been replaced while its
-    /// node was away would run beside its successor.
-    fn may_run_on(&self, alloc: &Allocation) -> bool {
-        let succeeds = |other: &Arc<Allocation>| {
-            other.name == alloc.name && other.create_index > alloc.create_index && !other.terminal()
-        };
-        self.job.is_some_and(|job| job.create_index == alloc.job_create_index)
-            && !alloc.desired_transition.should_migrate()
-            && (alloc.next_allocation.is_nil() || !self.state.allocs_of_job(self.key).any(succeeds))
-    }
-
+impl ReconcileInput<'_> {
     /// The stop of an allocation. One that is only waited for is lost with it.
     pub(crate) fn stop_of(&self, alloc: &Allocation, why: Leaving) -> PlannedStop {
-        PlannedStop::new(
-            alloc,
-            why,
-            presence::is_lost_when_stopped(self, alloc).then_some(ClientStatus::Lost),
-        )
+        let status = presence::is_lost_when_stopped(self, alloc).then_some(ClientStatus::Lost);
+        PlannedStop::new(alloc, why, status)
     }
 }
 
@@ -160,10 +146,14 @@ fn compare(input: &ReconcileInput<'_>, keeps_surplus: bool) -> Vec<GroupChanges>
     }
     let mut changes = Vec::new();
     if let Some(job) = input.job {
+        // While the surplus is kept, a group that the version removes is one with a count of 0.
+        let removed = existing.iter().filter(|(name, _)| keeps_surplus && job.group(name).is_none());
+        let removed = removed.filter_map(|(_, allocs)| allocs[0].group());
+        let removed: Vec<_> = removed.map(|group| TaskGroup { count: 0, ..group.clone() }).collect();
         let mut staying = Staying::new(input.state, job);
         // A job that was stored before there was this limit may ask for more.
         let mut canaries_left = CANARIES_MAX;
-        for group in &job.task_groups {
+        for group in job.task_groups.iter().chain(&removed) {
             let canaries_max =
                 group.update.as_ref().map_or(0, |update| update.canary).clamp(0, canaries_left);
             canaries_left -= canaries_max;
@@ -173,7 +163,7 @@ fn compare(input: &ReconcileInput<'_>, keeps_surplus: bool) -> Vec<GroupChanges>
                 // A child that was queued again has ended allocations, which must not be replaced yet.
                 _ if rollout.gate == Gate::Queue => GroupChanges::new(&group.name),
                 JobType::System | JobType::Sysbatch => {
-                    kind::system::reconcile(input, rollout, &allocs, &mut staying)
+                    kind::system::reconcile(input, rollout, &allocs, &mut staying, keeps_surplus)
                 }
                 _ => group::reconcile(input, rollout, &allocs, &mut staying, canaries_max, keeps_surplus),
             });
@@ -182,17 +172,13 @@ fn compare(input: &ReconcileInput<'_>, keeps_surplus: bool) -> Vec<GroupChanges>
     // What is left belongs to groups that the job does not have (any more).
     for (name, allocs) in existing {
         let mut group = GroupChanges::new(name);
-        let live = allocs.into_iter().filter(|alloc| group.follow_node(input, alloc) != Presence::Gone);
-        group.surplus = live.map(|alloc| alloc.id).collect();
-        group.updates.stop = group.stops.len() as u64;
-        changes.push(group);
-    }
-    for group in &mut changes {
-        for alloc in std::mem::take(&mut group.surplus).into_iter().filter_map(|id| input.state.alloc(id)) {
-            if !keeps_surplus || !input.may_run_on(alloc) {
+        for alloc in allocs {
+            if group.follow_node(input, alloc) != Presence::Gone {
                 group.stop_needless(input, alloc, Leaving::NotNeeded);
             }
         }
+        group.updates.stop = group.stops.len() as u64;
+        changes.push(group);
     }
     changes
 }

@@ -73,7 +73,8 @@ impl Jobs<'_> {
             let versions = state.job_versions(key);
             // A version from before feature level 5 does not store it.
             let has_failed = |job: &Job| {
-                job.has_failed || state.open_deployment(job).is_some_and(|own| !own.status.active())
+                job.has_failed
+                    || !job.only_counts && state.open_deployment(job).is_some_and(|own| !own.status.active())
             };
             let is_bad = |job: &Job| {
                 let alike = || versions.iter().filter(|own| own.same_release(job));

@@ -63,6 +63,7 @@ async fn a_count_that_finds_no_room_is_not_reverted_and_is_filled_later() {
     assert_eq!(site.get("/v1/job/web").await["Version"], 1);
     site.prints("job explain web", 0, "the missing allocations still start when there is room").await;
     site.add_node("").await;
+    site.prints("job wait web", 0, "").await;
     let seen = site.until("web", "the third", |web| web.live().len() == 3).await;
     assert_eq!(seen.allocs.len(), 3, "{seen:?}");
 }
@@ -81,6 +82,10 @@ async fn a_release_that_began_without_allocations_is_scaled_like_any_other() {
     assert_eq!(site.get("/v1/job/web").await["Version"], 2);
     site.add_node("").await;
     site.until("web", "the second", |web| web.live_of(2).len() == 2).await;
+
+    site.deploy(&web.count(2).changed().changed()).await;
+    site.prints("job revert -detach web", 0, "").await;
+    assert_eq!(site.get("/v1/job/web").await["TaskGroups"][0]["Tasks"][0]["Env"]["RELEASE"], "1");
 }
 
 #[tokio::test]

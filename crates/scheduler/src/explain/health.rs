@@ -99,7 +99,9 @@ impl Health {
 
     fn of_rollout(state: &State, deployment: &Deployment) -> Option<Health> {
         match deployment.status {
-            DeploymentStatus::Failed => Some(Health::DeploymentFailed),
+            DeploymentStatus::Failed => {
+                (!state.only_lacked_room(deployment)).then_some(Health::DeploymentFailed)
+            }
             DeploymentStatus::Paused => Some(Health::Paused),
             DeploymentStatus::Running if awaits_promotion(state, deployment) => Some(Health::NeedsPromotion),
             DeploymentStatus::Running | DeploymentStatus::Pending | DeploymentStatus::Blocked => {

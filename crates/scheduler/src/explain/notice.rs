@@ -67,10 +67,13 @@ pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
 }
 
 fn deployment(state: &State, job: &Job) -> Option<Notice> {
+    let deployment = state.open_deployment(job)?;
     let outlook = match gate(state, job) {
+        // The groups say whether all have found room since.
+        Gate::Short if state.only_lacked_room(deployment) => Outlook::Note,
         Gate::Short | Gate::Failed | Gate::FailedBeforeTurn => Outlook::Stopped,
         Gate::Paused => Outlook::Attention,
-        Gate::Canaries if awaits_promotion(state, state.open_deployment(job)?) => Outlook::Attention,
+        Gate::Canaries if awaits_promotion(state, deployment) => Outlook::Attention,
         _ => Outlook::Passing,
     };
     Some(Notice::new("deployment", outlook, deployment_wait(state, job)?))

@@ -77,6 +77,7 @@ pub fn failed_deployment<'a>(state: &'a State, job: &Job) -> Option<(&'a Deploym
         deployment.job_create_index == job.create_index
             && deployment.status == DeploymentStatus::Failed
             && recent
+            && !state.only_lacked_room(deployment)
     });
     let deployment = failed.max_by_key(|deployment| deployment.create_index)?;
     let mut own: Vec<_> =

@@ -30,6 +30,7 @@ pub(crate) fn reconcile<'a>(
     rollout: Rollout<'a>,
     allocs: &[&'a Arc<Allocation>],
     staying: &mut Staying<'a>,
+    keeps_surplus: bool,
 ) -> GroupChanges {
     let (job, group) = (rollout.job, rollout.group);
     let mut work = SystemReconciler {
@@ -37,6 +38,7 @@ pub(crate) fn reconcile<'a>(
         job,
         group,
         rollout,
+        keeps_surplus,
         changes: GroupChanges::new(&group.name),
         held: BTreeSet::new(),
         before: BTreeMap::new(),
@@ -73,6 +75,8 @@ struct SystemReconciler<'a> {
     job: &'a Job,
     group: &'a TaskGroup,
     rollout: Rollout<'a>,
+    /// The version may still be given up, so what is beyond its count stays.
+    keeps_surplus: bool,
     changes: GroupChanges,
     /// Slots that are occupied or need no allocation.
     held: BTreeSet<Slot>,

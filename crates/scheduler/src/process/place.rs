@@ -1,13 +1,15 @@
 //! Finds nodes for the allocations that the reconciler asks for.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use model::id::{AllocId, DeploymentId};
 use model::plan::Placement;
 use model::{Job, TaskGroup};
-use sorting::SliceOrder;
+use sorting::{Inserted, SliceOrder};
 
 use super::PlanBuilder;
 use super::quota::QuotaCheck;
-use crate::reconcile::{GroupChanges, PlacementRequest};
+use crate::reconcile::{GroupChanges, PlacementRequest, Urgency};
 use crate::stack::{PlacementHints, Refused, Stack};
 
 /// Limit on placement passes that are repeated because a replacement did not fit.
@@ -42,6 +44,28 @@ impl<'a> PlanBuilder<'a> {
         }
     }
 
+    /// How many names got no first allocation, in each group that still runs an older version.
+    pub(super) fn names_without_room(&self, job: &Job, changes: &[GroupChanges]) -> BTreeMap<String, usize> {
+        if self.eval.failed_tg_allocs.is_empty() {
+            return BTreeMap::new();
+        }
+        let older = self.state.allocs_of_job(&self.plan.job).filter(|own| !own.terminal() && !own.is_of(job));
+        let updated: BTreeSet<&str> = older.map(|own| &*own.task_group).inserted();
+        let is_new = |own: &&PlacementRequest| own.urgency == Urgency::New && own.only.is_none();
+        let mut missing: BTreeMap<String, usize> = changes
+            .iter()
+            .filter(|group| updated.contains(group.name.as_str()))
+            .map(|group| (group.name.clone(), group.wanted.iter().filter(is_new).count()))
+            .inserted();
+        for placed in self.plan.placements.iter().filter(|own| own.previous.is_nil() && !own.canary) {
+            if let Some(count) = missing.get_mut(&placed.task_group) {
+                *count = count.saturating_sub(1);
+            }
+        }
+        missing.retain(|_, count| *count > 0);
+        missing
+    }
+
     /// The allocation that is stopped only if this placement succeeds.
     fn replaced(&self, wanted: &PlacementRequest) -> Option<AllocId> {
         let id = wanted.instead_of.as_ref()?.alloc_id;
@@ -57,15 +81,13 @@ impl<'a> PlanBuilder<'a> {
         self.quota = self.state.quota_budget(&job.namespace, stopped.iter().copied()).map(QuotaCheck::new);
         let mut found_none = Vec::new();
         for changes in changes.iter_mut().filter(|group| !group.wanted.is_empty()) {
-            let Some(group) = job.group(&changes.name) else {
-                continue;
-            };
             let wanted = changes.wanted.clone();
             let (as_before, wanted): (Vec<_>, Vec<_>) =
                 wanted.into_iter().partition(|own| own.older_version.is_some());
             let placed = self.plan.placements.len();
             self.place_as_before(job, changes, as_before, &stopped);
             stack.reserve(&self.plan, placed);
+            let Some(group) = job.group(&changes.name) else { continue };
             stack.enter_group(group);
             for wanted in wanted {
                 let replaced = self.replaced(&wanted);

@@ -67,10 +67,13 @@ pub(super) fn reconcile<'a>(
     work.rollout.begin(&mut work.changes, has_work, if tries { canaries_max } else { 0 });
 
     work.tend_canaries(canaries, &outdated, canaries_max);
-    // A slot that an update may take is tended only once it is clear that the update does not.
-    let mut is_outdated = vec![false; occupants.len()];
-    outdated.iter().for_each(|(index, _)| is_outdated[*index as usize] = true);
-    for (index, occupant) in (0..).zip(&occupants).filter(|(index, _)| !is_outdated[*index as usize]) {
+    // A slot that an update may take is tended only once it is clear that the update does not. A new name without room
+    // comes after the update, so that it takes neither its turn nor the room that it frees.
+    let empty = (0..).zip(&occupants).filter(|(_, own)| matches!(own, Occupant::Empty)).map(|own| own.0);
+    let without_room: Vec<_> = empty.take(input.without_room.get(&group.name).map_or(0, |n| *n)).collect();
+    let mut waits = vec![false; occupants.len()];
+    outdated.iter().map(|own| &own.0).chain(&without_room).for_each(|index| waits[*index as usize] = true);
+    for (index, occupant) in (0..).zip(&occupants).filter(|(index, _)| !waits[*index as usize]) {
         work.tend(index, *occupant, false);
     }
     let room = if work.rollout.gate.advances() { work.rollout.room() } else { 0 };
@@ -81,6 +84,8 @@ pub(super) fn reconcile<'a>(
         let update = work.update(index, alloc);
         work.changes.wanted.push(update);
     }
+    work.changes.wanted.order_by_key(|wanted| wanted.urgency);
+    without_room.into_iter().for_each(|index| work.tend(index, Occupant::Empty, false));
     // The surplus is replaced in its own version.
     work.rollout.gate = work.rollout.gate.max(state::Gate::Canaries);
     for (index, occupant) in surplus.into_iter().filter(|(_, own)| own.outlook().is_some()) {
@@ -89,7 +94,6 @@ pub(super) fn reconcile<'a>(
     // `tend` has counted those too that are updated in place.
     let updates = &mut work.changes.updates;
     updates.ignore = updates.ignore.saturating_sub(updates.in_place_update);
-    work.changes.wanted.order_by_key(|wanted| wanted.urgency);
     work.changes
 }
 

@@ -1,20 +1,19 @@
 //! How far the update of one group may go in this evaluation, for services and system jobs alike.
 
 use model::injected_faults::{self, Bug};
-use model::{Allocation, ClientStatus, Deployment, GroupDeployment, Job, JobType, TaskGroup};
-use state::{Gate, State};
+use model::{Allocation, ClientStatus, GroupDeployment, Job, JobType, TaskGroup};
+use state::Gate;
 
 use super::canaries::Stage;
 use super::{GroupChanges, ReconcileInput};
 
 pub(crate) struct Rollout<'a> {
-    state: &'a State,
+    input: ReconcileInput<'a>,
     pub(crate) job: &'a Job,
     pub(crate) group: &'a TaskGroup,
     pub(crate) gate: Gate,
     pub(crate) stage: Stage,
-    /// This version's active or failed deployment, and the group's part of it.
-    deployment: Option<&'a Deployment>,
+    /// The group's part of this version's active or failed deployment.
     progress: Option<&'a GroupDeployment>,
     /// `None` if nothing paces the update.
     pub(crate) max_parallel: Option<usize>,
@@ -26,29 +25,18 @@ pub(crate) struct Rollout<'a> {
 
 impl<'a> Rollout<'a> {
     pub(crate) fn new(input: &ReconcileInput<'a>, job: &'a Job, group: &'a TaskGroup) -> Self {
-        let (state, deployment) = (input.state, input.deployment);
+        let (input, deployment) = (*input, input.deployment);
         let update =
             group.rolling_update().filter(|_| matches!(job.kind, JobType::Service | JobType::System));
         let max_parallel = update.map(|update| usize::try_from(update.max_parallel).unwrap_or(usize::MAX));
         let progress = deployment.and_then(|deployment| deployment.task_groups.get(&group.name));
-        let gate = state.gate(job, group, deployment);
+        let gate = input.state.gate(job, group, deployment);
         let stage = match () {
             () if deployment.is_some() || input.rolled_out => Stage::Begun,
             () if gate.is_halted() || job.takes_turns() => Stage::Waiting,
             () => Stage::Due,
         };
-        Rollout {
-            state,
-            job,
-            group,
-            gate,
-            stage,
-            deployment,
-            progress,
-            max_parallel,
-            unproven: 0,
-            troubled: false,
-        }
+        Rollout { input, job, group, gate, stage, progress, max_parallel, unproven: 0, troubled: false }
     }
 
     /// Says whether the group needs a deployment. If it has none yet, that begins with these `canaries`. A group that
@@ -69,7 +57,7 @@ impl<'a> Rollout<'a> {
 
     /// True if the deployment has placed the allocation, or has updated it in place.
     pub(crate) fn owns(&self, alloc: &Allocation) -> bool {
-        self.deployment.is_some_and(|deployment| deployment.id == alloc.deployment_id)
+        self.input.deployment.is_some_and(|deployment| deployment.id == alloc.deployment_id)
     }
 
     /// Counts a place that has no healthy allocation of the new version. `last` is its newest allocation.
@@ -94,7 +82,7 @@ impl<'a> Rollout<'a> {
     /// True if the allocation or a predecessor in this deployment went wrong, and none has been healthy since.
     fn follows_a_crash(&self, last: &Allocation) -> bool {
         let line = std::iter::successors(Some(last), |alloc| {
-            self.state.alloc(alloc.previous_allocation).map(|own| &**own)
+            self.input.state.alloc(alloc.previous_allocation).map(|own| &**own)
         });
         for alloc in line.take_while(|alloc| self.owns(alloc)) {
             let restarted = alloc.task_states.values().any(|task| task.restarts > 0);

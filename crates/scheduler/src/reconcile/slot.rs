@@ -77,15 +77,18 @@ impl<'a> Slot<'a> {
         }
     }
 
-    /// Orders slots by how much the group would lose with them.
+    /// Orders slots by how much the group would lose with them: healthy, not yet judged, away, broken, failed, vacant.
     pub(super) fn worth(&self, job: &Job) -> (u8, u64) {
-        let works =
-            |(alloc, presence): &(&Allocation, Presence)| *presence != Presence::Here || reliance(alloc) > 0;
-        match self.vacated {
-            _ if self.live.iter().any(works) || self.unstopped().any(|alloc| alloc.is_of(job)) => (4, 0),
-            _ if !self.live.is_empty() => (3, 0),
+        let of_live = self.live.iter().map(|(alloc, presence)| match presence {
+            Presence::Here => [3, 5, 6][usize::from(reliance(alloc))],
+            _ => 4,
+        });
+        match (of_live.max(), self.vacated) {
+            // What the present version has taken in stays, or each evaluation could choose anew.
+            _ if self.unstopped().any(|alloc| alloc.is_of(job)) => (6, 0),
+            (Some(best), _) => (best, 0),
             _ if !self.failed.is_empty() => (2, 0),
-            last => last.map_or((0, 0), |alloc| (1, alloc.alloc_modify_index)),
+            (_, last) => last.map_or((0, 0), |alloc| (1, alloc.alloc_modify_index)),
         }
     }
 

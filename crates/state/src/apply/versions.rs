@@ -44,6 +44,7 @@ impl Tx<'_> {
         let is_in_history = |job: &&Arc<Job>| {
             self.state.job(&job.key()).is_some_and(|now| now.create_index == job.create_index)
         };
+        let job = job.filter(|_| !self.state.only_lacked_room(deployment));
         if let Some(job) = job.filter(is_in_history).filter(|_| self.has_rule(Rule::VersionsRememberFailures))
         {
             self.put_version(Job { has_failed: true, ..(**job).clone() });

@@ -59,6 +59,14 @@ impl State {
         (newest.status.active() || newest.status == DeploymentStatus::Failed).then_some(newest)
     }
 
+    /// True if all that can have gone wrong in a deployment is that a new count found no room. That says nothing against
+    /// the release, and mends itself.
+    pub fn only_lacked_room(&self, deployment: &Deployment) -> bool {
+        let job =
+            self.job_version(&deployment.job_key(), deployment.job_create_index, deployment.job_version);
+        job.is_some_and(|job| job.only_counts) && !deployment.has_unhealthy() && !deployment.keeps_surplus()
+    }
+
     /// `deployment` is the [open one](State::open_deployment), or one that is about to be created.
     pub fn gate(&self, job: &Job, group: &TaskGroup, deployment: Option<&Deployment>) -> Gate {
         let progress = deployment.and_then(|deployment| deployment.task_groups.get(&group.name));

@@ -46,7 +46,15 @@ impl Checker {
             let mut rivals = namesakes.filter(|other| other.occupies() && !is_canary(other));
             rivals.any(|other| !other.status_changes.is_empty() || !alloc.status_changes.is_empty())
         };
+        // A lower count takes one that is being judged again before a healthy one, whatever their names.
+        let yields = || {
+            let is_better = |own: &Allocation| {
+                own.task_group == alloc.task_group && is_surplus(job, own) && is_healthy(state, own)
+            };
+            verdict(alloc).is_none() && state.allocs_of_job(&job.key()).any(|own| is_better(own))
+        };
         healthy
+            && !yields()
             && runs(state, alloc)
             && !is_of(job, alloc)
             && !(is_canary(alloc) || alloc.is_moving() || is_surplus(job, alloc))

@@ -34,9 +34,10 @@ impl<'a> SystemReconciler<'a> {
         }
         let node = self.input.state.node(alloc.node_id).filter(|_| presence == Presence::Here);
         let purged = alloc.job_create_index != self.job.create_index;
+        let is_surplus = slot.1 >= self.group.count.unsigned_abs();
         match node {
-            _ if slot.1 >= self.group.count.unsigned_abs() => self.changes.surplus.push(alloc.id),
-            _ if purged || !self.held.insert(slot) => {
+            _ if is_surplus && self.keeps_surplus && !purged => {}
+            _ if is_surplus || purged || !self.held.insert(slot) => {
                 self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded)
             }
             None => {

@@ -27,17 +27,6 @@ impl<'a> GroupReconciler<'a> {
             Occupant::Vacated(alloc) if self.is_interrupted(alloc) => {
                 (Some(alloc), self.reschedule(index, alloc))
             }
-            // Only the version that is kept after a restore is known to read the data that this one has left.
-            Occupant::Vacated(alloc) if self.rollout.gate == Gate::Decision => {
-                let older_version = self.job.kept_version();
-                let kept = older_version
-                    .and_then(|own| self.input.state.job_version(self.input.key, self.job.create_index, own));
-                let has_group = kept.is_some_and(|job| job.group(&self.group.name).is_some());
-                (
-                    Some(alloc),
-                    has_group.then(|| PlacementRequest { older_version, ..self.successor(index, alloc) }),
-                )
-            }
             Occupant::Vacated(alloc) => {
                 let planted = injected_faults::is_active(Bug::VacancyForgotten)
                     && alloc.terminal()
@@ -196,8 +185,8 @@ impl<'a> GroupReconciler<'a> {
         }
     }
 
-    /// The allocation's version, if that is an older one.
+    /// The allocation's version, if that is an older one. After a restore, only the kept one is known to read its data.
     fn version_of(&self, alloc: &Allocation) -> Option<u64> {
-        (!alloc.is_of(self.job)).then_some(alloc.job_version)
+        self.job.kept_version().or((!alloc.is_of(self.job)).then_some(alloc.job_version))
     }
 }

@@ -79,7 +79,8 @@ impl<'a> GroupReconciler<'a> {
                 }
             }
         }
-        self.changes.surplus.extend(beyond.iter().flat_map(Slot::unstopped).map(|alloc| alloc.id));
+        let surplus = beyond.iter().flat_map(Slot::unstopped);
+        surplus.for_each(|alloc| self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded));
     }
 
     /// The count that each earlier version asked for and until which index, newest first. What ended before a stop
