@@ -21,6 +21,7 @@ use super::rolling_restart::RollingRestart;
 use super::service_registrations::ServiceRegistrations;
 use super::setup::{Prepared, Setup, Unprepared};
 use super::status_reporter::StatusReporter;
+use super::sticky_disk;
 use super::stop_after_disconnect::DisconnectTimer;
 use super::task_order::{Order, decide, ends};
 use super::task_set::TaskSet;
@@ -231,8 +232,9 @@ impl AllocRunner {
         self.volumes.update(&mut self.tasks, self.record.kill_reason().or(shutdown));
         if self.shutdown.is_none() {
             for (task, order) in decide(self.tasks.roles(), self.tasks.states(), self.record.kill_reason()) {
-                let order =
-                    if self.record.row().may_have_ended { Order::Kill(KillReason::Stopped) } else { order };
+                let is_refused =
+                    self.record.row().may_have_ended || order == Order::Start && self.ends_without_disk();
+                let order = if is_refused { Order::Kill(KillReason::Stopped) } else { order };
                 if order != Order::Start || self.ready_to_start() {
                     self.tasks.order(&task, order);
                 }
@@ -284,6 +286,15 @@ impl AllocRunner {
 
     fn has_trouble(&self) -> bool {
         !self.context.tasks.node.now().trouble.is_empty()
+    }
+
+    /// True if it was stopped before it got its predecessor's disk. A poststop task would then wait for that disk, and
+    /// if it began without, the allocation would pass for the disk's owner.
+    fn ends_without_disk(&self) -> bool {
+        self.record.stopping()
+            && !matches!(self.setup, Setup::Done)
+            && !self.tasks.any_started()
+            && sticky_disk::inherits(&self.record.alloc())
     }
 
     fn ready_to_start(&mut self) -> bool {

@@ -92,9 +92,12 @@ async fn prepare(
         if fetched.is_err() && waits_for_room() {
             return Err(Unprepared::Postponed);
         }
-        disk = Some(fetched.unwrap_or_else(|why| {
-            log_alloc!(warn, alloc, why, "disk migration failed; starting with empty directories");
-            format!("Started with empty directories: {why}")
+        disk = Some(fetched.inspect(|_| sticky_disk::note_fetched(&root)).unwrap_or_else(|why| {
+            log_alloc!(warn, alloc, why, "disk migration failed");
+            match sticky_disk::has_data(&root, &alloc) {
+                true => format!("Started with the data of an allocation that never began, although {why}"),
+                false => format!("Started with empty directories: {why}"),
+            }
         }));
     }
     let names = network_names(&alloc, &root, &node.now(), node.region());

@@ -9,6 +9,9 @@ use workdir::{AllocDir, Dir, valid_task_name};
 
 use super::context::AllocContext;
 
+/// In an allocation's control directory, this says that it has got the disk from another node.
+const FETCHED: &str = ".fetched";
+
 /// True for an allocation that takes over the disk of the one before it.
 pub(super) fn inherits(alloc: &Allocation) -> bool {
     !alloc.previous_allocation.is_nil() && alloc.has_lasting_disk()
@@ -24,14 +27,33 @@ pub(super) fn inherit_here(
     let (root, mut elsewhere) = (AllocDir::of(&context.alloc_dir, alloc.id), None);
     for id in line {
         let before = Some(AllocDir::of(&context.alloc_dir, *id)).filter(AllocDir::is_own);
+        let has_fetched = before.as_ref().is_some_and(has_fetched);
         let before = before.and_then(|before| before.open_fixed("").ok());
         elsewhere = before.is_none().then_some(*id);
         before.map_or(Ok(()), |before| take_over_from(&before, alloc, &root))?;
-        if context.registry.has_begun(*id) {
+        if has_fetched || context.registry.has_begun(*id) {
             break;
         }
     }
     Ok(elsewhere.filter(|_| alloc.group().is_some_and(|group| group.ephemeral_disk.migrate)))
+}
+
+/// Spares the allocation's successors on this node the way to the other one, which may be gone by then.
+pub(super) fn note_fetched(root: &AllocDir) {
+    // Without the note they only ask that node again.
+    let _ = root.open_control().and_then(|control| control.keep_dir(FETCHED, 0o700));
+}
+
+fn has_fetched(root: &AllocDir) -> bool {
+    root.open_control().and_then(|control| control.dir(FETCHED)).is_ok()
+}
+
+/// True if anything has reached the directories that are handed on.
+pub(super) fn has_data(root: &AllocDir, alloc: &Allocation) -> bool {
+    let locals =
+        alloc.group().into_iter().flat_map(|group| &group.tasks).map(|task| format!("{}/local", task.name));
+    let mut dirs = locals.chain(["alloc/data".to_owned()]).filter_map(|path| root.open_fixed(path).ok());
+    dirs.any(|dir| dir.names().is_ok_and(|mut names| names.next().is_some()))
 }
 
 /// Moves the data of a terminal allocation, if it has any.

@@ -14,13 +14,16 @@ use super::interpolate::{Budget, Variables};
 use super::ports::with_owners;
 use settle::{Waiting, settle};
 
+/// What systemd tells the agent. A task would take it for its own, and could speak to systemd for the agent.
+const OF_SYSTEMD: [&str; 6] =
+    ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PID"];
+
 /// Environment of the agent's process, as tasks without isolation inherit it.
 pub(crate) fn host_env(denied: &[String]) -> BTreeMap<String, String> {
     let inherited = |name: &str| {
         !name.starts_with("NOMAD_")
             && !name.starts_with("DROVER_")
-            // With this a task could speak to systemd for the agent.
-            && name != "NOTIFY_SOCKET"
+            && !OF_SYSTEMD.contains(&name)
             && !denied.iter().any(|denied| denied == name)
     };
     let variables = std::env::vars_os().filter_map(|(name, value)| {

@@ -54,7 +54,7 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
         draining.flat_map(|node| state.allocs_of_node(node.id)).map(|own| own.job_key()).inserted();
     let followed = |alloc: &Allocation| !moving.is_empty() && moving.contains(&alloc.job_key());
     let needed =
-        |alloc: &Allocation| state.needs_alloc(alloc) || followed(alloc) || state.disk_heir(alloc).is_some();
+        |alloc: &Allocation| state.needs_alloc(alloc) || followed(alloc) || state.is_disk_awaited(alloc);
     let allocs = state.allocs().filter(|alloc| old_alloc(alloc) && !needed(alloc));
     let mut collect =
         Collect { allocs: allocs.map(|alloc| alloc.id).take(COLLECT_MAX).collect(), ..Collect::default() };

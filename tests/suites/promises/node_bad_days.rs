@@ -218,3 +218,58 @@ async fn a_disk_migrates_past_an_allocation_that_never_started() {
     site.cluster.stop(3).await.unwrap();
     await_lines(&site, "log", &["0", "2", "2"]).await;
 }
+
+/// A job that appends its release to a file on its disk, and copies that file to `log`.
+fn keeping_a_log(site: &Site) -> JobFile {
+    let script = format!(
+        "echo $RELEASE >>../alloc/data/log; cp ../alloc/data/log {}; exec sleep 3600",
+        site.file("log")
+    );
+    service("web").migrating().with(block("update", "max_parallel = 0")).runs(script)
+}
+
+#[tokio::test]
+async fn a_disk_outlasts_a_collection_and_a_successor_that_is_stopped_before_it_has_it() {
+    let mut site = Site::start(1).await;
+    let last = format!(
+        "task \"last\" {{\ndriver = \"raw_exec\"\n{}{}{}}}",
+        block("lifecycle", r#"hook = "poststop""#),
+        block("logs", "max_files = 1, max_file_size = 1"),
+        block("config", r#"command = "/bin/true""#),
+    );
+    site.run(&keeping_a_log(&site).with(last)).await;
+    await_lines(&site, "log", &["0"]).await;
+    site.drain(1).await;
+    site.until("web", "its end", |seen| seen.count("complete") == 1).await;
+    site.until_node(1, "the end of the drain", |node| node["Drain"] == false).await;
+    site.await_evaluations().await;
+    site.put("/v1/system/gc", json!({})).await;
+
+    site.suspend(1);
+    site.add_node("").await;
+    let second = site.until("web", "a successor", |seen| seen.allocs.len() == 2).await.allocs[1].id.clone();
+    let poststop = async || site.get(&format!("/v1/allocation/{second}")).await["TaskStates"]["last"].take();
+    eventually("its arrival", || async { poststop().await.is_object() }).await;
+    site.prints(&format!("alloc stop -detach {second}"), 0, "").await;
+    site.until("web", "its end", |seen| seen.count("complete") == 2).await;
+    assert!(!poststop().await["Events"].to_string().contains("Started"));
+    site.resume(1).await;
+    await_lines(&site, "log", &["0", "0"]).await;
+}
+
+#[tokio::test]
+async fn a_disk_that_was_fetched_is_not_fetched_again() {
+    let mut site = Site::start(2).await;
+    let web = keeping_a_log(&site);
+    site.run(&web.with(only_on(1))).await;
+    await_lines(&site, "log", &["0"]).await;
+    let never = block("template", r#"data = "{{ (nomadVar `nomad/jobs`).v }}", destination = "secrets/v""#);
+    site.run(&web.changed().with(only_on(2)).with_on_task(never)).await;
+    let events = async || format!("{:?}", site.list("/v1/job/web/allocations").await);
+    eventually("the fetch", || async { events().await.contains("was fetched from node") }).await;
+    site.cluster.kill(1).unwrap();
+    site.run(&web.changed().changed().with(only_on(2))).await;
+    await_lines(&site, "log", &["0", "2"]).await;
+    let allocs = format!("{:?}", site.list("/v1/job/web/allocations").await);
+    assert!(!allocs.contains("Started with"), "{allocs}");
+}

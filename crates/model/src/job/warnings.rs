@@ -77,6 +77,12 @@ impl TaskGroup {
                 claim.name
             ));
         }
+        if has_canaries && (self.ephemeral_disk.sticky || self.ephemeral_disk.migrate) {
+            warnings.add(
+                "A canary runs beside the allocation that it will replace, so it begins with an empty disk despite \
+                 sticky or migrate. To keep the data through an update, remove canary from the update block.",
+            );
+        }
         if self.networks.iter().any(|network| network.mbits > 0) {
             warnings.add(
                 "mbits has been deprecated as of Nomad 0.12.0. Please remove mbits from the network block",

@@ -3,6 +3,7 @@
 
 use std::iter::successors;
 
+use model::alloc::Leaving;
 use model::id::{AllocId, NodeId};
 use model::{Allocation, ClientStatus};
 
@@ -16,13 +17,30 @@ impl State {
         successors(Some(alloc.previous_allocation), earlier).take(Allocation::DISK_LINE_MAX)
     }
 
-    /// The successor that waits to begin with this allocation's disk, or finds the way to the disk through it.
-    pub fn disk_heir(&self, alloc: &Allocation) -> Option<&Allocation> {
-        let next = |own: &Allocation| {
+    /// The allocation itself, and those of its successors that may not have got its disk.
+    fn disk_line<'a>(&'a self, alloc: &'a Allocation) -> impl Iterator<Item = &'a Allocation> {
+        let next = |own: &&Allocation| {
             let next = self.alloc(own.next_allocation)?;
             (next.has_lasting_disk() && !next.has_begun()).then_some(&**next)
         };
-        successors(next(alloc), |own| next(own)).take(Allocation::DISK_LINE_MAX).find(|heir| !heir.terminal())
+        successors(Some(alloc), next).take(Allocation::DISK_LINE_MAX + 1)
+    }
+
+    /// The successor that waits to begin with this allocation's disk, or finds the way to the disk through it.
+    fn disk_heir<'a>(&'a self, alloc: &'a Allocation) -> Option<&'a Allocation> {
+        self.disk_line(alloc).skip(1).find(|heir| !heir.terminal())
+    }
+
+    /// True if the allocation's disk has an heir, or will get one that is not placed yet.
+    pub fn is_disk_awaited(&self, alloc: &Allocation) -> bool {
+        let lacks_successor = |last: &Allocation| {
+            let counts = self.job_summary(&last.job_key()).and_then(|own| own.groups.get(&*last.task_group));
+            last.has_lasting_disk()
+                && last.next_allocation.is_nil()
+                && last.leaving() != Some(Leaving::NotNeeded)
+                && (self.needs_alloc(last) || counts.is_some_and(|own| own.queued > 0))
+        };
+        self.disk_heir(alloc).is_some() || self.disk_line(alloc).last().is_some_and(lacks_successor)
     }
 
     /// How many of a node's allocations have an heir on another node that may still have to fetch their disk.
