@@ -54,6 +54,12 @@ impl Jobs<'_> {
         if !(0..=most).contains(&request.priority) {
             return refuse(format!("dispatch job priority must be between [1, {most}]"));
         }
+        // A child that only a node knows may have this token, or a place in the queue.
+        if state.awaits_nodes() && (!idempotency_token.is_empty() || parent.max_running().is_some()) {
+            let text = "a backup has been restored, and the nodes have not yet said which children of this job have \
+                        run; `drover operator snapshot status` shows who is awaited";
+            return Err(ApiError::try_later(text.to_owned()));
+        }
         let stamp = self.app.clock.now_ns() / 1_000_000_000;
         let random = &self.app.mint.uuid().to_string()[..8];
         let id = match request.id_prefix_template.as_str() {

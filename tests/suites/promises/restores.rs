@@ -25,7 +25,7 @@ async fn a_newer_version_is_replaced_at_its_pace_unless_it_has_data() {
     site.prints("operator snapshot inspect -key-file key backup", 0, "key opens it").await;
     site.prints("operator snapshot inspect -key-file other backup", 0, "other does not open it").await;
     site.prints("operator snapshot inspect -no-key backup", 0, "Time    = 20").await;
-    for part in ["web    changes  version 1 -> version 0", "later  goes"] {
+    for part in ["web    changes  version 1 -> version 0", "later  goes", "runs on until you decide"] {
         site.prints("operator snapshot restore -dry-run -key-file key backup", 0, part).await;
     }
     site.prints("operator snapshot restore -dry-run -key-file other backup", 0, "does not open this backup")
@@ -61,6 +61,8 @@ async fn promotions_dispatches_and_stops_since_the_backup_are_not_undone() {
         .with(block("volume \"v\"", r#"type = "host", source = "v""#));
     tokio::join!(site.deploy(&web), site.deploy(&db));
     site.run(&of_type("batch", "bill").with_on_job("parameterized {}\n").runs("true")).await;
+    site.run(&of_type("batch", "cancelled")).await;
+    site.until("cancelled", "its start", |seen| seen.live().len() == 1).await;
     site.run(&web.changed()).await;
     site.until("web", "a healthy canary", |seen| seen.healthy(1).len() == 1).await;
     site.prints("operator snapshot save -no-key backup", 0, "").await;
@@ -74,15 +76,47 @@ async fn promotions_dispatches_and_stops_since_the_backup_are_not_undone() {
     site.stop("db").await;
     site.until("db", "its end", |seen| seen.count("complete") == 2).await;
     site.until("web", "the promotion", |seen| seen.count("complete") == 1).await;
+    site.stop("cancelled").await;
+    site.until("cancelled", "its end", |seen| seen.count("complete") == 1).await;
 
-    site.prints("operator snapshot restore -no-key backup", 0, "Snapshot Restored").await;
+    site.suspend(1);
+    site.prints("operator snapshot restore -no-key backup", 0, "does not run again").await;
+    let early =
+        site.cluster.client().put(site.cluster.address(0) + "/v1/job/bill/dispatch?idempotency_token=k");
+    assert_eq!(early.body("{}").send().await.unwrap().status(), 429);
+    site.resume(1).await;
     let seen = site.until("web", "the end of its rollout", |seen| seen.deployment(2) == "successful").await;
     assert_eq!(seen.allocs.len(), 2, "{seen:?}");
     assert_eq!(dispatch().await, child);
+    assert_eq!(site.evaluated("cancelled").await.allocs.len(), 1);
     site.until("db", "a start of the newer version", |seen| seen.live_of(1).len() == 1).await;
     site.stop("db").await;
     site.prints("job start db", 0, "").await;
     assert_eq!(site.get("/v1/job/db").await["TaskGroups"][0]["Tasks"][0]["Env"]["RELEASE"], "1");
+}
+
+#[tokio::test]
+async fn a_group_that_only_the_kept_version_has_is_replaced() {
+    let site = Site::start(1).await;
+    let web = service("web").with(update("max_parallel = 1"));
+    site.deploy(&web).await;
+    site.prints("operator snapshot save -no-key backup", 0, "").await;
+    let task = r#"task "t" {
+        driver = "raw_exec"
+        config {
+            command = "/bin/sleep"
+            args    = ["3600"]
+        }
+    }"#;
+    let (rules, disk) = (update("max_parallel = 1"), block("ephemeral_disk", "sticky = true"));
+    let seen = site.deploy(&web.with_on_job(format!("group \"db\" {{\n{rules}{disk}{task}\n}}"))).await;
+    assert_eq!(seen.live().len(), 2, "{seen:?}");
+    site.prints("operator snapshot restore -no-key backup", 0, "").await;
+    site.prints("job wait web", 1, "is newer than the restored backup").await;
+    let allocs = site.list("/v1/job/web/allocations").await;
+    let db = allocs.iter().find(|alloc| alloc["TaskGroup"] == "db").unwrap();
+    site.prints(&format!("alloc stop -detach {}", db["ID"].as_str().unwrap()), 0, "").await;
+    site.until("web", "a successor", |seen| seen.count("complete") == 1 && seen.live_of(1).len() == 2).await;
 }
 
 #[tokio::test]

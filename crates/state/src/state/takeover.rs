@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::takeover::Takeover;
-use model::{Evaluation, JobKey, Node, Trigger};
+use model::{DeploymentStatus, Evaluation, Job, JobKey, Node, TaskGroup, Trigger};
 
 use super::State;
 
@@ -34,6 +34,23 @@ impl State {
                 )
         };
         !self.awaits_nodes() || self.evals_of_job(key).any(is_order)
+    }
+
+    /// True if the backup's version must not replace a newer one unasked: it might not read the data that the newer one
+    /// has written, or its own deployment had failed or was paused.
+    pub fn needs_decision(&self, newer: &Job, saved: &Job) -> bool {
+        let has_data = |own: &TaskGroup| {
+            !own.volumes.is_empty() || own.ephemeral_disk.sticky || own.ephemeral_disk.migrate
+        };
+        let has_grown = |group: &TaskGroup| {
+            saved.stop || saved.group(&group.name).is_none_or(|own| own.count < group.count)
+        };
+        let was_halted = !saved.only_counts
+            && self
+                .open_deployment(saved)
+                .is_some_and(|own| matches!(own.status, DeploymentStatus::Failed | DeploymentStatus::Paused));
+        let mut at_risk = newer.task_groups.iter().filter(|group| was_halted || has_data(group)).peekable();
+        at_risk.peek().is_some() && (at_risk.any(has_grown) || !newer.same_release(saved))
     }
 
     /// False after a restore, until the nodes and the plugin have said where its volumes are.

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use api::snapshot::{Change, Kept, RestoreStatus, Stopped};
-use model::Job;
-use state::State;
+use model::{Job, JobType};
+use state::{Rule, State};
 
 const COMES_BACK: &str = "comes back";
 
@@ -17,7 +17,9 @@ pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64
     for (change, sides) in differences("job", jobs, Job::same_specification) {
         let version =
             |job: &Job| format!("version {}{}", job.version, if job.stop { " (stopped)" } else { "" });
-        changes.push(Change { note: Vec::from_iter(sides.into_iter().map(version)).join(" -> "), ..change });
+        let versions = Vec::from_iter(sides.iter().copied().map(version)).join(" -> ");
+        let outlook = if change.effect == COMES_BACK { "" } else { taken_over(now, saved, sides[0]) };
+        changes.push(Change { note: versions + outlook, ..change });
     }
     let tokens = [now, saved].map(|state| {
         let valid =
@@ -35,6 +37,23 @@ pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64
         [now, saved].map(|state| state.csi_volumes("*", "").map(|own| ((&*own.namespace, &*own.id), &**own)));
     changes.extend(differences("volume", volumes, |one, other| one == other).map(|(change, _)| change));
     changes
+}
+
+/// What remains of a present job although the backup lacks it or has an older version, because the nodes know it.
+fn taken_over(now: &State, saved: &State, job: &Job) -> &'static str {
+    let key = job.key();
+    let is_child = || job.parent_key().is_some_and(|parent| saved.job(&parent).is_some());
+    match saved.job(&key) {
+        _ if !now.has_rule(Rule::RestoresTakeOver) => "",
+        _ if !now.allocs_of_job(&key).any(|alloc| alloc.is_of(job)) => "",
+        None if is_child() => "; it is taken over from its node, and does not run again",
+        Some(older) if older.kind != job.kind || older.job_modify_index >= job.job_modify_index => "",
+        Some(_) if matches!(job.kind, JobType::Batch | JobType::Sysbatch) => {
+            "; work that has run keeps its version"
+        }
+        Some(older) if saved.needs_decision(job, older) => "; the newer one runs on until you decide",
+        _ => "",
+    }
 }
 
 /// Compares the present objects with the saved ones, by namespace and id. Each difference comes with the one or two

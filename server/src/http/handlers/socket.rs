@@ -19,7 +19,7 @@ use crate::http::pipeline::cross_site;
 use crate::http::serve::outgoing;
 use app::error::ApiError;
 use app::exec_stream::ExecStream;
-use app::message::{Body, Request};
+use app::message::Request;
 
 /// Largest message, bytes.
 const MESSAGE_BYTES: usize = 256 << 10;
@@ -75,12 +75,12 @@ where
     let stream = match begin(request).await {
         Ok(stream) => stream,
         Err(error) => {
-            let refused = error.into_response();
-            let reason = match &refused.body {
-                Body::Full(bytes) => String::from_utf8_lossy(bytes).into_owned(),
-                Body::Stream(_) => String::new(),
+            let reason = match &error {
+                // A close frame has no header that could name the right.
+                ApiError::Lacks(right) => format!("{}: this needs {right}", error.text()),
+                _ => error.text(),
             };
-            return close(socket, code(refused.status.as_u16()), &reason).await;
+            return close(socket, code(error.into_response().status.as_u16()), &reason).await;
         }
     };
     let ExecStream { status, input, mut output } = stream;

@@ -20,7 +20,10 @@ pub(super) async fn end_with_their_token(world: &World) {
     let logs = format!("GET /v1/client/fs/logs/{}?task=main&type=stdout&follow=true", world.id("ID"));
     let (mut streams, mut shells) = (Vec::new(), Vec::new());
     for agent in 0..=CLIENT {
-        for (refused, reason) in [("", "Unknown allocation"), (&without_node_exec, "Permission denied")] {
+        for (refused, reason) in [
+            ("", "Unknown allocation"),
+            (&without_node_exec, "Permission denied: this needs alloc-node-exec"),
+        ] {
             let said = next(&mut shell(world, agent, refused).await).await;
             assert!(said.contains(reason), "{said}");
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::alloc::Leaving;
 use model::job::{Cause, Hold};
 use model::takeover::Found;
-use model::{Allocation, DeploymentStatus, Job, JobType, TaskGroup};
+use model::{Allocation, Job, JobType};
 
 use crate::apply::Tx;
 
@@ -17,8 +17,8 @@ impl Tx<'_> {
             hold.groups.retain(|name| *name != found.alloc.task_group);
             (!hold.groups.is_empty()).then_some(hold)
         });
-        // An operator has cancelled this child, so it must not begin again.
-        job.stop |= !job.parent_id.is_empty()
+        // An operator has cancelled this work, so it must not begin again.
+        job.stop |= (job.kind == JobType::Batch || !job.parent_id.is_empty())
             && found.alloc.leaving() == Some(Leaving::NotNeeded)
             && !found.alloc.went_wrong();
         if job.hold != wanted.hold || job.stop != wanted.stop {
@@ -75,28 +75,10 @@ impl Tx<'_> {
         {
             return;
         }
-        let kept_version = self.needs_decision(version, saved).then_some(version.version);
+        let kept_version = self.state.needs_decision(version, saved).then_some(version.version);
         if kept_version != wanted.kept_version() {
             let hold = kept_version.map(|_| Box::new(Hold { kept_version, ..Hold::default() }));
             self.put_job(Job { hold, stop: false, modify_index: self.index, ..wanted.clone() });
         }
-    }
-
-    /// True if the backup's version must not replace a newer one unasked: it might not read the data that the newer one
-    /// has written, or its own deployment had failed or was paused.
-    fn needs_decision(&self, newer: &Job, saved: &Job) -> bool {
-        let has_data = |own: &TaskGroup| {
-            !own.volumes.is_empty() || own.ephemeral_disk.sticky || own.ephemeral_disk.migrate
-        };
-        let has_grown = |group: &TaskGroup| {
-            saved.stop || saved.group(&group.name).is_none_or(|own| own.count < group.count)
-        };
-        let was_halted = !saved.only_counts
-            && self
-                .state
-                .open_deployment(saved)
-                .is_some_and(|own| matches!(own.status, DeploymentStatus::Failed | DeploymentStatus::Paused));
-        let mut at_risk = newer.task_groups.iter().filter(|group| was_halted || has_data(group)).peekable();
-        at_risk.peek().is_some() && (at_risk.any(has_grown) || !newer.same_release(saved))
     }
 }
