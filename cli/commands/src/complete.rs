@@ -28,20 +28,20 @@ pub fn requested_line(environment: impl Fn(&str) -> Option<String>) -> Option<St
 
 /// Prints the candidates for the last word, one per line.
 pub async fn run(root: &Command, line: &str) -> u8 {
-    let candidates = candidates(root, line).await;
+    let partial = line::read(root, line);
+    let candidates = candidates(&partial).await;
     if !candidates.is_empty() {
-        // bash inserts an offer as it stands. Only bash sets this variable.
-        let escapes = crate::console::environment("COMP_TYPE").is_some() && !words::split(line).in_quotes;
-        let offer = |text: String| if escapes { words::escaped(&text) } else { text };
+        // Only bash sets this variable.
+        let is_bash = crate::console::environment("COMP_TYPE").is_some() && !words::split(line).in_quotes;
+        let offer = |text: String| if is_bash { words::for_bash(&text, partial.last()) } else { text };
         let lines: Vec<String> = candidates.into_iter().map(offer).collect();
         Console::plain().line(lines.join("\n"));
     }
     0
 }
 
-async fn candidates(root: &Command, line: &str) -> BTreeSet<String> {
-    let partial = line::read(root, line);
-    let all: Vec<String> = match &partial {
+async fn candidates(partial: &PartialWord<'_>) -> BTreeSet<String> {
+    let all: Vec<String> = match partial {
         PartialWord::Command { group, last } if group.path.is_empty() && last.starts_with('-') => {
             ["-autocomplete-install", "-autocomplete-uninstall", "-help", "-version"]
                 .map(str::to_owned)

@@ -23,7 +23,7 @@ pub(super) async fn of_argument(
         Completion::JobFiles => files(last, &[".hcl", ".nomad", ".json"]),
         Completion::Files => files(last, &[""]),
         // With `-job`, the argument names a job instead of an allocation.
-        Completion::Ids(["allocs"]) if first && words.iter().any(|word| names_a_job(word)) => {
+        Completion::Ids(["allocs"]) if first && words.iter().any(|word| is_on(word, "job")) => {
             ids(&["jobs"], words, last).await
         }
         Completion::Ids(contexts) if first => ids(contexts, words, last).await,
@@ -31,8 +31,10 @@ pub(super) async fn of_argument(
     }
 }
 
-fn names_a_job(word: &str) -> bool {
-    matches!(word, "-job" | "--job" | "-job=true" | "--job=true")
+/// True if the word turns this switch on.
+fn is_on(word: &str, switch: &str) -> bool {
+    let rest = word.strip_prefix('-').and_then(|word| word.trim_start_matches('-').strip_prefix(switch));
+    matches!(rest, Some("" | "=true"))
 }
 
 pub(super) async fn of_flag(flag: &str, words: &[String], last: &str) -> Vec<String> {
@@ -64,6 +66,12 @@ fn general(words: &[String]) -> General {
         region: given("region"),
         namespace: given("namespace"),
         token: given("token"),
+        ca_cert: given("ca-cert"),
+        ca_path: given("ca-path"),
+        client_cert: given("client-cert"),
+        client_key: given("client-key"),
+        tls_server_name: given("tls-server-name"),
+        tls_skip_verify: words.iter().any(|word| is_on(word, "tls-skip-verify")),
         ..General::default()
     }
 }
@@ -77,6 +85,8 @@ async fn ids(contexts: &[&str], words: &[String], prefix: &str) -> Vec<String> {
         let asking = client.put::<_, Value>("/v1/search", &[], &body);
         let Ok(Ok((answer, _))) = tokio::time::timeout(TIMEOUT, asking).await else { return found };
         let Ok(answer) = api::json::from_value::<SearchResponse>(&answer) else { return found };
+        // The shell inserts what all offers begin with, so a list that was cut must not seem to have more in common.
+        found.extend(answer.truncations.values().any(|is_cut| *is_cut).then(|| prefix.to_owned()));
         found.extend(answer.matches.into_values().flatten().flatten());
     }
     found
@@ -85,7 +95,6 @@ async fn ids(contexts: &[&str], words: &[String], prefix: &str) -> Vec<String> {
 /// Directories, and files with one of these endings, that have this prefix.
 fn files(prefix: &str, endings: &[&str]) -> Vec<String> {
     let mut found = beside(prefix, endings);
-    found.retain(|path| path.starts_with(prefix));
     // bash puts a space after a single offer, so a directory comes with what it holds.
     if let [only] = found.as_slice()
         && only.ends_with('/')
@@ -95,7 +104,7 @@ fn files(prefix: &str, endings: &[&str]) -> Vec<String> {
     found
 }
 
-/// What [`files`] may offer in the directory that the prefix names.
+/// What has the prefix, in the directory that it names.
 fn beside(prefix: &str, endings: &[&str]) -> Vec<String> {
     let (directory, name) =
         prefix.rsplit_once('/').map_or(("", prefix), |(directory, name)| (directory, name));
@@ -109,14 +118,19 @@ fn beside(prefix: &str, endings: &[&str]) -> Vec<String> {
     let before = &prefix[..prefix.len() - name.len()];
     let entries = std::fs::read_dir(at).into_iter().flatten().flatten();
     let offered = entries.filter_map(|entry| {
-        let name = entry.file_name().to_str()?.to_owned();
+        let name = entry.file_name().into_string().ok().filter(|own| own.starts_with(name))?;
         if entry.path().is_dir() {
             return Some(format!("{before}{name}/"));
         }
         let fits = endings.iter().any(|ending| name.ends_with(ending));
         fits.then(|| format!("{before}{name}"))
     });
-    offered.take(FILES_MAX).collect()
+    // As with ids, a list that was cut has the prefix itself.
+    offered
+        .take(FILES_MAX + 1)
+        .enumerate()
+        .map(|(at, path)| if at < FILES_MAX { path } else { prefix.to_owned() })
+        .collect()
 }
 
 #[cfg(test)]
@@ -126,7 +140,9 @@ mod tests {
     #[test]
     fn connection_flags_are_extracted() {
         let words = |text: &str| text.split(' ').map(str::to_owned).collect::<Vec<_>>();
-        let general = general(&words("-address http://a:1 --namespace=n -verbose -region=r"));
+        let general =
+            general(&words("-address http://a:1 --namespace=n -ca-cert=ca -tls-skip-verify -region=r"));
+        assert_eq!((general.ca_cert.as_deref(), general.tls_skip_verify), (Some("ca"), true));
         assert_eq!(general.address.as_deref(), Some("http://a:1"));
         assert_eq!((general.namespace.as_deref(), general.region.as_deref()), (Some("n"), Some("r")));
     }
@@ -147,6 +163,10 @@ mod tests {
         std::fs::write(dir.path().join("sub/b.hcl"), "").unwrap();
         assert_eq!(files(&format!("{prefix}su")), [format!("{prefix}sub/"), format!("{prefix}sub/b.hcl")]);
         assert!(files("no/such/directory/").is_empty());
+        let many = Vec::from_iter((0..FILES_MAX * 2).map(|number| format!("{prefix}{number}.hcl")));
+        many.iter().for_each(|path| std::fs::write(path, "").unwrap());
+        assert!(many.iter().step_by(100).all(|path| files(path) == [path.clone()]));
+        assert!(files(&prefix).contains(&prefix));
     }
 
     #[tokio::test]

@@ -29,8 +29,14 @@ pub(super) fn split(line: &str) -> Words {
     Words { finished, last: word.unwrap_or_default(), in_quotes: quote.is_some() }
 }
 
+/// bash inserts an offer as it stands, and only in place of what was `typed` after a `:` or `=`, or from a `@` on.
+pub(super) fn for_bash(offer: &str, typed: &str) -> String {
+    let kept = typed.rfind([':', '=', '@']).map_or(0, |at| at + usize::from(!typed[at..].starts_with('@')));
+    escaped(&offer[kept..])
+}
+
 /// Puts a backslash before each character that the shell would not take for text.
-pub(super) fn escaped(text: &str) -> String {
+fn escaped(text: &str) -> String {
     let is_special = |character: char| " \t\"'\\$`&;|<>()[]{}*?!#".contains(character);
     text.chars()
         .flat_map(|character| is_special(character).then_some('\\').into_iter().chain([character]))
@@ -47,5 +53,11 @@ mod tests {
         assert_eq!(words.finished, ["drover", "-var", "a=b c", ""]);
         assert_eq!((words.last.as_str(), words.in_quotes), ("my dir/a f", true));
         assert_eq!(split(&escaped("it's $(a) \\b")).last, "it's $(a) \\b");
+    }
+
+    #[test]
+    fn bash_gets_only_the_part_that_it_replaces() {
+        let cases = [("team:api", "team:a"), ("env=a b", "env="), ("me@x", "me@"), ("team:api", "te")];
+        assert_eq!(cases.map(|(offer, typed)| for_bash(offer, typed)), ["api", "a\\ b", "@x", "team:api"]);
     }
 }
