@@ -118,6 +118,10 @@ impl Cluster {
 
     /// Stops the tasks, then the agents, then removes the directory.
     pub(super) async fn stop(mut self) {
+        let restarted: Vec<_> = [&mut self.servers, &mut self.clients]
+            .into_iter()
+            .flat_map(|own| own.extract_if(.., Process::runs_without_the_demo))
+            .collect();
         self.clients.iter_mut().for_each(Process::terminate);
         for client in &mut self.clients {
             if client.ended(TIMEOUT).await {
@@ -137,7 +141,14 @@ impl Cluster {
             server.ended(TIMEOUT).await;
         }
         let path: PathBuf = self.dir.path().to_owned();
-        if !client_agent::detach_below(&path) {
+        if !restarted.is_empty() {
+            let names = Vec::from_iter(restarted.iter().map(|own| own.name.as_str())).join(" and ");
+            let dir = self.dir.keep();
+            Console::plain().error(format!(
+                "You have started {names} yourself, so end that, and then remove {}.",
+                dir.display()
+            ));
+        } else if !client_agent::detach_below(&path) {
             Console::plain()
                 .error(format!("{} stays, because something is mounted in it", self.dir.keep().display()));
         } else if let Err(error) = self.dir.close() {

@@ -49,6 +49,11 @@ impl Process {
         }
     }
 
+    /// True if the demo's own process has ended, and the user has started another at its address.
+    pub(super) fn runs_without_the_demo(&mut self) -> bool {
+        self.pid().is_none() && std::net::TcpStream::connect(&self.http).is_ok()
+    }
+
     /// Sends SIGTERM.
     pub(super) fn terminate(&mut self) {
         let pid = self.pid().and_then(|pid| i32::try_from(pid).ok());

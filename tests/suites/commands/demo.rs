@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
+use tests::agent_process::AgentProcess;
 use tests::eventually::eventually;
 
 use crate::commands::agent::{Done, drover};
@@ -23,6 +24,27 @@ async fn a_killed_demo_leaves_no_process() {
     assert!(lines.any(|line| line.contains("demo-service is healthy")) && process_in(dir.path()).is_some());
     demo.kill().and_then(|()| demo.wait()).unwrap();
     eventually("the end of all agents and tasks", async || process_in(dir.path()).map_or(Ok(()), Err)).await;
+}
+
+#[tokio::test]
+async fn an_agent_that_the_user_has_started_again_keeps_its_directory() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut demo =
+        drover(dir.path()).arg("demo").stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(demo.stdout.take().unwrap()).lines().map_while(Result::ok);
+    let kill_client = lines.find(|line| line.contains("# a client agent")).unwrap();
+    let run = |script: &str| assert!(Command::new("sh").args(["-ec", script]).status().unwrap().success());
+    run(&kill_client);
+    assert!(lines.any(|line| line == "--> client-1 has stopped."));
+    let home = std::fs::read_dir(dir.path()).unwrap().next().unwrap().unwrap().path().join("client-1");
+    let (config, log) = (home.join("agent.json"), home.join("again.log"));
+    let mut again = AgentProcess::start(&mut drover(dir.path()), &[], &config, log).unwrap();
+    eventually("its start", async || again.log().contains("agent started!")).await;
+    run(&format!("kill -INT {}", demo.id()));
+    let said = String::from_utf8(demo.wait_with_output().unwrap().stderr).unwrap();
+    assert!(said.contains("You have started client-1 yourself") && config.exists(), "{said}");
+    run(&format!("kill -TERM {}", again.pid()));
+    eventually("its end", || std::future::ready(again.ended())).await;
 }
 
 #[test]
