@@ -82,10 +82,10 @@ impl Deployment {
         (self.job_create_index, self.job_version) == (job.create_index, job.version)
     }
 
-    /// True if it has failed, or was cancelled while a group had an unhealthy allocation, or only ones without a verdict.
+    /// True if it has failed, or was cancelled while a group had an unhealthy allocation, or no healthy one.
     pub fn went_wrong(&self) -> bool {
         let is_unproven = |group: &GroupDeployment| {
-            group.unhealthy_allocs > 0 || group.placed_allocs > 0 && group.healthy_allocs == 0
+            group.unhealthy_allocs > 0 || group.desired_total > 0 && group.healthy_allocs == 0
         };
         self.status == DeploymentStatus::Failed
             || self.status == DeploymentStatus::Cancelled && self.task_groups.values().any(is_unproven)

@@ -10,6 +10,7 @@ pub(crate) mod gate;
 pub(crate) mod pacing;
 pub(crate) mod progress;
 mod quota;
+mod releases;
 mod retention;
 pub(crate) mod seek;
 pub(crate) mod standing;

@@ -9,7 +9,6 @@ use model::job::validate::count_fault;
 use model::job::warnings::warnings_text;
 use model::job::{Cause, ScalingEvent};
 use model::{Allocation, ClientStatus, Job, JobType, Trigger};
-use sorting::Inserted;
 use state::{Command, JobOperation, Outcome, Refusal};
 
 use super::Jobs;
@@ -44,7 +43,13 @@ impl Jobs<'_> {
             let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
             let submission =
                 self.app.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
-            let warnings = [job.warnings(self.oversubscribes()), failed].concat();
+            let mut warnings = [job.warnings(self.oversubscribes()), failed].concat();
+            if let Some(present) = self.app.state().job(key).filter(|own| own.same_specification(&job)) {
+                warnings.push(format!(
+                    "The present version {} is the same as version {}.",
+                    present.version, job.version
+                ));
+            }
             let command = Command::RegisterJob {
                 job: Box::new(job),
                 eval: Box::new(eval),
@@ -70,19 +75,7 @@ impl Jobs<'_> {
         };
         let mut version = request.job_version;
         if request.previous_release {
-            let versions = state.job_versions(key);
-            // A version from before feature level 5 does not store it.
-            let has_failed = |job: &Job| {
-                job.has_failed
-                    || !job.only_counts && state.open_deployment(job).is_some_and(|own| !own.status.active())
-            };
-            let is_bad = |job: &Job| {
-                let alike = || versions.iter().filter(|own| own.same_release(job));
-                alike().any(|own| has_failed(own)) && !alike().any(|own| own.stable)
-            };
-            let Some(release) =
-                versions.iter().find(|job| !job.stop && !job.same_release(current) && !is_bad(job))
-            else {
+            let Some(release) = state.previous_release(current) else {
                 return refuse(format!(
                     "job \"{}\" has no earlier release in its history that has not failed",
                     key.id()
@@ -120,15 +113,11 @@ impl Jobs<'_> {
         let mut job = Job { version_tag: None, rollout_id: RolloutId::NIL, ..(**job).clone() };
         if request.previous_release {
             job.take_counts_of(current);
-            // A lower count is not in force before its promotion.
-            let kept = state.open_deployment(current).filter(|own| own.keeps_surplus());
+            let in_force = state.version_in_force(current);
             for group in &mut job.task_groups {
-                let allocs =
-                    state.allocs_of_job(key).filter(|own| kept.is_some() && own.task_group == group.name);
-                let in_force =
-                    allocs.filter(|own| !own.is_canary() && (!own.terminal() || own.awaits_rescheduling()));
-                let names: std::collections::BTreeSet<_> = in_force.map(|own| &own.name).inserted();
-                group.count = group.count.max(names.len() as i64);
+                // A lower count is not in force before its promotion.
+                let earlier = in_force.as_ref().and_then(|own| own.group(&group.name));
+                group.count = group.count.max(earlier.map_or(0, |own| own.count));
                 let Some(scaling) = &group.scaling else { continue };
                 group.count = group.count.min(scaling.max.unwrap_or(i64::MAX)).max(scaling.min.unwrap_or(0));
             }

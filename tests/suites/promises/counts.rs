@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::promises::job_file::{NEVER, NO_RESTART, block, service, update};
+use crate::promises::job_file::{NEVER, NO_RESTART, block, only_on, service, update};
 use crate::promises::seen::{Alloc, Seen};
 use crate::promises::site::Site;
 
@@ -114,4 +114,20 @@ async fn a_revert_passes_over_a_superseded_release_that_crashed_and_keeps_the_co
         .until("web", "the revert", |web| web.deployment(3) == "successful" && web.live().len() == 3)
         .await;
     assert_eq!(ids(seen.live()), before);
+}
+
+#[tokio::test]
+async fn a_revert_passes_over_releases_that_never_ran_and_over_their_counts() {
+    let site = Site::start(1).await;
+    let web = service("web").count(3).with(update("canary = 1, max_parallel = 3"));
+    let before = ids(site.deploy(&web).await.live());
+    let waiting = web.count(1).with_on_job("depends_on \"never\" {}");
+    for never_runs in [web.changed().with(only_on(9)), waiting.changed().changed(), waiting.runs("true")] {
+        site.run(&never_runs).await;
+        site.await_evaluations().await;
+    }
+    site.prints("job revert -detach web", 0, "").await;
+    let seen = site.until("web", "the revert", |web| web.deployment(4) == "successful").await;
+    assert_eq!(ids(seen.live()), before);
+    site.prints("job revert -detach web 0", 0, "The present version 4 is the same as version 0").await;
 }
