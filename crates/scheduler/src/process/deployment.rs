@@ -83,7 +83,7 @@ impl PlanBuilder<'_> {
         let groups = job.task_groups.iter().filter_map(|group| {
             let update = group.rolling_update()?;
             let changes = changes.iter().find(|changes| changes.name == group.name)?;
-            let progress = GroupDeployment {
+            let mut progress = GroupDeployment {
                 auto_revert: update.auto_revert,
                 auto_promote: update.auto_promote,
                 progress_deadline_ns: update.progress_deadline_ns,
@@ -92,6 +92,10 @@ impl PlanBuilder<'_> {
                 fails_at_once: !group.reschedule_policy.as_ref().is_some_and(ReschedulePolicy::enabled),
                 ..GroupDeployment::default()
             };
+            // A release waits for its first room without a deadline. A count must not, because it blocks the next one.
+            if job.only_counts && !job.takes_turns() && changes.total > 0 {
+                progress.renew_deadline(self.context.now_ns);
+            }
             Some((group.name.clone(), progress))
         });
         let deployment = Deployment {

@@ -13,7 +13,7 @@ use crate::reconcile::{GroupChanges, PlacementRequest, Urgency};
 use crate::stack::{PlacementHints, Refused, Stack};
 
 /// Limit on placement passes that are repeated because a replacement did not fit.
-const PASSES_MAX: usize = 4;
+const PASSES_MAX: usize = 5;
 
 impl<'a> PlanBuilder<'a> {
     /// Places as much as fits. An allocation frees its resources only if its own replacement is placed; otherwise the
@@ -28,6 +28,10 @@ impl<'a> PlanBuilder<'a> {
             let found_none = self.place_once(job, changes);
             if found_none.is_empty() {
                 break;
+            }
+            if pass == 2 {
+                // These fitted only in the room of those that failed in the first pass, so those may fit after all.
+                self.stuck.clear();
             }
             let all = changes.iter().flat_map(|group| &group.wanted).filter_map(|own| self.replaced(own));
             match pass < PASSES_MAX {
