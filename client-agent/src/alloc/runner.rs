@@ -325,6 +325,13 @@ impl AllocRunner {
             AllocCommand::Signal { task, signal, reply } => {
                 let _ = reply.send(self.tasks.signal(task.as_deref(), signal));
             }
+            // The task could not start again, and the next agent would take the exit that was ordered for its own.
+            AllocCommand::Restart { failure: false, reply, .. } | AllocCommand::RestartAll { reply, .. }
+                if self.has_trouble() =>
+            {
+                let _ = reply
+                    .send(Err(format!("no task can start now: {}", self.context.tasks.node.now().trouble)));
+            }
             AllocCommand::Restart { task: Some(task), why, failure, reply } => {
                 let _ = reply.send(self.tasks.restart(&task, why, failure));
             }

@@ -224,8 +224,14 @@ impl TaskSet {
         if self.all_dead() || ends {
             return Err(NOT_RUNNING.to_owned());
         }
-        let chosen =
-            |role: &&TaskRole| role.hook != Hook::Poststop && (revives || self.is_running(&role.name));
+        // A sidecar that waits for its next attempt has to start before the others too.
+        let comes_first = |role: &TaskRole| {
+            let waits = |state: &TaskState| state.state == TaskRunState::Pending && state.started_at_ns != 0;
+            role.hook == Hook::Prestart && role.sidecar && self.states.get(&role.name).is_some_and(waits)
+        };
+        let chosen = |role: &&TaskRole| {
+            role.hook != Hook::Poststop && (revives || self.is_running(&role.name) || comes_first(role))
+        };
         let tasks: Vec<String> = self.roles.iter().filter(chosen).map(|role| role.name.clone()).collect();
         if let [only] = tasks.as_slice()
             && self.is_running(only)

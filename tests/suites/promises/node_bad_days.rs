@@ -60,6 +60,8 @@ async fn a_node_stops_and_reports_on_a_full_disk_and_goes_on_after_it() {
     site.prints(&format!("node status {}", node["ID"].as_str().unwrap()), 0, "is full").await;
     assert!(site.cluster.get(1, "/v1/agent/health").await.unwrap_err().to_string().contains("is full"));
     site.prints("alloc exec -i=false -job first echo inside", 0, "inside").await;
+    let first = site.see("first").await.allocs[0].id.clone();
+    site.prints(&format!("alloc restart {first}"), 1, "no task can start now").await;
     site.write("crash", "");
     site.until("crash", "the report", |seen| seen.count("failed") == 1).await;
     site.prints("job stop -detach first", 0, "").await;
@@ -71,6 +73,7 @@ async fn a_node_stops_and_reports_on_a_full_disk_and_goes_on_after_it() {
     site.prints("job stop -detach second", 0, "").await;
     site.until("second", "a stop by the next agent", |seen| seen.count("complete") == 1).await;
     assert!(site.evaluated("later").await.allocs.is_empty());
+    site.prints("job explain later", 0, "a disk that takes writes").await;
 
     fs::remove_file(dir.join("filler")).unwrap();
     site.until("later", "its start", |seen| seen.live().len() == 1).await;

@@ -211,3 +211,25 @@ async fn a_second_stop_can_skip_the_delay_that_the_first_has_begun() {
     site.prints("job stop -detach -no-shutdown-delay web", 0, "").await;
     site.until("web", "its end", |web| web.count("complete") == 1).await;
 }
+
+#[tokio::test]
+async fn a_restart_starts_a_sidecar_that_has_crashed_before_the_main_task() {
+    let site = Site::start(1).await;
+    let (log, crash) = (site.file("log"), site.file("crash"));
+    let script = format!("echo sidecar >>{log}; until rm {crash}; do sleep 0.1; done 2>/dev/null; exit 1");
+    let sidecar = format!(
+        "task \"sidecar\" {{\ndriver = \"raw_exec\"\n{}{}config {{\ncommand = \"/bin/sh\"\nargs = [\"-c\", {}]\n}}\n}}",
+        block("lifecycle", r#"hook = "prestart", sidecar = true"#),
+        block("logs", "max_files = 1, max_file_size = 1"),
+        json!(script),
+    );
+    let patient = block("restart", r#"delay = "10m", interval = "1h", attempts = 2"#);
+    site.run(&service("web").with(patient).with(sidecar)).await;
+    let id = site.until("web", "its start", |seen| seen.live().len() == 1).await.allocs[0].id.clone();
+    let states = async || site.get(&format!("/v1/allocation/{id}")).await["TaskStates"].take();
+    eventually("the main task", || async { states().await["t"]["State"] == "running" }).await;
+    site.write("crash", "");
+    eventually("the crash", || async { states().await["sidecar"]["Restarts"] == 1 }).await;
+    site.prints(&format!("alloc restart {id}"), 0, "").await;
+    eventually("the sidecar", || async { site.words("log").len() == 2 }).await;
+}

@@ -37,8 +37,14 @@ impl<'a> Funnel<'a> {
         let all = state.nodes().len();
         let mut funnel = Funnel { state, classes: classes.collect(), left: all as u64, rules: Vec::new() };
         let others = all - funnel.feasible().count();
-        let examples = state.nodes().filter(|node| !node.ready()).take(others.min(EXAMPLES_MAX));
-        funnel.step("ready and eligible", others as u64, examples.map(|node| node.id).collect());
+        let unready = state.nodes().filter(|node| !node.ready()).take(others);
+        let (troubled, rest): (Vec<&Node>, _) =
+            unready.map(|node| &**node).partition(|node| !node.trouble.is_empty() && !node.is_unreachable());
+        let ids = |nodes: &[&Node]| nodes.iter().map(|node| node.id).collect();
+        funnel.step("ready and eligible", (others - troubled.len()) as u64, ids(&rest));
+        if !troubled.is_empty() {
+            funnel.step("a disk that takes writes", troubled.len() as u64, ids(&troubled));
+        }
         funnel
     }
 
