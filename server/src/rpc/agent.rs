@@ -129,7 +129,7 @@ async fn run_session(
     }
     tracing::info!(node = %agent.node_id, "agent session opened");
     if let Some(restored_index) = owed {
-        Box::pin(inventory::receive(&app, &agent, restored_index, &mut messages)).await?;
+        Box::pin(inventory::receive(&app, &agent, restored_index, &mut messages, &to_agent)).await?;
     }
     let pushing = push_desired(&app, &agent, &session_guard, &to_agent);
     let subscriptions = Subscriptions::default();

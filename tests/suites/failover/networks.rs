@@ -144,6 +144,26 @@ async fn a_node_leaves_a_leader_that_is_cut_off_and_a_followed_log_goes_on() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_is_not_marked_down_while_its_inventory_is_on_its_way() {
+    let mut site = Site::prepare(Times::USUAL).await;
+    let leader = site.form().await;
+    let node = site.cluster.add_client("").unwrap();
+    site.links.assign(site.cluster.pid(node).unwrap(), End::Clients);
+    let mut large = job::raw_exec("large", "service", 1, "/bin/sleep", &["600"]);
+    let template = serde_json::json!({ "EmbeddedTmpl": "x".repeat(1_600_000), "DestPath": "local/x" });
+    large["Job"]["TaskGroups"][0]["Tasks"][0]["Templates"] = Value::from([template]);
+    site.cluster.put(leader, "/v1/jobs", &large).await.unwrap();
+    site.until(leader, "/v1/job/large/allocations", |allocs| allocs[0]["ClientStatus"] == "running").await;
+
+    let (client, url) = (site.cluster.client(), site.cluster.address(leader) + "/v1/operator/snapshot");
+    let backup = client.get(&url).send().await.unwrap().bytes().await.unwrap();
+    site.links.slow(between(&[End::Clients], &[0, 1, 2]), 1);
+    client.put(&url).body(backup).send().await.unwrap().error_for_status().unwrap();
+    site.until(leader, "/v1/operator/snapshot/status", |status| status["AwaitedNodes"][0].is_null()).await;
+    assert_eq!(site.cluster.nodes_marked_down(), 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_that_is_catching_up_passes_reads_to_the_leader() {
     let mut site = Site::prepare(Times::USUAL).await;
     let leader = site.form().await;

@@ -1,13 +1,16 @@
 //! The beginning of a session after a restore, in which the agent says what its node has.
 
+use std::time::Duration;
+
 use model::codec::decode;
 use model::takeover::Inventory;
 use proto::v1::agent_message::Body as FromAgent;
-use proto::v1::{AgentMessage, Hello};
+use proto::v1::{AgentMessage, Hello, ServerMessage};
+use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
+use transport::Lane;
 
 use super::admit::Agent;
-use super::messages::{next, without_reading};
 use crate::rpc::peer::malformed;
 use app::App;
 
@@ -30,17 +33,39 @@ pub(super) async fn owed(app: &App, agent: &Agent, hello: &Hello) -> Result<Opti
 }
 
 /// Returns when this server's state has all parts. After a failure, the agent's next session begins again.
+///
+/// The agent's heartbeats and pings wait behind a large part. So meanwhile the node counts as heard while its connection
+/// lives, and gets empty messages to show that this server does.
 pub(super) async fn receive(
     app: &App,
     agent: &Agent,
     restored_index: u64,
     messages: &mut Streaming<AgentMessage>,
+    to_agent: &mpsc::Sender<ServerMessage>,
 ) -> Result<(), Status> {
-    while let Some(message) = next(app, agent, messages).await? {
+    let mut parts = Box::pin(take_parts(app, agent, restored_index, messages));
+    let pause = Lane::Session.interval().min(Duration::from_millis(app.options.heartbeats.ttl_ms) / 3);
+    loop {
+        app.sessions.heard(agent.node_id);
+        match tokio::time::timeout(pause, &mut parts).await {
+            Ok(result) => return result,
+            // A full queue has enough to send.
+            Err(_) => drop(to_agent.try_send(ServerMessage::default())),
+        }
+    }
+}
+
+async fn take_parts(
+    app: &App,
+    agent: &Agent,
+    restored_index: u64,
+    messages: &mut Streaming<AgentMessage>,
+) -> Result<(), Status> {
+    while let Some(message) = messages.message().await? {
         let Some(FromAgent::Inventory(part)) = message.body else { continue };
         let part: Inventory = decode(&part).map_err(malformed("inventory"))?;
         let is_last = part.is_last;
-        without_reading(app, agent, Box::pin(take(app, agent, restored_index, part))).await?;
+        take(app, agent, restored_index, part).await?;
         if is_last {
             return Ok(());
         }

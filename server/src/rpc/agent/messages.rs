@@ -46,7 +46,7 @@ pub(super) async fn serve(
 }
 
 /// The agent's next message, which is also a sign of life.
-pub(super) async fn next(
+async fn next(
     app: &App,
     agent: &Agent,
     messages: &mut Streaming<AgentMessage>,
@@ -58,11 +58,7 @@ pub(super) async fn next(
 }
 
 /// Waits for `work`. The time in which this server does not read is not the node's silence.
-pub(super) async fn without_reading<T>(
-    app: &App,
-    agent: &Agent,
-    mut work: impl Future<Output = T> + Unpin,
-) -> T {
+async fn without_reading<T>(app: &App, agent: &Agent, mut work: impl Future<Output = T> + Unpin) -> T {
     loop {
         match tokio::time::timeout(Duration::from_millis(app.options.heartbeats.ttl_ms) / 3, &mut work).await
         {
