@@ -170,11 +170,12 @@ fn compare(input: &ReconcileInput<'_>, keeps_surplus: bool) -> Vec<GroupChanges>
         }
     }
     // What is left belongs to groups that the job does not have (any more).
+    let why = if input.job.is_some() { Leaving::NotNeeded } else { Leaving::JobStopped };
     for (name, allocs) in existing {
         let mut group = GroupChanges::new(name);
         for alloc in allocs {
             if group.follow_node(input, alloc) != Presence::Gone {
-                group.stop_needless(input, alloc, Leaving::NotNeeded);
+                group.stop_needless(input, alloc, why);
             }
         }
         group.updates.stop = group.stops.len() as u64;

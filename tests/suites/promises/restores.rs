@@ -4,6 +4,7 @@ use serde_json::json;
 use tests::eventually::eventually;
 
 use super::job_file::{block, of_type, service, update};
+use super::seen::text;
 use super::site::Site;
 
 #[tokio::test]
@@ -93,6 +94,22 @@ async fn promotions_dispatches_and_stops_since_the_backup_are_not_undone() {
     site.stop("db").await;
     site.prints("job start db", 0, "").await;
     assert_eq!(site.get("/v1/job/db").await["TaskGroups"][0]["Tasks"][0]["Env"]["RELEASE"], "1");
+}
+
+#[tokio::test]
+async fn batch_work_goes_on_although_one_of_its_allocations_was_not_needed() {
+    let mut site = Site::start(2).await;
+    site.run(
+        &of_type("sysbatch", "scan").with_on_job("datacenters = [\"dc1\"]").with_on_job("parameterized {}\n"),
+    )
+    .await;
+    let child = text(&site.put("/v1/job/scan/dispatch", json!({})).await["DispatchedJobID"]);
+    site.until(&child, "its start", |seen| seen.live().len() == 2).await;
+    site.prints("operator snapshot save -no-key backup", 0, "").await;
+    site.cluster.restart_with(2, "datacenter = \"dc2\"").await.unwrap();
+    site.until(&child, "the end of one", |seen| seen.count("complete") == 1).await;
+    site.prints("operator snapshot restore -no-key backup", 0, "").await;
+    assert_eq!(site.evaluated(&child).await.live().len(), 1);
 }
 
 #[tokio::test]

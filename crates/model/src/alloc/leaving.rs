@@ -19,8 +19,10 @@ pub enum Leaving {
     Update,
     /// It has failed and is replaced.
     Rescheduled,
-    /// The job no longer asks for it.
+    /// The job goes on, but no longer asks for it.
     NotNeeded,
+    /// An operator has stopped the whole job.
+    JobStopped,
     /// Its name had two allocations when a node returned, and the other one stays.
     Reconnected,
     /// Its node is down.
@@ -41,11 +43,18 @@ impl Leaving {
             },
             Leaving::Update => "alloc is being updated due to job update",
             Leaving::Rescheduled => "alloc was rescheduled because it failed",
-            Leaving::NotNeeded | Leaving::Finished => "alloc not needed due to job update",
+            Leaving::NotNeeded | Leaving::JobStopped | Leaving::Finished => {
+                "alloc not needed due to job update"
+            }
             Leaving::Reconnected => "alloc not needed due to disconnected client reconnect",
             Leaving::Lost => "alloc is lost since its node is down",
             Leaving::Preempted => "Preempted by alloc ID",
         }
+    }
+
+    /// True if no other allocation is to take its place.
+    pub fn leaves_no_gap(self) -> bool {
+        matches!(self, Leaving::NotNeeded | Leaving::JobStopped | Leaving::Reconnected)
     }
 
     /// What `alloc stop` means for a job of this kind.

@@ -70,7 +70,7 @@ impl<'a> Slot<'a> {
             self.finished = true;
         } else if alloc.awaits_rescheduling() {
             self.failed.push(alloc);
-        } else if !matches!(alloc.leaving(), Some(Leaving::NotNeeded | Leaving::Reconnected)) {
+        } else if !alloc.leaving().is_some_and(Leaving::leaves_no_gap) {
             // One that is lost in this evaluation comes before all that had ended.
             let recency = |own: &Allocation| (!own.terminal(), own.alloc_modify_index, own.create_index);
             self.vacated = self.vacated.into_iter().chain([alloc]).max_by_key(|own| recency(own));

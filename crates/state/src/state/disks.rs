@@ -37,7 +37,7 @@ impl State {
             let counts = self.job_summary(&last.job_key()).and_then(|own| own.groups.get(&*last.task_group));
             last.has_lasting_disk()
                 && last.next_allocation.is_nil()
-                && last.leaving() != Some(Leaving::NotNeeded)
+                && !last.leaving().is_some_and(Leaving::leaves_no_gap)
                 && (self.needs_alloc(last) || counts.is_some_and(|own| own.queued > 0))
         };
         self.disk_heir(alloc).is_some() || self.disk_line(alloc).last().is_some_and(lacks_successor)

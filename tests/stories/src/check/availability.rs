@@ -129,6 +129,10 @@ impl Checker {
             let Some(migrate) = job.group(&alloc.task_group).and_then(|group| group.migrate.as_ref()) else {
                 continue;
             };
+            // Its name has a second allocation, which serves on.
+            if self.restores.came_too_late(state, alloc) {
+                continue;
+            }
             chosen.insert(place(alloc));
             let earlier = self
                 .availability

@@ -82,8 +82,12 @@ impl Checker {
                     .any(|own| !own.previous_allocation.is_nil() && super::verdict(own) != Some(true));
             // A surge waits for room, and for a healthy replacement.
             let surges = allocs_of(state, job.key()).any(|own| own.surges() && is_wanted(own));
-            // The group is larger than its count until the promotion, and the drain waits for room for all of it.
-            let lacks_surplus = is_blocked(state, job)
+            // The group is larger than its count until the promotion, and the drain waits for all of it.
+            let has_failed = |own: &Allocation| {
+                (own.desired_status, own.client_status) == (DesiredStatus::Run, ClientStatus::Failed)
+            };
+            let lacks_surplus = (is_blocked(state, job)
+                || allocs_of(state, job.key()).any(|own| has_failed(own)))
                 && self
                     .deployments_of(job)
                     .any(|own| own.task_groups.values().any(|own| own.desired_canaries > 0 && !own.promoted));

@@ -139,8 +139,9 @@ impl Checker {
                 self.broken(PROMISE, "finished work runs again", at.0);
             }
         }
-        let stops =
-            plan.stops.iter().filter(|stop| matches!(stop.why, Some(Leaving::Update | Leaving::NotNeeded)));
+        let stops = plan.stops.iter().filter(|stop| {
+            matches!(stop.why, Some(Leaving::Update | Leaving::NotNeeded | Leaving::JobStopped))
+        });
         for alloc in stops
             .filter_map(|stop| state.alloc(stop.alloc_id))
             .filter(|own| is_wanted(own) && !own.is_moving())
@@ -150,10 +151,9 @@ impl Checker {
                 .any(|own| own.id != alloc.id && place(own) == place(alloc) && is_wanted(own));
             // The operator may have begun to return to the backup's release before the restore.
             let since = alloc.job.job_modify_index + 1..state.restored_index();
-            let was_given_up = self.allocs.values().any(|own| {
-                own.job_id == job.id
-                    && since.contains(&own.job.job_modify_index)
-                    && own.job.task_groups[0].tasks == job.task_groups[0].tasks
+            let known = self.allocs.values().map(|own| own.job.clone()).chain(state.job_versions(&plan.job));
+            let was_given_up = known.filter(|own| own.id == job.id).any(|own| {
+                since.contains(&own.job_modify_index) && own.task_groups[0].tasks == job.task_groups[0].tasks
             });
             if self.restores.precious.contains(&alloc.id) && !has_double && !was_given_up {
                 self.broken(PROMISE, "a newer version with data is replaced unasked", describe(alloc));

@@ -31,7 +31,10 @@ impl<'a> GroupReconciler<'a> {
                 let planted = injected_faults::is_active(Bug::VacancyForgotten)
                     && alloc.terminal()
                     && !self.rollout.gate.advances();
-                (Some(alloc), (!planted).then(|| self.successor(index, alloc)))
+                let mut wanted = self.successor(index, alloc);
+                // Only the version that is kept after a restore is known to read the data that this one has left.
+                wanted.older_version = self.job.kept_version().or(wanted.older_version);
+                (Some(alloc), (!planted).then_some(wanted))
             }
             Occupant::Empty => {
                 let first = PlacementRequest { index, ..PlacementRequest::default() };
@@ -185,8 +188,8 @@ impl<'a> GroupReconciler<'a> {
         }
     }
 
-    /// The allocation's version, if that is an older one. After a restore, only the kept one is known to read its data.
+    /// The allocation's version, if that is an older one.
     fn version_of(&self, alloc: &Allocation) -> Option<u64> {
-        self.job.kept_version().or((!alloc.is_of(self.job)).then_some(alloc.job_version))
+        (!alloc.is_of(self.job)).then_some(alloc.job_version)
     }
 }

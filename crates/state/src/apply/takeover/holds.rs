@@ -18,9 +18,8 @@ impl Tx<'_> {
             (!hold.groups.is_empty()).then_some(hold)
         });
         // An operator has cancelled this work, so it must not begin again.
-        job.stop |= (job.kind == JobType::Batch || !job.parent_id.is_empty())
-            && found.alloc.leaving() == Some(Leaving::NotNeeded)
-            && !found.alloc.went_wrong();
+        job.stop |= matches!(job.kind, JobType::Batch | JobType::Sysbatch)
+            && found.alloc.leaving() == Some(Leaving::JobStopped);
         if job.hold != wanted.hold || job.stop != wanted.stop {
             self.put_job(job.clone());
         }
@@ -68,13 +67,16 @@ impl Tx<'_> {
         let is_too_late = || !self.state.awaits_nodes() && self.state.allocs_of_job(&key).any(replaces_it);
         let stays_stopped = wanted.stop && !found.goes_on();
         if version.job_modify_index <= saved.job_modify_index
-            || versions().any(supersedes)
+            || versions().any(supersedes) && !wanted.stop
             || stays_stopped
             || is_decided()
             || is_too_late()
         {
             return;
         }
+        // A backup from the middle of a takeover may want a release that an operator has registered during it.
+        let is_its_own = wanted.job_modify_index <= restored_index && !wanted.same_release(saved);
+        let saved = if is_its_own { wanted } else { saved };
         let kept_version = self.state.needs_decision(version, saved).then_some(version.version);
         if kept_version != wanted.kept_version() {
             let hold = kept_version.map(|_| Box::new(Hold { kept_version, ..Hold::default() }));
