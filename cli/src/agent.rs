@@ -96,6 +96,10 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     let running = match running {
         Ok(running) => running,
         Err(error) => {
+            // Otherwise the log is the console, which gets the error anyway.
+            if !config.log_file.is_empty() {
+                tracing::error!(%error, "cannot start");
+            }
             trace.shutdown().await;
             return Err(error);
         }

@@ -25,6 +25,11 @@ fn a_port_in_use_is_named_with_its_purpose() {
     // The agent created no files.
     let left: Vec<_> = std::fs::read_dir(dir.path()).unwrap().collect();
     assert_eq!(left.len(), 1, "{left:?}");
+
+    let (file, log) = (dir.path().join("a.hcl"), dir.path().join("a.log"));
+    std::fs::write(&file, format!("log_file = {log:?}\nports {{ http = {port} }}")).unwrap();
+    Done(drover(dir.path()).args(["agent", "-dev", "-config"]).arg(&file).output().unwrap()).failed(1);
+    assert!(std::fs::read_to_string(log).unwrap().contains("cannot listen on"));
 }
 
 #[test]

@@ -58,6 +58,9 @@ fn an_option_after_the_job_is_refused_before_anything_happens() {
         agent.run(&["job", "stop", "web", "-purge"]).failed(1),
         "Options come before the arguments: put \"-purge\" before \"web\"\n"
     );
+    for words in [&["web", "-namespce=dev"][..], &["web", "--dry-run"], &["-yes", ""]] {
+        agent.run(&[&["job", "stop"], words].concat()).failed(1);
+    }
     assert_eq!(agent.get("/v1/job/web")["Stop"], false);
 }
 

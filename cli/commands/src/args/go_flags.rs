@@ -96,12 +96,13 @@ fn passes_words_on(found: &Found<'_>) -> bool {
     found.path.last().is_some_and(|name| PASS_WORDS_ON.contains(name))
 }
 
-/// Refuses one of the command's flags after an argument. Go takes it for another argument, so that `job stop web -purge`
-/// would stop the job without purging it.
+/// Refuses one of the command's flags after an argument, also a misspelt one. Go takes it for another argument, so that
+/// `job stop web -purge` would stop the job without purging it.
 pub(super) fn check_order(found: &Found<'_>, line: &Line) -> Result<(), Refusal> {
     let is_flag = |word: &&String| {
         let name = word.trim_start_matches('-').split('=').next().unwrap_or_default();
-        word.starts_with('-') && table::find(found.command.flags, name).is_some()
+        let is_misspelt = || name.len() > 3 && suggest::flag(found.command, name).is_some();
+        word.starts_with('-') && (table::find(found.command.flags, name).is_some() || is_misspelt())
     };
     match own_words(found, Some(line)).find(is_flag) {
         Some(late) => Err(Refusal::error(format!(

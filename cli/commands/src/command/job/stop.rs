@@ -42,6 +42,13 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &JobStop, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
+    if args.jobs.iter().any(String::is_empty) {
+        return Err(Failure::new("The name of a job is empty, and every job begins with that."));
+    }
+    // Such a word is more likely an option that the user relies on, so no job is stopped without it.
+    for word in args.jobs.iter().filter(|word| word.starts_with('-')) {
+        find::job(&client, word).await?;
+    }
     let mut worst = 0;
     for prefix in &args.jobs {
         // A failure for one job does not prevent stopping the others.
