@@ -59,7 +59,7 @@ def closed_port(net):
 
 
 def silent_after_a_hiccup(net):
-    """A node's link pauses once, which makes the node more patient. Then only its way to its own server falls silent."""
+    """A node's link pauses once, which makes it more patient. Then only its way to its own server falls silent."""
     leader = net.build(nodes=1, wired="n").form(first="follower")
     own, node = net.others(leader)[0], net.nodes[0]
     node.wire(0, 0, 1, 1)
