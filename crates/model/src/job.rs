@@ -256,6 +256,9 @@ impl Job {
         let release = |job: &Job| {
             let mut job = Job { stop: false, nomad_token_id: String::new(), ..job.specification() };
             job.task_groups.iter_mut().for_each(|group| group.count = 0);
+            if let Some(block) = &mut job.multiregion {
+                block.regions.iter_mut().for_each(|region| region.count = None);
+            }
             // A stop turns the scaling policies off.
             job.scaling_policies_mut().for_each(|policy| (policy.enabled, policy.modify_index) = (None, 0));
             job

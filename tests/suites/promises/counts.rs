@@ -131,3 +131,17 @@ async fn a_revert_passes_over_releases_that_never_ran_and_over_their_counts() {
     assert_eq!(ids(seen.live()), before);
     site.prints("job revert -detach web 0", 0, "The present version 4 is the same as version 0").await;
 }
+
+#[tokio::test]
+async fn a_revert_to_a_count_that_never_fitted_is_filled_later() {
+    let mut site = Site::start(1).await;
+    let rules = r#"auto_revert = true, max_parallel = 3, healthy_deadline = "4s", progress_deadline = "5s""#;
+    let web = service("web").with(update(rules)).with(block("constraint", "distinct_hosts = true"));
+    let web = web.with(NO_RESTART).with(NEVER);
+    site.deploy(&web).await;
+    scale(&site, "web", 2).await;
+    site.run(&web.count(2).runs("exit 1")).await;
+    site.until("web", "the revert's deadline", |web| web.deployment(3) == "failed").await;
+    site.add_node("").await;
+    site.until("web", "the second", |web| web.live_of(3).len() == 2).await;
+}

@@ -37,6 +37,14 @@ impl Tx<'_> {
         let current = self.state.job(&deployment.job_key()).is_some_and(|job| deployment.is_of(job));
         let revert = revert && (current || !self.has_rule(Rule::RevertSparesNewerVersions));
         let (target, rollback) = if revert { self.revert_target(deployment) } else { (None, None) };
+        // A revert to a stable release with a count that never fitted is no more than that count.
+        let counted = self
+            .state
+            .job(&deployment.job_key())
+            .filter(|_| matches!(rollback, Some(Rollback::SameRelease(_))));
+        if let Some(job) = counted.filter(|job| !job.only_counts) {
+            self.put_version(Job { only_counts: true, ..(**job).clone() });
+        }
         let description = rollback.map_or_else(|| reason.to_owned(), |rollback| rollback.describe(reason));
         let status = DeploymentStatus::Failed;
         self.change_deployment_status(&DeploymentStatusUpdate { id: deployment.id, status, description });
