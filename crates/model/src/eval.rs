@@ -121,6 +121,11 @@ pub struct Evaluation {
 }
 
 impl Evaluation {
+    /// For the evaluation that an allocation names: false if it has only updated that allocation in place.
+    pub fn has_placed(&self, alloc: &crate::Allocation) -> bool {
+        self.create_index <= alloc.create_index
+    }
+
     pub fn job_key(&self) -> JobKey {
         JobKey::new(&self.namespace, &self.job_id)
     }

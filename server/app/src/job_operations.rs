@@ -44,7 +44,9 @@ impl Jobs<'_> {
             let submission =
                 self.app.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
             let mut warnings = [job.warnings(self.oversubscribes()), failed].concat();
-            if let Some(present) = self.app.state().job(key).filter(|own| own.same_specification(&job)) {
+            let runs_already =
+                |own: &&std::sync::Arc<Job>| own.hold.is_none() && own.same_specification(&job);
+            if let Some(present) = self.app.state().job(key).filter(runs_already) {
                 warnings.push(format!(
                     "The present version {} is the same as version {}.",
                     present.version, job.version

@@ -111,3 +111,16 @@ async fn logs_warn_of_a_task_that_fails_validation_and_of_a_lost_node() {
     site.suspend(1);
     logs(&site, 0, &["WARN", "Node heartbeat missed", "client1"]).await;
 }
+
+#[tokio::test]
+async fn explain_tells_of_an_allocation_that_has_stayed_and_of_a_stand_in_that_will_come() {
+    let site = Site::watchful(1).await;
+    let later = block("reschedule", r#"delay = "1h", delay_function = "constant", unlimited = true"#);
+    let web = service("web").with(update("")).with(block("disconnect", r#"lost_after = "9h""#)).with(later);
+    site.deploy(&web).await;
+    site.deploy(&web.count(2)).await;
+    let explained = site.get("/v1/job/web/explain").await.to_string();
+    assert_eq!(explained.matches("stayed there through an update in place").count(), 1, "{explained}");
+    site.silence(1).await;
+    failure(&site, "web", "The allocation will be replaced.").await;
+}

@@ -51,7 +51,9 @@ impl NextAttempt {
         let later = follow_up.map(|eval| NextAttempt::Reschedule(eval.wait_until_ns));
         match alloc.client_status {
             ClientStatus::Unknown if forbids_replacing(alloc) => NextAttempt::Never(NoAttempt::ReplacingOff),
-            ClientStatus::Unknown => later.unwrap_or(NextAttempt::AwaitsNode),
+            ClientStatus::Unknown => {
+                later.or_else(|| stand_in(state, job, alloc)).unwrap_or(NextAttempt::AwaitsNode)
+            }
             ClientStatus::Lost if runs_everywhere(job) => NextAttempt::AwaitsNode,
             ClientStatus::Lost => later.unwrap_or(NextAttempt::Due),
             ClientStatus::Failed => {
@@ -99,6 +101,19 @@ impl NextAttempt {
 
 fn forbids_replacing(alloc: &Allocation) -> bool {
     alloc.group().is_some_and(|group| !group.replaces_unreachable()) && !alloc.stopped_by_operator()
+}
+
+/// When an unknown allocation gets another beside it, if it does.
+fn stand_in(state: &State, job: &Job, alloc: &Allocation) -> Option<NextAttempt> {
+    let group =
+        alloc.group().filter(|own| own.stop_on_client_after_ns().is_none() && !runs_everywhere(job))?;
+    let since_ns = alloc.unknown_since_ns()?;
+    let lacks_room = state.job_summary(&job.key())?.groups.get(&group.name).is_some_and(|own| own.queued > 0);
+    match reschedule::decide(alloc, since_ns, since_ns) {
+        RescheduleTime::Never => None,
+        RescheduleTime::At(at_ns, _) if !lacks_room => Some(NextAttempt::Reschedule(at_ns)),
+        _ => Some(NextAttempt::Due),
+    }
 }
 
 /// What keeps a failed allocation from being replaced.

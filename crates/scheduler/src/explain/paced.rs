@@ -98,11 +98,15 @@ fn arrival(state: &State, job: &Job) -> Option<Notice> {
 fn round(state: &State, job: &Job, group: &TaskGroup) -> Option<Notice> {
     let (round, name) = (state.round(job, group), &group.name);
     let waiting = counted(round.waiting.len(), "allocation");
-    if let Some(alloc) = round
-        .stopped_by
-        .iter()
-        .find(|alloc| alloc.terminal() || alloc.restart().judged == 0 || !alloc.restart().has_turn())
-    {
+    // One that a drain or an operator has replaced during a good turn only takes that turn again.
+    let follows_trouble = |alloc: &Allocation| {
+        state.alloc(alloc.previous_allocation).is_none_or(|own| own.restart().suspect || own.went_wrong())
+    };
+    if let Some(alloc) = round.stopped_by.iter().find(|alloc| {
+        alloc.terminal()
+            || !alloc.restart().has_turn()
+            || alloc.restart().judged == 0 && follows_trouble(alloc)
+    }) {
         let why = match alloc.restart().judged {
             _ if alloc.awaits_rescheduling() => "has failed",
             _ if alloc.terminal() => "has ended after a restart that went wrong",

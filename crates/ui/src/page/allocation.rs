@@ -86,7 +86,11 @@ fn actions(cx: &Context, alloc: &Allocation, task: Option<&str>) -> Markup {
 }
 
 pub(crate) fn overview(cx: &Context, alloc: &Allocation, task: Option<&str>) -> Markup {
-    let placed = cx.state.eval(alloc.eval_id).and_then(|eval| eval.placed_metrics.get(&alloc.task_group));
+    let placed = cx
+        .state
+        .eval(alloc.eval_id)
+        .filter(|eval| eval.has_placed(alloc))
+        .and_then(|eval| eval.placed_metrics.get(&alloc.task_group));
     let ports = alloc
         .resources
         .ports

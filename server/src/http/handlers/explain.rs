@@ -79,10 +79,15 @@ fn score(score: &NodeScore) -> Score {
 /// Explains an allocation's placement. Details need its evaluation, which may have been collected.
 fn placement(state: &State, alloc: &Allocation) -> Placement {
     let eval = state.eval(alloc.eval_id);
-    let seen = eval.and_then(|eval| eval.placed_metrics.get(&alloc.task_group));
+    let seen = eval
+        .filter(|eval| eval.has_placed(alloc))
+        .and_then(|eval| eval.placed_metrics.get(&alloc.task_group));
     let node = alloc.node_id.text();
     let found = seen.and_then(|metric| metric.scores.iter().find(|score| score.node_id == node));
     let why = match (eval, seen, found) {
+        (Some(eval), ..) if !eval.has_placed(alloc) => {
+            "it has stayed there through an update in place".to_owned()
+        }
         (None, ..) => "the evaluation that placed it is no longer kept".to_owned(),
         (Some(_), None, _) => "the evaluation that placed it kept no scores".to_owned(),
         (Some(_), Some(metric), Some(score)) => {

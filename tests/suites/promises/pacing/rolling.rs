@@ -49,6 +49,22 @@ async fn allocations_restart_one_at_a_time_also_through_a_restart_of_their_agent
 }
 
 #[tokio::test]
+async fn a_round_goes_on_when_an_allocation_is_replaced_during_a_good_turn() {
+    let site = Site::start(1).await;
+    set(&site, "old").await;
+    let web = reader(&site, "exec sleep 3600");
+    site.deploy(&web.with(update(""))).await;
+    let slow = update(r#"min_healthy_time = "4s""#);
+    let seen = site.deploy(&web.with(slow)).await;
+    set(&site, "new").await;
+    site.await_words("starts", 2).await;
+    site.stop_alloc(seen.live()[0]).await;
+    site.await_words("starts", 3).await;
+    let (_, said) = site.command("job explain web").await;
+    assert!(!said.contains("has stopped"), "{said}");
+}
+
+#[tokio::test]
 async fn a_crash_stops_the_round_until_the_value_is_mended() {
     let site = Site::start(1).await;
     set(&site, "old").await;
