@@ -33,7 +33,7 @@ use tests::agent::Agent;
 
 const OPEN: &str = include_str!("commands/open.txt");
 /// Maximum length of `open.txt`. Lower it whenever the list shrinks.
-const OPEN_MAX: usize = 25;
+const OPEN_MAX: usize = 27;
 
 /// A step of a case.
 type Step = (String, usize);

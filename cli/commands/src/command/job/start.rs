@@ -47,14 +47,7 @@ async fn run(args: &JobStart, console: Console) -> Result<u8, Failure> {
         client.put::<_, Value>("/v1/jobs", &[], &json!({ "Job": job })).await.map_err(|e| failed(&e))?;
     let has_policy =
         job["TaskGroups"].as_array().into_iter().flatten().any(|group| group["Scaling"].is_object());
-    // Nomad says this of every job without a source, and scripts may compare the output.
-    let lacks_source = async || {
-        client
-            .get::<Value>(&format!("{path}/submission"), &[("version", &job["Version"].to_string())])
-            .await
-            .is_err()
-    };
-    if !is_scaled && (has_policy || lacks_source().await) {
+    if has_policy && !is_scaled {
         console.error(
             "All scaling policies for this job were disabled when it was stopped, resubmit it to enable them again.",
         );
