@@ -82,13 +82,10 @@ impl Deployment {
         (self.job_create_index, self.job_version) == (job.create_index, job.version)
     }
 
-    /// True if it has failed, or was cancelled while a group had an unhealthy allocation, or no healthy one.
-    pub fn went_wrong(&self) -> bool {
-        let is_unproven = |group: &GroupDeployment| {
-            group.unhealthy_allocs > 0 || group.desired_total > 0 && group.healthy_allocs == 0
-        };
-        self.status == DeploymentStatus::Failed
-            || self.status == DeploymentStatus::Cancelled && self.task_groups.values().any(is_unproven)
+    /// True if each group that it deploys has a healthy allocation, and none has an unhealthy one.
+    pub fn shows_that_it_works(&self) -> bool {
+        let mut deployed = self.task_groups.values().filter(|group| group.desired_total > 0).peekable();
+        deployed.peek().is_some() && deployed.all(|group| group.healthy_allocs > 0) && !self.has_unhealthy()
     }
 
     /// True if one of its allocations has crashed or was found unhealthy.

@@ -204,8 +204,8 @@ pub struct Job {
     pub version: u64,
     /// True if this version only changes the counts of a release that is rolled out, and so is no release.
     pub only_counts: bool,
-    /// True if a deployment of this version [went wrong](crate::Deployment::went_wrong).
-    pub has_failed: bool,
+    /// True if this release [has worked](crate::Deployment::shows_that_it_works), although it may not be `stable`.
+    pub has_worked: bool,
     /// When it was registered, ns since 1970.
     pub submit_time_ns: i64,
     /// Index of the first registration. It identifies the job's incarnation: a job that is purged and registered again
@@ -288,7 +288,7 @@ impl Job {
             stable: false,
             version: 0,
             only_counts: false,
-            has_failed: false,
+            has_worked: false,
             submit_time_ns: 0,
             create_index: 0,
             modify_index: 0,

@@ -64,8 +64,8 @@ pub enum Rule {
     CountsAreNoReleases,
     /// A new version has no tag, and has a source only if that describes it. Before, it took over both.
     VersionsBorrowNothing,
-    /// A version stores that its deployment has failed. Before, only the deployment did.
-    VersionsRememberFailures,
+    /// A release stores that it has worked. Before, only a version whose own deployment succeeded did.
+    ReleasesRememberSuccess,
     /// A version stores how it came about, and a revert waits for no other job. Before, only an automatic one did not.
     VersionsKnowTheirOrigin,
     /// A node can say that it has trouble, that it begins ineligible, or that it wants a drain before its agent ends.
@@ -106,7 +106,7 @@ impl Rule {
             LeavingIsStored
             | CountsAreNoReleases
             | VersionsBorrowNothing
-            | VersionsRememberFailures
+            | ReleasesRememberSuccess
             | VersionsKnowTheirOrigin
             | RestoresTakeOver
             | NodesLimitTheirWork

@@ -79,7 +79,7 @@ impl Jobs<'_> {
         if request.previous_release {
             let Some(release) = state.previous_release(current) else {
                 return refuse(format!(
-                    "job \"{}\" has no earlier release in its history that has not failed",
+                    "job \"{}\" has no earlier release in its history that has been healthy",
                     key.id()
                 ));
             };

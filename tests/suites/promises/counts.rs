@@ -145,3 +145,18 @@ async fn a_revert_to_a_count_that_never_fitted_is_filled_later() {
     site.add_node("").await;
     site.until("web", "the second", |web| web.live_of(3).len() == 2).await;
 }
+
+#[tokio::test]
+async fn a_revert_finds_a_release_that_only_a_count_made_stable_and_passes_over_one_without_allocations() {
+    let site = Site::start(1).await;
+    let web = service("web").count(0).with(update("max_parallel = 3"));
+    site.run(&web).await;
+    site.deploy(&web.count(1)).await;
+    site.run(&web.changed()).await;
+    site.deploy(&web.changed().changed().count(1)).await;
+    for count in [2, 1, 2, 1, 2, 1, 2] {
+        site.deploy(&web.changed().changed().count(count)).await;
+    }
+    site.prints("job revert -detach web", 0, "").await;
+    assert_eq!(site.get("/v1/job/web").await["TaskGroups"][0]["Tasks"][0]["Env"]["RELEASE"], "0");
+}

@@ -70,7 +70,7 @@ async fn derived_versions_have_the_right_source_and_no_tag() {
     site.prints("job run -detach bad.hcl", 0, "").await;
     site.until("web", "the revert", |web| web.deployment(2) == "successful").await;
     site.prints("job inspect -hcl web", 0, "sleep 3600").await;
-    site.prints("job revert -detach web", 1, "no earlier release in its history that has not failed").await;
+    site.prints("job revert -detach web", 1, "no earlier release in its history that has been healthy").await;
     site.prints("job tag apply -name back web", 0, "").await;
     site.stop("web").await;
     site.prints("job inspect -hcl web", 0, "sleep 3600").await;

@@ -112,7 +112,7 @@ impl Job {
             parent_id: self.id.clone(),
             version: 0,
             only_counts: false,
-            has_failed: false,
+            has_worked: false,
             origin: None,
             version_tag: None,
             multiregion: None,

@@ -113,9 +113,7 @@ impl Tx<'_> {
         let mut deployment = (**deployment).clone();
         deployment.status = update.status;
         deployment.status_description.clone_from(&update.description);
-        if deployment.went_wrong() {
-            self.mark_failed(&deployment);
-        }
+        self.note_what_has_worked(&deployment);
         self.put_deployment(deployment);
     }
 

@@ -126,7 +126,7 @@ impl Tx<'_> {
             let mut job = Job {
                 version: job.version + 1,
                 stable: false,
-                has_failed: false,
+                has_worked: false,
                 only_counts: self.may_be_scaled(&job),
                 version_tag: None,
                 rollout_id: RolloutId::NIL,

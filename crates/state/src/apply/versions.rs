@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::id::JobKey;
 use model::job::{JobSubmission, Origin, VersionTag};
-use model::{Deployment, Job};
+use model::{Deployment, DeploymentStatus, Job};
 
 use super::Tx;
 use crate::Rule;
@@ -33,21 +33,26 @@ impl Tx<'_> {
         self.has_rule(Rule::CountsAreNoReleases) && (job.only_counts || !is_deployed || !displaces())
     }
 
-    /// Stores in a version that its deployment went wrong, because a collection removes the deployment.
-    pub(super) fn mark_failed(&mut self, deployment: &Deployment) {
-        let job = self.state.job_version(
-            &deployment.job_key(),
-            deployment.job_create_index,
-            deployment.job_version,
-        );
-        // A purged job has no history, and its version must not take the place of a new job's with the same number.
-        let is_in_history = |job: &&Arc<Job>| {
-            self.state.job(&job.key()).is_some_and(|now| now.create_index == job.create_index)
+    /// Stores what a deployment's end shows in the version that began its release, because a collection removes the
+    /// deployment, and later counts remove the versions in between.
+    pub(super) fn note_what_has_worked(&mut self, deployment: &Deployment) {
+        let has_worked = match deployment.status {
+            DeploymentStatus::Successful => true,
+            DeploymentStatus::Cancelled => deployment.shows_that_it_works(),
+            DeploymentStatus::Failed => {
+                deployment.shows_that_it_works() && self.state.only_lacked_room(deployment)
+            }
+            _ => false,
         };
-        let job = job.filter(|_| !self.state.only_lacked_room(deployment));
-        if let Some(job) = job.filter(is_in_history).filter(|_| self.has_rule(Rule::VersionsRememberFailures))
-        {
-            self.put_version(Job { has_failed: true, ..(**job).clone() });
+        if !has_worked || !self.has_rule(Rule::ReleasesRememberSuccess) {
+            return;
+        }
+        let versions = self.state.job_versions(&deployment.job_key());
+        let mut up_to_it = versions.iter().skip_while(|job| !deployment.is_of(job));
+        let Some(release) = up_to_it.find(|job| !job.only_counts && !job.stop) else { return };
+        let becomes_stable = deployment.is_of(release) && deployment.status == DeploymentStatus::Successful;
+        if !(becomes_stable || release.stable || release.has_worked) {
+            self.put_version(Job { has_worked: true, ..(**release).clone() });
         }
     }
 

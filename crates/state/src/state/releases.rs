@@ -2,24 +2,21 @@
 
 use std::sync::Arc;
 
-use model::{Job, TaskGroup};
+use model::{Job, JobType, TaskGroup};
 
 use super::State;
 
 impl State {
-    /// The newest version of another release than `current`'s, unless that release has failed or has never run.
+    /// The newest version of another release than `current`'s that has worked. Without deployments, which alone could
+    /// show that, every release counts that did not wait for another job.
     pub fn previous_release(&self, current: &Job) -> Option<Arc<Job>> {
-        let versions = self.job_versions(&current.key());
-        // A version from before feature level 5 does not store it.
-        let has_failed = |job: &Job| {
-            job.has_failed
-                || !job.only_counts && self.open_deployment(job).is_some_and(|own| !own.status.active())
-        };
         let has_worked = |job: &Job| {
-            let alike = || versions.iter().filter(|own| own.same_release(job));
-            alike().any(|own| own.stable) || job.hold.is_none() && !alike().any(|own| has_failed(own))
+            let is_judged = matches!(job.kind, JobType::Service | JobType::System)
+                && job.task_groups.iter().any(|group| group.rolling_update().is_some());
+            job.stable || job.has_worked || !is_judged && job.hold.is_none()
         };
-        versions.iter().find(|job| !job.stop && !job.same_release(current) && has_worked(job)).cloned()
+        let versions = self.job_versions(&current.key());
+        versions.into_iter().find(|job| !job.stop && has_worked(job) && !job.same_release(current))
     }
 
     /// The newest version that may have taken allocations away. Later ones never got their promotion or their turn.

@@ -128,7 +128,7 @@ impl Tx<'_> {
             stable: false,
             origin: Some(Origin::of(Cause::Restore)),
             only_counts: false,
-            has_failed: false,
+            has_worked: false,
             version_tag: None,
             ..wanted.clone()
         });
