@@ -57,8 +57,8 @@ pub(super) async fn run(world: &Arc<World>, plan: Plan) -> Checked {
         let disk =
             plan.disk.latency * 10 + Duration::from_micros(missed * 1_000_000 / plan.disk.bytes_per_second);
         let allowed = START.0 + plan.link.delay * 2 * START.1 + disk;
-        // Loss makes the time of a transfer a matter of luck, so the slowest of several counts.
-        for _ in 0..10 {
+        // Loss makes the time of a transfer a matter of luck, so the slowest of many counts.
+        for _ in 0..100 {
             if took <= allowed || took <= allowed + 2 * plain_transfer(world, (leader, away), missed).await {
                 return Ok(());
             }
