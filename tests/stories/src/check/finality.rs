@@ -108,7 +108,12 @@ impl Checker {
                     own.job_create_index == job.create_index && own.job_version < job.version
                 };
                 let previous = self.allocs.get(&alloc.previous_allocation);
-                job.kind == JobType::Service && is_of(job, alloc) && previous.is_some_and(|own| older(own))
+                // A count that has failed still fills its gaps, and its program is that of a release which works.
+                let fills = job.only_counts && has(DeploymentStatus::Failed);
+                job.kind == JobType::Service
+                    && !fills
+                    && is_of(job, alloc)
+                    && previous.is_some_and(|own| older(own))
             }
         };
         if replaces {

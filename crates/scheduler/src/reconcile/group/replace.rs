@@ -126,7 +126,7 @@ impl<'a> GroupReconciler<'a> {
 
     fn reschedule(&mut self, index: u64, alloc: &Allocation) -> Option<PlacementRequest> {
         // A new version does not wait for the policy of the one that failed, and takes nothing healthy away here.
-        if !alloc.is_of(self.job) && self.rollout.gate.advances() {
+        if !alloc.is_of(self.job) && self.rollout.gate.fills() {
             return Some(self.update(index, alloc));
         }
         if alloc.stopped_by_operator() && !self.is_interrupted(alloc) {
@@ -172,14 +172,14 @@ impl<'a> GroupReconciler<'a> {
         PlacementRequest { instead_of, urgency: Urgency::Update, ..self.successor(index, alloc) }
     }
 
-    /// Unless the rollout advances, a successor has the version of its predecessor.
+    /// Unless the version may fill a gap, a successor has the version of its predecessor.
     fn successor(&self, index: u64, alloc: &Allocation) -> PlacementRequest {
         let failed_on = alloc.reschedule_events.iter().map(|event| event.previous_node);
         let failed = alloc.client_status == ClientStatus::Failed;
         PlacementRequest {
             index,
             previous: alloc.id,
-            older_version: self.version_of(alloc).filter(|_| !self.rollout.gate.advances()),
+            older_version: self.version_of(alloc).filter(|_| !self.rollout.gate.fills()),
             avoid: failed.then_some(alloc.node_id).into_iter().chain(failed_on).collect(),
             prefer: (self.group.ephemeral_disk.sticky || self.group.ephemeral_disk.migrate)
                 .then_some(alloc.node_id),
