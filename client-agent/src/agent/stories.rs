@@ -18,6 +18,8 @@ use caps::{CapSet, Capability};
 
 /// The seeds that run unless others are chosen.
 const SEEDS: (u64, u64) = (0, 400);
+/// Seeds that have shown a rare fault. They always run.
+const MENDED: [u64; 2] = [20_003_496, 20_007_785];
 
 #[test]
 fn a_node_keeps_its_promises() {
@@ -29,7 +31,7 @@ fn a_node_keeps_its_promises() {
     });
     let (mut seeds_by_rule, mut processes) = (BTreeMap::<&str, Vec<u64>>::new(), 0);
     let mut shortest = BTreeMap::<&str, String>::new();
-    for seed in first..first + count {
+    for seed in (first..first + count).chain(MENDED) {
         let story = invent::story(seed);
         let history = tell::tell(&story, seed);
         processes += history.processes.len() as u64;

@@ -42,6 +42,8 @@ use crate::task::runner::{Control, Report, TaskRunner};
 const QUEUE_MAX: usize = 64;
 /// Longest sleep between two steps.
 const SLEEP_MAX: Duration = Duration::from_secs(3600);
+/// How long a restart waits for the drivers to find their tasks. A stop waits behind it.
+const RECOVERY_LIMIT: Duration = Duration::from_secs(5);
 
 /// What is known about an allocation when its runner begins.
 #[derive(Default)]
@@ -325,21 +327,16 @@ impl AllocRunner {
             AllocCommand::Signal { task, signal, reply } => {
                 let _ = reply.send(self.tasks.signal(task.as_deref(), signal));
             }
-            // The task could not start again, and the next agent would take the exit that was ordered for its own.
-            AllocCommand::Restart { failure: false, reply, .. } | AllocCommand::RestartAll { reply, .. }
-                if self.has_trouble() =>
-            {
-                let _ = reply
-                    .send(Err(format!("no task can start now: {}", self.context.tasks.node.now().trouble)));
-            }
-            AllocCommand::Restart { task: Some(task), why, failure, reply } => {
-                let _ = reply.send(self.tasks.restart(&task, why, failure));
-            }
-            AllocCommand::Restart { task: None, why, failure, reply } => {
-                let _ = reply.send(self.tasks.restart_group(&why, failure, false, self.ends()));
+            AllocCommand::Restart { task, why, failure, reply } => {
+                let _ = reply.send(self.before_restart(failure).await.and_then(|()| match task {
+                    Some(task) => self.tasks.restart(&task, why, failure),
+                    None => self.tasks.restart_group(&why, failure, false, self.ends()),
+                }));
             }
             AllocCommand::RestartAll { why, reply } => {
-                let _ = reply.send(self.tasks.restart_group(&why, false, true, self.ends()));
+                let ready = self.before_restart(false).await;
+                let _ =
+                    reply.send(ready.and_then(|()| self.tasks.restart_group(&why, false, true, self.ends())));
             }
             AllocCommand::Note(event) => self.tasks.broadcast(&Control::Note(event)),
             AllocCommand::Collect(reply) => {
@@ -352,6 +349,19 @@ impl AllocRunner {
         }
         if confirms {
             self.record.confirm();
+        }
+    }
+
+    /// Waits until a new agent knows which tasks run, because a restart chooses by that. Refuses an operator's restart
+    /// on a full disk: no task could start again, and the next agent would take the ordered exit for the task's own.
+    async fn before_restart(&mut self, failure: bool) -> Result<(), String> {
+        let recovered = async { while !self.tasks.are_recovered() && self.tasks.receive_reports().await {} };
+        if tokio::time::timeout(RECOVERY_LIMIT, recovered).await.is_err() {
+            return Err("the agent does not know yet which tasks run".to_owned());
+        }
+        match &self.context.tasks.node.now().trouble {
+            trouble if trouble.is_empty() || failure => Ok(()),
+            trouble => Err(format!("no task can start now: {trouble}")),
         }
     }
 
