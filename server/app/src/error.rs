@@ -61,6 +61,14 @@ impl ApiError {
         }
     }
 
+    /// For an answer without headers, such as the close frame of a WebSocket: the text names the missing right.
+    pub fn without_headers(self) -> Self {
+        match &self {
+            ApiError::Lacks(right) => ApiError::Forbidden(format!("{}: this needs {right}", self.text())),
+            _ => self,
+        }
+    }
+
     pub fn into_response(self) -> Response {
         let (status, text) = match self {
             ApiError::BadRequest(text) => (StatusCode::BAD_REQUEST, text),

@@ -158,7 +158,7 @@ impl Server for PeerService {
         let first = self.admit(first.ok_or_else(|| Status::invalid_argument("no request"))?, peer)?;
         let stream = match forwarded::open_exec_stream(&self.app, &first, peer.ip).await {
             Ok(stream) => stream,
-            Err(error) => return Ok(Response::new(refusal(error))),
+            Err(error) => return Ok(Response::new(refusal(error.without_headers()))),
         };
         let ExecStream { status, input, output } = stream;
         runtime::task::spawn(async move {

@@ -75,11 +75,8 @@ where
     let stream = match begin(request).await {
         Ok(stream) => stream,
         Err(error) => {
-            let reason = match &error {
-                // A close frame has no header that could name the right.
-                ApiError::Lacks(right) => format!("{}: this needs {right}", error.text()),
-                _ => error.text(),
-            };
+            let error = error.without_headers();
+            let reason = error.text();
             return close(socket, code(error.into_response().status.as_u16()), &reason).await;
         }
     };
