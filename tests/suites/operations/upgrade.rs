@@ -147,7 +147,7 @@ async fn older_servers_stay_out(cluster: &mut Cluster, previous: &Path) {
     cluster.stop(2).await.unwrap();
     cluster.set_program(2, previous);
     cluster.spawn(2).unwrap();
-    logged(cluster, 2, &format!("cannot be used: format {} is unknown", FeatureLevel::KNOWN.0 + 1)).await;
+    logged(cluster, 2, &format!("cannot be used: it needs feature level {}", FeatureLevel::KNOWN.0)).await;
     upgrade(cluster, 2).await;
     lead(cluster, 2).await;
 }
