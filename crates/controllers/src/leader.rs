@@ -166,7 +166,7 @@ impl Leader {
         let is_open = !state.scheduler_configuration().pause_eval_broker && self.workers.busy < workers;
         let take =
             |eval: &Evaluation| take(eval) && (!state.awaits_nodes() || state.may_schedule(&eval.job_key()));
-        is_open.then(|| self.workers.assign(take, now)).flatten()
+        is_open.then(|| self.workers.assign(state, take, now)).flatten()
     }
 
     /// Takes an assignment back. Each has to come back once.

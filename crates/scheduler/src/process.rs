@@ -189,15 +189,16 @@ impl<'a> PlanBuilder<'a> {
         let limited = self.eval.failed_tg_allocs.values().any(|metric| !metric.quota_exhausted.is_empty());
         let quota = limited.then(|| self.state.quota_of(&self.eval.namespace)).flatten();
         self.eval.quota_limit_reached = quota.map(|quota| quota.name.clone()).unwrap_or_default();
-        let was_blocked = self.eval.triggered_by == Trigger::QueuedAllocs;
-        if failed && was_blocked {
+        let blocks_again = self.eval.triggered_by == Trigger::QueuedAllocs
+            && self.eval.priority == self.eval.priority_in_force(self.job);
+        if failed && blocks_again {
             // Still no capacity: block the same evaluation again, with updated metrics.
             self.eval.status = EvalStatus::Blocked;
             (self.eval.class_eligibility, self.eval.escaped_computed_class) = self.class_eligibility();
         } else {
             self.eval.status = EvalStatus::Complete;
         }
-        let blocked = (failed && !was_blocked).then(|| self.blocked_eval());
+        let blocked = (failed && !blocks_again).then(|| self.blocked_eval());
         if let Some(blocked) = &blocked {
             self.eval.blocked_eval = blocked.id;
         }

@@ -62,6 +62,8 @@ pub enum Rule {
     LeavingIsStored,
     /// A version that only changes counts is marked, is not reverted, and pushes no release out of the history.
     CountsAreNoReleases,
+    /// The evaluation that follows a revert has the job's priority. Before, it had that of the failed deployment.
+    PrioritiesEndWithTheirVersion,
     /// A new version has no tag, and has a source only if that describes it. Before, it took over both.
     VersionsBorrowNothing,
     /// A release stores that it has worked. Before, only a version whose own deployment succeeded did.
@@ -105,6 +107,7 @@ impl Rule {
             | LastCountStaysInEvents => FeatureLevel::PACING,
             LeavingIsStored
             | CountsAreNoReleases
+            | PrioritiesEndWithTheirVersion
             | VersionsBorrowNothing
             | ReleasesRememberSuccess
             | VersionsKnowTheirOrigin

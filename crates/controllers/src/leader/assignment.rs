@@ -108,18 +108,18 @@ impl Assignment {
                 EvalStatus::Blocked => has_missed_room(state, rival),
                 status => status == EvalStatus::Pending,
             };
-            // The evaluation of a job whose priority has been lowered since may wait behind one that yields to this.
-            let is_demoted = state.job(&key).is_some_and(|job| {
-                job.job_modify_index > rival.create_index && job.priority <= self.eval().priority
-            });
             let places = |decision: Decision| !decision.plan.placements.is_empty();
             waits
                 && is_due
-                && !is_demoted
+                && priority(state, rival) > priority(state, self.eval())
                 && key != self.eval().job_key()
                 && schedule(state, rival, context).is_ok_and(places)
         })
     }
+}
+
+pub(super) fn priority(state: &State, eval: &Evaluation) -> i64 {
+    eval.priority_in_force(state.job(&eval.job_key()).map(|job| &**job))
 }
 
 /// The error is the message of a panic. The scheduler only reads, so it leaves nothing half done.

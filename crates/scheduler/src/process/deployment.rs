@@ -108,7 +108,7 @@ impl PlanBuilder<'_> {
             job_create_index: job.create_index,
             task_groups: groups.collect(),
             status: DeploymentStatus::Running,
-            eval_priority: self.eval.priority,
+            eval_priority: self.eval.priority_in_force(self.job),
             ..Deployment::default()
         };
         Deployment { status_description: deployment.opening_description().to_owned(), ..deployment }

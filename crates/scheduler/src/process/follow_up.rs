@@ -34,7 +34,7 @@ impl PlanBuilder<'_> {
     fn successor(&self) -> Evaluation {
         Evaluation {
             namespace: self.eval.namespace.clone(),
-            priority: self.eval.priority,
+            priority: self.eval.priority_in_force(self.job),
             kind: self.eval.kind.clone(),
             job_id: self.eval.job_id.clone(),
             job_modify_index: self.eval.job_modify_index,

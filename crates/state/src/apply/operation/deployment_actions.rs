@@ -178,10 +178,12 @@ impl Tx<'_> {
 
     pub(in crate::apply) fn evaluate_deployment(&mut self, deployment: &Deployment, id: EvalId) {
         let Some(job) = self.state.job(&deployment.job_key()).cloned() else { return };
+        let has_own_priority = deployment.eval_priority > 0
+            && (deployment.is_of(&job) || !self.has_rule(Rule::PrioritiesEndWithTheirVersion));
         let eval = Evaluation {
             id,
             namespace: job.namespace.clone(),
-            priority: if deployment.eval_priority > 0 { deployment.eval_priority } else { job.priority },
+            priority: if has_own_priority { deployment.eval_priority } else { job.priority },
             kind: JobType::clone(&job.kind),
             triggered_by: Trigger::DeploymentWatcher,
             job_id: job.id.clone(),
