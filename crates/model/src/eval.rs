@@ -128,7 +128,8 @@ impl Evaluation {
 
     /// The priority with which it competes for room. Its own holds only for the version for which it was made.
     pub fn priority_in_force(&self, job: Option<&crate::Job>) -> i64 {
-        job.filter(|job| job.job_modify_index > self.job_modify_index).map_or(self.priority, |job| job.priority)
+        job.filter(|job| job.job_modify_index > self.job_modify_index)
+            .map_or(self.priority, |job| job.priority)
     }
 
     pub fn job_key(&self) -> JobKey {

@@ -204,6 +204,9 @@ pub struct Job {
     pub version: u64,
     /// True if this version only changes the counts of a release that is rolled out, and so is no release.
     pub only_counts: bool,
+    /// True if this version only scales, stops or starts the release of the version before it. The version that began a
+    /// release stands for it in the history.
+    pub continues_release: bool,
     /// True if this release [has worked](crate::Deployment::shows_that_it_works), although it may not be `stable`.
     pub has_worked: bool,
     /// When it was registered, ns since 1970.
@@ -288,6 +291,7 @@ impl Job {
             stable: false,
             version: 0,
             only_counts: false,
+            continues_release: false,
             has_worked: false,
             submit_time_ns: 0,
             create_index: 0,

@@ -173,9 +173,9 @@ impl State {
         let stored = self.job(key).into_iter().flat_map(|job| self.jobs.versions_of(key, job.create_index));
         let (tracked, mut releases, mut has_stable) = (self.tracked_versions(), 0, false);
         stored.collect::<Vec<_>>().into_iter().rev().enumerate().map(move |(at, job)| {
-            releases += usize::from(!job.only_counts);
+            releases += usize::from(!job.continues_release);
             let is_newest_stable = job.stable && !std::mem::replace(&mut has_stable, true);
-            let is_tracked = at < tracked || !job.only_counts && releases <= tracked;
+            let is_tracked = at < tracked || !job.continues_release && releases <= tracked;
             (job, is_tracked || is_newest_stable || job.version_tag.is_some())
         })
     }

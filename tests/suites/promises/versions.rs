@@ -30,6 +30,20 @@ async fn counts_push_no_release_out_and_a_revert_goes_back_one_release_with_the_
 }
 
 #[tokio::test]
+async fn stops_and_starts_push_no_release_out() {
+    let site = Site::start(0).await;
+    let web = service("web").with(update("max_parallel = 0"));
+    site.run(&web).await;
+    site.run(&web.changed()).await;
+    for _ in 0..4 {
+        site.stop("web").await;
+        site.prints("job start -detach web", 0, "").await;
+    }
+    let kept: Vec<_> = versions(&site, "web").await.iter().map(|job| job["Version"].clone()).collect();
+    assert_eq!(kept, [9, 8, 7, 6, 5, 4, 1, 0]);
+}
+
+#[tokio::test]
 async fn a_revert_keeps_the_count_within_the_limits_of_the_earlier_release() {
     let site = Site::start(0).await;
     let web = service("web").with(update("max_parallel = 0"));

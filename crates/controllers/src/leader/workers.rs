@@ -49,7 +49,12 @@ impl Workers {
         }
     }
 
-    pub(super) fn assign(&mut self, state: &State, take: impl Fn(&Evaluation) -> bool, now: Now) -> Option<Assignment> {
+    pub(super) fn assign(
+        &mut self,
+        state: &State,
+        take: impl Fn(&Evaluation) -> bool,
+        now: Now,
+    ) -> Option<Assignment> {
         let (delivery, conflicts) = if self.loser_plans || !self.losers.is_empty() {
             let loser = self.losers.pop_front_if(|_| self.busy == 0)?;
             (loser.delivery, loser.conflicts + 1)
@@ -60,8 +65,7 @@ impl Workers {
         let may_yield = self.yields.get(&delivery.eval.id).is_none_or(|times| *times < YIELDS_MAX)
             && !injected_faults::is_active(Bug::PriorityIgnored);
         let own = super::assignment::priority(state, &delivery.eval);
-        let higher =
-            self.open.iter().take_while(|(priority, _)| may_yield && priority.0 > own);
+        let higher = self.open.iter().take_while(|(priority, _)| may_yield && priority.0 > own);
         let rivals = higher.take(RIVALS_MAX).map(|(_, id)| *id).collect();
         Some(Assignment { delivery, tenure: self.tenure, follow_up_ns: self.follow_up_ns, conflicts, rivals })
     }

@@ -112,6 +112,7 @@ impl Tx<'_> {
             status_description: String::new(),
             stable: false,
             only_counts: false,
+            continues_release: false,
             has_worked: false,
             version_tag: self.kept_tag(&job),
             create_index: self.index,
@@ -138,7 +139,8 @@ impl Tx<'_> {
         }
         // The copies of a rollout ask for the same version in all regions.
         job.version = (existing.version + 1).max(if is_rollout { job.version } else { 0 });
-        job.only_counts = self.changes_only_counts(existing, &job);
+        job.continues_release = self.continues_release(existing, &job);
+        job.only_counts = job.continues_release && existing.stop == job.stop && self.may_be_scaled(existing);
         self.put_job(job);
         self.index
     }
@@ -178,6 +180,7 @@ impl Tx<'_> {
                 origin: self.kept_origin(origin),
                 stable: false,
                 only_counts: false,
+                continues_release: running.is_none() && self.can_be_continued(&job),
                 has_worked: false,
                 version_tag: self.kept_tag(&job),
                 rollout_id: RolloutId::NIL,

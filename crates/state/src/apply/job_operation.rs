@@ -128,6 +128,7 @@ impl Tx<'_> {
                 stable: false,
                 has_worked: false,
                 only_counts: self.may_be_scaled(&job),
+                continues_release: self.can_be_continued(&job),
                 version_tag: None,
                 rollout_id: RolloutId::NIL,
                 submit_time_ns: self.now_ns,

@@ -11,13 +11,17 @@ use crate::Rule;
 use crate::row::RowKey;
 
 impl Tx<'_> {
-    /// The value for [`Job::only_counts`] of a registered version.
-    pub(super) fn changes_only_counts(&self, before: &Job, job: &Job) -> bool {
+    /// The value for [`Job::continues_release`] of a registered version.
+    pub(super) fn continues_release(&self, before: &Job, job: &Job) -> bool {
         let mut groups = before.task_groups.iter().zip(&job.task_groups);
-        before.stop == job.stop
-            && groups.any(|(old, new)| old.count != new.count)
+        (before.stop != job.stop || groups.any(|(old, new)| old.count != new.count))
+            && self.can_be_continued(before)
             && job.same_release(before)
-            && self.may_be_scaled(before)
+    }
+
+    /// A stopped version begins no release, because nobody can return to it.
+    pub(super) fn can_be_continued(&self, job: &Job) -> bool {
+        self.has_rule(Rule::CountsAreNoReleases) && (job.continues_release || !job.stop)
     }
 
     /// False for a release that has not yet taken the place of a stable one. A new count then goes on with that release,
@@ -49,7 +53,7 @@ impl Tx<'_> {
         }
         let versions = self.state.job_versions(&deployment.job_key());
         let mut up_to_it = versions.iter().skip_while(|job| !deployment.is_of(job));
-        let Some(release) = up_to_it.find(|job| !job.only_counts && !job.stop) else { return };
+        let Some(release) = up_to_it.find(|job| !job.continues_release) else { return };
         let becomes_stable = deployment.is_of(release) && deployment.status == DeploymentStatus::Successful;
         if !(becomes_stable || release.stable || release.has_worked) {
             self.put_version(Job { has_worked: true, ..(**release).clone() });

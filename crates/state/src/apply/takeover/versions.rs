@@ -128,6 +128,7 @@ impl Tx<'_> {
             stable: false,
             origin: Some(Origin::of(Cause::Restore)),
             only_counts: false,
+            continues_release: false,
             has_worked: false,
             version_tag: None,
             ..wanted.clone()
