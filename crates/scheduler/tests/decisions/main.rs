@@ -7,6 +7,7 @@ mod histories;
 mod limits;
 mod older_versions;
 mod play;
+mod priorities;
 mod quotas;
 mod rebalance;
 mod request;
