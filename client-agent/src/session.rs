@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::codec::encode;
+use proto::desired::Reader;
 use proto::v1;
 use proto::v1::agent_message::Body as AgentBody;
 use proto::v1::server_message::Body as ServerBody;
@@ -184,7 +185,7 @@ impl Session {
         if welcome.wants_inventory && !allocs::send_inventory(&self.allocations, &outgoing).await {
             return "cannot send to the server";
         }
-        let mut status = StatusSender::new(self.pace.status_gather_ms);
+        let (mut status, mut sets) = (StatusSender::new(self.pace.status_gather_ms), Reader::default());
         let requests =
             http::Requests::new(&self.responder, answer::Ways::new(&self.transport, address, &outgoing));
         let (mut questions, mut known) = (self.answers.questions(), BTreeSet::new());
@@ -212,8 +213,8 @@ impl Session {
                         }
                         Some(ServerBody::Welcome(_)) | None => {}
                         Some(ServerBody::Desired(set)) => {
-                            if !allocs::desired(&self.allocations, set, &outgoing).await {
-                                return "the agent ends";
+                            if let Err(why) = allocs::desired(&self.allocations, &mut sets, &set, &outgoing).await {
+                                return why;
                             }
                         }
                         Some(ServerBody::Bodies(bodies)) => {

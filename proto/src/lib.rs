@@ -4,8 +4,10 @@
 //! tables and the wire carry the same bytes. [`v1`] is generated from the `.proto` files, which document it.
 
 pub mod codec;
+pub mod desired;
 pub mod exec_exit;
 pub mod fs_request;
+pub mod parts;
 pub mod peer_connection;
 pub mod roles;
 pub mod status;
@@ -30,6 +32,9 @@ pub const INPUT_WINDOW: usize = 32;
 
 /// Maximum size of a gRPC message in bytes.
 pub const MESSAGE_MAX: usize = 16 << 20;
+
+/// The most queries of templates that one session may have open.
+pub const QUESTIONS_MAX: usize = 100_000;
 
 impl v1::HttpRequestFrame {
     /// What a server signs once it has authorized a request: the session and every field but the signature.

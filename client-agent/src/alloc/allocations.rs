@@ -13,6 +13,7 @@ use futures::FutureExt;
 use model::codec::decode;
 use model::takeover::Inventory;
 use model::{AllocId, AllocUpdate, Allocation, ClientStatus, DesiredStatus, Job, NodeId};
+use proto::desired::Desired;
 use proto::v1;
 use sorting::{Inserted, SliceOrder};
 use tokio::sync::{mpsc, oneshot};
@@ -41,7 +42,7 @@ pub(crate) enum Message {
     /// Asks for the parts of the inventory.
     Inventory(oneshot::Sender<Vec<Inventory>>),
     /// A complete set.
-    Desired(v1::DesiredSet, Session),
+    Desired(Desired, Session),
     /// Bodies and jobs that were asked for.
     Bodies(v1::Bodies, Session),
     /// Shut down, killing the tasks if `kill` is set.
@@ -178,29 +179,18 @@ impl Allocations {
         self.context.tasks.inputs.csi.enter_epoch();
     }
 
-    async fn desired(&mut self, set: v1::DesiredSet, session: &Session) {
+    async fn desired(&mut self, set: Desired, session: &Session) {
         if !acceptable(set.index, self.last_index) {
             tracing::debug!(index = set.index, last = self.last_index, "ignoring outdated desired set");
             return;
         }
-        let refs = set.allocs.iter().filter_map(|alloc| {
-            let wanted = DesiredAlloc {
-                alloc_modify_index: alloc.alloc_modify_index,
-                run: alloc.desired_status == DesiredStatus::Run.as_str(),
-                no_shutdown_delay: alloc.no_shutdown_delay,
-            };
-            Some((alloc.id.parse::<AllocId>().ok()?, wanted))
-        });
-        let desired: BTreeMap<AllocId, DesiredAlloc> = refs.inserted();
-        if desired.len() != set.allocs.len() {
-            // Applying the set would stop the allocations whose ids could not be parsed.
-            tracing::error!(index = set.index, "ignoring desired set: invalid allocation id");
-            return;
-        }
         self.last_index = set.index;
         self.context.tasks.store.put_last_index(set.index);
-        self.desired = desired;
-        self.pass_on_volumes(&set.volumes);
+        self.desired = set.allocs;
+        // This comes before any stop, so that a plugin that stops with its users knows of them.
+        let mounts = &self.context.tasks.inputs.csi.mounts;
+        mounts.expect_ends(|id| self.desired.get(&id).is_none_or(|wanted| !wanted.run));
+        mounts.tell(set.volumes);
         self.waiting.retain(|id, _| self.desired.contains_key(id));
         let known = self.entries.iter().filter(|(_, entry)| !entry.forgetting).map(|(id, entry)| {
             (*id, KnownAlloc { alloc_modify_index: entry.alloc_modify_index, stopping: entry.stopping })
@@ -224,17 +214,6 @@ impl Allocations {
             want(session, v1::Want { alloc_ids, jobs: Vec::new() }).await;
         }
         self.sweep();
-    }
-
-    /// Call this before any stop is sent, so that a plugin that stops with its users knows of them.
-    fn pass_on_volumes(&self, encoded: &[u8]) {
-        let mounts = &self.context.tasks.inputs.csi.mounts;
-        mounts.expect_ends(|id| self.desired.get(&id).is_none_or(|wanted| !wanted.run));
-        match if encoded.is_empty() { Ok(Default::default()) } else { decode(encoded) } {
-            Ok(volumes) => mounts.tell(volumes),
-            // The error could quote a secret.
-            Err(_) => tracing::error!("cannot decode the volumes of a desired set"),
-        }
     }
 
     async fn send_command(&mut self, id: AllocId, command: AllocCommand) {
@@ -358,7 +337,7 @@ impl Allocations {
     fn add_job(&mut self, job: Job) {
         let id = JobId::of_job(&job);
         self.context.tasks.store.put_job(&id, &without_mount_flags(&job));
-        // The servers send the job with each new allocation, which would otherwise keep a copy of its own.
+        // A job may come again, and its allocations are to share one copy.
         if self.jobs.get(&id).is_none_or(|known| known.job_modify_index != job.job_modify_index) {
             self.jobs.insert(id, Arc::new(job));
         }

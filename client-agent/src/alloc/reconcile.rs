@@ -6,17 +6,7 @@ use std::collections::BTreeMap;
 
 use model::AllocId;
 use model::injected_faults::{self, Bug};
-
-/// One entry of a desired set.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct DesiredAlloc {
-    /// Changes whenever the servers change the allocation.
-    pub alloc_modify_index: u64,
-    /// False for `stop` and `evict`.
-    pub run: bool,
-    /// Skip `shutdown_delay` when stopping.
-    pub no_shutdown_delay: bool,
-}
+pub use proto::desired::DesiredAlloc;
 
 /// The node's local state of one allocation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

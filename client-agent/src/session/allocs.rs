@@ -1,19 +1,24 @@
 //! Forwards desired sets and allocation bodies to `alloc/allocations.rs`, in order, and sends its inventory.
 
 use model::codec::encode;
+use proto::desired::Reader;
 use proto::v1;
 use tokio::sync::{mpsc, oneshot};
 
 use super::{AgentBody, Outgoing, message, send};
 use crate::alloc::allocations::Message;
 
-/// Returns false if the agent is shutting down.
+/// The error says why the session has to end.
 pub(super) async fn desired(
     allocations: &mpsc::Sender<Message>,
-    set: v1::DesiredSet,
+    reader: &mut Reader,
+    part: &v1::DesiredSet,
     outgoing: &Outgoing,
-) -> bool {
-    allocations.send(Message::Desired(set, outgoing.clone())).await.is_ok()
+) -> Result<(), &'static str> {
+    let read =
+        reader.read(part).inspect_err(|error| tracing::error!(%error, "cannot read the server's message"));
+    let Some(set) = read.map_err(|_| "the server sent an invalid message")? else { return Ok(()) };
+    allocations.send(Message::Desired(set.clone(), outgoing.clone())).await.map_err(|_| "the agent ends")
 }
 
 /// Returns false if the agent is shutting down.

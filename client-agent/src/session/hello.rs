@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use model::Node;
 use model::codec::encode;
-use proto::v1;
 use proto::v1::agent_message::Body as AgentBody;
 use proto::v1::node_agent_client::NodeAgentClient;
 use proto::v1::server_message::Body as ServerBody;
+use proto::{MESSAGE_MAX, v1};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 use tokio_stream::wrappers::ReceiverStream;
@@ -21,8 +21,6 @@ const HELLO_TIMEOUT: Duration = Duration::from_secs(3);
 const HELLO_ROUND_TRIPS: u32 = 8;
 /// Messages that wait for the stream.
 const OUTGOING_MAX: usize = 64;
-/// Longest message, bytes.
-const MESSAGE_MAX: usize = 16 << 20;
 
 /// Why there is no session.
 #[derive(Debug, thiserror::Error)]
@@ -87,6 +85,7 @@ pub(super) async fn greet(
         tokens,
         region: region.to_owned(),
         has_inventory: true,
+        takes_changes: true,
     };
     let first = super::message(AgentBody::Hello(hello));
     outgoing.try_send(first).map_err(|_| HelloError::Confused)?;

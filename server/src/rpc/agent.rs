@@ -2,6 +2,7 @@
 
 mod admit;
 mod answer;
+mod bodies;
 mod desired;
 mod inventory;
 mod messages;

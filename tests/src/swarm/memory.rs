@@ -6,7 +6,7 @@ use model::{
     AllocId, AllocUpdate, Allocation, ClientStatus, DeploymentId, DesiredStatus, Job, JobType, Node, NodeId,
     TaskEvent, TaskRunState, TaskState,
 };
-use proto::v1::DesiredSet;
+use proto::desired::Desired;
 
 use super::observations::{Counters, Observations};
 
@@ -65,32 +65,26 @@ impl Memory {
     }
 
     /// Applies a desired set. Returns the IDs of the allocations to fetch.
-    pub(super) fn desired(
-        &mut self,
-        set: &DesiredSet,
-        observations: &Observations,
-        now_ns: i64,
-    ) -> Vec<String> {
+    pub(super) fn desired(&mut self, set: &Desired, observations: &Observations, now_ns: i64) -> Vec<String> {
         if set.index < self.last_index {
             Counters::count(&observations.counters.old_sets, 1);
             return Vec::new();
         }
         Counters::count(&observations.counters.sets, 1);
         self.last_index = set.index;
-        let wanted: BTreeMap<AllocId, &proto::v1::AllocRef> =
-            set.allocs.iter().filter_map(|alloc| Some((alloc.id.parse().ok()?, alloc))).collect();
+        let wanted = &set.allocs;
         let gone: Vec<_> = self.allocs.keys().filter(|id| !wanted.contains_key(id)).copied().collect();
         for id in gone {
             self.allocs.remove(&id);
             self.outbox.remove(&id);
             observations.runs(id, false);
         }
-        for (id, alloc) in &wanted {
-            if alloc.desired_status != DesiredStatus::Run.as_str() {
+        for (id, alloc) in wanted {
+            if !alloc.run {
                 self.end(*id, observations, now_ns);
             }
         }
-        let news = wanted.into_iter().filter(|(id, alloc)| {
+        let news = wanted.iter().filter(|(id, alloc)| {
             self.allocs.get(id).is_none_or(|known| known.alloc_modify_index < alloc.alloc_modify_index)
         });
         news.map(|(id, _)| id.to_string()).collect()

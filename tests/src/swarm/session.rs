@@ -62,6 +62,7 @@ struct Session<'a> {
     /// The updates in flight and when they are sent again.
     under_way: Option<(u64, Vec<AllocUpdate>, Instant)>,
     batches: u64,
+    sets: proto::desired::Reader,
 }
 
 /// A dedicated connection, or the shared one of the agent's group.
@@ -102,6 +103,7 @@ impl<'a> Session<'a> {
                 secret: memory.secret.clone(),
                 node: encode(&memory.node).into(),
                 cluster_id: memory.cluster_id.clone(),
+                takes_changes: true,
                 ..v1::Hello::default()
             }
         };
@@ -129,6 +131,7 @@ impl<'a> Session<'a> {
             incoming,
             under_way: None,
             batches: 0,
+            sets: Default::default(),
         })
     }
 
@@ -168,8 +171,10 @@ impl<'a> Session<'a> {
     async fn take(&mut self, body: FromServer) -> bool {
         let now_ns = self.shared.clock.now_ns();
         match body {
-            FromServer::Desired(set) => {
-                let wanted = self.memory.lock().desired(&set, &self.shared.observations, now_ns);
+            FromServer::Desired(part) => {
+                let Ok(set) = self.sets.read(&part) else { return false };
+                let Some(set) = set else { return true };
+                let wanted = self.memory.lock().desired(set, &self.shared.observations, now_ns);
                 for ids in wanted.chunks(BATCH_MAX) {
                     let want = v1::Want { alloc_ids: ids.to_vec(), jobs: Vec::new() };
                     if !self.say(FromAgent::Want(want)).await {

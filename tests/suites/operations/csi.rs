@@ -28,6 +28,7 @@ async fn volumes_reach_their_tasks_and_say_why_they_wait() {
     tokio::join!(
         mounts::calls_come_in_order_and_secrets_stay_with_the_plugin(site),
         mounts::readers_and_writers_share_one_staging(site),
+        mounts::a_large_volume_in_many_blocks_keeps_the_session(site),
         mounts::a_writer_follows_or_joins_a_reader(site),
         mounts::a_wait_is_explained_on_the_way_up_and_down(site),
         mounts::a_refusal_fails_the_allocation_and_is_undone(site),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use model::codec::encode;
 use model::{AllocId, AllocUpdate, Allocation, DesiredStatus, Job};
+use proto::desired::{Desired, DesiredAlloc};
 use proto::v1::{self, agent_message::Body};
 use tokio::sync::{mpsc, watch};
 
@@ -61,14 +62,9 @@ impl Servers {
         self.allocs.insert(alloc.id, alloc);
     }
 
-    fn set(&self) -> v1::DesiredSet {
-        let refs = self.allocs.values().map(|alloc| v1::AllocRef {
-            id: alloc.id.to_string(),
-            alloc_modify_index: alloc.alloc_modify_index,
-            desired_status: alloc.desired_status.as_str().to_owned(),
-            no_shutdown_delay: false,
-        });
-        v1::DesiredSet { index: self.index, allocs: refs.collect(), ..Default::default() }
+    fn set(&self) -> Desired {
+        let allocs = self.allocs.values().map(|alloc| (alloc.id, DesiredAlloc::of(alloc))).collect();
+        Desired { index: self.index, allocs, ..Desired::default() }
     }
 
     fn bodies(&self, want: &v1::Want) -> v1::Bodies {

@@ -130,16 +130,7 @@ impl Volume {
 
     /// Its mount options, with each field that the claim sets in their place.
     pub fn options_for(&self, claim: &Claim<'_>) -> MountOptions {
-        let mut options = self.mount_options.clone();
-        if let Some(own) = &claim.request.mount_options {
-            if !own.fs_type.is_empty() {
-                options.fs_type.clone_from(&own.fs_type);
-            }
-            if !own.mount_flags.is_empty() {
-                options.mount_flags.clone_from(&own.mount_flags);
-            }
-        }
-        options
+        self.mount_options.overridden_by(claim.request.mount_options.as_ref())
     }
 
     /// True if a node in this place can reach it.

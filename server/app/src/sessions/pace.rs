@@ -1,6 +1,6 @@
 //! Bounds the work that this server spends on sending nodes their desired sets.
 //!
-//! A set names all of a node's allocations. Sending it for each change would cost the square of their number, and each
+//! A set is read from all of a node's allocations. Doing that for each change would cost the square of their number, and each
 //! change would make its own request, report and commit. While sessions wait their turn here, changes add up.
 
 use std::time::Duration;

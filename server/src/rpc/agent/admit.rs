@@ -18,6 +18,8 @@ pub(super) struct Agent {
     /// The name and pool that the node was admitted with. It cannot change them during the session.
     pub(super) name: String,
     pub(super) node_pool: String,
+    /// False for an agent of 0.2, which needs whole desired sets.
+    pub(super) takes_changes: bool,
 }
 
 pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
@@ -43,7 +45,7 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused
     let (name, node_pool) = (node.name.clone(), node.node_pool.clone());
     let _timing = timers::REGISTER_NODE.start();
     match app.register_node(node).await {
-        Ok(()) => Ok(Agent { node_id, secret_hash, name, node_pool }),
+        Ok(()) => Ok(Agent { node_id, secret_hash, name, node_pool, takes_changes: hello.takes_changes }),
         Err(error) => Err(not_registered(&error)),
     }
 }

@@ -15,7 +15,7 @@ use tonic::{Status, Streaming};
 use tracing::Instrument;
 
 use super::admit::Agent;
-use super::desired::send_bodies;
+use super::bodies::SentJobs;
 use super::send;
 use crate::rpc::peer::malformed;
 use crate::rpc::template_data::Subscriptions;
@@ -95,7 +95,7 @@ impl Handler<'_> {
     }
 
     async fn run(&self, mut queue: Receiver<AgentMessage>) -> Result<(), Status> {
-        let mut signing = None;
+        let (mut signing, mut jobs) = (None, SentJobs::default());
         while let Some(message) = queue.next().await {
             match message.body {
                 // A new cluster has no key yet, and the node's allocations must not wait for one.
@@ -108,17 +108,23 @@ impl Handler<'_> {
                     signing.replace(tokio_util::task::AbortOnDropHandle::new(runtime::task::spawn(answer)));
                 }
                 // Boxed, because thousands of idle sessions would each keep room for it twice.
-                Some(body) => Box::pin(self.handle(body, &message.traceparent)).await?,
+                Some(body) => Box::pin(self.handle(body, &message.traceparent, &mut jobs)).await?,
                 None => {}
             }
         }
         Ok(())
     }
 
-    async fn handle(&self, body: FromAgent, traceparent: &str) -> Result<(), Status> {
+    async fn handle(&self, body: FromAgent, traceparent: &str, jobs: &mut SentJobs) -> Result<(), Status> {
         let Handler { app, agent, to_agent, subscriptions } = *self;
         match body {
-            FromAgent::Want(want) => send_bodies(app, agent, &want, to_agent).await?,
+            FromAgent::Want(want) => {
+                let _timing = timers::SEND_ALLOCS.start();
+                let parts = jobs.answer(&app.state(), agent.node_id, &want);
+                for part in parts {
+                    send(to_agent, ToAgent::Bodies(part)).await?;
+                }
+            }
             FromAgent::Status(batch) => {
                 let span = tracing::info_span!("rpc.alloc_status", node = %agent.node_id.short());
                 runtime::trace::set_parent(&span, traceparent);
@@ -155,11 +161,17 @@ async fn re_register(app: &Arc<App>, agent: &Agent, node: &[u8]) -> Result<(), S
 
 async fn take_status(app: &Arc<App>, agent: &Agent, batch: StatusBatch) -> Result<StatusAck, Status> {
     let _timing = timers::UPDATE_ALLOCS.start();
-    let updates: Result<Vec<AllocUpdate>, _> = batch.updates.iter().map(|update| decode(update)).collect();
-    let updates = updates.map_err(malformed("update"))?;
-    let ack = StatusAck { batch: batch.batch, ..StatusAck::default() };
-    Ok(match app.update_allocs(agent.node_id, &agent.secret_hash, updates).await {
-        Ok(index) => StatusAck { index, ..ack },
-        Err(error) => StatusAck { error: error.to_string(), ..ack },
-    })
+    let mut ack = StatusAck { batch: batch.batch, ..StatusAck::default() };
+    // A batch of an agent of 0.2 can be too large for one command.
+    for part in proto::parts::parts(batch.updates.into_iter(), |update| update.len()) {
+        let updates: Result<Vec<AllocUpdate>, _> = part.iter().map(|update| decode(update)).collect();
+        match app
+            .update_allocs(agent.node_id, &agent.secret_hash, updates.map_err(malformed("update"))?)
+            .await
+        {
+            Ok(index) => ack.index = index,
+            Err(error) => ack.error = error.to_string(),
+        }
+    }
+    Ok(ack)
 }

@@ -2,7 +2,7 @@
 
 use model::csi::Trouble;
 use model::csi::call::Call;
-use model::csi::grant::Verdict;
+use model::csi::grant::{Granted, Verdict};
 use model::takeover::Mounted;
 use model::{AllocId, NodeId};
 
@@ -41,7 +41,7 @@ impl World {
                 // An allocation fails if it runs on an attachment that is being released, or has been replaced.
                 let is_taken_away = storage.mounts.get(&mount).is_some_and(|(attachment, _)| {
                     let own = (claim.key(&alloc.namespace), *attachment);
-                    let is_other = |verdict: &Verdict| matches!(verdict, Verdict::Mount(new) if new.attachment != *attachment);
+                    let is_other = |verdict: &Verdict| matches!(verdict, Verdict::Mount(new) if new.volume.attachment != *attachment);
                     storage.told.get(&node).is_some_and(|told| told.releasing.contains(&own))
                         || grant.is_some_and(|grant| is_other(&grant.verdict))
                 });
@@ -50,7 +50,7 @@ impl World {
                         process.fail(self.now_ns)
                     }
                     _ if process.ended() || storage.mounts.contains_key(&mount) => {}
-                    Some(Verdict::Mount(own))
+                    Some(Verdict::Mount(Granted { volume: own, .. }))
                         if is_attached && !is_stale(own.attachment) && storage.works("mount").is_ok() =>
                     {
                         storage.mounts.insert(mount.clone(), (own.attachment, !claim.request.read_only));

@@ -71,6 +71,24 @@ pub(super) async fn readers_and_writers_share_one_staging(site: &Site) {
     site.released("shared").await;
 }
 
+pub(super) async fn a_large_volume_in_many_blocks_keeps_the_session(site: &Site) {
+    let mode = "multi-node-multi-writer";
+    let mut large = volume("large", "dirs", mode);
+    large["Secrets"] = json!({ "key": "x".repeat(60_000) });
+    site.create(&large).await;
+    let mut job = user_job("large", "large", mode, SIGN);
+    let blocks = &mut group(&mut job)["Volumes"];
+    for name in (1..300).map(|number| format!("block{number}")) {
+        blocks[&name] = blocks["v"].clone();
+        blocks[&name]["Name"] = json!(name);
+    }
+    site.submit(&job).await;
+    site.signed("large", "large", 1).await;
+    site.stop("large").await;
+    site.released("large").await;
+    assert_eq!(site.story("large"), [UP, DOWN].concat());
+}
+
 pub(super) async fn a_writer_follows_or_joins_a_reader(site: &Site) {
     for (name, mode, writer) in
         [("follows", ONE_WRITER, "follows"), ("joins", "multi-node-multi-writer", "joiner")]

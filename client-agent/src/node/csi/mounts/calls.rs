@@ -77,7 +77,7 @@ impl Call {
     ) -> Result<Self, Trouble> {
         let grant = match step {
             Step::Mount(target) | Step::Expand(target, _) => {
-                volume.grant(target).cloned().unwrap_or_default()
+                volume.grant(target).cloned().map(Mount::from).unwrap_or_default()
             }
             _ => Mount::default(),
         };

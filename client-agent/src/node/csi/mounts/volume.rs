@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::AllocId;
 use model::csi::Trouble;
-use model::csi::grant::{Mount, Verdict};
+use model::csi::grant::{Granted, Verdict};
 use sorting::SliceOrder;
 
 use super::record::{Record, Target};
@@ -113,7 +113,7 @@ impl Volume {
             |target: &Target| has_ended(&target.alloc) || (is_obsolete && !record.is_published(*target));
         steps.extend(record.targets().map(|(target, _)| target).filter(must_go).map(Step::Unpublish));
         for target in granted.filter(|_| !is_obsolete) {
-            let larger = self.grant(target).and_then(|grant| grant.expand_to);
+            let larger = self.grant(target).and_then(|grant| grant.volume.expand_to);
             match larger.filter(|bounds| record.expanded_to.is_none_or(|done| done.0 < bounds.0)) {
                 _ if !record.is_published(target) => mounts.push(Step::Mount(target)),
                 Some(bounds) if !steps.iter().any(|step| matches!(step, Step::Expand(..))) => {
@@ -142,9 +142,9 @@ impl Volume {
         self.verdicts.get(&(target.alloc, own.find(|(other, _)| *other == target)?.1.clone()))
     }
 
-    pub(super) fn grant(&self, target: Target) -> Option<&Mount> {
+    pub(super) fn grant(&self, target: Target) -> Option<&Granted> {
         match self.verdict(target)? {
-            Verdict::Mount(grant) if !self.releasing.contains(&grant.attachment) => Some(grant),
+            Verdict::Mount(grant) if !self.releasing.contains(&grant.volume.attachment) => Some(grant),
             _ => None,
         }
     }
@@ -152,7 +152,7 @@ impl Volume {
     /// True if the attachment of the record is being taken away, or is gone.
     fn is_obsolete(&self) -> bool {
         self.record.as_ref().is_some_and(|record| {
-            let is_other = |verdict: &Verdict| matches!(verdict, Verdict::Mount(grant) if grant.attachment != record.attachment);
+            let is_other = |verdict: &Verdict| matches!(verdict, Verdict::Mount(grant) if grant.volume.attachment != record.attachment);
             self.releasing.contains(&record.attachment) || self.verdicts.values().any(is_other)
         })
     }

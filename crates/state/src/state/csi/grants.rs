@@ -1,7 +1,10 @@
 //! Whether each claim may be mounted, and what it waits for.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
 use model::Allocation;
-use model::csi::grant::{Grant, Mount, NodeVolumes, Verdict};
+use model::csi::grant::{Grant, Granted, Mount, NodeVolumes, Verdict};
 use model::csi::{Attachment, Claim, Trouble, VOLUME_DETAIL, Volume, VolumeKey, WAITING_EVENT};
 use model::id::{AllocId, NodeId};
 
@@ -12,19 +15,38 @@ impl State {
     /// What a node's agent is told about its volumes.
     pub fn volumes_for_agent(&self, node: NodeId) -> NodeVolumes {
         let allocs = self.allocs_for_agent(node).take_while(|_| !self.csi.claims.is_empty());
-        let grants = allocs.filter(|alloc| alloc.occupies()).flat_map(|alloc| {
-            alloc.csi_claims().map(|claim| Grant {
-                alloc_id: alloc.id,
-                name: claim.name.to_owned(),
-                volume: claim.key(&alloc.namespace),
-                verdict: self.verdict_on(alloc, &claim),
-            })
-        });
+        let (mut grants, mut mounts, mut options) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
+        for alloc in allocs.filter(|alloc| alloc.occupies()) {
+            let mut uses = BTreeSet::new();
+            for claim in
+                alloc.csi_claims().filter(|own| uses.insert((own.source.clone(), own.request.read_only)))
+            {
+                let verdict = match self.may_mount(alloc, &claim) {
+                    Ok((volume, attachment)) => Verdict::Mount(Granted {
+                        volume: mounts
+                            .entry(volume.key())
+                            .or_insert_with(|| mount(volume, attachment))
+                            .clone(),
+                        read_only: claim.request.read_only,
+                        // The allocations of a group point at one block.
+                        own_options: claim.request.mount_options.as_ref().map(|own| {
+                            options
+                                .entry(std::ptr::from_ref(own))
+                                .or_insert_with(|| Arc::new(own.clone()))
+                                .clone()
+                        }),
+                    }),
+                    Err(trouble) => trouble.map_or(Verdict::Attaching, Verdict::Hindered),
+                };
+                let (name, volume) = (claim.name.to_owned(), claim.key(&alloc.namespace));
+                grants.push(Grant { alloc_id: alloc.id, name, volume, verdict });
+            }
+        }
         let releasing = self.volumes_attached_to(node).filter_map(|key| {
             let attachment = self.attachment(key, node).filter(|attachment| attachment.releasing)?;
             Some((key.clone(), attachment.create_index))
         });
-        NodeVolumes { grants: grants.collect(), releasing: releasing.collect() }
+        NodeVolumes { grants, releasing: releasing.collect() }
     }
 
     /// Why a claim is not mounted or not given back yet, as a sentence: what the servers know, or else what the node
@@ -33,7 +55,7 @@ impl State {
         if !alloc.occupies() {
             return None;
         }
-        if let Verdict::Hindered(trouble) = self.verdict_on(alloc, claim)
+        if let Err(Some(trouble)) = self.may_mount(alloc, claim)
             && !alloc.terminal()
         {
             return Some(trouble.about(&claim.source));
@@ -60,57 +82,59 @@ impl State {
         )
     }
 
-    fn verdict_on(&self, alloc: &Allocation, claim: &Claim<'_>) -> Verdict {
+    /// The error is `None` while the leader attaches the volume and nothing has gone wrong.
+    fn may_mount(
+        &self,
+        alloc: &Allocation,
+        claim: &Claim<'_>,
+    ) -> Result<(&Volume, &Attachment), Option<Trouble>> {
         let (key, node) = (claim.key(&alloc.namespace), alloc.node_id);
         let Some(volume) = self.csi_volume(&key) else {
-            return Verdict::Hindered(Trouble::new("waiting for the volume", "it is not registered"));
+            return Err(Some(Trouble::new("waiting for the volume", "it is not registered")));
         };
         if let Some(older) = self.older_claim_against(alloc, claim) {
             let why = format!("allocation {} still has it", older.short());
-            return Verdict::Hindered(Trouble::new("waiting for its turn", why));
+            return Err(Some(Trouble::new("waiting for its turn", why)));
         }
         let Some(attachment) = self.attachment(&key, node) else {
-            return self.new_attachment(volume, claim, node).map_or_else(Verdict::Hindered, |new| match self
-                .writer_ahead(alloc, claim, &new)
-                .filter(|writer| *writer != alloc.id)
-            {
-                Some(writer) => {
+            let new = self.new_attachment(volume, claim, node)?;
+            return Err(self.writer_ahead(alloc, claim, &new).filter(|writer| *writer != alloc.id).map(
+                |writer| {
                     let why = format!("allocation {} writes on this node, and gets it first", writer.short());
-                    Verdict::Hindered(Trouble::new("waiting for its turn", why))
-                }
-                None => Verdict::Attaching,
-            });
+                    Trouble::new("waiting for its turn", why)
+                },
+            ));
         };
         if attachment.releasing
             || !attachment.suits(claim)
             || self.writer_ahead(alloc, claim, attachment).is_some()
         {
-            return Verdict::Hindered(self.waiting_for_detach(node, attachment));
+            return Err(Some(self.waiting_for_detach(node, attachment)));
         }
         if let Some(trouble) = self.attachment_in_the_way(volume, claim, node) {
-            return Verdict::Hindered(trouble);
+            return Err(Some(trouble));
         }
         if claim.access() <= attachment.granted {
-            return Verdict::Mount(Box::new(mount(volume, attachment, claim)));
+            return Ok((volume, attachment));
         }
         let trouble =
             attachment.trouble.as_ref().filter(|own| !own.permanent || is_refused(attachment, alloc));
-        trouble.cloned().map_or(Verdict::Attaching, Verdict::Hindered)
+        Err(trouble.cloned())
     }
 }
 
-fn mount(volume: &Volume, attachment: &Attachment, claim: &Claim<'_>) -> Mount {
-    Mount {
+fn mount(volume: &Volume, attachment: &Attachment) -> Arc<Mount> {
+    Arc::new(Mount {
         plugin_id: volume.plugin_id.clone(),
         external_id: volume.external_id.clone(),
         attachment: attachment.create_index,
         capability: attachment.capability.clone(),
         attached_read_only: attachment.read_only,
-        read_only: claim.request.read_only,
-        options: volume.options_for(claim),
+        read_only: false,
+        options: volume.mount_options.clone(),
         secrets: volume.secrets.clone(),
         volume_context: volume.context.clone(),
         publish_context: attachment.publish_context.clone(),
         expand_to: volume.expand_on_nodes.then_some((volume.capacity, volume.capacity_max)),
-    }
+    })
 }

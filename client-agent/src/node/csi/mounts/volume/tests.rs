@@ -1,5 +1,7 @@
 //! The order of steps in the cases that are hard to reach with processes.
 
+use model::csi::grant::Mount;
+
 use super::*;
 use crate::node::csi::mounts::record::Progress;
 
@@ -24,7 +26,7 @@ fn mounted(numbers: &[u128]) -> Volume {
 fn grant(volume: &mut Volume, number: u128, attachment: u64) {
     let (alloc, mount) = (target(number).alloc, Mount { attachment, ..Mount::default() });
     volume.users.insert(alloc, User { blocks: [("v".to_owned(), false)].into(), ..User::default() });
-    volume.verdicts.insert((alloc, "v".to_owned()), Verdict::Mount(Box::new(mount)));
+    volume.verdicts.insert((alloc, "v".to_owned()), Verdict::Mount(mount.into()));
 }
 
 fn end(volume: &mut Volume, number: u128) {
@@ -96,7 +98,7 @@ fn each_size_is_expanded_to_once() {
     let mut volume = mounted(&[1, 2]);
     for verdict in volume.verdicts.values_mut() {
         let mount = Mount { attachment: 1, expand_to: Some((8, 0)), ..Mount::default() };
-        *verdict = Verdict::Mount(Box::new(mount));
+        *verdict = Verdict::Mount(mount.into());
     }
     assert_eq!(volume.steps(true), [Step::Expand(target(1), (8, 0))]);
     record(&mut volume).expanded_to = Some((8, 0));
