@@ -2,10 +2,15 @@
 //!
 //! An update holds the whole state of its allocation, so a newer one replaces an older one and nothing queues up.
 
-use std::collections::BTreeMap;
+mod shorten;
 
+use std::collections::BTreeMap;
+use std::ops::Bound::{Excluded, Unbounded};
+
+use model::codec::encode;
 use model::{AllocId, AllocUpdate};
 use parking_lot::Mutex;
+use proto::parts::parts;
 use tokio::sync::Notify;
 
 /// Updates sent in one message.
@@ -21,13 +26,16 @@ pub(crate) struct Outbox {
 struct Inner {
     /// Unacknowledged updates with their traceparents.
     waiting: BTreeMap<AllocId, (AllocUpdate, String)>,
+    /// Where the last batch ended. The next one goes on from there, so that no allocation can keep others waiting.
+    last_sent: AllocId,
     /// The last acknowledged update of each allocation.
     acknowledged: BTreeMap<AllocId, AllocUpdate>,
 }
 
 impl Outbox {
     /// Queues an update, replacing any older one. Its state must already be saved.
-    pub(crate) fn put(&self, update: AllocUpdate, traceparent: String) {
+    pub(crate) fn put(&self, mut update: AllocUpdate, traceparent: String) {
+        shorten::shorten(&mut update);
         self.inner.lock().waiting.insert(update.id, (update, traceparent));
         self.filled.notify_one();
     }
@@ -61,7 +69,14 @@ impl Outbox {
 
     /// The next batch, without taking it out.
     pub(crate) fn batch(&self) -> Vec<(AllocUpdate, String)> {
-        self.inner.lock().waiting.values().take(BATCH_MAX).cloned().collect()
+        let mut inner = self.inner.lock();
+        let later = inner.waiting.range((Excluded(inner.last_sent), Unbounded));
+        let in_turn = later.chain(inner.waiting.range(..=inner.last_sent)).take(BATCH_MAX);
+        let sized = in_turn.map(|(_, waiting)| (waiting, encode(&waiting.0).len()));
+        let first = parts(sized, |(_, bytes)| *bytes).next().unwrap_or_default();
+        let batch = Vec::from_iter(first.into_iter().map(|(waiting, _)| waiting.clone()));
+        inner.last_sent = batch.last().map(|(update, _)| update.id).unwrap_or_default();
+        batch
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -110,6 +125,19 @@ mod tests {
         outbox.acknowledge(&sent);
         let left: Vec<i64> = outbox.batch().into_iter().map(|(update, _)| update.modify_time_ns).collect();
         assert_eq!(left, [2]);
+    }
+
+    #[test]
+    fn large_updates_take_turns() {
+        let outbox = Outbox::default();
+        for number in 1..=5 {
+            outbox.put(
+                AllocUpdate { client_description: "x".repeat(400_000), ..update(number, 0) },
+                String::new(),
+            );
+        }
+        let next = || Vec::from_iter(outbox.batch().iter().map(|(update, _)| update.id.0.as_u128()));
+        assert_eq!([next(), next(), next()], [[1, 2], [3, 4], [5, 1]]);
     }
 
     #[test]

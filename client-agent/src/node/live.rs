@@ -17,6 +17,8 @@ pub(crate) type DynamicMeta = BTreeMap<String, Option<String>>;
 const KEYS_MAX: usize = 1024;
 /// Longest key or value, bytes.
 const TEXT_MAX: usize = 16 << 10;
+/// The most bytes of all keys and values, because the node travels in one message.
+const BYTES_MAX: usize = 1 << 20;
 
 /// Metadata that cannot be set.
 #[derive(Debug, thiserror::Error)]
@@ -27,7 +29,7 @@ pub(crate) enum MetaError {
     EmptyKey,
     #[error("{0:?} is invalid; metadata keys must be valid dotted hcl identifiers")]
     Key(String),
-    #[error("metadata is limited to {KEYS_MAX} keys of {TEXT_MAX} bytes")]
+    #[error("metadata is limited to {KEYS_MAX} keys of {TEXT_MAX} bytes, and to {BYTES_MAX} bytes together")]
     TooMuch,
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -99,7 +101,9 @@ impl LiveNode {
             next.extend(changes.clone());
             // Only configured keys need a tombstone.
             next.retain(|key, value| value.is_some() || parts.found.meta.contains_key(key));
-            if next.len() > KEYS_MAX {
+            let bytes = |meta: &DynamicMeta| model::codec::encode(meta).len();
+            // An earlier release may have stored more, which can still be removed.
+            if next.len() > KEYS_MAX || bytes(&next) > BYTES_MAX.max(bytes(&parts.dynamic)) {
                 return Err(MetaError::TooMuch);
             }
             store.put_dynamic_meta(&next);

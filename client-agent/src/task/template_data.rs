@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use prost::Message;
+use proto::QUESTIONS_MAX;
 use proto::v1::data_question::About;
 use proto::v1::{Ask, DataQuestion, Told};
 use sorting::Inserted;
@@ -15,6 +17,19 @@ use tokio::sync::{Notify, watch};
 
 /// Maximum queries per message.
 const QUESTIONS_AT_ONCE: usize = 1_000;
+/// The most bytes of a query, so that a message of them fits. The path of a variable has at most 128.
+const QUESTION_BYTES_MAX: usize = 4 << 10;
+/// A task with more queries than this can only use the first half of the node's.
+const FEW_QUESTIONS: usize = 100;
+
+/// Why a task may not ask what it wants to.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum TooMuch {
+    #[error("a name or a path has more than the limit of {QUESTION_BYTES_MAX} bytes")]
+    Long,
+    #[error("this node's templates would read more than the limit of {0} variables and services")]
+    Many(usize),
+}
 
 /// All template queries of this node, with their results.
 pub(crate) struct TemplateData {
@@ -33,6 +48,23 @@ struct Inner {
     next: u64,
     by_query: BTreeMap<Asked, Followed>,
     numbers: BTreeMap<u64, Asked>,
+}
+
+impl Inner {
+    /// The servers would end the session of a node that asks too much.
+    fn check_room(&self, queries: &BTreeSet<Asked>) -> Result<(), TooMuch> {
+        let limit = if queries.len() > FEW_QUESTIONS { QUESTIONS_MAX / 2 } else { QUESTIONS_MAX };
+        for (earlier, query) in queries.iter().filter(|query| !self.by_query.contains_key(query)).enumerate()
+        {
+            if question(0, query).encoded_len() > QUESTION_BYTES_MAX {
+                return Err(TooMuch::Long);
+            }
+            if self.by_query.len() + earlier >= limit {
+                return Err(TooMuch::Many(limit));
+            }
+        }
+        Ok(())
+    }
 }
 
 struct Followed {
@@ -141,8 +173,8 @@ impl Subscription {
         }
     }
 
-    /// Replaces the set of queries.
-    pub(crate) fn follow(&mut self, queries: BTreeSet<Query>) {
+    /// Replaces the set of queries. After an error, the earlier set stays.
+    pub(crate) fn follow(&mut self, queries: BTreeSet<Query>) -> Result<(), TooMuch> {
         let mut inner = self.answers.inner.lock();
         let before = (inner.next, inner.numbers.len());
         let asked = |query| {
@@ -151,8 +183,9 @@ impl Subscription {
         };
         let queries: BTreeSet<Asked> = queries.into_iter().map(asked).inserted();
         if queries == self.queries {
-            return;
+            return Ok(());
         }
+        inner.check_room(&queries)?;
         for query in queries.difference(&self.queries) {
             let number = inner.next + 1;
             let fresh = || Followed { number, told: None, subscriptions: BTreeMap::new() };
@@ -177,6 +210,7 @@ impl Subscription {
             self.answers.questions.send_modify(|changes| *changes += 1);
         }
         self.queries = queries;
+        Ok(())
     }
 
     /// The latest result of each query that has one.
@@ -194,7 +228,8 @@ impl Subscription {
 
 impl Drop for Subscription {
     fn drop(&mut self) {
-        self.follow(BTreeSet::new());
+        // Asking for nothing passes no limit.
+        let _ = self.follow(BTreeSet::new());
     }
 }
 
@@ -206,13 +241,24 @@ mod tests {
         Query::Variable { namespace: "default".into(), path: path.into() }
     }
 
+    #[test]
+    fn a_task_that_asks_too_much_fails_alone() {
+        let answers = Arc::new(TemplateData::default());
+        let (mut greedy, mut modest) = (Subscription::of_node(&answers), Subscription::of_node(&answers));
+        let many = |count: usize| (0..count).map(|number| variable(&number.to_string())).inserted();
+        greedy.follow(many(QUESTIONS_MAX / 2)).unwrap();
+        assert!(matches!(greedy.follow(many(QUESTIONS_MAX / 2 + 1)), Err(TooMuch::Many(50_000))));
+        assert!(matches!(modest.follow([variable(&"x".repeat(5_000))].into()), Err(TooMuch::Long)));
+        modest.follow([variable("own")].into()).unwrap();
+    }
+
     #[tokio::test]
     async fn queries_are_deduplicated_and_results_reach_all_subscribers() {
         let answers = Arc::new(TemplateData::default());
         let (mut one, mut two) =
             (Subscription::new(&answers, "alloc", "task"), Subscription::new(&answers, "alloc", "task"));
-        one.follow([variable("a"), variable("b")].into());
-        two.follow([variable("a")].into());
+        one.follow([variable("a"), variable("b")].into()).unwrap();
+        two.follow([variable("a")].into()).unwrap();
         let mut known = BTreeSet::new();
         let ask = answers.ask(&mut known).unwrap();
         assert_eq!((ask.questions.len(), ask.enough.len()), (2, 0));

@@ -107,15 +107,17 @@ impl Inventory {
         let mut part = Inventory { is_first: true, ..Inventory::default() };
         part.ids.extend(allocs.iter().map(|found| found.alloc.id));
         for found in allocs {
-            if bytes > part_bytes {
+            // What begins a new part does not count there, or a large job would travel again with each allocation.
+            let job_bytes =
+                if part.job_of(&found.alloc).is_none() { encode(&*found.alloc.job).len() } else { 0 };
+            bytes += job_bytes + encode(&found).len();
+            if bytes > part_bytes && !part.allocs.is_empty() {
                 parts.push(std::mem::take(&mut part));
                 bytes = 0;
             }
             if part.job_of(&found.alloc).is_none() {
-                bytes += encode(&*found.alloc.job).len();
                 part.jobs.push(Arc::unwrap_or_clone(found.alloc.job.clone()));
             }
-            bytes += encode(&found).len();
             part.allocs.push(found);
         }
         parts.push(Inventory { mounts, is_last: true, ..part });

@@ -11,6 +11,9 @@ use serde_json::{Map, Value, json};
 
 use super::Identities;
 
+/// The most bytes of one task's signed identities, which travel in one message. A usual one has about 1 KiB.
+const SIGNED_BYTES_MAX: usize = 128 << 10;
+
 impl Identities<'_> {
     /// Signs every identity of a task on `node`, or the node's own. On failure, the reply carries the error.
     pub async fn sign_identities(self, node: NodeId, asked: &Sign) -> Signed {
@@ -39,15 +42,24 @@ impl Identities<'_> {
         let sign = |identity: &WorkloadIdentity| {
             let claims = self.claims(alloc, task, identity, now);
             let expires = claims.get("exp").and_then(Value::as_i64).unwrap_or(0);
-            let token = key.token(&Value::Object(claims)).ok_or("failed to sign token")?;
-            Ok(SignedIdentity { name: identity.name.clone(), token, expires_at: expires })
+            let token = key.token(&Value::Object(claims))?;
+            Some(SignedIdentity { name: identity.name.clone(), token, expires_at: expires })
         };
-        task.identity
-            .iter()
-            .chain(task.identities.iter())
-            .chain(&self.missing_vault_identity(task))
-            .map(sign)
-            .collect()
+        let (for_vault, mut signed, mut bytes) = (self.missing_vault_identity(task), Vec::new(), 0);
+        for identity in task.identity.iter().chain(task.identities.iter()).chain(&for_vault) {
+            let identity = sign(identity).ok_or("failed to sign token")?;
+            bytes += identity.token.len();
+            if bytes > SIGNED_BYTES_MAX {
+                return Err(format!(
+                    "the task's identities have more than the limit of {} KiB",
+                    SIGNED_BYTES_MAX >> 10
+                ));
+            }
+            signed.push(identity);
+            // A signature takes milliseconds.
+            tokio::task::yield_now().await;
+        }
+        Ok(signed)
     }
 
     fn claims(

@@ -5,7 +5,7 @@
 
 mod instances;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,6 +15,7 @@ use model::variable::Variable;
 use model::{Allocation, NodeId, ServiceRegistration};
 use parking_lot::Mutex;
 use prost::Message;
+use proto::QUESTIONS_MAX;
 use proto::v1::data_question::About;
 use proto::v1::server_message::Body as ToAgent;
 use proto::v1::{Ask, DataQuestion, Instance, ServerMessage, Told, VariableFound};
@@ -27,8 +28,6 @@ use super::agent::send;
 use app::App;
 
 const TABLES: [Table; 4] = [Table::Nodes, Table::Acl, Table::Variables, Table::Services];
-/// Maximum number of subscriptions per agent.
-const SUBSCRIPTIONS_MAX: usize = 100_000;
 /// Maximum size of one result, in bytes.
 const RESULT_BYTES_MAX: usize = 8 << 20;
 /// Changes within this window are sent together.
@@ -63,10 +62,8 @@ impl Subscriptions {
         for question in ask.questions {
             subscribed.insert(question.number, Subscription { question, sent_digest: None });
         }
-        if subscribed.len() > SUBSCRIPTIONS_MAX {
-            return Err(Status::resource_exhausted(format!(
-                "more than {SUBSCRIPTIONS_MAX} template queries"
-            )));
+        if subscribed.len() > QUESTIONS_MAX {
+            return Err(Status::resource_exhausted(format!("more than {QUESTIONS_MAX} template queries")));
         }
         drop(subscribed);
         self.more.notify_one();
@@ -251,14 +248,10 @@ fn variable(found: &Variable) -> VariableFound {
 
 /// Each service once, with the tags of all its instances.
 fn names(state: &State, namespace: &str) -> Vec<Instance> {
-    let mut services: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    let (mut services, mut seen) = (BTreeMap::<&str, Vec<String>>::new(), BTreeSet::new());
     for found in of_namespace(state, namespace) {
-        let tags = services.entry(&found.service_name).or_default();
-        for tag in &found.tags {
-            if !tags.contains(tag) {
-                tags.push(tag.clone());
-            }
-        }
+        let new = found.tags.iter().filter(|tag| seen.insert((&found.service_name, *tag)));
+        services.entry(&found.service_name).or_default().extend(new.cloned());
     }
     let named =
         |(name, tags): (&str, Vec<String>)| Instance { name: name.to_owned(), tags, ..Instance::default() };

@@ -58,7 +58,7 @@ impl Lookups {
 
     async fn fetch(&self, lookup: Lookup) -> Option<Arc<Told>> {
         let mut subscription = Subscription::of_node(&self.data);
-        subscription.follow([Query::Catalog(lookup.clone())].into());
+        subscription.follow([Query::Catalog(lookup.clone())].into()).ok()?;
         if subscription.told().is_empty() {
             timeout(ANSWER_TIMEOUT, subscription.changed()).await.ok()?;
         }

@@ -288,7 +288,9 @@ impl Templates {
                 }
             }
             self.queries[at] = (outcome.queries.clone(), outcome.remotes.clone());
-            self.subscription.follow(self.queries.iter().flat_map(|(own, _)| own).cloned().inserted());
+            self.subscription
+                .follow(self.queries.iter().flat_map(|(own, _)| own).cloned().inserted())
+                .map_err(|why| Fault::Permanent(format!("Template failed: {why}")))?;
             let remotes: BTreeSet<_> = self.queries.iter().flat_map(|(_, remote)| remote).inserted();
             self.remotes
                 .follow(&remotes)
