@@ -10,6 +10,7 @@ pub mod fs_request;
 pub mod parts;
 pub mod peer_connection;
 pub mod roles;
+pub mod serve;
 pub mod status;
 
 /// Generated from `proto/drover/v1`; the `.proto` files carry the documentation.

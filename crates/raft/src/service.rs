@@ -187,8 +187,18 @@ impl RaftService {
     }
 }
 
-#[tonic::async_trait]
 impl raft_server::Raft for RaftService {
+    proto::serve! { RaftService:
+        install_snapshot(Payload) -> Payload;
+        greet(Payload) -> Payload;
+        join(Payload) -> Payload;
+        elect(Payload) -> Payload;
+        depart(Payload) -> Payload;
+        leave(Payload) -> Payload;
+    }
+}
+
+impl RaftService {
     async fn install_snapshot(&self, request: Request<Payload>) -> RpcResult {
         let rpc: InstallSnapshotRequest<TypeConfig> = self.admit(&request)?;
         self.inner.heard(&rpc.vote);
@@ -245,7 +255,6 @@ impl RaftService {
         method: crate::simulation::Method,
         payload: Payload,
     ) -> Result<Payload, Status> {
-        use raft_server::Raft as _;
 
         use crate::network::method::Method;
         let request = Request::new(payload);

@@ -49,10 +49,17 @@ impl AgentService {
 
 type ToAgentStream = Pin<Box<dyn Stream<Item = Result<ServerMessage, Status>> + Send>>;
 
-#[tonic::async_trait]
 impl NodeAgent for AgentService {
     type SessionStream = ToAgentStream;
+    type AnswerStream = ReceiverStream<Result<AnswerEnd, Status>>;
 
+    proto::serve! { AgentService:
+        session(Streaming<AgentMessage>) -> ToAgentStream;
+        answer(Streaming<AnswerPart>) -> ReceiverStream<Result<AnswerEnd, Status>>;
+    }
+}
+
+impl AgentService {
     async fn session(
         &self,
         request: Request<Streaming<AgentMessage>>,
@@ -73,12 +80,10 @@ impl NodeAgent for AgentService {
         Ok(Response::new(ReceiverStream::new(receiver).map(Ok).boxed()))
     }
 
-    type AnswerStream = ReceiverStream<Result<AnswerEnd, Status>>;
-
     async fn answer(
         &self,
         request: Request<Streaming<AnswerPart>>,
-    ) -> Result<Response<Self::AnswerStream>, Status> {
+    ) -> Result<Response<ReceiverStream<Result<AnswerEnd, Status>>>, Status> {
         answer::receive(self.app.clone(), request.into_inner(), self.cancel.clone()).await.map(Response::new)
     }
 }

@@ -39,17 +39,28 @@ pub(super) fn require_region(app: &App, meant: &str) -> Result<(), Status> {
     }
 }
 
-#[tonic::async_trait]
 impl Federation for FederationService {
+    type FollowStream = BoxStream<'static, Result<SharedBatch, Status>>;
+
+    proto::serve! { FederationService:
+        exchange(RegionNews) -> RegionNews;
+        follow(FollowRequest) -> BoxStream<'static, Result<SharedBatch, Status>>;
+        users(UsersRequest) -> UsersReply;
+        standings(StandingsRequest) -> StandingsReply;
+    }
+}
+
+impl FederationService {
     async fn exchange(&self, request: Request<RegionNews>) -> Result<Response<RegionNews>, Status> {
         let (regions, news) = (self.app.regions(), request.into_inner());
         regions.take_hints(&news);
         regions.news().map(Response::new)
     }
 
-    type FollowStream = BoxStream<'static, Result<SharedBatch, Status>>;
-
-    async fn follow(&self, request: Request<FollowRequest>) -> Result<Response<Self::FollowStream>, Status> {
+    async fn follow(
+        &self,
+        request: Request<FollowRequest>,
+    ) -> Result<Response<BoxStream<'static, Result<SharedBatch, Status>>>, Status> {
         let (app, request) = (self.app.clone(), request.into_inner());
         require_region(&app, &request.region)?;
         let (batches, stream) = mpsc::channel(1);

@@ -118,10 +118,27 @@ fn span_of(request: &message::Request) -> tracing::Span {
 
 type Chunks = Pin<Box<dyn Stream<Item = Result<HttpChunk, Status>> + Send>>;
 
-#[tonic::async_trait]
 impl Server for PeerService {
     type ForwardStream = Chunks;
+    type ForwardUploadStream = Chunks;
+    type ConverseStream = Chunks;
 
+    proto::serve! { PeerService:
+        forward(HttpRequest) -> Chunks;
+        forward_upload(Streaming<UploadInput>) -> Chunks;
+        converse(Streaming<ConverseInput>) -> Chunks;
+        identify(HttpRequest) -> Payload;
+        alive(AliveBatch) -> AliveReply;
+        register_node(RegisterNodeRequest) -> WriteReply;
+        update_allocs(UpdateAllocsRequest) -> WriteReply;
+        take_inventory(InventoryRequest) -> WriteReply;
+        fetch_root_key(RootKeyRequest) -> RootKeyMaterial;
+        call_about_volume(VolumeCall) -> Payload;
+        store_root_key(RootKeyMaterial) -> RootKeyStored;
+    }
+}
+
+impl PeerService {
     async fn forward(&self, request: Request<HttpRequest>) -> Result<Response<Chunks>, Status> {
         let peer = peer_of(&request)?;
         let request = self.admit(request.into_inner(), peer)?;
@@ -129,8 +146,6 @@ impl Server for PeerService {
         let answer = self.answer(request, peer).instrument(span).await?;
         Ok(Response::new(chunks(answer)))
     }
-
-    type ForwardUploadStream = Chunks;
 
     async fn forward_upload(
         &self,
@@ -149,8 +164,6 @@ impl Server for PeerService {
         let answer = self.answer(message::Request { upload: Some(upload), ..request }, peer).await?;
         Ok(Response::new(chunks(answer)))
     }
-
-    type ConverseStream = Chunks;
 
     async fn converse(&self, request: Request<Streaming<ConverseInput>>) -> Result<Response<Chunks>, Status> {
         let (peer, mut messages) = (peer_of(&request)?, request.into_inner());
