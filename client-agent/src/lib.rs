@@ -136,6 +136,7 @@ pub use artifact::{Isolation as ArtifactIsolation, Limits as ArtifactLimits};
 pub use drivers::cni::Settings as CniSettings;
 pub use drivers::device_settings::Settings as DeviceSettings;
 pub use drivers::{ConfigError, unsupported_option};
+pub use node::devices::devices_in;
 pub use node::identity::IdentityError;
 pub use options::{
     BridgeNetwork, DEFAULT_SERVER_PORT, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options,

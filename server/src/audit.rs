@@ -71,7 +71,7 @@ impl AuditLog {
         if !first && !second {
             return Ok(None);
         }
-        let mut described = event::describe(request, &path, origin, state.as_deref());
+        let mut described = event::describe(request, requester, &path, origin, state.as_deref());
         let mask = Mask::of(request, &path, &described, state.as_deref());
         mask.apply(&mut described);
         described["id"] = self.mint.id().into();

@@ -148,7 +148,7 @@ pub(super) fn job(id: &str, count: i64, ports: bool) -> Job {
             constraint("${meta.tier}", "!=", "t7"),
         ]
         .into(),
-        task_groups: vec![group],
+        task_groups: vec![group].into(),
         ..Job::default()
     }
 }

@@ -53,3 +53,13 @@ impl DeviceFinder {
         }
     }
 }
+
+/// The devices that a node would offer with this one CDI file, if all their device files existed.
+///
+/// # Errors
+/// Why the file cannot be used.
+pub fn devices_in(text: &str) -> Result<Vec<model::node::NodeDevice>, String> {
+    let spec = spec::Spec::parse(text)?;
+    let specs = std::iter::once((std::path::Path::new(""), &spec));
+    Ok(Inventory::of(specs, &nvidia::Cards::default(), &Settings::default(), |_| true).groups())
+}

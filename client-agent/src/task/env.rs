@@ -255,7 +255,7 @@ mod tests {
         let mut alloc =
             Allocation { name: "web.g[3]".into(), task_group: "g".into(), ..Allocation::default() };
         alloc.job = Arc::new(model::Job {
-            task_groups: vec![model::TaskGroup { name: "g".into(), ..Default::default() }],
+            task_groups: vec![model::TaskGroup { name: "g".into(), ..Default::default() }].into(),
             ..job
         });
         alloc.resources.ports = vec![AllocatedPort {

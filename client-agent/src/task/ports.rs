@@ -61,7 +61,7 @@ mod tests {
             tasks: vec![task("a"), task("b")],
             ..TaskGroup::default()
         };
-        let job = Arc::new(Job { task_groups: vec![group], ..Job::default() });
+        let job = Arc::new(Job { task_groups: vec![group].into(), ..Job::default() });
         let mut alloc = Allocation { job, task_group: "g".into(), ..Allocation::default() };
         let chosen = [("admin", 1), ("all", 2), ("http", 3), ("http", 4)];
         alloc.resources.ports = chosen

@@ -211,7 +211,7 @@ mod tests {
         let mut task = Task { name: "t".into(), ..Task::default() };
         task.services = model::wire::List(vec![service("${NOMAD_TASK_NAME}-metrics", "9100", "nomad")]);
         group.tasks.push(task);
-        let job = model::Job { id: "j".into(), task_groups: vec![group], ..Default::default() };
+        let job = model::Job { id: "j".into(), task_groups: vec![group].into(), ..Default::default() };
         let mut alloc = Allocation { name: "j.g[0]".into(), task_group: "g".into(), ..Allocation::default() };
         alloc.job = Arc::new(job);
         alloc.resources.ports = vec![AllocatedPort {

@@ -59,7 +59,7 @@ mod tests {
         let mut group = model::TaskGroup { name: "g".into(), ..Default::default() };
         let request = VolumeRequest { source: "data".into(), per_alloc: true, ..Default::default() };
         group.volumes.insert("v".into(), request);
-        let job = model::Job { task_groups: vec![group], ..Default::default() };
+        let job = model::Job { task_groups: vec![group].into(), ..Default::default() };
         let alloc = Allocation {
             name: "j.g[2]".into(),
             task_group: "g".into(),

@@ -36,7 +36,7 @@ pub(crate) fn batch(id: &str, tasks: Vec<Task>) -> Arc<Job> {
         name: id.into(),
         region: "global".into(),
         kind: JobType::Batch,
-        task_groups: vec![group],
+        task_groups: vec![group].into(),
         create_index: 1,
         ..Job::default()
     })

@@ -24,7 +24,7 @@ use state::State;
 pub use advice::Advice;
 pub use block::PolicyError;
 pub use event::{failure_event, next_event};
-pub use pause::{Pause, pause};
+pub use pause::{Pause, Survey};
 pub use policy::{Check, Policy};
 pub use query::{Query, Usage, UsageQuery};
 pub use status::status;
@@ -35,21 +35,27 @@ pub type Readings = BTreeMap<String, Result<Vec<f64>, String>>;
 /// The groups that the autoscaler looks after, with their policies. A policy without checks only sets limits. A
 /// periodic or parameterized job runs nothing itself, and its children keep the count with which they were launched.
 pub fn managed(job: &Job) -> impl Iterator<Item = (&TaskGroup, &ScalingPolicy)> {
+    job.task_groups.iter().filter_map(|group| Some((group, policy_of(job, group)?)))
+}
+
+/// The policy of a group that is [`managed`].
+pub fn policy_of<'a>(job: &Job, group: &'a TaskGroup) -> Option<&'a ScalingPolicy> {
     // A new count would run finished work again.
     let is_finished = matches!(job.kind, JobType::Batch | JobType::Sysbatch) && job.status == JobStatus::Dead;
     let is_scalable = !job.launches_children() && job.parent_id.is_empty() && !is_finished;
-    let groups = job.task_groups.iter().filter(move |_| is_scalable);
-    groups
-        .filter_map(|group| Some((group, group.scaling.as_ref()?)))
-        .filter(|(_, policy)| policy.enabled != Some(false) && policy.policy.contains_key("check"))
+    group
+        .scaling
+        .as_ref()
+        .filter(|own| is_scalable && own.enabled != Some(false) && own.policy.contains_key("check"))
 }
 
 /// The allocations of a group that run and are meant to.
 pub fn running<'a>(state: &'a State, job: &Job, group: &str) -> Vec<&'a Arc<Allocation>> {
-    let runs = |alloc: &&Arc<Allocation>| {
-        alloc.task_group == group && !alloc.terminal() && alloc.client_status == ClientStatus::Running
-    };
-    state.allocs_of_job(&job.key()).filter(runs).collect()
+    state.allocs_of_job(&job.key()).filter(|alloc| alloc.task_group == group && runs(alloc)).collect()
+}
+
+fn runs(alloc: &Allocation) -> bool {
+    !alloc.terminal() && alloc.client_status == ClientStatus::Running
 }
 
 /// The scaling events of a group, newest first.

@@ -41,7 +41,7 @@ impl Leader {
             id: id.into(),
             kind,
             priority,
-            task_groups: vec![group],
+            task_groups: vec![group].into(),
             ..Job::default()
         };
         let eval = self.eval(id);

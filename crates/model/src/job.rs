@@ -10,6 +10,7 @@ pub mod disconnect;
 mod fill_defaults;
 pub mod gateway;
 pub mod group;
+mod groups;
 pub mod identity;
 mod implied_constraints;
 mod index_conflict;
@@ -21,6 +22,7 @@ pub mod network;
 mod origin;
 mod pace;
 pub mod periodic;
+mod preserved;
 pub mod scaling;
 pub mod schedule;
 pub mod service;
@@ -50,6 +52,7 @@ pub use group::{
     EphemeralDisk, MigrateStrategy, NetworkAsk, PortAsk, ReschedulePolicy, RestartMode, RestartPolicy,
     TaskGroup,
 };
+pub use groups::Groups;
 pub use identity::{Consul, Secret, VAULT_IDENTITY, Vault, WorkloadIdentity};
 pub use index_conflict::IndexConflict;
 pub use keyword::{ChangeMode, DelayFunction, DependencyCondition, SecretProvider, ServiceProvider};
@@ -57,6 +60,7 @@ pub use multiregion::Multiregion;
 pub use network::{Cni, Dns};
 pub use origin::{Cause, Origin};
 pub use periodic::{ParameterizedJob, PeriodicConfig, PeriodicSchedule};
+pub use preserved::Preserved;
 pub use scaling::{ScalingEvent, ScalingEvents, ScalingPolicy};
 pub use service::{CheckRestart, Service, ServiceCheck, ServiceWeights};
 pub use submission::JobSubmission;
@@ -185,7 +189,7 @@ pub struct Job {
     pub vault_namespace: String,
     pub ui: Option<JobUi>,
     pub version_tag: Option<VersionTag>,
-    pub task_groups: Vec<TaskGroup>,
+    pub task_groups: Groups,
     /// Only `stagger` and `max_parallel` apply at job level.
     pub update: UpdateStrategy,
     pub meta: BTreeMap<String, String>,
@@ -237,7 +241,7 @@ impl Job {
     }
 
     pub fn group(&self, name: &str) -> Option<&TaskGroup> {
-        self.task_groups.iter().find(|group| group.name == name)
+        self.task_groups.named(name)
     }
 
     /// True for a periodic or parameterized job, which only launches children and has no allocations itself.

@@ -102,7 +102,7 @@ mod tests {
         let namespace = Namespace { name: "a".into(), capabilities, ..Namespace::default() };
         let task = Task { driver: "docker".into(), ..Task::default() };
         let group = TaskGroup { tasks: vec![task], ..TaskGroup::default() };
-        let job = Job { task_groups: vec![group], ..Job::default() };
+        let job = Job { task_groups: vec![group].into(), ..Job::default() };
         assert_eq!(
             namespace.forbidden(&job),
             ["used task driver \"docker\" is not allowed in namespace \"a\""]

@@ -247,6 +247,22 @@ impl<'a> Tx<'a> {
         self.touch_table(Table::JobSummaries);
     }
 
+    /// Counts an allocation's new status. Unlike [`Self::change_summary`], it copies the summary once for a command.
+    fn count_in_summary(&mut self, key: &JobKey, from: Option<ClientStatus>, alloc: &Allocation) {
+        let incarnation = self.state.jobs.change(key, |record| {
+            let entry =
+                record.entry.as_mut().filter(|own| own.summary.groups.contains_key(&alloc.task_group))?;
+            let summary = Arc::make_mut(&mut entry.summary);
+            summary.groups.get_mut(&alloc.task_group)?.shift(from, alloc.client_status);
+            summary.modify_index = self.index;
+            Some(entry.job.create_index)
+        });
+        if let Some(incarnation) = incarnation {
+            self.dirty.push(RowKey::summary(key, incarnation));
+            self.touch_table(Table::JobSummaries);
+        }
+    }
+
     /// Writes an evaluation and returns the stored value.
     fn put_eval(&mut self, mut eval: Evaluation) -> Arc<Evaluation> {
         if eval.create_index == 0 {
@@ -293,11 +309,7 @@ impl<'a> Tx<'a> {
         self.state.jobs.count_alloc(&key, old.as_deref(), Some(&alloc));
         let from = old.as_ref().map(|old| old.client_status);
         if from != Some(alloc.client_status) {
-            self.change_summary(&key, |summary| {
-                if let Some(counts) = summary.groups.get_mut(&alloc.task_group) {
-                    counts.shift(from, alloc.client_status);
-                }
-            });
+            self.count_in_summary(&key, from, &alloc);
         }
         self.follow_alloc(old.as_deref(), &alloc);
         self.follow_claims(old.as_deref(), &alloc);

@@ -17,7 +17,7 @@ pub mod table;
 
 pub use apply::Applied;
 pub use command::csi::{AttachmentChange, AttachmentNews, VolumeChange};
-pub use command::job_operation::JobOperation;
+pub use command::job_operation::{JobOperation, Scaling};
 pub use command::operation::{DeploymentAction, MoveSteps, Operation, TurnStep};
 pub use command::restore::{RestoreStep, RestoredRow};
 pub use command::urgency::Urgency;
@@ -32,7 +32,7 @@ pub use state::State;
 pub use state::csi::VOLUMES_CLASS;
 pub use state::csi::plugins::{Controller, Instances, Plugin};
 pub use state::csi::steps::VolumeStep;
-pub use state::dependencies::Unmet;
+pub use state::dependencies::{Readiness, Unmet};
 pub use state::gate::Gate;
 pub use state::pacing::Round;
 pub use state::progress::{Healthy, Progress};

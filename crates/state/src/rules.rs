@@ -64,6 +64,8 @@ pub enum Rule {
     CountsAreNoReleases,
     /// The evaluation that follows a revert has the job's priority. Before, it had that of the failed deployment.
     PrioritiesEndWithTheirVersion,
+    /// One command scales several groups, and `apply` checks the job's totals. Before, each group made a version.
+    GroupsScaleTogether,
     /// A new version has no tag, and has a source only if that describes it. Before, it took over both.
     VersionsBorrowNothing,
     /// A release stores that it has worked. Before, only a version whose own deployment succeeded did.
@@ -108,6 +110,7 @@ impl Rule {
             LeavingIsStored
             | CountsAreNoReleases
             | PrioritiesEndWithTheirVersion
+            | GroupsScaleTogether
             | VersionsBorrowNothing
             | ReleasesRememberSuccess
             | VersionsKnowTheirOrigin

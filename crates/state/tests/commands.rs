@@ -105,7 +105,7 @@ fn job(id: &str) -> Job {
         id: id.into(),
         name: id.into(),
         priority: 50,
-        task_groups: vec![group],
+        task_groups: vec![group].into(),
         ..Job::default()
     }
 }

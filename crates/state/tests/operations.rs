@@ -50,7 +50,7 @@ impl Cluster {
             namespace: namespace.into(),
             node_pool: pool.into(),
             region: "global".into(),
-            task_groups: vec![group],
+            task_groups: vec![group].into(),
             ..Job::default()
         };
         let eval = Evaluation {

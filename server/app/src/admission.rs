@@ -8,7 +8,7 @@ use api::jobs::RegisterRequest;
 use model::job::submission::human_size;
 use model::job::validate::Faults;
 use model::job::warnings::warnings_text;
-use model::job::{Cause, JobSubmission, Origin};
+use model::job::{Cause, JobSubmission, Origin, Preserved};
 use model::{Job, JobType};
 
 use super::Jobs;
@@ -16,11 +16,13 @@ use super::jobs::namespace_or_default;
 use super::regions::no_path;
 use crate::access::Caller;
 use crate::error::ApiError;
-use crate::policies::Preserved;
 
 /// A registration that has passed every check.
 pub(super) struct Registration {
+    /// As it is to be stored.
     pub(super) job: Job,
+    /// The `job_modify_index` of the version from which it preserves something; 0 if there is none yet.
+    pub(super) based_on: Option<u64>,
     pub(super) submission: Option<Box<JobSubmission>>,
     pub(super) eval_priority: i64,
     pub(super) warnings: String,
@@ -35,6 +37,7 @@ impl Jobs<'_> {
         path_id: &str,
         namespace: Option<&str>,
     ) -> Result<Registration, ApiError> {
+        let preserved = self.preserved_by(&request);
         let job = require_job(request.job)?;
         let Some(id) = &job.id else {
             return Err(ApiError::BadRequest("Job ID hasn't been provided".into()));
@@ -60,12 +63,18 @@ impl Jobs<'_> {
         caller.accessor_id().clone_into(&mut job.nomad_token_id);
         job.origin = self.origin(caller, Cause::Run);
         job.forced_ns = self.forced_time(&job, request.force);
-        let preserved = Preserved { counts: request.preserve_counts, resources: request.preserve_resources };
-        let failed =
-            self.app.policies().judge_registration(caller, &job, preserved, request.policy_override)?;
+        let own_warnings = job.warnings(self.oversubscribes());
+        let based_on = self.preserve(&preserved, &mut job)?;
+        let has_stored_parts = based_on > Some(0) && (preserved.counts || preserved.resources);
+        let failed = self.app.policies().judge_registration(
+            caller,
+            &job,
+            has_stored_parts,
+            request.policy_override,
+        )?;
         let (submission, too_large) =
             limit_submission(request.submission, self.app.options.limits.source_max);
-        let mut warnings = [job.warnings(self.oversubscribes()), failed].concat();
+        let mut warnings = [own_warnings, failed].concat();
         warnings.extend(too_large);
         warnings.extend(self.dependency_warnings(&job));
         let counted =
@@ -75,7 +84,24 @@ impl Jobs<'_> {
             warnings.extend(self.region_warnings(&job));
         }
         let eval_priority = if request.eval_priority == 0 { job.priority } else { request.eval_priority };
-        Ok(Registration { job, submission, eval_priority, warnings: warnings_text(&warnings) })
+        Ok(Registration { job, based_on, submission, eval_priority, warnings: warnings_text(&warnings) })
+    }
+
+    /// What the request takes over from the job's current version.
+    pub(super) fn preserved_by(self, request: &RegisterRequest) -> Preserved {
+        let scaled = self.scaled_counts(request.job.as_ref());
+        Preserved { counts: request.preserve_counts, resources: request.preserve_resources, scaled }
+    }
+
+    /// Merges the current version into `job`, and checks the result. Returns [`Registration::based_on`].
+    fn preserve(self, preserved: &Preserved, job: &mut Job) -> Result<Option<u64>, ApiError> {
+        if preserved.is_nothing() {
+            return Ok(None);
+        }
+        let state = self.app.state();
+        let Some(current) = state.job(&job.key()) else { return Ok(Some(0)) };
+        refuse(Vec::from_iter(preserved.merge(current, job, self.app.options.limits.count_max).err()))?;
+        Ok(Some(current.job_modify_index))
     }
 
     /// Checks the job of a plan or a what-if request and returns it as it would be stored.
@@ -193,9 +219,7 @@ impl Jobs<'_> {
             job.namespace = Some(namespace.to_owned());
         }
         let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
-        if !scaled.is_empty() {
-            scaled.keep(self.app.state().job(&job.key()).map(|current| &**current), &mut job);
-        }
+        self.preserve(&Preserved { scaled, ..Preserved::default() }, &mut job)?;
         Ok(job)
     }
 

@@ -42,7 +42,7 @@ impl Csi<'_> {
         }
         let call = errand.controller_call(&self.app.state())?;
         match call {
-            Some((node, call)) => self.ask(node, &call).await,
+            Some((node, call)) => self.ask(node, &call).await.and_then(call::within_limits),
             None => Ok(Reply::Done),
         }
     }

@@ -1,14 +1,13 @@
-//! Operations on an existing job: revert, tag, scale, mark stable and re-evaluate.
+//! Operations on an existing job: revert, tag, mark stable and re-evaluate.
 
 use std::sync::Arc;
 
-use api::job_actions::{RevertRequest, ScaleRequest, TagRequest};
+use api::job_actions::{RevertRequest, TagRequest};
 use model::alloc::DesiredTransition;
 use model::id::{JobKey, RolloutId};
-use model::job::validate::count_fault;
+use model::job::Cause;
 use model::job::warnings::warnings_text;
-use model::job::{Cause, ScalingEvent};
-use model::{Allocation, ClientStatus, Job, JobType, Trigger};
+use model::{Allocation, ClientStatus, Job, Trigger};
 use state::{Command, JobOperation, Outcome, Refusal};
 
 use super::Jobs;
@@ -20,7 +19,7 @@ use crate::error::ApiError;
 const REVERT_TRIES: u32 = 8;
 
 impl Jobs<'_> {
-    async fn operate_job(self, operation: JobOperation) -> Result<JobWriteResult, ApiError> {
+    pub(super) async fn operate_job(self, operation: JobOperation) -> Result<JobWriteResult, ApiError> {
         let committed = self.app.propose(Command::OperateJob { operation }).await?;
         written(committed.index, committed.outcome, String::new())
     }
@@ -179,111 +178,10 @@ impl Jobs<'_> {
         let committed = self.app.propose(Command::EvaluateJob { eval }).await?;
         written(committed.index, committed.outcome, String::new())
     }
-
-    /// Changes a group's count, or only records a scaling event if the request has no count.
-    pub async fn scale_job(
-        self,
-        caller: &Caller,
-        cause: Cause,
-        key: JobKey,
-        request: ScaleRequest,
-    ) -> Result<JobWriteResult, ApiError> {
-        let state = self.app.state();
-        let group = request.target.get("Group").cloned().unwrap_or_default();
-        let Some(job) = state.job(&key) else {
-            return Err(ApiError::NotFound(format!("job \"{}\" not found", key.id())));
-        };
-        check_scaling(job, &group, &request).map_err(ApiError::BadRequest)?;
-        let others = job.task_groups.iter().filter(|other| other.name != group).map(|other| other.count);
-        if let Some(fault) = request
-            .count
-            .and_then(|count| count_fault(others.chain([count]), self.app.options.limits.count_max))
-        {
-            return Err(ApiError::Server(fault));
-        }
-        // A job that is no longer allowed can still be made smaller, as it can be stopped.
-        if request.count > job.group(&group).map(|group| group.count) {
-            self.admit_stored(job)?;
-        }
-        if request.count.is_some() && job.kept_version().is_some() {
-            return Err(ApiError::BadRequest(format!(
-                "the count cannot change yet. {}",
-                self.hold_warnings(&key).join(" ")
-            )));
-        }
-        let busy = state.deployments_of_job(&key).any(|deployment| deployment.status.active());
-        if request.count.is_some() && busy {
-            return Err(ApiError::BadRequest("job scaling blocked due to active deployment".to_owned()));
-        }
-        let warnings = self.app.policies().judge_scaling(caller, job, &group, &request)?;
-        if let Some(why) = request.count.and_then(|count| self.keeps_the_broken(job, &group, count)) {
-            return Err(ApiError::BadRequest(format!(
-                "{why}; mend what its template reads first, or run the job with that count"
-            )));
-        }
-        // A new count makes a version that is deployed at once, without the other regions.
-        let is_held = state.deployments_of_job(&key).any(|own| own.is_of(job) && own.awaits_turn);
-        if request.count.is_some() && is_held {
-            return Err(ApiError::BadRequest(format!(
-                "version {} has failed before this region's turn, and scaling would deploy it; revert the job or run it again",
-                job.version
-            )));
-        }
-        let enforced = request.enforce_index.0 || request.job_modify_index != 0;
-        let event = ScalingEvent {
-            error: request.error.0,
-            message: request.message,
-            meta: request.meta,
-            ..ScalingEvent::default()
-        };
-        let eval = Box::new(self.new_eval(&key, job.kind.clone(), job.priority, Trigger::JobScaling));
-        let enforce_index = enforced.then_some(request.job_modify_index);
-        let (count, origin) = (request.count, self.origin(caller, cause));
-        let operation =
-            JobOperation::Scale { job: key.clone(), group, count, event, enforce_index, eval, origin };
-        let written = self.operate_job(operation).await?;
-        Ok(JobWriteResult {
-            warnings: warnings_text(&[warnings, self.hold_warnings(&key)].concat()),
-            ..written
-        })
-    }
 }
 
 /// Nomad's error message for a missing job version.
 fn unknown_version(key: &JobKey, version: u64) -> String {
     let (job, namespace) = (key.id().to_owned(), key.namespace().to_owned());
     Refusal::UnknownVersion { job, namespace, version }.to_string()
-}
-
-/// Checks the parts of a scaling request that do not depend on the job.
-pub fn check_scaling_request(request: &ScaleRequest) -> Result<(), String> {
-    if request.target.get("Group").is_none_or(String::is_empty) {
-        return Err("missing task group name for scaling action".to_owned());
-    }
-    match request.count {
-        Some(count) if count < 0 => Err("scaling action count can't be negative".to_owned()),
-        Some(_) if request.error.0 => {
-            Err("scaling action should not contain count if error is true".to_owned())
-        }
-        _ => Ok(()),
-    }
-}
-
-fn check_scaling(job: &Job, group: &str, request: &ScaleRequest) -> Result<(), String> {
-    if job.kind == JobType::System && request.count.is_some_and(|count| count > 1) {
-        return Err("jobs of type \"system\" can only be scaled between 0 and 1".to_owned());
-    }
-    let Some(found) = job.group(group) else {
-        return Err(format!("task group \"{group}\" specified for scaling does not exist in job"));
-    };
-    let (Some(count), Some(policy)) = (request.count, &found.scaling) else {
-        return Ok(());
-    };
-    if let Some(max) = policy.max.filter(|max| count > *max) {
-        return Err(format!("group count was greater than scaling policy maximum: {count} > {max}"));
-    }
-    match policy.min.filter(|min| count < *min) {
-        Some(min) => Err(format!("group count was less than scaling policy minimum: {count} < {min}")),
-        None => Ok(()),
-    }
 }

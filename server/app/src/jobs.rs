@@ -4,7 +4,7 @@ use api::jobs::RegisterRequest;
 use model::id::{DEFAULT_NAMESPACE, EvalId, JobKey};
 use model::injected_faults::{self, Bug};
 use model::job::Cause;
-use model::{EvalStatus, Evaluation, Job, JobType, Trigger};
+use model::{EvalStatus, Evaluation, JobType, Trigger};
 use state::{Command, Outcome, Refusal};
 
 use super::Jobs;
@@ -13,7 +13,7 @@ use crate::access::Caller;
 use crate::error::ApiError;
 
 /// Maximum number of attempts to register a job that keeps resources or counts while it changes concurrently.
-const PRESERVE_TRIES: u32 = 8;
+const PRESERVE_TRIES: u32 = 64;
 
 /// The result of a write to a job.
 #[derive(Debug, serde::Serialize, serde::Deserialize)]
@@ -42,46 +42,45 @@ impl Jobs<'_> {
         path_id: &str,
         namespace: Option<&str>,
     ) -> Result<JobWriteResult, ApiError> {
-        let RegisterRequest { preserve_counts, preserve_resources, .. } = request;
-        let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
-        let scaled = self.scaled_counts(request.job.as_ref());
-        let Registration { job, submission, eval_priority, warnings } =
-            self.admit_registration(caller, request, path_id, namespace)?;
-        self.app.require_level_for(&job).await?;
-        let eval = self.new_eval(&job.key(), job.kind.clone(), eval_priority, Trigger::JobRegister);
-        if injected_faults::is_active(Bug::EnforceIndexEarly) {
-            let now = self.app.state().job(&job.key()).map_or(0, |job| job.job_modify_index);
-            enforce_index = enforce_index.filter(|wanted| *wanted != now);
-        }
-        let command = move |job, enforce_index| Command::RegisterJob {
-            job: Box::new(job),
-            eval: Box::new(eval),
-            enforce_index,
-            preserve_counts,
-            submission,
-        };
-        if !preserve_resources && scaled.is_empty() {
-            let committed = self.app.propose(command(job, enforce_index)).await?;
-            return written(committed.index, committed.outcome, warnings);
-        }
-        // Enforcing the index ensures that resources and counts come from the version being replaced.
-        for _ in 0..PRESERVE_TRIES {
-            let current = self.app.state().job(&job.key()).cloned();
-            let index = enforce_index.unwrap_or(current.as_ref().map_or(0, |job| job.job_modify_index));
-            let mut job = with_resources_of(current.as_deref().filter(|_| preserve_resources), job.clone());
-            scaled.keep(current.as_deref(), &mut job);
-            let committed = self.app.propose(command.clone()(job, Some(index))).await?;
-            match committed.outcome {
+        let (mut request, mut tries_left) = (request, PRESERVE_TRIES);
+        loop {
+            let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
+            let may_repeat = enforce_index.is_none() && !self.preserved_by(&request).is_nothing();
+            let again = may_repeat.then(|| request.clone());
+            let Registration { job, based_on, submission, eval_priority, warnings } =
+                self.admit_registration(caller, request, path_id, namespace)?;
+            self.app.require_level_for(&job).await?;
+            let key = job.key();
+            if injected_faults::is_active(Bug::EnforceIndexEarly) {
+                let now = self.app.state().job(&key).map_or(0, |job| job.job_modify_index);
+                enforce_index = enforce_index.filter(|wanted| *wanted != now);
+            }
+            let command = Command::RegisterJob {
+                eval: Box::new(self.new_eval(&key, job.kind.clone(), eval_priority, Trigger::JobRegister)),
+                job: Box::new(job),
+                // What was admitted holds only together with the version that it was merged with.
+                enforce_index: enforce_index.or(based_on),
+                preserve_counts: false,
+                submission,
+            };
+            let committed = self.app.propose(command).await?;
+            let has_changed = matches!(
+                committed.outcome,
                 Outcome::Refused(
-                    Refusal::JobChanged { .. } | Refusal::JobExists | Refusal::JobMissing { .. },
-                ) if enforce_index.is_none() => {}
-                outcome => return written(committed.index, outcome, warnings),
+                    Refusal::JobChanged { .. } | Refusal::JobExists | Refusal::JobMissing { .. }
+                )
+            );
+            match again.filter(|_| has_changed) {
+                None => return written(committed.index, committed.outcome, warnings),
+                Some(again) if tries_left > 1 => (request, tries_left) = (again, tries_left - 1),
+                Some(_) => {
+                    return Err(ApiError::Server(format!(
+                        "job \"{}\" kept changing while its resources or counts were preserved",
+                        key.id()
+                    )));
+                }
             }
         }
-        Err(ApiError::Server(format!(
-            "job \"{}\" kept changing while its resources or counts were preserved",
-            job.id
-        )))
     }
 
     /// Stops or purges a job. An unknown job is not an error.
@@ -135,19 +134,6 @@ impl Jobs<'_> {
             ..Evaluation::default()
         }
     }
-}
-
-/// Copies each task's resources from the task of the same name in the current version.
-pub(super) fn with_resources_of(current: Option<&Job>, mut job: Job) -> Job {
-    for group in &mut job.task_groups {
-        let Some(old) = current.and_then(|current| current.group(&group.name)) else { continue };
-        for task in &mut group.tasks {
-            if let Some(old) = old.tasks.iter().find(|old| old.name == task.name) {
-                task.resources = old.resources.clone();
-            }
-        }
-    }
-    job
 }
 
 pub(super) fn written(index: u64, outcome: Outcome, warnings: String) -> Result<JobWriteResult, ApiError> {

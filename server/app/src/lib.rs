@@ -44,6 +44,7 @@ mod rebalance;
 pub(crate) mod regions;
 pub mod restore;
 pub mod route_to_agent;
+pub mod scaling;
 pub mod sessions;
 mod tasks;
 pub mod upload;

@@ -11,7 +11,6 @@ use model::sentinel::SentinelPolicy;
 use state::Operation;
 
 pub(super) use self::cache::Cache;
-pub(super) use self::judge::Preserved;
 use super::Policies;
 use crate::error::ApiError;
 

@@ -6,15 +6,24 @@ use state::State;
 
 use super::mask;
 use crate::http::path_parameter;
+use crate::http::pipeline::job_names::JobNames;
+use crate::http::pipeline::strangers;
+use app::access::Requester;
 use app::message::{Origin, Request};
 
 /// Longest user agent and job id, in characters.
 const NAME_MAX: usize = 512;
 
 /// `path` is the request's, decoded.
-pub(super) fn describe(request: &Request, path: &str, origin: Origin, state: Option<&State>) -> Value {
+pub(super) fn describe(
+    request: &Request,
+    sender: &Requester,
+    path: &str,
+    origin: Origin,
+    state: Option<&State>,
+) -> Value {
     let user_agent = request.headers.get("user-agent").map(|value| String::from_utf8_lossy(value.as_bytes()));
-    let (namespace, job) = job_of(request, path, state).unzip();
+    let (namespace, job) = job_of(request, sender, path, state).unzip();
     let namespace = namespace.filter(|name| !name.is_empty());
     let mut event = json!({
         "operation": request.method.as_str(),
@@ -45,14 +54,25 @@ pub(super) fn describe(request: &Request, path: &str, origin: Origin, state: Opt
 }
 
 /// The namespace and id of the job that a request is about. The namespace is empty if the query decides it.
-fn job_of(request: &Request, path: &str, state: Option<&State>) -> Option<(String, String)> {
+fn job_of(
+    request: &Request,
+    sender: &Requester,
+    path: &str,
+    state: Option<&State>,
+) -> Option<(String, String)> {
     let parameter = path_parameter(request);
     let parameter = parameter.as_ref().map(|(name, value)| (*name, value.as_str()));
     let of = |namespace: &String, job: &String| (namespace.clone(), job.clone());
     let in_body = || {
-        let body: RegisterRequest = api::json::from_slice(&request.body).ok()?;
-        let job = body.job?;
-        let namespace = if body.namespace.is_empty() { job.namespace } else { Some(body.namespace) };
+        // Only the handler's own decoder agrees with it on a key that stands twice.
+        let job = if strangers::may_decode(request, sender) {
+            let body: RegisterRequest = api::json::from_slice(&request.body).ok()?;
+            let api::job::Job { id, namespace, .. } = body.job?;
+            JobNames { request_namespace: Some(body.namespace), id, namespace, ..JobNames::default() }
+        } else {
+            JobNames::of(&request.body)
+        };
+        let namespace = job.request_namespace.filter(|own| !own.is_empty()).or(job.namespace);
         Some((namespace.filter(|_| request.namespace().is_none()).unwrap_or_default(), job.id?))
     };
     match parameter {

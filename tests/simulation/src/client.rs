@@ -342,7 +342,7 @@ fn job(key: &JobKey, count: u64, value: u64) -> Job {
         datacenters: vec!["dc1".into()],
         node_pool: "default".into(),
         meta: [("value".to_owned(), value.to_string())].into(),
-        task_groups: vec![group],
+        task_groups: vec![group].into(),
         ..Job::default()
     }
 }

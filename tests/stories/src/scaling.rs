@@ -1,6 +1,6 @@
 //! Does what the leader's autoscaler does, and checks ScalingIsCareful on each of its changes.
 
-use controllers::autoscale::{Policy, Readings, managed, next_event, running};
+use controllers::autoscale::{Policy, Readings, Survey, managed, next_event};
 use model::job::ScalingPolicy;
 use model::{Allocation, ClientStatus, Job, TaskGroup, Trigger};
 use serde_json::json;
@@ -31,9 +31,9 @@ impl World {
                 let load = self.outside.loads.get(&job.id).map(|load| vec![*load as f64]);
                 let readings =
                     Readings::from([("load".to_owned(), load.ok_or_else(|| "no points".to_owned()))]);
-                let running = running(&state, job, &group.name).len() as i64;
-                let advice = policy.decide(running, group.count, now_ns, &readings);
-                let Some(event) = next_event(&state, job, &group.name, &policy, &advice, now_ns) else {
+                let survey = Survey::of(&state, job);
+                let advice = policy.decide(survey.running(&group.name), group.count, now_ns, &readings);
+                let Some(event) = next_event(&survey, &group.name, &policy, &advice, now_ns) else {
                     continue;
                 };
                 if let Some(count) = event.count {

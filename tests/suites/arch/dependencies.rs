@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand};
 
-/// The crates that each crate may depend on, beside `sorting`. `tests`, `simulation`, `stories` and `bench` may depend on any.
+/// The crates that each crate may depend on, beside `sorting`. `tests`, `simulation`, `stories`, `growth` and `bench` may depend on any.
 const ARROWS: &[(&str, &[&str])] = &[
     ("acl", &["gotext", "hcl1", "model"]),
     ("hcl1", &[]),
@@ -150,8 +150,11 @@ fn crates_depend_only_on_the_allowed_crates() {
     let metadata = metadata();
     let dependencies = dependencies(&metadata);
     let members: BTreeSet<&str> = dependencies.keys().map(String::as_str).collect();
-    let known: BTreeSet<&str> =
-        ARROWS.iter().map(|(member, _)| *member).chain(["tests", "simulation", "stories", "bench"]).collect();
+    let known: BTreeSet<&str> = ARROWS
+        .iter()
+        .map(|(member, _)| *member)
+        .chain(["tests", "simulation", "stories", "growth", "bench"])
+        .collect();
     assert_eq!(members, known, "every crate has a line in the list of arrows");
     for (member, allowed) in ARROWS.iter().copied() {
         let inside = dependencies[member].iter().filter(|name| members.contains(name.as_str()));

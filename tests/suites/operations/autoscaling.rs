@@ -132,3 +132,29 @@ async fn the_usage_of_a_group_is_unknown_while_one_of_its_nodes_is_disconnected(
     cluster.kill(1).unwrap();
     assert_eq!(says(&cluster, "web", "its node is disconnected").await, 1);
 }
+
+#[tokio::test]
+async fn the_groups_of_a_job_are_scaled_in_one_version_and_a_refused_one_stops_no_other() {
+    let cluster = start(1, 0, "").await;
+    let register = async |id, wanted: Vec<u32>| {
+        let group = |(number, value)| {
+            let check = json!({ "c": [{ "strategy": [{ "fixed-value": [{ "value": value }] }] }] });
+            let scaling = json!({ "Min": 1, "Max": value, "Policy": { "evaluation_interval": "1s", "check": [check] } });
+            json!({ "Name": format!("g{number}"), "Scaling": scaling, "Tasks": [{ "Name": "t", "Driver": "exec" }] })
+        };
+        let groups: Vec<_> = wanted.into_iter().enumerate().map(group).collect();
+        let body = json!({ "Job": { "ID": id, "Type": "batch", "TaskGroups": groups } });
+        eventually("a registration", || cluster.put(0, "/v1/jobs", &body)).await;
+    };
+    register("many", vec![2; 100]).await;
+    register("mixed", vec![60_000, 2]).await;
+    let is_scaled =
+        |job: &Value| job["TaskGroups"].as_array().unwrap().iter().all(|group| group["Count"] == 2);
+    let version = until(&cluster, "/v1/job/many", is_scaled).await["Version"].as_u64().unwrap();
+    assert!(version <= 5, "{version}");
+    until(&cluster, "/v1/job/mixed/scale", |status| {
+        let groups = &status["TaskGroups"];
+        groups["g1"]["Desired"] == 2 && groups["g0"]["Events"].to_string().contains("job_max_count")
+    })
+    .await;
+}

@@ -8,6 +8,7 @@ mod operator;
 mod plugins;
 mod servers;
 mod site;
+mod sizes;
 
 use require::require;
 use site::Site;
@@ -38,6 +39,8 @@ async fn volumes_reach_their_tasks_and_say_why_they_wait() {
         plugins::a_plugin_runs_in_a_container(site),
         plugins::health_is_reported_and_has_a_timeout(site),
         plugins::a_stopped_plugin_first_unmounts(site),
+        sizes::neither_repeats_nor_a_plugin_take_a_volume_past_its_limit(site),
+        sizes::a_group_with_as_many_blocks_as_it_may_have_runs(site),
     );
     let call =
         site.cluster.put(1, model::csi::call::PATH, &serde_json::json!({})).await.unwrap_err().to_string();

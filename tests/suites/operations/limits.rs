@@ -77,3 +77,29 @@ async fn server_and_node_limits_are_enforced() {
         cluster.get(0, "/v1/event/stream").await.unwrap_err().to_string().contains("enable_event_broker")
     );
 }
+
+#[tokio::test]
+async fn limits_hold_for_what_is_preserved_or_scaled_at_once() {
+    let setup = Setup { server_lines: "job_max_count = 24\n".into(), ..Setup::default() };
+    let cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
+    let job = |counts: &[u32]| {
+        let group = |(name, count)| json!({ "Name": name, "Count": count, "Tasks": [{ "Name": "t", "Driver": "exec" }] });
+        let groups: Vec<_> = ["a", "b", "c"].iter().zip(counts).map(group).collect();
+        json!({ "Job": { "ID": "j", "Type": "batch", "TaskGroups": groups }, "PreserveCounts": true })
+    };
+    let put = async |path, body| cluster.put(0, path, &body).await.map_err(|error| error.to_string());
+    put("/v1/jobs", job(&[20])).await.unwrap();
+    assert!(put("/v1/jobs", job(&[1, 20])).await.unwrap_err().contains("job_max_count: 40 > 24"));
+    put("/v1/jobs", job(&[1, 0, 0])).await.unwrap();
+
+    let scale = |group| put("/v1/job/j/scale", json!({ "Count": 4, "Target": { "Group": group } }));
+    let (one, other) = tokio::join!(scale("b"), scale("c"));
+    assert!(one.err().xor(other.err()).unwrap().contains("job_max_count: 28 > 24"));
+    let long = json!({ "Message": "a".repeat(20_000), "Target": { "Group": "a" } });
+    assert!(put("/v1/job/j/scale", long).await.unwrap_err().contains("the limit is 16384"));
+
+    let mut many = job(&[1]);
+    let block = |number| (format!("v{number}"), json!({ "Type": "host", "Source": "v" }));
+    many["Job"]["TaskGroups"][0]["Volumes"] = (0..1_001).map(block).collect();
+    assert!(put("/v1/jobs", many).await.unwrap_err().contains("1001 volume blocks, and the limit is 1000"));
+}

@@ -8,7 +8,7 @@ mod release;
 mod volume;
 mod worker;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -17,6 +17,7 @@ use model::csi::grant::NodeVolumes;
 use model::takeover::Mounted;
 use model::{AllocId, Allocation};
 use parking_lot::Mutex;
+use sorting::Inserted;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use workdir::CsiDirs;
@@ -32,6 +33,8 @@ pub(crate) struct Mounts {
     boot_id: String,
     table: Mutex<Table>,
     changed: watch::Sender<()>,
+    /// Wakes the workers. What one of them changes does not concern the others.
+    asked: watch::Sender<()>,
     cancel: CancellationToken,
 }
 
@@ -56,7 +59,15 @@ impl Mounts {
             record.compare(&boot_id, &points, &dirs.base(&record.plugin_id), None);
             table.volumes.insert(record.volume.clone(), Volume { record: Some(record), ..Volume::default() });
         }
-        Mounts { dirs, plugins, boot_id, table: Mutex::new(table), changed: watch::Sender::new(()), cancel }
+        Mounts {
+            dirs,
+            plugins,
+            boot_id,
+            table: Mutex::new(table),
+            changed: watch::Sender::new(()),
+            asked: watch::Sender::new(()),
+            cancel,
+        }
     }
 
     /// Lets the workers begin. Call it once the stored allocations have said what they need.
@@ -94,7 +105,7 @@ impl Mounts {
             for claim in alloc.csi_claims() {
                 let volume = table.volumes.entry(claim.key(&alloc.namespace)).or_default();
                 let user = volume.users.entry(alloc.id).or_default();
-                user.blocks.insert(claim.name.to_owned(), claim.request.read_only);
+                user.blocks.entry(claim.request.read_only).or_insert_with(|| claim.name.to_owned());
             }
         });
     }
@@ -149,9 +160,9 @@ impl Mounts {
 
     /// The most urgent among those of the allocation's volumes.
     pub(crate) fn standing(&self, alloc: &Allocation) -> Standing {
+        let keys: BTreeSet<_> = alloc.csi_claims().map(|claim| claim.key(&alloc.namespace)).inserted();
         let table = self.table.lock();
-        let of = |key: VolumeKey| Some(table.volumes.get(&key)?.standing(&key.id, alloc.id));
-        let each = alloc.csi_claims().filter_map(|claim| of(claim.key(&alloc.namespace)));
+        let each = keys.iter().filter_map(|key| Some(table.volumes.get(key)?.standing(&key.id, alloc.id)));
         each.max_by_key(Standing::urgency).unwrap_or_default()
     }
 
@@ -188,25 +199,40 @@ impl Mounts {
     fn change<T>(self: &Arc<Self>, change: impl FnOnce(&mut Table) -> T) -> T {
         let mut table = self.table.lock();
         let (result, resumed) = (change(&mut table), table.resumed);
-        table.volumes.retain(|key, volume| {
-            let holders = volume.record.as_ref().map(|record| &record.holders);
-            volume.users.retain(|alloc, user| !user.ended || holders.is_some_and(|all| all.contains(alloc)));
-            if resumed && !volume.has_worker && !volume.is_unused() {
-                volume.has_worker = true;
-                let working = worker::run(Arc::clone(self), key.clone());
-                runtime::task::spawn(
-                    self.cancel
-                        .clone()
-                        .run_until_cancelled_owned(runtime::task::vital("volume-mounts", working)),
-                );
-            }
-            volume.has_worker
-                || !volume.is_unused()
-                || !volume.verdicts.is_empty()
-                || !volume.releasing.is_empty()
-        });
+        table.volumes.retain(|key, volume| self.settle(key, volume, resumed));
         drop(table);
+        self.asked.send_replace(());
         self.changed.send_replace(());
         result
+    }
+
+    /// Like [`Self::change`], for the worker of one volume.
+    fn change_own(self: &Arc<Self>, key: &VolumeKey, change: impl FnOnce(&mut Volume)) {
+        let mut table = self.table.lock();
+        if let Some(volume) = table.volumes.get_mut(key) {
+            change(volume);
+            if !self.settle(key, volume, true) {
+                table.volumes.remove(key);
+            }
+        }
+        drop(table);
+        self.changed.send_replace(());
+    }
+
+    /// Forgets the users that are through, and starts a worker if one is needed. False if nothing is left to keep.
+    fn settle(self: &Arc<Self>, key: &VolumeKey, volume: &mut Volume, resumed: bool) -> bool {
+        let holders = volume.record.as_ref().map(|record| &record.holders);
+        volume.users.retain(|alloc, user| !user.ended || holders.is_some_and(|all| all.contains(alloc)));
+        if resumed && !volume.has_worker && !volume.is_unused() {
+            volume.has_worker = true;
+            let working = worker::run(Arc::clone(self), key.clone());
+            runtime::task::spawn(
+                self.cancel.clone().run_until_cancelled_owned(runtime::task::vital("volume-mounts", working)),
+            );
+        }
+        volume.has_worker
+            || !volume.is_unused()
+            || !volume.verdicts.is_empty()
+            || !volume.releasing.is_empty()
     }
 }

@@ -81,7 +81,7 @@ fn outcome(inputs: &ConfigInputs, mut group: TaskGroup) -> String {
             .insert(name.into(), model::job::VolumeRequest { source: name.into(), ..Default::default() });
     }
     let (task, task_group) = (group.tasks[0].clone(), group.name.clone());
-    let job = Arc::new(Job { task_groups: vec![group], ..Job::default() });
+    let job = Arc::new(Job { task_groups: vec![group].into(), ..Job::default() });
     let mut alloc = Allocation { job, task_group, ..Allocation::default() };
     let dirs = workdir::AllocDir::default().task(&task.name);
     let network = Default::default();

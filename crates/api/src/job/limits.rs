@@ -31,6 +31,7 @@ impl Job {
 fn check_group(group: &TaskGroup) -> Result<(), String> {
     count("a group", "tasks", tasks(group).len(), OF_GROUP_MAX)?;
     count("a group", "services", services(group).count(), OF_GROUP_MAX)?;
+    count("a group", "volume blocks", group.volumes.len(), OF_GROUP_MAX)?;
     text("a group's name", group.name.as_deref())?;
     text("a restart mode", group.restart_policy.as_ref().and_then(|policy| policy.mode.as_deref()))?;
     tasks(group).iter().try_for_each(|task| text("a task's name", task.name.as_deref()))?;

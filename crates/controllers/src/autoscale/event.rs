@@ -9,7 +9,7 @@ use model::job::scaling::SCALING_EVENTS_MAX;
 use serde_json::{Value, json};
 use state::State;
 
-use super::{Advice, Pause, Policy, events, pause, running};
+use super::{Advice, Pause, Policy, Survey, events};
 
 /// The key in `Meta` that marks a note. Its value is one of the three below.
 const KIND: &str = "drover.note";
@@ -26,15 +26,14 @@ const MINUTE_NS: i64 = 60_000_000_000;
 
 /// The event to write for an advice. Its `count` is set if the group is to be scaled.
 pub fn next_event(
-    state: &State,
-    job: &Job,
+    survey: &Survey<'_>,
     group: &str,
     policy: &Policy,
     advice: &Advice,
     now_ns: i64,
 ) -> Option<ScalingEvent> {
-    let (count, past) = (job.group(group)?.count, events(state, job, group));
-    let paused = pause(state, job, group, policy, now_ns);
+    let (count, past) = (survey.job.group(group)?.count, events(survey.state, survey.job, group));
+    let paused = survey.pause(group, policy, now_ns);
     let note = match paused {
         None if advice.count != count && !policy.dry_run => {
             return Some(ScalingEvent { count: Some(advice.count), ..change(policy, advice) });
@@ -47,7 +46,7 @@ pub fn next_event(
             return None;
         }
         // A group that is only starting has no metrics yet.
-        Some(Pause::Deploying) if advice.error && running(state, job, group).is_empty() => return None,
+        Some(Pause::Deploying) if advice.error && survey.running(group) == 0 => return None,
         _ if advice.count != count && policy.dry_run => {
             let mut note = change(policy, advice);
             note.meta.insert(KIND.to_owned(), STANDING.into());

@@ -1,5 +1,6 @@
 //! When the autoscaler must leave a group alone, whatever its checks say.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use model::{Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobType};
@@ -48,19 +49,45 @@ impl fmt::Display for Pause {
     }
 }
 
-/// Why the group's count must not change now, if it must not.
-pub fn pause(state: &State, job: &Job, group: &str, policy: &Policy, now_ns: i64) -> Option<Pause> {
-    if job.stop {
-        return Some(Pause::Stopped);
+/// What the allocations and deployments of a job show. They are read once for all its groups.
+pub struct Survey<'a> {
+    pub(super) state: &'a State,
+    pub(super) job: &'a Job,
+    running: BTreeMap<&'a str, i64>,
+    of_job: Option<Pause>,
+    has_finished_work: bool,
+}
+
+impl<'a> Survey<'a> {
+    pub fn of(state: &'a State, job: &'a Job) -> Self {
+        let mut running = BTreeMap::new();
+        for alloc in state.allocs_of_job(&job.key()).filter(|alloc| super::runs(alloc)) {
+            *running.entry(alloc.task_group.as_str()).or_default() += 1;
+        }
+        let is_deploying = state.deployments_of_job(&job.key()).any(|deployment| deployment.status.active());
+        let of_job = (state.awaits_nodes() || job.kept_version().is_some())
+            .then_some(Pause::Restored)
+            .or(is_deploying.then_some(Pause::Deploying))
+            .or(job.hold.is_some().then_some(Pause::Waiting))
+            .or_else(|| has_failed_update(state, job).then_some(Pause::UpdateFailed));
+        Survey { state, job, running, of_job, has_finished_work: has_finished_work(state, job) }
     }
-    let is_deploying = state.deployments_of_job(&job.key()).any(|deployment| deployment.status.active());
-    cooldown(state, job, group, policy, now_ns)
-        .or((state.awaits_nodes() || job.kept_version().is_some()).then_some(Pause::Restored))
-        .or(is_deploying.then_some(Pause::Deploying))
-        .or(job.hold.is_some().then_some(Pause::Waiting))
-        .or_else(|| has_failed_update(state, job).then_some(Pause::UpdateFailed))
-        .or_else(|| has_stopped_round(state, job, group).then_some(Pause::RestartFailed))
-        .or_else(|| has_finished_work(state, job).then_some(Pause::WorkFinished))
+
+    /// How many allocations of a group run and are meant to.
+    pub fn running(&self, group: &str) -> i64 {
+        self.running.get(group).copied().unwrap_or(0)
+    }
+
+    /// Why the group's count must not change now, if it must not.
+    pub fn pause(&self, group: &str, policy: &Policy, now_ns: i64) -> Option<Pause> {
+        if self.job.stop {
+            return Some(Pause::Stopped);
+        }
+        cooldown(self.state, self.job, group, policy, now_ns)
+            .or(self.of_job)
+            .or_else(|| has_stopped_round(self.state, self.job, group).then_some(Pause::RestartFailed))
+            .or(self.has_finished_work.then_some(Pause::WorkFinished))
+    }
 }
 
 fn has_stopped_round(state: &State, job: &Job, group: &str) -> bool {

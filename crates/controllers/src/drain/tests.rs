@@ -63,7 +63,13 @@ impl Cluster {
         let migrate = (kind == JobType::Service).then_some(migrate);
         let group = TaskGroup { name: "g".into(), count, tasks: vec![task], migrate, ..TaskGroup::default() };
         let (namespace, task_groups) = ("default".into(), vec![group]);
-        let job = Box::new(Job { namespace, id: id.into(), kind, task_groups, ..Job::default() });
+        let job = Box::new(Job {
+            namespace,
+            id: id.into(),
+            kind,
+            task_groups: task_groups.into(),
+            ..Job::default()
+        });
         let eval = Box::new(self.eval(id));
         let (enforce_index, preserve_counts, submission) = (None, false, None);
         self.apply(Command::RegisterJob { job, eval, enforce_index, preserve_counts, submission });

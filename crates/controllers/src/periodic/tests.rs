@@ -53,7 +53,7 @@ impl Leader {
             id: "p".into(),
             kind: JobType::Batch,
             periodic: Some(periodic),
-            task_groups: vec![group],
+            task_groups: vec![group].into(),
             ..Job::default()
         };
         let eval = Box::new(Evaluation::default());

@@ -1,6 +1,6 @@
 //! Evaluations on a real state: cooldowns, and how many events they write.
 
-use controllers::autoscale::{Policy, managed, next_event, status};
+use controllers::autoscale::{Policy, Survey, managed, next_event, status};
 use model::id::{EvalId, Seed};
 use model::job::ScalingEvent;
 use model::{Evaluation, FeatureLevel, Job, JobKey, JobStatus, JobType, TaskGroup};
@@ -20,8 +20,12 @@ impl Scaled {
         content["check"] = json!({ "a": { "query": "avg_cpu", "strategy": { "pass-through": {} } } });
         let group =
             TaskGroup { name: "g".into(), count: 2, scaling: Some(stored(&content)), ..TaskGroup::default() };
-        let job =
-            Job { namespace: "default".into(), id: "web".into(), task_groups: vec![group], ..Job::default() };
+        let job = Job {
+            namespace: "default".into(),
+            id: "web".into(),
+            task_groups: vec![group].into(),
+            ..Job::default()
+        };
         let mut scaled = Scaled { state: State::new(), now_ns: SECOND };
         let (job, eval) = (Box::new(job), scaled.eval());
         scaled.apply(Command::RegisterJob {
@@ -59,7 +63,7 @@ impl Scaled {
         let policy = Policy::read(group.scaling.as_ref().unwrap()).unwrap();
         let readings = [("a".to_owned(), Ok(point.into_iter().collect()))].into();
         let advice = policy.decide(group.count, group.count, self.now_ns, &readings);
-        let event = next_event(&self.state, job, "g", &policy, &advice, self.now_ns)?;
+        let event = next_event(&Survey::of(&self.state, job), "g", &policy, &advice, self.now_ns)?;
         self.record(event.clone());
         Some(event)
     }

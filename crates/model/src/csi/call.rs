@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::volume::BYTES_MAX;
 use super::{Secrets, Topology, Trouble, Volume, VolumeKey};
 use crate::job::MountOptions;
 use crate::node::volume::VolumeCapability;
@@ -111,6 +112,17 @@ impl ControllerCall {
 }
 
 pub type Answer = Result<Reply, Trouble>;
+
+/// Refuses a reply that would be stored as it is, and is too large for that.
+pub fn within_limits(reply: Reply) -> Answer {
+    match &reply {
+        Reply::Attached { publish_context } if crate::codec::encode(publish_context).len() > BYTES_MAX => {
+            let why = format!("the publish context is larger than {BYTES_MAX} bytes");
+            Err(Trouble::new("ControllerPublishVolume", why))
+        }
+        _ => Ok(reply),
+    }
+}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Reply {

@@ -102,6 +102,12 @@ impl Job {
 }
 
 impl Allocation {
+    /// The claim of the block with this label.
+    pub fn csi_claim(&self, label: &str) -> Option<Claim<'_>> {
+        let (name, request) = self.group()?.volumes.get_key_value(label)?;
+        Some(Claim { source: request.source_of(self.index().unwrap_or(0)), name, request })
+    }
+
     /// See [`TaskGroup::csi_claims`]. They hold while the allocation occupies its node.
     pub fn csi_claims(&self) -> impl Iterator<Item = Claim<'_>> {
         let group = self.group().filter(|group| !group.volumes.is_empty());

@@ -10,8 +10,8 @@ use crate::job::MountOptions;
 use crate::node::volume::VolumeCapability;
 use crate::wire::{List, wire};
 
-/// Maximum size of a definition, in bytes.
-const BYTES_MAX: usize = 64 << 10;
+/// Maximum size of a definition, and likewise of a publish context, in bytes.
+pub(super) const BYTES_MAX: usize = 64 << 10;
 /// Maximum length of an id, in bytes. It becomes the name of a directory.
 const ID_MAX: usize = 200;
 
@@ -167,8 +167,23 @@ impl Volume {
         let requested = self.requested_topologies.iter();
         let mut places = requested.flat_map(|request| request.required.iter().chain(&request.preferred));
         check(places.all(|place| !place.segments.is_empty()), "a topology is missing its segments");
-        let size = crate::codec::encode(self).len();
-        check(size <= BYTES_MAX, &format!("the definition is larger than {BYTES_MAX} bytes"));
+        faults.extend(self.size_fault(None));
         faults
+    }
+
+    /// Names the limit if the volume is too large to be stored in place of `old`. One that an earlier release has
+    /// stored past the limit can still be changed, as long as it does not grow.
+    pub fn size_fault(&self, old: Option<&Volume>) -> Option<String> {
+        let size = self.size();
+        (size > BYTES_MAX && old.is_none_or(|old| size > old.size()))
+            .then(|| format!("the definition is larger than {BYTES_MAX} bytes"))
+    }
+
+    /// Without the numbers and marks that the servers set, so that they take no volume past the limit.
+    fn size(&self) -> usize {
+        let mut own = Volume { attaches: None, expand_on_nodes: false, ..self.clone() };
+        (own.capacity, own.capacity_min, own.capacity_max) = Default::default();
+        (own.create_index, own.modify_index, own.create_time_ns, own.modify_time_ns) = Default::default();
+        crate::codec::encode(&own).len()
     }
 }

@@ -26,12 +26,6 @@ use sorting::Inserted;
 /// Default for `job_max_count`, the maximum number of allocations per job.
 pub const JOB_MAX_COUNT: i64 = 50_000;
 
-/// Returns an error if the group counts add up to more than `max`.
-pub fn count_fault(counts: impl Iterator<Item = i64>, max: i64) -> Option<String> {
-    let total = counts.map(|count| count.max(0)).fold(0, i64::saturating_add);
-    (total > max).then(|| format!("total count was greater than configured job_max_count: {total} > {max}"))
-}
-
 /// The highest priority, unless servers are configured otherwise.
 pub const PRIORITY_MAX: i64 = 100;
 
@@ -71,7 +65,7 @@ impl Job {
         if let Some(block) = &self.multiregion {
             block.faults().lines().iter().for_each(|line| faults.add(line.clone()));
         }
-        faults.extend(count_fault(self.task_groups.iter().map(|group| group.count), count_max));
+        faults.extend(self.total_fault(count_max));
         self.validate_canaries(&mut faults);
         if !(1..=priority_max).contains(&self.priority) {
             faults.add(format!("job priority must be between [1, {priority_max}]"));

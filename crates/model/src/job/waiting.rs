@@ -24,6 +24,11 @@ wire! {
 }
 
 impl Dependency {
+    /// All its fields, as a key for maps and sets.
+    pub fn key(&self) -> (&str, &DependencyCondition, Option<&BTreeMap<String, String>>) {
+        (&self.job, &self.condition, self.meta.as_ref())
+    }
+
     /// The keys and values that the other job's `meta` must have.
     pub fn wanted_meta(&self) -> impl Iterator<Item = (&String, &String)> {
         self.meta.iter().flatten()

@@ -61,7 +61,7 @@ mod tests {
         let consul = Consul { partition: "east".into(), ..Consul::default() };
         let task = Task { name: "t".into(), consul: Some(consul), ..Task::default() };
         let mut group = TaskGroup { name: "g".into(), services: List(vec![plain]), ..TaskGroup::default() };
-        let job = |group: &TaskGroup| Job { task_groups: vec![group.clone()], ..Job::default() };
+        let job = |group: &TaskGroup| Job { task_groups: vec![group.clone()].into(), ..Job::default() };
         assert!(job(&group).needs_consul().is_empty());
         group.services.0.push(meshed);
         group.tasks.push(task);

@@ -4,28 +4,31 @@ use std::collections::BTreeSet;
 
 use model::job::{Dependency, Hold};
 use model::{Job, JobKey};
-use state::{State, Unmet};
+use state::{Readiness, State, Unmet};
 
 use super::Notice;
 use super::Outlook::{self, Attention, Note, Passing, Stopped};
 
 /// Number of dependencies to explain for one job.
 const TOLD_MAX: usize = 8;
+/// How many dependencies of other jobs the warnings of a registration follow. A chain may be as long as its namespace.
+const FOLLOWED_MAX: usize = 32;
 
 /// What keeps a stored version from beginning, and what a revert has not waited for.
 pub fn holds(state: &State, job: &Job) -> Vec<Notice> {
     let mut notices: Vec<_> = restore(state, job).into_iter().chain(queue(state, job)).collect();
-    notices.extend(job.hold.iter().flat_map(|hold| dependencies(state, job, hold)));
+    notices.extend(job.hold.iter().flat_map(|hold| Search::new(state, job, usize::MAX).notices(hold)));
     let has_pending_children = || state.job_summary(&job.key()).is_some_and(|own| own.children.pending > 0);
     // Dependencies come after the queue, but one that has failed already makes the wait pointless.
     if job.is_queued() || has_queue(job) && has_pending_children() {
         let who = if job.is_queued() { "The job" } else { "Each child" };
-        notices.extend(
-            job.dependencies().map(|own| dependency(state, job, who, own)).find(|own| own.outlook == Stopped),
-        );
+        let mut search = Search::new(state, job, usize::MAX);
+        notices
+            .extend(job.dependencies().map(|own| search.notice(who, own)).find(|own| own.outlook == Stopped));
     }
     if job.is_revert() && !job.stop && !job.launches_children() {
-        let skipped = job.dependencies().find(|own| state.unmet(&job.namespace, own).is_some());
+        let mut readiness = Readiness::default();
+        let skipped = job.dependencies().find(|own| readiness.unmet(state, &job.namespace, own).is_some());
         let text = skipped
             .map(|own| format!("Version {} is a revert, so it does not wait until {own}.", job.version));
         notices.extend(text.map(|text| Notice::new("revert", Note, text)));
@@ -33,22 +36,9 @@ pub fn holds(state: &State, job: &Job) -> Vec<Notice> {
     notices
 }
 
-/// One notice for each of the first dependencies that `hold` waits for, and for a later one that is worse.
+/// What a version that is being registered would wait for. Unlike [`holds`], it does not follow a long chain to its end.
 pub fn dependencies(state: &State, job: &Job, hold: &Hold) -> Vec<Notice> {
-    let explain = |own: &Dependency| {
-        let mut held = job.task_groups.iter().filter(|group| hold.groups.binary_search(&group.name).is_ok());
-        let group = held.find(|group| group.depends_on.contains(own));
-        match group.filter(|_| !job.depends_on.contains(own)) {
-            Some(group) => dependency(state, job, &format!("Group \"{}\"", group.name), own),
-            None => dependency(state, job, "The job", own),
-        }
-    };
-    let mut all = hold.awaited.iter().map(explain);
-    let mut told: Vec<_> = all.by_ref().take(TOLD_MAX).collect();
-    let worse =
-        all.max_by_key(|own| own.outlook).filter(|worst| told.iter().all(|own| own.outlook < worst.outlook));
-    told.extend(worse);
-    told
+    Search::new(state, job, FOLLOWED_MAX).notices(hold)
 }
 
 /// True for a parameterized job with `max_running`.
@@ -56,12 +46,71 @@ pub(super) fn has_queue(job: &Job) -> bool {
     job.awaits_dispatch() && job.max_running().is_some()
 }
 
-fn dependency(state: &State, job: &Job, who: &str, own: &Dependency) -> Notice {
-    let (outlook, why) = reason(state.unmet(&job.namespace, own));
-    let text = format!("{who} waits until {own}.{why}");
-    match stopped_behind(state, &job.namespace, own) {
-        Some(cause) => Notice::new("dependency", Stopped, format!("{text} {cause}")),
-        None => Notice::new("dependency", outlook, text),
+/// Explains the dependencies of one job.
+struct Search<'a> {
+    state: &'a State,
+    job: &'a Job,
+    readiness: Readiness,
+    /// The waiting jobs that have been followed, and are not followed again.
+    seen: BTreeSet<&'a str>,
+    /// How many more dependencies of other jobs may be read.
+    steps_left: usize,
+}
+
+impl<'a> Search<'a> {
+    fn new(state: &'a State, job: &'a Job, steps_left: usize) -> Self {
+        Search { state, job, readiness: Readiness::default(), seen: BTreeSet::new(), steps_left }
+    }
+
+    /// One notice for each of the first dependencies that `hold` waits for, and for a later one that is worse.
+    fn notices(mut self, hold: &'a Hold) -> Vec<Notice> {
+        let (first, later) = hold.awaited.split_at(hold.awaited.len().min(TOLD_MAX));
+        let mut told: Vec<_> = first.iter().map(|own| self.with_its_group(hold, own)).collect();
+        let steps_left = self.steps_left;
+        let worst =
+            later.iter().map(|own| (self.notice("", own).outlook, own)).max_by_key(|(outlook, _)| *outlook);
+        let worse = worst.filter(|(worst, _)| told.iter().all(|own| own.outlook < *worst));
+        self.steps_left = steps_left;
+        told.extend(worse.map(|(_, own)| self.with_its_group(hold, own)));
+        told
+    }
+
+    fn with_its_group(&mut self, hold: &Hold, own: &'a Dependency) -> Notice {
+        self.seen.clear();
+        let mut held =
+            self.job.task_groups.iter().filter(|group| hold.groups.binary_search(&group.name).is_ok());
+        match held.find(|group| group.depends_on.contains(own)).filter(|_| !self.job.depends_on.contains(own))
+        {
+            Some(group) => self.notice(&format!("Group \"{}\"", group.name), own),
+            None => self.notice("The job", own),
+        }
+    }
+
+    fn notice(&mut self, who: &str, own: &'a Dependency) -> Notice {
+        let (outlook, why) = reason(self.readiness.unmet(self.state, &self.job.namespace, own));
+        let text = format!("{who} waits until {own}.{why}");
+        match self.stopped_behind(own) {
+            Some(cause) => Notice::new("dependency", Stopped, format!("{text} {cause}")),
+            None => Notice::new("dependency", outlook, text),
+        }
+    }
+
+    /// Follows jobs that wait themselves to a dependency that has stopped.
+    fn stopped_behind(&mut self, first: &'a Dependency) -> Option<String> {
+        let (mut open, namespace) = (vec![first], &self.job.namespace);
+        while let Some(own) = open.pop() {
+            let unmet = self.readiness.unmet(self.state, namespace, own);
+            if unmet == Some(Unmet::Held) && self.seen.insert(&own.job) {
+                let awaited = &self.state.job(&JobKey::new(namespace, &own.job))?.hold.as_ref()?.awaited;
+                open.extend(awaited.iter().take(self.steps_left));
+                self.steps_left = self.steps_left.saturating_sub(awaited.len());
+            } else if let (Stopped, why) = reason(unmet)
+                && own != first
+            {
+                return Some(format!("It cannot go on until {own}.{why}"));
+            }
+        }
+        None
     }
 }
 
@@ -78,22 +127,6 @@ fn reason(unmet: Option<Unmet>) -> (Outlook, &'static str) {
         Some(Unmet::Held) => (Passing, " That job is waiting itself."),
         Some(Unmet::UnderWay) | None => (Passing, ""),
     }
-}
-
-/// Follows jobs that wait themselves to a dependency that has stopped.
-fn stopped_behind<'a>(state: &'a State, namespace: &str, first: &'a Dependency) -> Option<String> {
-    let (mut open, mut seen) = (vec![first], BTreeSet::new());
-    while let Some(own) = open.pop() {
-        let unmet = state.unmet(namespace, own);
-        if unmet == Some(Unmet::Held) && seen.insert(&own.job) {
-            open.extend(&state.job(&JobKey::new(namespace, &own.job))?.hold.as_ref()?.awaited);
-        } else if let (Stopped, why) = reason(unmet)
-            && own != first
-        {
-            return Some(format!("It cannot go on until {own}.{why}"));
-        }
-    }
-    None
 }
 
 fn restore(state: &State, job: &Job) -> Option<Notice> {

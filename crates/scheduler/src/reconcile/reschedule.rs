@@ -89,7 +89,7 @@ mod tests {
             ..RescheduleEvent::default()
         });
         Allocation {
-            job: Arc::new(Job { task_groups: vec![group], ..Job::default() }),
+            job: Arc::new(Job { task_groups: vec![group].into(), ..Job::default() }),
             task_group: "g".into(),
             modify_time_ns: 100 * SECOND,
             reschedule_events: events.collect(),

@@ -1,6 +1,6 @@
 //! Jobs that wait for other jobs.
 
-use controllers::autoscale::{Pause, Policy, pause};
+use controllers::autoscale::{Pause, Policy, Survey};
 use model::job::ScalingPolicy;
 use model::{AllocUpdate, ClientStatus, Job, JobKey, JobStatus, JobType, Node};
 use serde_json::json;
@@ -111,7 +111,9 @@ fn the_autoscaler_does_not_run_finished_work_again() {
     let check = json!({"a": {"query": "avg_cpu", "strategy": {"pass-through": {}}}});
     stored.policy.insert("check".into(), check);
     let policy = Policy::read(&stored).unwrap();
-    let paused = |cluster: &Cluster| pause(&cluster.state, cluster.state.job(&key).unwrap(), "g", &policy, 0);
+    let paused = |cluster: &Cluster| {
+        Survey::of(&cluster.state, cluster.state.job(&key).unwrap()).pause("g", &policy, 0)
+    };
     assert_eq!(paused(&cluster), None);
     end(&mut cluster, &key, ClientStatus::Complete);
     assert_eq!(paused(&cluster), Some(Pause::WorkFinished));

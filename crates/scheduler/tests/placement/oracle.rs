@@ -113,7 +113,7 @@ fn random_job(id: &str, dice: &mut Dice) -> Job {
         datacenters,
         node_pool: "default".into(),
         priority: 50,
-        task_groups: vec![group],
+        task_groups: vec![group].into(),
         ..Job::default()
     }
 }

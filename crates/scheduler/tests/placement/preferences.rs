@@ -31,7 +31,14 @@ fn job(count: u64, size: i64) -> Job {
     let task_groups =
         vec![TaskGroup { name: "g".into(), count: count as i64, tasks: vec![task], ..TaskGroup::default() }];
     let (namespace, datacenters, node_pool) = ("default".into(), vec!["*".into()], "default".into());
-    Job { id: "job".into(), namespace, datacenters, node_pool, task_groups, ..Job::default() }
+    Job {
+        id: "job".into(),
+        namespace,
+        datacenters,
+        node_pool,
+        task_groups: task_groups.into(),
+        ..Job::default()
+    }
 }
 
 /// The rack of each allocation.

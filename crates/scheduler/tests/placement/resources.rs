@@ -45,7 +45,7 @@ pub(crate) fn job(id: &str, count: i64, cpu: i64, memory_mb: i64) -> Job {
         datacenters: vec!["dc1".into()],
         node_pool: "default".into(),
         priority: 50,
-        task_groups: vec![group],
+        task_groups: vec![group].into(),
         ..Job::default()
     }
 }

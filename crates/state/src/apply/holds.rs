@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::Tx;
 use super::eval::pending_eval;
-use crate::Refusal;
+use crate::{Readiness, Refusal};
 
 impl Tx<'_> {
     /// What a version that is being registered has to wait for.
@@ -88,12 +88,14 @@ impl Tx<'_> {
             {
                 continue;
             }
+            let mut readiness = Readiness::default();
             for waiter in waiting.clone() {
                 let Some(job) = self.state.job(&waiter) else { continue };
-                let hold = self.state.dependency_hold(job, job.hold.as_deref());
+                let hold = self.state.hold_by(&mut readiness, job, job.hold.as_deref());
                 // It may wait for a version with other `meta`.
                 if !job.depends_on_meta() || hold.as_ref() != job.hold.as_deref() {
                     self.loosen(Job::clone(job), hold);
+                    readiness.forget(waiter.id());
                 }
             }
         }

@@ -1,8 +1,10 @@
 //! Registering and stopping jobs.
 
+use std::collections::BTreeMap;
+
 use model::id::{EvalId, JobKey, RolloutId};
 use model::injected_faults::{self, Bug};
-use model::job::{JobSubmission, Origin, ScalingPolicy};
+use model::job::{JobSubmission, Origin};
 use model::{EvalStatus, Evaluation, Job, JobStatus};
 
 use crate::Rule;
@@ -281,10 +283,12 @@ fn launcher_changed(existing: &Job, job: &Job) -> Option<Refusal> {
 
 /// Assigns ids to new scaling policies. Existing ones keep theirs.
 fn assign_policy_ids(job: &mut Job, existing: Option<&Job>, seed: Seed, index: u64) {
-    let known: Vec<ScalingPolicy> =
-        existing.map(|job| job.scaling_policies().cloned().collect()).unwrap_or_default();
+    let mut known = BTreeMap::new();
+    for policy in existing.into_iter().flat_map(Job::scaling_policies) {
+        known.entry((policy.target.0.clone(), policy.kind.clone())).or_insert(policy);
+    }
     for (number, policy) in job.scaling_policies_mut().enumerate() {
-        match known.iter().find(|known| known.target == policy.target && known.kind == policy.kind) {
+        match known.get(&(policy.target.0.clone(), policy.kind.clone())).copied() {
             Some(known) => {
                 policy.id.clone_from(&known.id);
                 (policy.create_index, policy.modify_index) = (known.create_index, known.modify_index);

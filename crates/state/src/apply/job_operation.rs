@@ -1,14 +1,13 @@
 //! Applies a `JobOperation`: version tags, stability and scaling.
 
-use model::Evaluation;
 use model::id::{EvalId, JobKey, RolloutId};
+use model::job::VersionTag;
 use model::job::scaling::{SCALING_EVENTS_MAX, ScalingEvent};
-use model::job::{Origin, VersionTag};
-use model::{Job, JobStatus};
+use model::{Evaluation, Job, JobStatus};
 
 use super::Tx;
 use crate::Rule;
-use crate::command::job_operation::JobOperation;
+use crate::command::job_operation::{JobOperation, Scaling};
 use crate::outcome::{Outcome, Refusal};
 use crate::row::RowKey;
 use crate::table::Table;
@@ -22,9 +21,16 @@ impl Tx<'_> {
             JobOperation::Untag { job, name } => self.untag_version(job, name),
             JobOperation::SetStability { job, version, stable } => self.set_stability(job, *version, *stable),
             JobOperation::Scale { job, group, count, event, enforce_index, eval, origin } => {
-                let event = ScalingEvent { count: *count, ..event.clone() };
-                self.scale_job(job, group, event, *enforce_index, eval, origin.clone())
+                self.scale_job(&Scaling {
+                    job: job.clone(),
+                    events: [(group.clone(), ScalingEvent { count: *count, ..event.clone() })].into(),
+                    enforce_index: *enforce_index,
+                    count_max: None,
+                    eval: (**eval).clone(),
+                    origin: origin.clone(),
+                })
             }
+            JobOperation::ScaleGroups { scaling } => self.scale_job(scaling),
             JobOperation::LaunchPeriodic { tenure, job, launch_ns, eval_id } => {
                 self.launch_periodic(*tenure, job, *launch_ns, *eval_id)
             }
@@ -104,26 +110,18 @@ impl Tx<'_> {
         self.touch_table(Table::Jobs);
     }
 
-    fn scale_job(
-        &mut self,
-        key: &JobKey,
-        group: &str,
-        event: ScalingEvent,
-        enforce_index: Option<u64>,
-        eval: &Evaluation,
-        origin: Option<Box<Origin>>,
-    ) -> Result<Outcome, Refusal> {
+    fn scale_job(&mut self, scaling: &Scaling) -> Result<Outcome, Refusal> {
+        let Scaling { job: key, enforce_index, eval, origin, .. } = scaling;
         let job = self.state.job(key).cloned().ok_or(Refusal::UnknownJob)?;
-        if let Some(refusal) = super::job::enforce(enforce_index, Some(&job)) {
+        if let Some(refusal) = super::job::enforce(*enforce_index, Some(&job)) {
             return Err(refusal);
         }
-        let previous_count = job.group(group).map_or(0, |group| group.count);
-        let mut event =
-            ScalingEvent { previous_count, time_ns: self.now_ns, create_index: self.index, ..event };
         let mut eval_id = EvalId::NIL;
-        if let Some(count) = event.count {
+        if scaling.has_counts() {
+            let scaled =
+                scaling.applied_to(&job).map_err(|fault| Refusal::Forbidden { faults: vec![fault] })?;
             let hold = self.queue_hold(&job, Some(&job)).map(Box::new).or_else(|| job.hold.clone());
-            let mut job = Job {
+            let job = Job {
                 version: job.version + 1,
                 stable: false,
                 has_worked: false,
@@ -135,12 +133,9 @@ impl Tx<'_> {
                 modify_index: self.index,
                 job_modify_index: self.index,
                 hold,
-                origin: self.kept_origin(origin),
-                ..(*job).clone()
+                origin: self.kept_origin(origin.clone()),
+                ..scaled
             };
-            if let Some(group) = job.task_groups.iter_mut().find(|own| own.name == group) {
-                group.count = count;
-            }
             let starts = (!job.stop || self.has_rule(Rule::StopsAreVersions)) && !job.launches_children();
             self.put_job(job);
             self.keep_submission(key, None);
@@ -149,19 +144,30 @@ impl Tx<'_> {
                 let trace = self.trace.to_owned();
                 self.put_eval(Evaluation { job_modify_index: self.index, trace, ..eval.clone() });
                 eval_id = eval.id;
-                event.eval_id = Some(eval_id.to_string());
             }
         }
         let mut events =
             self.state.jobs.scaling_events.get(key).map(|kept| (**kept).clone()).unwrap_or_default();
-        let of_group = events.groups.entry(group.to_owned()).or_default();
-        of_group.insert(0, event);
-        // Events without a count must not push out the last change, from which the autoscaler counts its cooldown.
-        let last_change = of_group.iter().position(|event| event.count.is_some());
-        if last_change == Some(SCALING_EVENTS_MAX) && self.has_rule(Rule::LastCountStaysInEvents) {
-            of_group.remove(SCALING_EVENTS_MAX - 1);
+        for (group, event) in &scaling.events {
+            let previous_count = job.group(group).map_or(0, |group| group.count);
+            let mut event = ScalingEvent {
+                previous_count,
+                time_ns: self.now_ns,
+                create_index: self.index,
+                ..event.clone()
+            };
+            if event.count.is_some() && !eval_id.is_nil() {
+                event.eval_id = Some(eval_id.to_string());
+            }
+            let of_group = events.groups.entry(group.clone()).or_default();
+            of_group.insert(0, event);
+            // Events without a count must not push out the last change, from which the autoscaler counts its cooldown.
+            let last_change = of_group.iter().position(|event| event.count.is_some());
+            if last_change == Some(SCALING_EVENTS_MAX) && self.has_rule(Rule::LastCountStaysInEvents) {
+                of_group.remove(SCALING_EVENTS_MAX - 1);
+            }
+            of_group.truncate(SCALING_EVENTS_MAX);
         }
-        of_group.truncate(SCALING_EVENTS_MAX);
         events.modify_index = self.index;
         self.state.jobs.scaling_events.insert(key.clone(), events.into());
         self.dirty.push(RowKey::scaling_events(key));

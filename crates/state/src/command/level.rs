@@ -42,6 +42,7 @@ impl Command {
 impl JobOperation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
+            JobOperation::ScaleGroups { .. } => FeatureLevel::RELEASE_0_3,
             JobOperation::Tag { .. }
             | JobOperation::Untag { .. }
             | JobOperation::SetStability { .. }

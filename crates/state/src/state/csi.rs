@@ -106,8 +106,8 @@ impl State {
 
     /// The tables with their indexes of claims and plugins built from nothing.
     pub(crate) fn reindexed_csi(&self) -> Csi {
-        let (claims, controllers, node_plugins) = Default::default();
-        let mut csi = Csi { claims, controllers, node_plugins, ..(*self.csi).clone() };
+        let (claims, claims_by_node, controllers, node_plugins) = Default::default();
+        let mut csi = Csi { claims, claims_by_node, controllers, node_plugins, ..(*self.csi).clone() };
         self.allocs().for_each(|alloc| csi.add_claims(alloc));
         self.nodes().for_each(|node| csi.change_node(None, Some(node)));
         csi

@@ -9,6 +9,8 @@ use model::{
     Allocation, ClientStatus, DeploymentStatus, DesiredStatus, FeatureLevel, Job, JobStatus, JobType, NodeId,
 };
 
+use sorting::Inserted;
+
 use super::State;
 
 /// Why a dependency is not met.
@@ -33,18 +35,42 @@ pub enum Unmet {
     UnderWay,
 }
 
+/// Judges dependencies within one namespace, and reads the allocations of each awaited job only once.
+#[derive(Default)]
+pub struct Readiness(BTreeMap<(String, DependencyCondition), Option<Unmet>>);
+
+impl Readiness {
+    /// Like [`State::unmet`]. No job that it has judged may have changed since.
+    pub fn unmet(&mut self, state: &State, namespace: &str, dependency: &Dependency) -> Option<Unmet> {
+        let Some(job) = state.job(&JobKey::new(namespace, &dependency.job)) else {
+            return Some(Unmet::Missing);
+        };
+        if dependency.wanted_meta().any(|(key, value)| job.meta.get(key) != Some(value)) {
+            return Some(Unmet::OtherMeta);
+        }
+        let known = self.0.entry((job.id.clone(), dependency.condition.clone()));
+        *known.or_insert_with(|| state.short_of(job, &dependency.condition))
+    }
+
+    /// Call it when a job has changed.
+    pub(crate) fn forget(&mut self, id: &str) {
+        for condition in [DependencyCondition::Healthy, DependencyCondition::Complete] {
+            self.0.remove(&(id.to_owned(), condition));
+        }
+    }
+}
+
 impl State {
     /// `None` if the dependency of a job in this namespace is met.
     pub fn unmet(&self, namespace: &str, dependency: &Dependency) -> Option<Unmet> {
-        let key = JobKey::new(namespace, &dependency.job);
-        let Some(job) = self.job(&key) else { return Some(Unmet::Missing) };
-        let to_end = dependency.condition == DependencyCondition::Complete;
+        Readiness::default().unmet(self, namespace, dependency)
+    }
+
+    fn short_of(&self, job: &Job, condition: &DependencyCondition) -> Option<Unmet> {
+        let (key, to_end) = (job.key(), *condition == DependencyCondition::Complete);
         let is_dead = job.reported_status() == JobStatus::Dead;
         let deployment = self.latest_deployment(&key).filter(|own| own.is_of(job)).map(|own| own.status);
         Some(match () {
-            () if dependency.wanted_meta().any(|(key, value)| job.meta.get(key) != Some(value)) => {
-                Unmet::OtherMeta
-            }
             () if job.stop => Unmet::Stopped,
             () if job.launches_children() => Unmet::Launcher,
             () if to_end && !matches!(job.kind, JobType::Batch | JobType::Sysbatch) => Unmet::Endless,
@@ -99,22 +125,36 @@ impl State {
     /// What a version waits for in other jobs. Given what it waited for `before`, it gains no group, and work that was
     /// seen complete stays so.
     pub fn dependency_hold(&self, job: &Job, before: Option<&Hold>) -> Option<Hold> {
+        self.hold_by(&mut Readiness::default(), job, before)
+    }
+
+    /// Like [`Self::dependency_hold`], for one of many jobs that wait for the same others.
+    pub(crate) fn hold_by<'a>(
+        &self,
+        readiness: &mut Readiness,
+        job: &'a Job,
+        before: Option<&Hold>,
+    ) -> Option<Hold> {
         job.dependencies().next().filter(|_| !job.stop && !job.launches_children() && !job.is_revert())?;
         let (mut hold, mut known) = (Hold::default(), BTreeMap::new());
-        let was_complete = |own: &Dependency| {
-            own.condition == DependencyCondition::Complete
-                && before.is_some_and(|old| !old.awaited.contains(own))
-        };
-        for group in job.task_groups.iter().filter(|group| before.is_none() || job.holds(group)) {
+        let awaited: Option<BTreeSet<_>> =
+            before.map(|old| old.awaited.iter().map(Dependency::key).inserted());
+        let mut waits_for = |all: &'a [Dependency]| {
             let mut waits = false;
-            for own in job.depends_on.iter().chain(&group.depends_on) {
-                waits |= *known.entry((&own.job, &own.condition, &own.meta)).or_insert_with(|| {
-                    let waits = !was_complete(own) && self.unmet(&job.namespace, own).is_some();
+            for own in all {
+                waits |= *known.entry(own.key()).or_insert_with(|| {
+                    let was_complete = own.condition == DependencyCondition::Complete
+                        && awaited.as_ref().is_some_and(|old| !old.contains(&own.key()));
+                    let waits = !was_complete && readiness.unmet(self, &job.namespace, own).is_some();
                     hold.awaited.extend(waits.then(|| own.clone()));
                     waits
                 });
             }
-            hold.groups.extend(waits.then(|| group.name.clone()));
+            waits
+        };
+        let all_wait = waits_for(&job.depends_on);
+        for group in job.task_groups.iter().filter(|group| before.is_none() || job.holds(group)) {
+            hold.groups.extend((waits_for(&group.depends_on) || all_wait).then(|| group.name.clone()));
         }
         hold.groups.sort_unstable();
         (!hold.groups.is_empty()).then_some(hold)
@@ -124,8 +164,13 @@ impl State {
     pub fn dependency_cycle<'a>(&'a self, job: &'a Job) -> Option<String> {
         job.dependencies().next().filter(|_| !job.stop)?;
         let (mut open, mut reached_from) = (VecDeque::from([job]), BTreeMap::<&str, &str>::new());
+        let named: BTreeSet<&str> = job.dependencies().map(|own| own.job.as_str()).inserted();
+        let (mut dependents, mut is_certain) =
+            (self.jobs.links.all_dependents(&job.key()), named.contains(&*job.id));
         while let Some(from) = open.pop_front() {
             for id in from.dependencies().map(|own| own.job.as_str()) {
+                // A search from the other end keeps step, so that a job at either end of a long chain costs little.
+                is_certain = is_certain || named.contains(dependents.next()?.id());
                 if id == job.id {
                     let back =
                         std::iter::successors(Some(from.id.as_str()), |id| reached_from.get(id).copied());

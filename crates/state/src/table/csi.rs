@@ -1,5 +1,6 @@
 //! CSI volumes and their attachments, with the indexes of claims and plugins, which are derived and never stored.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
@@ -9,8 +10,8 @@ use model::{Allocation, Node};
 
 /// Access mode, attachment mode and `read_only`. Claims of one kind go with the same others.
 pub(crate) type ClaimKind = (String, String, bool);
-/// Allocations by their create index, so the oldest is first.
-pub(crate) type Holders = OrdSet<(u64, AllocId)>;
+/// Allocations by their create index, so the oldest is first, each with the label of its first block of the kind.
+pub(crate) type Holders = OrdMap<(u64, AllocId), String>;
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Csi {
@@ -21,6 +22,8 @@ pub(crate) struct Csi {
     pub(crate) attached_to: OrdSet<(NodeId, VolumeKey)>,
     /// The allocations that occupy their nodes and name a volume.
     pub(crate) claims: OrdMap<VolumeKey, OrdMap<ClaimKind, Holders>>,
+    /// The same allocations and labels, by volume and node.
+    pub(crate) claims_by_node: OrdSet<(VolumeKey, NodeId, AllocId, String)>,
     /// The nodes that report a plugin as a controller.
     pub(crate) controllers: OrdSet<(String, NodeId)>,
     /// The nodes that report a plugin that mounts.
@@ -54,14 +57,16 @@ impl Csi {
     }
 
     pub(crate) fn add_claims(&mut self, alloc: &Allocation) {
-        for (key, kind) in claims_of(alloc) {
+        for (key, kind, label) in claims_of(alloc) {
+            self.claims_by_node.insert((key.clone(), alloc.node_id, alloc.id, label.to_owned()));
             let holders = self.claims.entry(key).or_default().entry(kind).or_default();
-            holders.insert((alloc.create_index, alloc.id));
+            holders.insert((alloc.create_index, alloc.id), label.to_owned());
         }
     }
 
     pub(crate) fn remove_claims(&mut self, alloc: &Allocation) {
-        for (key, kind) in claims_of(alloc) {
+        for (key, kind, label) in claims_of(alloc) {
+            self.claims_by_node.remove(&(key.clone(), alloc.node_id, alloc.id, label.to_owned()));
             let Some(kinds) = self.claims.get_mut(&key) else { continue };
             let Some(holders) = kinds.get_mut(&kind) else { continue };
             holders.remove(&(alloc.create_index, alloc.id));
@@ -96,11 +101,14 @@ pub(crate) fn reports_plugins(node: &Node) -> bool {
     !node.csi_controllers.is_empty() || !node.csi_nodes.is_empty()
 }
 
-fn claims_of(alloc: &Allocation) -> impl Iterator<Item = (VolumeKey, ClaimKind)> {
-    alloc.csi_claims().filter(|_| alloc.occupies()).map(|claim| {
+/// The first block of each volume and kind. It stands for the others, which would get the same answers.
+fn claims_of(alloc: &Allocation) -> impl Iterator<Item = (VolumeKey, ClaimKind, &str)> {
+    let mut seen = BTreeSet::new();
+    alloc.csi_claims().filter(|_| alloc.occupies()).filter_map(move |claim| {
         let request = claim.request;
         let kind = (request.access_mode.clone(), request.attachment_mode.clone(), request.read_only);
-        (claim.key(&alloc.namespace), kind)
+        seen.insert((claim.source.clone(), kind.clone()))
+            .then(|| (claim.key(&alloc.namespace), kind, claim.name))
     })
 }
 

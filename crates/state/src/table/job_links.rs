@@ -1,9 +1,12 @@
 //! Indexes of what ties current jobs to each other: dependencies, and the children of parameterized jobs.
 
+use std::collections::BTreeSet;
+
 use imbl::{OrdMap, OrdSet, Vector};
 use model::id::JobKey;
 use model::job::DependencyCondition;
 use model::{Job, JobStatus};
+use sorting::Inserted;
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct JobLinks {
@@ -11,6 +14,8 @@ pub(crate) struct JobLinks {
     pub(crate) waiting: OrdMap<(JobKey, DependencyCondition), OrdSet<JobKey>>,
     /// For a job, those that name it in `depends_on` and are not stopped. Children are left out.
     pub(crate) dependents: OrdMap<JobKey, OrdSet<JobKey>>,
+    /// The children that `dependents` leaves out.
+    dependent_children: OrdMap<JobKey, OrdSet<JobKey>>,
     /// By parent.
     pub(crate) queues: OrdMap<JobKey, Queue>,
     /// The child that a parent has dispatched for each idempotency token.
@@ -38,9 +43,52 @@ impl JobLinks {
         for dependency in job.hold.iter().flat_map(|hold| &hold.awaited) {
             note_in(&mut self.waiting, (other(&dependency.job), dependency.condition.clone()), key, present);
         }
-        if job.parent_id.is_empty() && !job.stop {
-            job.dependencies().for_each(|own| note_in(&mut self.dependents, other(&own.job), key, present));
+        let index =
+            if job.parent_id.is_empty() { &mut self.dependents } else { &mut self.dependent_children };
+        job.dependencies()
+            .filter(|_| !job.stop)
+            .for_each(|own| note_in(index, other(&own.job), key, present));
+        self.note_child(key, job, present);
+    }
+
+    /// True if both have dependencies, and are entered as dependents of the same jobs.
+    pub(crate) fn name_the_same(old: &Job, new: &Job) -> bool {
+        (old.stop, &old.parent_id) == (new.stop, &new.parent_id)
+            && old.dependencies().next().is_some()
+            && old.dependencies().eq(new.dependencies())
+    }
+
+    /// Replaces a job by one that [names the same](Self::name_the_same), and writes only the entries that differ.
+    pub(crate) fn note_progress(&mut self, key: &JobKey, old: &Job, new: &Job) {
+        let [before, after]: [BTreeSet<_>; 2] = [old, new].map(|job| {
+            job.hold.iter().flat_map(|hold| &hold.awaited).map(|own| (&own.job, &own.condition)).inserted()
+        });
+        for &(id, condition) in before.symmetric_difference(&after) {
+            let under = (JobKey::new(&new.namespace, id), condition.clone());
+            note_in(&mut self.waiting, under, key, after.contains(&(id, condition)));
         }
+        self.note_child(key, old, false);
+        self.note_child(key, new, true);
+    }
+
+    /// The jobs that are not stopped and name this one, directly or through others. They may repeat.
+    pub(crate) fn all_dependents(&self, key: &JobKey) -> impl Iterator<Item = &JobKey> + use<'_> {
+        let direct = |key: &JobKey| {
+            [self.dependents.get(key), self.dependent_children.get(key)].into_iter().flatten().flatten()
+        };
+        let (mut open, mut seen) = (vec![direct(key)], BTreeSet::new());
+        std::iter::from_fn(move || {
+            loop {
+                if let Some(found) = open.last_mut()?.next() {
+                    open.extend(seen.insert(found).then(|| direct(found)));
+                    return Some(found);
+                }
+                open.pop();
+            }
+        })
+    }
+
+    fn note_child(&mut self, key: &JobKey, job: &Job, present: bool) {
         let Some(parent) = job.parent_key().filter(|_| job.dispatched) else { return };
         if !job.dispatch_idempotency_token.is_empty() {
             note_in(

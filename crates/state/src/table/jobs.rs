@@ -245,6 +245,9 @@ impl Jobs {
     }
 
     pub(crate) fn relink(&mut self, key: &JobKey, old: Option<&Job>, new: Option<&Job>) {
+        if let Some((old, new)) = old.zip(new).filter(|(old, new)| JobLinks::name_the_same(old, new)) {
+            return Arc::make_mut(&mut self.links).note_progress(key, old, new);
+        }
         for (job, present) in [(old, false), (new, true)] {
             if let Some(job) = job.filter(|job| JobLinks::concern(job)) {
                 Arc::make_mut(&mut self.links).note(key, job, present);

@@ -82,7 +82,13 @@ impl Csi<'_> {
         (volume.external_id, volume.capacity, volume.topologies) =
             (made.external_id, made.capacity, made.topologies);
         volume.context.extend(made.context);
-        Ok(())
+        // It is not deleted again, because a plugin also answers with a volume of that name that existed before.
+        volume.size_fault(None).map_or(Ok(()), |fault| {
+            Err(ApiError::Server(format!(
+                "with the plugin's answer, {fault}; the storage provider has the volume {:?}, which is not registered",
+                volume.name
+            )))
+        })
     }
 
     async fn expand(self, volume: &mut Volume) -> Result<(), ApiError> {
@@ -116,6 +122,9 @@ impl Csi<'_> {
                 volume.topologies.extend(required.cloned().collect::<Vec<_>>());
                 volume.topologies.dedup();
             }
+        }
+        if let Some(fault) = volume.size_fault(state.csi_volume(&volume.key()).map(|old| &**old)) {
+            return Err(ApiError::Server(format!("validation: as it would be stored, {fault}")));
         }
         state.check_volume(&volume).map_err(ApiError::Server)?;
         Ok(volume)

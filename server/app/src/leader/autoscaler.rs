@@ -1,27 +1,25 @@
 //! Acts on the `scaling` policies of groups while this server leads. Each policy has a task of its own, so a slow query
-//! delays only the policy that makes it.
+//! delays only the policy that makes it. Each job has one [`writer`], because every write copies the whole job.
 
 mod prometheus;
 mod sources;
 mod usage;
+mod writer;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use api::job_actions::ScaleRequest;
 use controllers::autoscale::{self, Policy};
-use model::job::ScalingEvent;
-use model::{Job, JobKey};
+use model::JobKey;
 use runtime::task::restarting;
 use state::Table;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, MissedTickBehavior};
 
 use crate::App;
-use crate::access::Caller;
-use crate::error::ApiError;
 use sources::Sources;
+use writer::{Finding, Writer};
 
 /// The least time between two searches for new and changed policies.
 const SEARCH_PAUSE: Duration = Duration::from_millis(500);
@@ -43,6 +41,7 @@ pub(super) async fn run(app: Arc<App>) {
     }
     let sources = Arc::new(Sources::new(app.clone()));
     let (mut tasks, mut followed) = (JoinSet::new(), BTreeMap::<Target, AbortHandle>::new());
+    let mut writers = BTreeMap::<JobKey, Weak<Writer>>::new();
     loop {
         let index = app.state().table_index(Table::Jobs);
         let mut before = std::mem::take(&mut followed);
@@ -50,14 +49,20 @@ pub(super) async fn run(app: Arc<App>) {
             let task = before.remove(&target).filter(|task| !task.is_finished());
             let task = task.unwrap_or_else(|| {
                 let (app, sources, target) = (app.clone(), sources.clone(), target.clone());
+                let writer = writers
+                    .get(&target.job)
+                    .and_then(Weak::upgrade)
+                    .unwrap_or_else(|| Writer::start(&app, &target.job));
+                writers.insert(target.job.clone(), Arc::downgrade(&writer));
                 tasks.spawn(restarting("scaling-policy", move || {
-                    follow(app.clone(), sources.clone(), target.clone())
+                    follow(app.clone(), sources.clone(), writer.clone(), target.clone())
                 }))
             });
             followed.insert(target, task);
         }
         before.values().for_each(AbortHandle::abort);
         while tasks.try_join_next().is_some() {}
+        writers.retain(|_, writer| writer.strong_count() > 0);
         sources.forget_old();
         tokio::time::sleep(SEARCH_PAUSE).await;
         app.tables.beyond(&[Table::Jobs], index).await;
@@ -77,18 +82,16 @@ fn targets(app: &App) -> Vec<Target> {
 }
 
 impl Target {
-    /// The current job and the policy in it, unless the policy has changed.
-    fn read(&self, app: &App) -> Option<(Arc<Job>, Result<Policy, autoscale::PolicyError>)> {
+    /// The current `job_modify_index` and the policy, unless the policy has changed.
+    fn read(&self, app: &App) -> Option<(u64, Result<Policy, autoscale::PolicyError>)> {
         let job = app.state().job(&self.job)?.clone();
-        let (_, stored) = autoscale::managed(&job)
-            .find(|(group, policy)| group.name == self.group && policy.modify_index == self.policy_index)?;
-        let policy = Policy::read(stored);
-        Some((job, policy))
+        let stored = autoscale::policy_of(&job, job.group(&self.group)?)?;
+        (stored.modify_index == self.policy_index).then(|| (job.job_modify_index, Policy::read(stored)))
     }
 }
 
 /// Evaluates a policy at its interval, until it changes.
-async fn follow(app: Arc<App>, sources: Arc<Sources>, target: Target) {
+async fn follow(app: Arc<App>, sources: Arc<Sources>, writer: Arc<Writer>, target: Target) {
     let Some((_, policy)) = target.read(&app) else { return };
     let (first, period) = policy.map_or((Duration::ZERO, FIRST_WAIT), |policy| {
         let period = Duration::from_nanos(policy.interval_ns.unsigned_abs());
@@ -98,67 +101,12 @@ async fn follow(app: Arc<App>, sources: Arc<Sources>, target: Target) {
     interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         interval.tick().await;
-        let Some((job, policy)) = target.read(&app) else { return };
-        let failure = match policy {
-            Ok(policy) => {
-                evaluate(&app, &sources, &job, &target.group, &policy).await.err().map(|why| why.text())
-            }
-            Err(mistake) => Some(format!("the policy is invalid: {mistake}")),
+        let Some((job_modify_index, policy)) = target.read(&app) else { return };
+        let began_ns = app.clock.now_ns();
+        let readings = match &policy {
+            Ok(policy) => sources.read(&target.job, &target.group, policy, began_ns).await,
+            Err(_) => BTreeMap::new(),
         };
-        let now_ns = app.clock.now_ns();
-        let note =
-            failure.and_then(|why| autoscale::failure_event(&app.state(), &job, &target.group, &why, now_ns));
-        // This is refused too if the job has changed, so a lost race leaves no note.
-        if let Some(note) = note
-            && let Err(error) = write(&app, &job, &target.group, note).await
-        {
-            tracing::debug!(job = job.id, ?error, "the autoscaler could not record why it does not act");
-        }
+        writer.hand_in(&target.group, Finding { job_modify_index, policy, began_ns, readings });
     }
-}
-
-async fn evaluate(
-    app: &App,
-    sources: &Sources,
-    job: &Job,
-    group: &str,
-    policy: &Policy,
-) -> Result<(), ApiError> {
-    let count = job.group(group).map_or(0, |group| group.count);
-    let running = autoscale::running(&app.state(), job, group).len() as i64;
-    let began_ns = app.clock.now_ns();
-    let readings = sources.read(job, group, policy, began_ns).await;
-    let advice = policy.decide(running, count, began_ns, &readings);
-    // Metrics that were asked for during a pause do not count as being from after it.
-    let Some(event) = autoscale::next_event(&app.state(), job, group, policy, &advice, began_ns) else {
-        return Ok(());
-    };
-    if event.count.is_some() {
-        // Unlike a management token, the autoscaler is not exempt from `RejectJobRegistration`.
-        app.access().accepts_jobs_from(&Caller::default())?;
-    }
-    write(app, job, group, event).await
-}
-
-/// Scales as a user would, but only if the job is still the one that was evaluated.
-async fn write(app: &App, job: &Job, group: &str, event: ScalingEvent) -> Result<(), ApiError> {
-    let ScalingEvent { count, error, message, meta, .. } = event;
-    let mut request = ScaleRequest {
-        count,
-        job_modify_index: job.job_modify_index,
-        message: message.clone(),
-        meta,
-        ..ScaleRequest::default()
-    };
-    request.error.0 = error;
-    request.target.insert("Group".to_owned(), group.to_owned());
-    app.jobs().scale_job(&Caller::UNCHECKED, model::job::Cause::Autoscale, job.key(), request).await?;
-    let (namespace, job) = (&job.namespace, &job.id);
-    if let Some(count) = count {
-        app.metrics.counter("nomad.autoscaling.changes", &[]).add(1);
-        tracing::info!(namespace, job, group, count, "the autoscaler changed a count: {message}");
-    } else if error {
-        tracing::warn!(namespace, job, group, "the autoscaler is {message}");
-    }
-    Ok(())
 }

@@ -10,7 +10,7 @@ use super::CopyOrder;
 use crate::Jobs;
 use crate::admission::Registration;
 use crate::error::ApiError;
-use crate::jobs::{JobWriteResult, with_resources_of, written};
+use crate::jobs::{JobWriteResult, written};
 use crate::message::Request;
 
 /// The highest version that another region may ask for. Far beyond, counting on would overflow.
@@ -110,13 +110,11 @@ impl Jobs<'_> {
         enforce_index: Option<u64>,
         stamp: impl FnOnce(Job) -> Job,
     ) -> Result<(Command, String), ApiError> {
-        let RegisterRequest { preserve_counts, preserve_resources, .. } = body;
-        let Registration { job, submission, eval_priority, warnings } =
+        let Registration { job, submission, eval_priority, warnings, .. } =
             self.admit_registration(&request.caller, body, path_id, request.namespace())?;
-        let current = self.app.state().job(&job.key()).filter(|_| preserve_resources).cloned();
-        let job = Box::new(stamp(with_resources_of(current.as_deref(), job)));
+        let job = Box::new(stamp(job));
         let eval = Box::new(self.new_eval(&job.key(), job.kind.clone(), eval_priority, Trigger::JobRegister));
-        Ok((Command::RegisterJob { job, eval, enforce_index, preserve_counts, submission }, warnings))
+        Ok((Command::RegisterJob { job, eval, enforce_index, preserve_counts: false, submission }, warnings))
     }
 
     /// What a plan says about the regions that the stored job has and `job` has not, and about a failed rollout.

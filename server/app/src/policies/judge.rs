@@ -4,7 +4,6 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use api::job_actions::ScaleRequest;
 use model::Job;
 use model::job::validate::Faults;
 use model::node::DynamicVolume;
@@ -16,16 +15,8 @@ use super::submission::{Shown, Submission};
 use crate::Policies;
 use crate::access::Caller;
 use crate::error::ApiError;
-use crate::jobs::with_resources_of;
 
 type Warnings = Result<Vec<String>, ApiError>;
-
-/// What a registration keeps of the job's current version.
-#[derive(Clone, Copy)]
-pub(crate) struct Preserved {
-    pub(crate) counts: bool,
-    pub resources: bool,
-}
 
 /// The policies that are in force for one request.
 struct InForce {
@@ -40,19 +31,12 @@ impl Policies<'_> {
         self,
         caller: &Caller,
         job: &Job,
-        preserved: Preserved,
+        has_stored_parts: bool,
         overrides: bool,
     ) -> Warnings {
         let Some(in_force) = self.in_force(Scope::SubmitJob) else { return Ok(Vec::new()) };
-        let current = in_force.state.job(&job.key()).filter(|_| preserved.counts || preserved.resources);
-        let Some(current) = current else {
-            return in_force.judge(caller, Submission::Job(job), "register", overrides);
-        };
-        let mut job = with_resources_of(Some(&**current).filter(|_| preserved.resources), job.clone());
-        for group in job.task_groups.iter_mut().filter(|_| preserved.counts) {
-            group.count = current.group(&group.name).map_or(group.count, |old| old.count);
-        }
-        in_force.judge(caller, Submission::StoredJob(&job), "register", overrides)
+        let submission = if has_stored_parts { Submission::StoredJob(job) } else { Submission::Job(job) };
+        in_force.judge(caller, submission, "register", overrides)
     }
 
     /// The caller's right to override has been checked.
@@ -72,24 +56,12 @@ impl Policies<'_> {
         in_force.judge(caller, Submission::StoredJob(job), "revert", false)
     }
 
-    /// Judges the job with the group's new count. A request that only records an event changes nothing to judge.
-    pub(crate) fn judge_scaling(
-        self,
-        caller: &Caller,
-        job: &Job,
-        group: &str,
-        request: &ScaleRequest,
-    ) -> Warnings {
+    /// Judges a job with its new counts.
+    pub(crate) fn judge_scaling(self, caller: &Caller, job: &Job, overrides: bool) -> Warnings {
         // Without policies `PolicyOverride` needs no right here, because earlier releases and Nomad ignore it.
-        let Some((count, in_force)) = request.count.zip(self.in_force(Scope::SubmitJob)) else {
-            return Ok(Vec::new());
-        };
-        caller.may_override(&job.namespace, request.policy_override)?;
-        let mut job = job.clone();
-        for scaled in job.task_groups.iter_mut().filter(|one| one.name == group) {
-            scaled.count = count;
-        }
-        in_force.judge(caller, Submission::StoredJob(&job), "scale", request.policy_override)
+        let Some(in_force) = self.in_force(Scope::SubmitJob) else { return Ok(Vec::new()) };
+        caller.may_override(&job.namespace, overrides)?;
+        in_force.judge(caller, Submission::StoredJob(job), "scale", overrides)
     }
 
     /// Judges a host volume whose node has been chosen. The caller's right to override has been checked.

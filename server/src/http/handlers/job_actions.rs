@@ -18,9 +18,9 @@ use crate::http::blocking::{self, Found};
 use crate::http::pipeline::destination;
 use app::dispatch::ChildJob;
 use app::error::ApiError;
-use app::job_operations::check_scaling_request;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
+use app::scaling::check_scaling_request;
 
 fn key_of(request: &Request, id: &str) -> JobKey {
     JobKey::new(namespace_or_default(request.namespace()), id)
@@ -106,8 +106,7 @@ pub(crate) async fn scale(app: &HttpApp, request: &Request, id: &str) -> Result<
     let body: ScaleRequest = api::json::from_slice(&request.body)?;
     check_scaling_request(&body).map_err(ApiError::BadRequest)?;
     app.access().accepts_jobs_from(&request.caller)?;
-    let written =
-        app.jobs().scale_job(&request.caller, model::job::Cause::Scale, key_of(request, id), body).await?;
+    let written = app.jobs().scale_job(&request.caller, key_of(request, id), body).await?;
     let body = RegisterResponse { known_leader: true, ..register_response(&written) };
     Ok(answer(request, &body, written.index))
 }

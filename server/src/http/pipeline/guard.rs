@@ -4,22 +4,18 @@ mod refusal;
 
 use std::sync::Arc;
 
-use acl::Scope;
 use futures::StreamExt;
 use tokio::sync::mpsc;
 
-use super::router;
+use super::{router, strangers};
 use crate::http::HttpApp;
 use crate::http::routes::{Access, Route};
-use app::access::{Caller, Denial, Identity, Permit, Rule, Verdict};
+use app::access::{Denial, Permit, Rule, Verdict};
 use app::error::ApiError;
 use app::exec_stream::ExecStream;
 use app::message::{Body, Request, Response};
 
 pub(crate) use refusal::{denied, log_hidden, log_refusal};
-
-/// The largest body that is decoded for a caller without a token or rights, bytes.
-const ANONYMOUS_BODY_MAX: usize = 64 << 10;
 
 /// Answers a request if its route's rule allows it, and leaves its caller in the request.
 pub(super) async fn answer(
@@ -29,6 +25,7 @@ pub(super) async fn answer(
 ) -> Result<Response, ApiError> {
     let (rule, subject) = (&route.row.rule, route.args.last());
     if let Rule::Public = rule {
+        strangers::check_public(app, request).await?;
         return router::run(app, request, route).await.inspect_err(|error| log_refusal(request, error));
     }
     let reads = route.row.access == Access::Read;
@@ -70,13 +67,12 @@ pub(super) async fn answer(
     Ok(response)
 }
 
-/// Where the handler decides, it decodes the body first. A caller who has shown no token must not cause much of that.
+/// A caller without rights may reach a handler that decodes the body first, unless the rule itself has found a right.
 fn may_send(request: &Request, rule: &Rule) -> Result<(), Denial> {
-    let Caller { identity, rights, .. } = &request.caller;
-    let is_stranger =
-        || matches!(identity, Identity::Anonymous) && !rights.anything_in(Scope::Namespace, "*");
-    let is_large = request.body.len() > ANONYMOUS_BODY_MAX;
-    if is_large && matches!(rule, Rule::InHandler) && is_stranger() { Err(Denial::Forbidden) } else { Ok(()) }
+    let is_refused = !strangers::is_small(request)
+        && !matches!(rule, Rule::Cluster(..) | Rule::Pool(_) | Rule::Variable(_))
+        && strangers::is_one(&request.caller);
+    if is_refused { Err(Denial::Forbidden) } else { Ok(()) }
 }
 
 /// Closes both directions of an exec stream when its permit ends.

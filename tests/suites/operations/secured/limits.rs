@@ -66,3 +66,27 @@ async fn each_refusal_names_its_limit() {
     crate::operations::logged(&cluster, 0, "raise limits.rpc_max_conns_per_client").await;
     crate::operations::logged(&cluster, 0, "raise limits.rpc_handshake_timeout").await;
 }
+
+#[tokio::test]
+async fn a_large_body_is_not_decoded_for_a_caller_without_a_token() {
+    let cluster = server("", "audit { enabled = true }").await;
+    let peak_kib = || {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.pid(0).unwrap())).unwrap();
+        let line = status.lines().find(|line| line.starts_with("VmHWM")).unwrap();
+        line.split_whitespace().nth(1).unwrap().parse::<u64>().unwrap()
+    };
+    let before = peak_kib();
+    let group = json!({ "Tasks": vec![json!({}); 19_000] });
+    for body in
+        [json!({ "Regions": vec![json!({}); 600_000] }), json!({ "Job": { "TaskGroups": vec![group; 5] } })]
+    {
+        assert_ne!(send(&cluster, 0, "", "PUT /v1/jobs?region=other", body).await.0, 200);
+    }
+    assert!(peak_kib() < before + (40 << 10), "from {before} to {} KiB", peak_kib());
+    let large = json!({ "LoginToken": "a".repeat(70_000) });
+    for token in ["", "unknown"] {
+        let (status, text) = send(&cluster, 0, token, "PUT /v1/acl/login", large.clone()).await;
+        assert!(status == 413 && text.contains("65536 bytes"), "{status} {text}");
+    }
+    assert_eq!(send(&cluster, 0, "", "POST /v1/jobs/statuses?namespace=*", large).await.0, 403);
+}

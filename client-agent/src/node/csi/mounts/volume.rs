@@ -28,8 +28,8 @@ pub(super) enum Step {
 /// An allocation that the agent runs or has run. A holder that is none keeps its mounts: its tasks may still run.
 #[derive(Debug, Clone, Default)]
 pub(super) struct User {
-    /// Whether each of its blocks is read-only, by label.
-    pub(super) blocks: BTreeMap<String, bool>,
+    /// By `read_only`, the label of its first block. Blocks that agree in that share a mount and its verdict.
+    pub(super) blocks: BTreeMap<bool, String>,
     /// Its tasks have been told to stop.
     pub(super) stopping: bool,
     /// Its tasks have ended.
@@ -93,8 +93,7 @@ impl Step {
 impl Volume {
     /// The steps that are due, the most urgent first. `told` is false until the servers have sent their grants.
     pub(super) fn steps(&self, told: bool) -> Vec<Step> {
-        let granted =
-            self.wanted().filter(|(target, _)| self.grant(*target).is_some()).map(|(target, _)| target);
+        let granted = self.wanted().filter(|target| self.grant(*target).is_some());
         let Some(record) = &self.record else { return granted.map(Step::Mount).collect() };
         let is_obsolete = self.is_obsolete();
         let has_ended = |alloc: &AllocId| self.users.get(alloc).is_some_and(|user| user.ended);
@@ -131,15 +130,15 @@ impl Volume {
         steps
     }
 
-    /// The targets of the allocations that have not ended, with the labels of their blocks.
-    fn wanted(&self) -> impl Iterator<Item = (Target, &String)> {
+    /// The targets of the allocations that have not ended.
+    fn wanted(&self) -> impl Iterator<Item = Target> {
         let users = self.users.iter().filter(|(_, user)| !user.ended && user.refused.is_none());
         users.flat_map(|(alloc, user)| targets(*alloc, user))
     }
 
     fn verdict(&self, target: Target) -> Option<&Verdict> {
-        let mut own = targets(target.alloc, self.users.get(&target.alloc)?);
-        self.verdicts.get(&(target.alloc, own.find(|(other, _)| *other == target)?.1.clone()))
+        let label = self.users.get(&target.alloc)?.blocks.get(&target.read_only)?;
+        self.verdicts.get(&(target.alloc, label.clone()))
     }
 
     pub(super) fn grant(&self, target: Target) -> Option<&Granted> {
@@ -152,8 +151,12 @@ impl Volume {
     /// True if the attachment of the record is being taken away, or is gone.
     fn is_obsolete(&self) -> bool {
         self.record.as_ref().is_some_and(|record| {
-            let is_other = |verdict: &Verdict| matches!(verdict, Verdict::Mount(grant) if grant.volume.attachment != record.attachment);
-            self.releasing.contains(&record.attachment) || self.verdicts.values().any(is_other)
+            // The servers know one attachment of a volume to a node, so any grant stands for all.
+            let granted = self.verdicts.values().find_map(|verdict| match verdict {
+                Verdict::Mount(grant) => Some(grant.volume.attachment),
+                _ => None,
+            });
+            self.releasing.contains(&record.attachment) || granted.is_some_and(|own| own != record.attachment)
         })
     }
 
@@ -173,7 +176,7 @@ impl Volume {
     /// `id` is this volume's.
     pub(super) fn standing(&self, id: &str, alloc: AllocId) -> Standing {
         let Some(user) = self.users.get(&alloc) else { return Standing::Settled };
-        let all = targets(alloc, user).map(|(target, _)| target);
+        let all = targets(alloc, user);
         match &user.refused {
             _ if user.ended && !self.is_held_by(alloc) => Standing::Settled,
             _ if user.ended => {
@@ -216,8 +219,8 @@ impl Volume {
     }
 }
 
-fn targets(alloc: AllocId, user: &User) -> impl Iterator<Item = (Target, &String)> {
-    user.blocks.iter().map(move |(name, read_only)| (Target { alloc, read_only: *read_only }, name))
+fn targets(alloc: AllocId, user: &User) -> impl Iterator<Item = Target> {
+    user.blocks.keys().map(move |&read_only| Target { alloc, read_only })
 }
 
 fn waiting(id: &str, trouble: Option<&Trouble>) -> Standing {

@@ -10,10 +10,10 @@ use model::csi::{Trouble, VolumeKey};
 use runtime::Backoff;
 use tokio::time::{Instant, sleep, sleep_until};
 
+use super::Mounts;
 use super::calls::{Action, Call, blocking};
 use super::record::{self, Record};
 use super::volume::{Step, Volume};
-use super::{Mounts, Table};
 
 const PAUSE_MIN: Duration = Duration::from_millis(200);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
@@ -39,7 +39,7 @@ enum Next {
 
 /// Runs for as long as the volume has a user or a record.
 pub(super) async fn run(mounts: Arc<Mounts>, key: VolumeKey) {
-    let (mut changes, mut plugins) = (mounts.changes(), mounts.plugins.changes());
+    let (mut changes, mut plugins) = (mounts.asked.subscribe(), mounts.plugins.changes());
     let mut worker = Worker { mounts, key, pauses: BTreeMap::new(), was_abandoned: false };
     loop {
         changes.mark_unchanged();
@@ -67,20 +67,19 @@ impl Worker {
         let is_news =
             matches!(next, Next::End) || (&before.0, before.1) != (&volume.troubles, volume.abandoned);
         drop(table);
-        // Waking the others without news would keep all workers waking each other.
         if is_news {
-            mounts.change(|_| {});
+            self.change(|_| {});
         }
         next
     }
 
     fn choose(&mut self, volume: &mut Volume, told: bool) -> Next {
         let steps = volume.steps(told);
-        volume.troubles.retain(|step, _| steps.contains(step));
+        volume.troubles.retain(|step, _| steps.binary_search(step).is_ok());
         volume.abandoned &= steps.iter().any(|step| step.undoes());
         let is_newly_abandoned =
             !std::mem::replace(&mut self.was_abandoned, volume.abandoned) && volume.abandoned;
-        self.pauses.retain(|step, _| steps.contains(step) && !is_newly_abandoned);
+        self.pauses.retain(|step, _| steps.binary_search(step).is_ok() && !is_newly_abandoned);
         if volume.is_unused() {
             volume.has_worker = false;
             return Next::End;
@@ -145,7 +144,7 @@ impl Worker {
             std::future::pending().await
         };
         let giving_up = async {
-            let mut changes = self.mounts.changes();
+            let mut changes = self.mounts.asked.subscribe();
             while !self.is_abandoned() && changes.changed().await.is_ok() {}
             sleep(LAST_CHANCE).await;
         };
@@ -186,6 +185,6 @@ impl Worker {
     }
 
     fn change(&self, change: impl FnOnce(&mut Volume)) {
-        self.mounts.change(|table: &mut Table| table.volumes.get_mut(&self.key).map(change));
+        self.mounts.change_own(&self.key, change);
     }
 }

@@ -22,7 +22,7 @@ impl State {
         &'a self,
         key: &'a VolumeKey,
     ) -> impl Iterator<Item = (&'a Arc<Allocation>, Claim<'a>)> {
-        self.kinds_of_claims(key).flat_map(move |(kind, holders)| self.claims_of_kind(key, kind, holders))
+        self.kinds_of_claims(key).flat_map(move |(_, holders)| self.claims_of(holders))
     }
 
     /// The allocations whose claims do not go with this one, if it were held on `node`. Where there are none, the cost
@@ -33,9 +33,8 @@ impl State {
         claim: &'a Claim<'a>,
         node: NodeId,
     ) -> impl Iterator<Item = &'a Arc<Allocation>> {
-        let kinds = self.kinds_of_claims(key).flat_map(move |(kind, holders)| {
-            self.claims_of_kind(key, kind, holders)
-                .take_while(move |(_, other)| !claim.goes_with(other, false))
+        let kinds = self.kinds_of_claims(key).flat_map(move |(_, holders)| {
+            self.claims_of(holders).take_while(move |(_, other)| !claim.goes_with(other, false))
         });
         kinds
             .filter(move |(alloc, other)| !claim.goes_with(other, alloc.node_id == node))
@@ -74,7 +73,7 @@ impl State {
         }
         let key = claim.key(&alloc.namespace);
         let kinds = self.kinds_of_claims(&key).filter(|((.., read_only), _)| !read_only);
-        let mut writers = kinds.flat_map(|(kind, holders)| self.claims_of_kind(&key, kind, holders));
+        let mut writers = kinds.flat_map(|(_, holders)| self.claims_of(holders));
         let ahead = writers.find(|(writer, writes)| {
             writer.node_id == alloc.node_id
                 && !writer.terminal()
@@ -91,11 +90,10 @@ impl State {
         key: &'a VolumeKey,
         node: NodeId,
     ) -> impl Iterator<Item = (&'a Arc<Allocation>, Claim<'a>)> {
-        let allocs = self.allocs_of_node(node).filter(|own| own.occupies() && own.namespace == key.namespace);
-        let claims = allocs.flat_map(|alloc| alloc.csi_claims().map(move |claim| (alloc, claim)));
-        claims.filter(|(alloc, claim)| {
-            claim.source == key.id && self.older_claim_against(alloc, claim).is_none()
-        })
+        let from = self.csi.claims_by_node.range((key.clone(), node, AllocId::NIL, String::new())..);
+        from.take_while(move |(volume, at, ..)| (volume, *at) == (key, node))
+            .filter_map(|(.., id, label)| self.claim(*id, label))
+            .filter(|(alloc, claim)| self.older_claim_against(alloc, claim).is_none())
     }
 
     /// The nodes whose claims may be waiting for what happens to the volume on another node.
@@ -105,7 +103,7 @@ impl State {
         };
         let kinds =
             self.kinds_of_claims(key).filter(|((.., read_only), _)| !(*read_only && volume.is_shared()));
-        let claims = kinds.flat_map(|(kind, holders)| self.claims_of_kind(key, kind, holders));
+        let claims = kinds.flat_map(|(_, holders)| self.claims_of(holders));
         claims.map(|(alloc, _)| alloc.node_id).inserted()
     }
 
@@ -113,19 +111,15 @@ impl State {
         self.csi.claims.get(key).into_iter().flatten()
     }
 
-    fn claims_of_kind<'a>(
+    fn claims_of<'a>(
         &'a self,
-        key: &'a VolumeKey,
-        (access_mode, attachment_mode, read_only): &'a ClaimKind,
         holders: &'a Holders,
     ) -> impl Iterator<Item = (&'a Arc<Allocation>, Claim<'a>)> {
-        holders.iter().filter_map(move |(_, id)| {
-            let alloc = self.alloc(*id)?;
-            let claim = alloc.csi_claims().find(|Claim { source, request, .. }| {
-                (source, &request.access_mode, &request.attachment_mode, &request.read_only)
-                    == (&key.id, access_mode, attachment_mode, read_only)
-            })?;
-            Some((alloc, claim))
-        })
+        holders.iter().filter_map(|((_, id), label)| self.claim(*id, label))
+    }
+
+    fn claim(&self, id: AllocId, label: &str) -> Option<(&Arc<Allocation>, Claim<'_>)> {
+        let alloc = self.alloc(id)?;
+        Some((alloc, alloc.csi_claim(label)?))
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use controllers::autoscale::{Policy, Query, Readings};
 use futures::{FutureExt, StreamExt};
-use model::Job;
+use model::JobKey;
 
 use super::prometheus::Prometheus;
 use super::usage::Usages;
@@ -50,7 +50,7 @@ impl Sources {
         self.usages.forget_old();
     }
 
-    pub(super) async fn read(&self, job: &Job, group: &str, policy: &Policy, now_ns: i64) -> Readings {
+    pub(super) async fn read(&self, job: &JobKey, group: &str, policy: &Policy, now_ns: i64) -> Readings {
         let mut readings = Vec::new();
         for (check, query) in policy.queries(now_ns) {
             let reading = async move {
@@ -67,7 +67,7 @@ impl Sources {
 
     async fn points(
         &self,
-        job: &Job,
+        job: &JobKey,
         group: &str,
         query: &Query,
         now_ns: i64,
@@ -77,9 +77,9 @@ impl Sources {
                 self.prometheus.points(expression, now_ns.saturating_sub(*offset_ns), *window_ns).await
             }
             Query::Usage(query) => {
-                let (key, group) = query.of.clone().unwrap_or_else(|| (job.key(), group.to_owned()));
+                let (key, group) = query.of.clone().unwrap_or_else(|| (job.clone(), group.to_owned()));
                 // The events would show the figure to readers who have no right to it.
-                if self.app.acls_enabled() && key.namespace() != job.namespace {
+                if self.app.acls_enabled() && key.namespace() != job.namespace() {
                     return Err(SourceError::OtherNamespace);
                 }
                 let usages = self.usages.of_group(&self.app, key, group).await?;

@@ -3,6 +3,7 @@
 use serde::Deserialize;
 
 use crate::http::HttpApp;
+use crate::http::pipeline::strangers;
 use crate::http::routes::{Route, Verb};
 use app::message::Request;
 
@@ -38,6 +39,8 @@ pub(super) async fn is_one(app: &HttpApp, request: &Request, route: &Route) -> b
         // It writes nothing, and is about the jobs of the region that is asked.
         "/v1/sentinel/policy/:policy/dry-run" => false,
         "/v1/acl/token/:token" => !is_local_token(app, route.args.last()).await,
+        // Only the authoritative region can still know the caller, and it refuses one that it does not know.
+        path if path.starts_with("/v1/acl/") && !may_decode(app, request).await => true,
         "/v1/acl/token" => match asked() {
             Asked { accessor_id, global, .. } if accessor_id.is_empty() => global,
             Asked { accessor_id, .. } => !is_local_token(app, &accessor_id).await,
@@ -55,6 +58,11 @@ pub(super) async fn is_one(app: &HttpApp, request: &Request, route: &Route) -> b
             path.strip_prefix(shared).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
         }),
     }
+}
+
+async fn may_decode(app: &HttpApp, request: &Request) -> bool {
+    strangers::is_small(request)
+        || strangers::may_decode(request, &app.access().requester(request.secret()).await)
 }
 
 /// A token that this region lacks may be a global one that has not arrived yet.

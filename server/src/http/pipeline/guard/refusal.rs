@@ -105,7 +105,7 @@ fn check_input(request: &Request, route: &Route) -> Result<(), ApiError> {
         ["", "trace", "debug", "info", "warn", "error"].iter().any(|known| level.eq_ignore_ascii_case(known))
     };
     match (route.row.verb, route.row.path) {
-        (Verb::Put, "/v1/jobs") if request.body.len() <= super::ANONYMOUS_BODY_MAX => {
+        (Verb::Put, "/v1/jobs") if super::strangers::is_small(request) => {
             require_job(api::json::from_slice::<RegisterRequest>(&request.body)?.job).map(drop)
         }
         (_, "/v1/agent/join") if request.param("address").is_empty() => {

@@ -25,7 +25,7 @@ fn mounted(numbers: &[u128]) -> Volume {
 
 fn grant(volume: &mut Volume, number: u128, attachment: u64) {
     let (alloc, mount) = (target(number).alloc, Mount { attachment, ..Mount::default() });
-    volume.users.insert(alloc, User { blocks: [("v".to_owned(), false)].into(), ..User::default() });
+    volume.users.insert(alloc, User { blocks: [(false, "v".to_owned())].into(), ..User::default() });
     volume.verdicts.insert((alloc, "v".to_owned()), Verdict::Mount(mount.into()));
 }
 

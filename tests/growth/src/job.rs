@@ -1,0 +1,105 @@
+//! Takes a job through admission, and then through its life: it runs, is updated twice, fails and is purged.
+
+use std::hint::black_box;
+
+use model::job::validate::JOB_MAX_COUNT;
+use model::job::{Dependency, DependencyCondition, Preserved};
+use model::{ClientStatus, Job, JobType};
+use scheduler::explain;
+use serde_json::{Value, json};
+use state::Command;
+
+use crate::cluster::{self, Cluster};
+use crate::meter::Meter;
+use crate::site::parsed;
+use crate::subject::{Played, decode, refuse};
+
+pub(crate) fn play(input: &str, meter: &mut Meter) -> Played {
+    let asked: api::job::Job = decode(input, meter)?;
+    let mut job =
+        meter.stage("defaults", || asked.in_region("global").into_model()).map_err(|own| own.to_string())?;
+    refuse(Vec::from_iter(job.incomplete()))?;
+    let (faults, of_consul) = meter.stage("validate", || (job.validate(), job.needs_consul()));
+    meter.stage("warn", || job.warnings(false));
+    faults.map_err(|faults| faults.to_string()).and(refuse(of_consul))?;
+    meter.stage("imply", || job.add_implied_constraints());
+    let (preserved, mut next) =
+        (Preserved { counts: true, resources: true, ..Preserved::default() }, job.clone());
+    meter.stage("preserve", || preserved.merge(&job, &mut next, JOB_MAX_COUNT))?;
+    let shown = meter.stage("show", || api::job::Job::from(&job));
+    meter.stage("compare", || api::diff::job(Some(&shown), &api::job::Job::from(&changed(&job))));
+    live(&mut Cluster::new(meter, cluster::devices()), job)
+}
+
+pub(crate) fn live(cluster: &mut Cluster<'_>, mut job: Job) -> Played {
+    cluster.provide_volumes(&job)?;
+    cluster.meter.phase = "run: ";
+    register(cluster, &job)?;
+    if let Some(awaited) = job.dependencies().last() {
+        cluster.meter.phase = "release: ";
+        let other = Job { meta: awaited.meta.clone().unwrap_or_default(), ..batch(&awaited.job) };
+        register(cluster, &other)?;
+        cluster.report(&other, ClientStatus::Complete)?;
+    }
+    cluster.report(&job, ClientStatus::Running)?;
+    cluster.meter.phase = "update in place: ";
+    job.priority += 1;
+    // A request shares nothing with the stored version.
+    job.task_groups = job.task_groups.to_vec().into();
+    register(cluster, &job)?;
+    cluster.meter.phase = "replace: ";
+    register(cluster, &changed(&job))?;
+    cluster.meter.phase = "fail: ";
+    cluster.report(&job, ClientStatus::Failed)?;
+    cluster.meter.phase = "purge: ";
+    let eval = cluster.eval(&job);
+    cluster.submit(Command::DeregisterJob { job: job.key(), purge: true, eval, origin: None })
+}
+
+/// Each entry names a job, and the one that it waits for.
+pub(crate) fn chain(input: &str, meter: &mut Meter) -> Played {
+    let (input, mut cluster, model) = (parsed(input), Cluster::new(meter, Vec::new()), batch(""));
+    let entries = input.as_object().into_iter().flatten().filter_map(|(_, list)| list.as_array()).flatten();
+    for (id, awaited) in entries.filter_map(|entry| entry.as_str()?.split_once(' ')) {
+        let awaited =
+            Dependency { job: awaited.to_owned(), condition: DependencyCondition::Complete, meta: None };
+        register(&mut cluster, &Job { id: id.to_owned(), depends_on: vec![awaited], ..model.clone() })?;
+    }
+    Ok(())
+}
+
+/// The base job, with these resources for its task.
+pub(crate) fn plain(resources: Value) -> Job {
+    let mut job = parsed(include_str!("../inputs/bases.json"))["job"].take();
+    job["TaskGroups"][0]["Tasks"][0]["Resources"] = resources;
+    let job: api::job::Job = api::json::from_value(&job).expect("the base is a job");
+    job.into_model().expect("the base is small")
+}
+
+fn batch(id: &str) -> Job {
+    let mut job = Job { id: id.to_owned(), kind: JobType::Batch, ..plain(json!({})) };
+    job.task_groups[0].update = None;
+    job.task_groups[0].volumes.clear();
+    job
+}
+
+fn changed(job: &Job) -> Job {
+    let mut job = job.clone();
+    job.task_groups.iter_mut().flat_map(|group| &mut group.tasks).for_each(|task| task.user.push('u'));
+    job
+}
+
+fn register(cluster: &mut Cluster<'_>, job: &Job) -> Played {
+    let state = &cluster.state;
+    cluster.meter.stage("admit", || {
+        black_box(state.dependency_hold(job, None).map(|hold| explain::dependencies(state, job, &hold)));
+    });
+    let (eval, job) = (cluster.eval(job), Box::new(job.clone()));
+    cluster.submit(Command::RegisterJob {
+        job,
+        eval,
+        enforce_index: None,
+        preserve_counts: false,
+        submission: None,
+    })
+}
