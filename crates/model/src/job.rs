@@ -29,6 +29,7 @@ pub mod service;
 pub mod submission;
 pub mod task;
 pub mod template;
+mod totals;
 pub mod ui;
 pub mod update;
 pub mod validate;

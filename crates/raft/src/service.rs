@@ -255,7 +255,6 @@ impl RaftService {
         method: crate::simulation::Method,
         payload: Payload,
     ) -> Result<Payload, Status> {
-
         use crate::network::method::Method;
         let request = Request::new(payload);
         let answer = match method {

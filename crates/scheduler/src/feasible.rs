@@ -9,9 +9,12 @@ pub mod network;
 pub mod quantity;
 pub mod volume;
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
 use model::job::defaults::ALL_NODE_POOL;
 use model::job::{Constraint, Operand};
-use model::{Allocation, Job, Node, TaskGroup};
+use model::{Allocation, Job, Node, NodeId, TaskGroup};
 use state::State;
 
 use constraint::Condition;
@@ -95,6 +98,8 @@ pub struct NodeFilter<'a> {
     group: &'a TaskGroup,
     checker: Checker<'a>,
     hosts: Option<distinct::Scope>,
+    /// The nodes that [`Self::stays`] has judged. Many allocations may share one.
+    judged: RefCell<BTreeMap<NodeId, bool>>,
 }
 
 impl<'a> NodeFilter<'a> {
@@ -105,6 +110,7 @@ impl<'a> NodeFilter<'a> {
             group,
             checker: Checker::new(job, group),
             hosts: distinct::hosts(job, group),
+            judged: RefCell::default(),
         }
     }
 
@@ -115,7 +121,8 @@ impl<'a> NodeFilter<'a> {
 
     /// True when an allocation may stay on its node under this version of its job.
     pub fn stays(&self, alloc: &Allocation) -> bool {
-        if !self.state.node(alloc.node_id).is_some_and(|node| self.node(node)) {
+        let is_feasible = || self.state.node(alloc.node_id).is_some_and(|node| self.node(node));
+        if !*self.judged.borrow_mut().entry(alloc.node_id).or_insert_with(is_feasible) {
             return false;
         }
         let Some(scope) = self.hosts else {

@@ -69,10 +69,10 @@ fn decide(
     let input = ReconcileInput { deployment: work.deployment, ..input };
     let mut changes = reconcile::reconcile(&input);
     // List every group of a stopped job, to reset its queued count in the summary.
-    for group in state.job(&key).filter(|job| job.stop).into_iter().flat_map(|job| &job.task_groups) {
-        if !changes.iter().any(|changed| changed.name == group.name) {
-            changes.push(GroupChanges::new(&group.name));
-        }
+    if let Some(stopped) = state.job(&key).filter(|job| job.stop) {
+        let listed: BTreeSet<_> = changes.iter().map(|group| group.name.clone()).inserted();
+        let others = stopped.task_groups.iter().filter(|group| !listed.contains(&group.name));
+        changes.extend(others.map(|group| GroupChanges::new(&group.name)));
     }
     for group in &mut changes {
         let later = group.follow_ups(&input);

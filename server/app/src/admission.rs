@@ -77,9 +77,7 @@ impl Jobs<'_> {
         let mut warnings = [own_warnings, failed].concat();
         warnings.extend(too_large);
         warnings.extend(self.dependency_warnings(&job));
-        let counted =
-            job.task_groups.iter().filter(|group| !request.preserve_counts && group.has_rolling_templates());
-        warnings.extend(counted.filter_map(|group| self.keeps_the_broken(&job, &group.name, group.count)));
+        warnings.extend(self.keeps_the_broken(&job));
         if job.multiregion.is_none() {
             warnings.extend(self.region_warnings(&job));
         }
@@ -155,20 +153,22 @@ impl Jobs<'_> {
             .collect()
     }
 
-    /// Says so if this count would stop working allocations and keep one that has stopped a rolling restart.
-    pub(super) fn keeps_the_broken(self, job: &Job, group: &str, count: i64) -> Option<String> {
+    /// Says so for each new count that would stop working allocations and keep one that has stopped a rolling restart.
+    pub(super) fn keeps_the_broken(self, new: &Job) -> Vec<String> {
         let state = self.app.state();
-        let job = state.job(&job.key())?;
-        let group = job.group(group).filter(|own| count < own.count && own.has_rolling_templates())?;
-        let kept = state
-            .round(job, group)
-            .stopped_by
-            .into_iter()
-            .find(|own| !own.terminal() && own.index() < Some(count.unsigned_abs()))?;
-        Some(format!(
-            "a count of {count} stops working allocations and keeps {}, which has stopped a rolling restart",
-            kept.name
-        ))
+        let Some(job) = state.job(&new.key()) else { return Vec::new() };
+        let rounds = std::cell::LazyCell::new(|| state.rounds(job));
+        let texts = new.task_groups.iter().filter(|own| own.has_rolling_templates()).filter_map(|group| {
+            let count = group.count;
+            job.group(&group.name).filter(|own| count < own.count && own.has_rolling_templates())?;
+            let mut broken = rounds.get(group.name.as_str())?.stopped_by.iter();
+            let kept = broken.find(|own| !own.terminal() && own.index() < Some(count.unsigned_abs()))?;
+            Some(format!(
+                "a count of {count} stops working allocations and keeps {}, which has stopped a rolling restart",
+                kept.name
+            ))
+        });
+        texts.collect()
     }
 
     /// Checks a stored job again before a revert, a higher count or a child runs more of it. The rules may have changed

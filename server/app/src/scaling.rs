@@ -95,9 +95,7 @@ impl Jobs<'_> {
         if state.deployments_of_job(key).any(|deployment| deployment.status.active()) {
             return refuse("job scaling blocked due to active deployment".to_owned());
         }
-        if let Some(why) =
-            scaling.events.iter().find_map(|(group, own)| self.keeps_the_broken(job, group, own.count?))
-        {
+        if let Some(why) = self.keeps_the_broken(&scaled).first() {
             return refuse(format!(
                 "{why}; mend what its template reads first, or run the job with that count"
             ));

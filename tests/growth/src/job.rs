@@ -31,6 +31,12 @@ pub(crate) fn play(input: &str, meter: &mut Meter) -> Played {
     live(&mut Cluster::new(meter, cluster::devices()), job)
 }
 
+/// The limit on a sum or a product that the job is past.
+pub(crate) fn total_fault(input: &str) -> Option<String> {
+    let job: api::job::Job = api::json::from_slice(input.as_bytes()).ok()?;
+    job.in_region("global").into_model().ok()?.total_fault(JOB_MAX_COUNT)
+}
+
 pub(crate) fn live(cluster: &mut Cluster<'_>, mut job: Job) -> Played {
     cluster.provide_volumes(&job)?;
     cluster.meter.phase = "run: ";

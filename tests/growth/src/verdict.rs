@@ -1,6 +1,6 @@
 //! Compares the work for an input with that for one of a tenth of its size.
 
-use crate::case::Case;
+use crate::case::{Case, Shape};
 use crate::meter::{self, Meter};
 
 /// Ten times the size may cost this many times the work.
@@ -12,6 +12,9 @@ const TIME_MIN_NS: u64 = if cfg!(debug_assertions) { 2_000_000 } else { 200_000 
 /// How often a stage has to be slow before its instructions are counted, which takes fifty times as long.
 const TIMINGS: usize = 3;
 
+/// The size at which a limit on a product has to refuse a pair.
+const PRODUCT_SIZE: usize = 1_000;
+
 #[derive(Default)]
 pub(crate) struct Verdict {
     /// Why the larger input was refused. The stages up to there are judged all the same.
@@ -22,6 +25,15 @@ pub(crate) struct Verdict {
 
 /// With `trusts_time`, a slow stage is reported without a count of its instructions.
 pub(crate) fn of(case: Case<'_>, size: usize, trusts_time: bool) -> anyhow::Result<Verdict> {
+    // Where one thing is repeated for each of another, the work is their product, and the limit is on that.
+    if let Shape::Pair(first, second) = case.shape
+        && [first, second]
+            .iter()
+            .any(|site| ["Job.TaskGroups", "TaskGroup.Count"].contains(&site.field.as_str()))
+        && let Some(limit) = crate::job::total_fault(&case.input(PRODUCT_SIZE))
+    {
+        return Ok(Verdict { refusal: Some(limit), excesses: Vec::new() });
+    }
     let inputs = [size / 10, size].map(|size| case.input(size));
     let (mut verdict, mut slow) = (Verdict::default(), Vec::new());
     for round in 0..TIMINGS {

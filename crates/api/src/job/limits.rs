@@ -21,6 +21,7 @@ impl Job {
         count("the job", "services", all_services().count(), OF_JOB_MAX)?;
         count("the job", "checks", all_services().map(|service| service.checks.len()).sum(), OF_JOB_MAX)?;
         text("the job's ID", self.id.as_deref())?;
+        text("the job's type", self.kind.as_deref())?;
         text("the job's name", self.name.as_deref())?;
         text("the job's namespace", self.namespace.as_deref())?;
         policies(self.update.as_ref(), self.migrate.as_ref(), self.reschedule.as_ref())?;
@@ -36,8 +37,11 @@ fn check_group(group: &TaskGroup) -> Result<(), String> {
     text("a restart mode", group.restart_policy.as_ref().and_then(|policy| policy.mode.as_deref()))?;
     tasks(group).iter().try_for_each(|task| text("a task's name", task.name.as_deref()))?;
     networks(group).try_for_each(|network| text("a network's mode", Some(&network.mode)))?;
+    let mut ports = networks(group).flat_map(|own| own.reserved_ports.iter().chain(&own.dynamic_ports));
+    ports.try_for_each(|port| text("a port's label", Some(&port.label)))?;
     services(group).try_for_each(|service| {
         text("a service's name", Some(&service.name))?;
+        text("a service's port", Some(&service.port_label))?;
         text("a service's task", Some(&service.task_name))?;
         text("a service's on_update", Some(&service.on_update))
     })

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use model::{Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobType};
-use state::State;
+use state::{Round, State};
 
 use super::{Policy, events};
 
@@ -54,6 +54,7 @@ pub struct Survey<'a> {
     pub(super) state: &'a State,
     pub(super) job: &'a Job,
     running: BTreeMap<&'a str, i64>,
+    rounds: BTreeMap<&'a str, Round<'a>>,
     of_job: Option<Pause>,
     has_finished_work: bool,
 }
@@ -70,7 +71,14 @@ impl<'a> Survey<'a> {
             .or(is_deploying.then_some(Pause::Deploying))
             .or(job.hold.is_some().then_some(Pause::Waiting))
             .or_else(|| has_failed_update(state, job).then_some(Pause::UpdateFailed));
-        Survey { state, job, running, of_job, has_finished_work: has_finished_work(state, job) }
+        Survey {
+            state,
+            job,
+            running,
+            rounds: state.rounds(job),
+            of_job,
+            has_finished_work: has_finished_work(state, job),
+        }
     }
 
     /// How many allocations of a group run and are meant to.
@@ -85,14 +93,14 @@ impl<'a> Survey<'a> {
         }
         cooldown(self.state, self.job, group, policy, now_ns)
             .or(self.of_job)
-            .or_else(|| has_stopped_round(self.state, self.job, group).then_some(Pause::RestartFailed))
+            .or_else(|| self.has_stopped_round(group).then_some(Pause::RestartFailed))
             .or(self.has_finished_work.then_some(Pause::WorkFinished))
     }
-}
 
-fn has_stopped_round(state: &State, job: &Job, group: &str) -> bool {
-    let group = job.group(group).filter(|group| group.has_rolling_templates());
-    group.is_some_and(|group| !state.round(job, group).stopped_by.is_empty())
+    fn has_stopped_round(&self, group: &str) -> bool {
+        self.job.group(group).is_some_and(|own| own.has_rolling_templates())
+            && self.rounds.get(group).is_some_and(|round| !round.stopped_by.is_empty())
+    }
 }
 
 fn has_finished_work(state: &State, job: &Job) -> bool {

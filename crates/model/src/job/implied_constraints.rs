@@ -15,11 +15,10 @@ impl Job {
     /// Adds each group's implied constraints, unless they are already present.
     pub fn add_implied_constraints(&mut self) {
         for group in &mut self.task_groups {
-            for constraint in implied_by(group) {
-                if !group.constraints.contains(&constraint) {
-                    group.constraints.push(constraint);
-                }
-            }
+            let key = |own: &Constraint| (own.l_target.clone(), own.operand.clone(), own.r_target.clone());
+            let implied = implied_by(group);
+            let mut present: BTreeSet<_> = group.constraints.iter().map(key).inserted();
+            group.constraints.extend(implied.into_iter().filter(|own| present.insert(key(own))));
         }
     }
 }

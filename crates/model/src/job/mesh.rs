@@ -2,6 +2,10 @@
 
 mod gateway;
 
+use std::collections::BTreeSet;
+
+use sorting::Inserted;
+
 use super::connect::SidecarTask;
 use super::{
     Constraint, LogConfig, NetworkAsk, PortAsk, Resources, Task, TaskGroup, TaskLifecycle, WorkloadIdentity,
@@ -15,6 +19,9 @@ const PROXY: &str = "connect-proxy";
 impl TaskGroup {
     /// Adds the sidecar and its port for every service that has one, unless they are there already.
     pub(super) fn add_sidecars(&mut self) {
+        if self.services.iter().all(|service| service.connect.is_none()) {
+            return;
+        }
         let services: Vec<_> = self
             .services
             .iter()
@@ -27,17 +34,18 @@ impl TaskGroup {
             .collect();
         // A sidecar needs exactly one group network. Validation reports other cases.
         let alone = self.networks.len() == 1;
+        let mut present = Present::of(self);
         for (service, changes, port) in services.into_iter().filter(|_| alone) {
             let kind = format!("{PROXY}:{service}");
-            if !self.tasks.iter().any(|task| task.kind == kind) {
+            if present.kinds.insert(kind) {
                 let task = sidecar(&service, changes, self);
                 self.tasks.push(task);
             }
             if let Some(network) = self.networks.first_mut() {
-                add_port(network, port);
+                present.add_port(network, port);
             }
         }
-        self.add_gateways();
+        self.add_gateways(&mut present);
         let connects = self.services.iter_mut().filter_map(|service| service.connect.as_mut());
         for task in connects.filter_map(|connect| connect.sidecar_task.as_mut()) {
             task.kill_timeout.get_or_insert(Ns(DEFAULT_KILL_TIMEOUT_NS));
@@ -69,10 +77,26 @@ fn fill_blocks(task: &mut SidecarTask) {
     }
 }
 
-fn add_port(network: &mut NetworkAsk, label: String) {
-    if !network.dynamic_ports.iter().any(|port| port.label == label) {
-        let host_network = DEFAULT_PORT_NETWORK.to_owned();
-        network.dynamic_ports.push(PortAsk { label, to: -1, host_network, ..PortAsk::default() });
+/// The kinds of a group's tasks, and the labels of the dynamic ports in its first network.
+struct Present {
+    kinds: BTreeSet<String>,
+    ports: BTreeSet<String>,
+}
+
+impl Present {
+    fn of(group: &TaskGroup) -> Present {
+        let ports = group.networks.iter().take(1).flat_map(|network| &network.dynamic_ports);
+        Present {
+            kinds: group.tasks.iter().map(|task| task.kind.clone()).inserted(),
+            ports: ports.map(|port| port.label.clone()).inserted(),
+        }
+    }
+
+    fn add_port(&mut self, network: &mut NetworkAsk, label: String) {
+        if self.ports.insert(label.clone()) {
+            let host_network = DEFAULT_PORT_NETWORK.to_owned();
+            network.dynamic_ports.push(PortAsk { label, to: -1, host_network, ..PortAsk::default() });
+        }
     }
 }
 
@@ -169,10 +193,7 @@ fn apply(task: &mut Task, changes: SidecarTask) {
     add(&mut task.identities.0, changes.identities.0);
 }
 
-fn add<T: PartialEq>(list: &mut Vec<T>, more: Vec<T>) {
-    for one in more {
-        if !list.contains(&one) {
-            list.push(one);
-        }
-    }
+fn add<T: serde::Serialize>(list: &mut Vec<T>, more: Vec<T>) {
+    let mut present: BTreeSet<_> = list.iter().map(crate::codec::encode).inserted();
+    list.extend(more.into_iter().filter(|one| present.insert(crate::codec::encode(one))));
 }

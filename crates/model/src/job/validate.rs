@@ -225,8 +225,9 @@ impl TaskGroup {
         if let Some(inner) = scaling.filter(|inner| !inner.is_empty()) {
             faults.add(format!("Task group scaling policy validation failed: {inner}"));
         }
+        let names = task::GroupNames::of(self);
         for task in &self.tasks {
-            let inner = task.faults(self, kind);
+            let inner = task.faults(self, &names, kind);
             if !inner.is_empty() {
                 faults.add(format!("Task {} validation failed: {}", task.name, inner));
             }

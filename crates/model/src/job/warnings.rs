@@ -1,5 +1,9 @@
 //! Warnings about valid jobs.
 
+use std::collections::BTreeSet;
+
+use sorting::Inserted;
+
 use super::VAULT_IDENTITY;
 use super::identity::DEFAULT_IDENTITY;
 use super::validate::Faults;
@@ -117,8 +121,9 @@ impl TaskGroup {
                 "group \"{name}\" defines services, but neither the group nor any of its tasks have shutdown_delay set"
             ));
         }
+        let named: BTreeSet<_> = self.services.iter().map(|service| &service.task_name).inserted();
         for task in self.tasks.iter().filter(without_delay) {
-            if self.services.iter().any(|service| service.task_name == task.name) {
+            if named.contains(&task.name) {
                 warnings.push(format!(
                     "group \"{name}\" references task \"{}\" in a service definition, but the task has no \
                      shutdown_delay set",

@@ -1,7 +1,7 @@
 //! Says what a job waits for in its dependencies, its queue, its moves and its rounds of restarts.
 
 use model::{Allocation, ClientStatus, FeatureLevel, Job, JobType, TaskGroup};
-use state::State;
+use state::{Round, State};
 
 use super::Outlook::{Attention, Note, Passing, Stopped};
 use super::wording::counted;
@@ -28,8 +28,10 @@ pub fn paced(state: &State, job: &Job) -> Vec<Notice> {
         notices.extend(moves(state, job));
     }
     notices.extend(arrival(state, job));
+    let rounds = std::cell::LazyCell::new(|| state.rounds(job));
     for group in &job.task_groups {
-        notices.extend(group.has_rolling_templates().then(|| round(state, job, group)).flatten());
+        let own = group.has_rolling_templates().then(|| rounds.get(group.name.as_str())).flatten();
+        notices.extend(own.and_then(|own| round(state, own, &group.name)));
         notices.extend(group.surge_warning().map(|text| Notice::new("move", Note, text)));
     }
     notices
@@ -95,8 +97,7 @@ fn arrival(state: &State, job: &Job) -> Option<Notice> {
     Some(Notice::new("move", outlook, format!("{} has moved to {}, and {how}.", new.name, new.node_name)))
 }
 
-fn round(state: &State, job: &Job, group: &TaskGroup) -> Option<Notice> {
-    let (round, name) = (state.round(job, group), &group.name);
+fn round(state: &State, round: &Round<'_>, name: &str) -> Option<Notice> {
     let waiting = counted(round.waiting.len(), "allocation");
     // One that a drain or an operator has replaced during a good turn only takes that turn again.
     let follows_trouble = |alloc: &Allocation| {

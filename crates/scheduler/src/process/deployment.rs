@@ -80,9 +80,9 @@ impl PlanBuilder<'_> {
     }
 
     pub(super) fn new_deployment(&self, job: &Job, changes: &[GroupChanges]) -> Deployment {
-        let groups = job.task_groups.iter().filter_map(|group| {
+        let groups = changes.iter().filter_map(|changes| {
+            let group = job.group(&changes.name)?;
             let update = group.rolling_update()?;
-            let changes = changes.iter().find(|changes| changes.name == group.name)?;
             let mut progress = GroupDeployment {
                 auto_revert: update.auto_revert,
                 auto_promote: update.auto_promote,

@@ -10,7 +10,6 @@ use model::{AllocId, Allocation, ClientStatus, Job, TaskGroup};
 use sorting::SliceOrder;
 
 use super::canaries::{Difference, Outlook, Stage, calls_for_canaries};
-use super::in_place_update::{has_other_nodes, needs_replacing};
 use super::rollout::{Rollout, reliance};
 use super::slot::Occupant;
 use super::staying::Staying;
@@ -56,9 +55,10 @@ pub(super) fn reconcile<'a>(
     });
     let beyond = surplus.values().filter_map(|occupant| occupant.outlook());
     for (alloc, outlook) in beside.map(|alloc| (alloc, Outlook::Stays)).chain(beyond) {
-        older.extend(match () {
-            () if needs_replacing(alloc, job, group) => Some((Difference::Tasks, outlook)),
-            () => has_other_nodes(alloc, job, group).then_some((Difference::ThisNode, outlook)),
+        older.extend(match staying.difference(group, alloc) {
+            Difference::Tasks => Some((Difference::Tasks, outlook)),
+            Difference::OtherNodes => Some((Difference::ThisNode, outlook)),
+            _ => None,
         });
     }
     let tries = older
@@ -113,13 +113,12 @@ impl<'a> GroupReconciler<'a> {
                 self.changes.total -= i64::from(is_settled && !self.rollout.owns(alloc));
                 continue;
             }
-            let difference = match () {
-                () if needs_replacing(alloc, job, group) => Difference::Tasks,
-                () if outlook == Outlook::Stays && !staying.admits(group, alloc) => {
+            let difference = match staying.difference(group, alloc) {
+                Difference::Tasks => Difference::Tasks,
+                _ if outlook == Outlook::Stays && !staying.admits(group, alloc) => {
                     staying.why_not(group, alloc)
                 }
-                () if has_other_nodes(alloc, job, group) => Difference::OtherNodes,
-                () => Difference::Harmless,
+                of_version => of_version,
             };
             older.push((difference, outlook));
             match difference {

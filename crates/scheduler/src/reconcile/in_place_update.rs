@@ -34,10 +34,23 @@ pub fn destructive(old_job: &Job, old: &TaskGroup, new_job: &Job, new: &TaskGrou
         || old.max_run_duration != new.max_run_duration
         || old.consul != new.consul
         || meshed(&old.services) != meshed(&new.services)
-        || old.tasks.iter().any(|task| match new.tasks.iter().find(|other| other.name == task.name) {
-            Some(other) => task_changed(task, other) || meta(old_job, old, task) != meta(new_job, new, other),
-            None => true,
-        })
+        || tasks_changed(old_job, old, new_job, new)
+}
+
+fn tasks_changed(old_job: &Job, old: &TaskGroup, new_job: &Job, new: &TaskGroup) -> bool {
+    let tasks: BTreeMap<_, _> = new.tasks.iter().map(|task| (&task.name, task)).inserted();
+    let (before, after) = (inherited_meta(old_job, old), inherited_meta(new_job, new));
+    let differing: Vec<&String> =
+        before.keys().chain(after.keys()).copied().filter(|key| before.get(key) != after.get(key)).collect();
+    old.tasks.iter().any(|task| {
+        let Some(other) = tasks.get(&task.name) else { return true };
+        let mut keys = differing.iter().copied().chain(task.meta.keys()).chain(other.meta.keys());
+        task_changed(task, other)
+            || keys.any(|key| {
+                task.meta.get(key).or(before.get(key).copied())
+                    != other.meta.get(key).or(after.get(key).copied())
+            })
+    })
 }
 
 fn task_changed(old: &Task, new: &Task) -> bool {
@@ -68,10 +81,9 @@ fn resources(resources: &Resources) -> Resources {
     Resources { iops: 0, disk_mb: 0, ..resources.clone() }
 }
 
-/// The task's effective metadata: task overrides group, which overrides job.
-fn meta<'a>(job: &'a Job, group: &'a TaskGroup, task: &'a Task) -> BTreeMap<&'a str, &'a str> {
-    let layers = [&job.meta, &group.meta, &task.meta];
-    layers.into_iter().flatten().map(|(key, value)| (key.as_str(), value.as_str())).inserted()
+/// The metadata that a task gets unless it overrides it. The group's overrides the job's.
+fn inherited_meta<'a>(job: &'a Job, group: &'a TaskGroup) -> BTreeMap<&'a String, &'a String> {
+    job.meta.iter().chain(&group.meta).inserted()
 }
 
 /// The Connect settings of services, which affect a sidecar proxy.

@@ -34,6 +34,11 @@ impl<'a> AttributeGroups<'a> {
         self.tallies.is_empty()
     }
 
+    /// True if the allocations of the job's other groups count too.
+    pub(super) fn span_the_job(&self) -> bool {
+        self.properties.iter().any(|property| property.scope == Scope::Job)
+    }
+
     pub(super) fn has_spreads(&self) -> bool {
         !self.goals.is_empty()
     }

@@ -26,12 +26,12 @@ pub(super) struct ClusterView<'a> {
     base_metric: AllocMetric,
     /// Allocations that this evaluation stops or preempts.
     removed: BTreeSet<AllocId>,
-    siblings: Vec<(&'a str, NodeId)>,
+    siblings: BTreeMap<&'a str, Vec<NodeId>>,
     /// Host volumes of the allocations that this evaluation has placed.
     mounted: BTreeMap<NodeId, Vec<(String, &'a VolumeRequest)>>,
     /// Their CSI claims, by node.
     claims: BTreeMap<NodeId, Vec<Claim<'a>>>,
-    /// The same by volume, with only the first of equal claims that span nodes.
+    /// The same by volume, with only the first of the claims that go with the same others.
     claims_by_volume: BTreeMap<String, Vec<(NodeId, Claim<'a>)>>,
     changed: BTreeMap<NodeId, Used>,
 }
@@ -53,7 +53,8 @@ impl<'a> ClusterView<'a> {
         let key = job.key();
         let live =
             state.allocs_of_job(&key).filter(|alloc| !alloc.terminal() && !removed.contains(&alloc.id));
-        let siblings = live.map(|alloc| (alloc.task_group.as_str(), alloc.node_id)).collect();
+        let mut siblings: BTreeMap<&str, Vec<NodeId>> = BTreeMap::new();
+        live.for_each(|alloc| siblings.entry(&alloc.task_group).or_default().push(alloc.node_id));
         let mut changed: BTreeMap<NodeId, Used> = BTreeMap::new();
         for alloc in removed.iter().filter_map(|&id| state.alloc(id)).filter(|alloc| alloc.occupies()) {
             let used = || state.used_of_node(alloc.node_id).cloned().unwrap_or_default();
@@ -102,8 +103,8 @@ impl<'a> ClusterView<'a> {
         self.base_metric.clone()
     }
 
-    /// Task group and node of the job's allocations that stay or were just placed.
-    pub(super) fn siblings(&self) -> &[(&'a str, NodeId)] {
+    /// By task group, the nodes of the job's allocations that stay or were just placed.
+    pub(super) fn siblings(&self) -> &BTreeMap<&'a str, Vec<NodeId>> {
         &self.siblings
     }
 
@@ -158,7 +159,7 @@ impl<'a> ClusterView<'a> {
             self.removed.insert(alloc.id);
         }
         used.add(&AllocatedResources::of_group(group, given));
-        self.siblings.push((&group.name, node));
+        self.siblings.entry(&group.name).or_default().push(node);
         used.room
     }
 
@@ -167,8 +168,12 @@ impl<'a> ClusterView<'a> {
         self.mounted.entry(node).or_default().extend(group.host_volumes(index));
         for claim in group.csi_claims(index) {
             let known = self.claims_by_volume.entry(claim.source.clone()).or_default();
-            if !claim.sharing().spans_nodes() || known.iter().all(|(_, other)| other.request != claim.request)
-            {
+            let is_alike = |(at, other): &(NodeId, Claim<'_>)| {
+                (*at == node || claim.sharing().spans_nodes())
+                    && (other.sharing(), other.access()) == (claim.sharing(), claim.access())
+                    && other.request.attachment_mode == claim.request.attachment_mode
+            };
+            if !known.iter().any(is_alike) {
                 known.push((node, claim.clone()));
             }
             self.claims.entry(node).or_default().push(claim);

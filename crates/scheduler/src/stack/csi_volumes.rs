@@ -14,6 +14,7 @@ pub(super) fn reason_against(
     index: u64,
 ) -> Option<String> {
     let (state, namespace) = (cluster.state(), &cluster.job().namespace);
+    let mut counted = std::collections::BTreeSet::new();
     group.csi_claims(index).find_map(|claim| {
         let (id, key) = (&claim.source, claim.key(namespace));
         let Some(volume) = state.csi_volume(&key) else { return Some(format!("missing CSI Volume {id}")) };
@@ -37,6 +38,9 @@ pub(super) fn reason_against(
         }
         if state.is_kept_for_readers(&key, &claim, node.id, cluster.removed()) {
             return Some(format!("CSI volume {id} is attached for readers on client {}", node.id));
+        }
+        if !counted.insert(plugin) {
+            return None;
         }
         let new = cluster.new_claims_at(node.id).cloned().chain(group.csi_claims(index));
         state

@@ -197,8 +197,12 @@ impl<'a> FeasibleNodes<'a> {
 
     /// Counts the job's other allocations for anti-affinity, spreads and the distinct constraints.
     fn count_siblings(&mut self, cluster: &ClusterView<'a>) {
-        for &(group, node_id) in cluster.siblings() {
-            let same_group = group == self.group.name;
+        let (all, name) = (cluster.siblings(), self.group.name.as_str());
+        let all_count = self.distinct_hosts == Some(Scope::Job) || self.attribute_groups.span_the_job();
+        let groups = if all_count { all.range::<&str, _>(..) } else { all.range::<&str, _>(name..=name) };
+        for (same_group, node_id) in
+            groups.flat_map(|(group, nodes)| nodes.iter().map(move |id| (*group == name, *id)))
+        {
             let Some(node) = cluster.state().node(node_id) else { continue };
             if !self.attribute_groups.is_empty() {
                 self.attribute_groups.count(node, same_group);

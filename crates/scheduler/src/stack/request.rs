@@ -1,10 +1,13 @@
 //! The resources that one allocation of a task group requests, and their assignment on a node.
 
+use std::collections::BTreeSet;
+
 use model::job::TaskGroup;
 use model::resources::fit::{Dimension, ResourceAmount};
 use model::resources::used::Used;
 use model::resources::{Assigned, cores, ports};
 use model::{AllocatedResources, Node};
+use sorting::Inserted;
 
 use crate::feasible::device::Devices;
 
@@ -23,9 +26,9 @@ pub(super) struct GroupRequest<'a> {
 impl<'a> GroupRequest<'a> {
     pub(super) fn of(group: &'a TaskGroup, oversubscribed: bool, limits_allocs: bool) -> Self {
         let mut without_cores = AllocatedResources::of_group(group, &Assigned::default());
-        let has_cores =
-            |name: &str| group.tasks.iter().any(|task| task.name == name && task.resources.cores > 0);
-        for (_, task) in without_cores.tasks.iter_mut().filter(|(name, _)| has_cores(name)) {
+        let with_cores: BTreeSet<_> =
+            group.tasks.iter().filter(|task| task.resources.cores > 0).map(|task| &task.name).inserted();
+        for (_, task) in without_cores.tasks.iter_mut().filter(|(name, _)| with_cores.contains(name)) {
             task.cpu_shares = 0;
         }
         GroupRequest {

@@ -53,6 +53,14 @@ impl Tx<'_> {
 
     /// True if the deployment could have been promoted until this canary stopped serving.
     fn had_all_canaries(&self, deployment: &Deployment, lost: &Allocation) -> bool {
+        // The counters still include it. They settle most cases without a look at every allocation.
+        if deployment
+            .task_groups
+            .values()
+            .any(|own| own.awaits_promotion() && own.healthy_allocs < own.desired_canaries)
+        {
+            return false;
+        }
         let progress = self.state.reported_progress(deployment);
         let mut waiting = deployment.task_groups.iter().filter(|(_, group)| group.awaits_promotion());
         waiting.all(|(name, group)| {

@@ -13,8 +13,11 @@ impl Tx<'_> {
             return;
         }
         let Some(job) = self.state.job(key).filter(|job| !job.stop).cloned() else { return };
-        let rounds = job.task_groups.iter().map(|group| (self.state.round(&job, group), group));
-        let changes: Vec<_> = rounds.flat_map(|(round, group)| next_steps(&round, group)).collect();
+        let rounds = self.state.rounds(&job);
+        let steps =
+            job.task_groups.iter().filter_map(|own| Some(next_steps(rounds.get(own.name.as_str())?, own)));
+        let changes: Vec<_> = steps.flatten().collect();
+        drop(rounds);
         for (mut alloc, restart) in changes {
             let is_granted = restart.granted != alloc.restart().granted;
             alloc.change_pacing(|pacing| pacing.restart = restart);

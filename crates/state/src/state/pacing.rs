@@ -1,6 +1,6 @@
 //! Queues of children, moves under way, and rounds of restarts. See `docs/design/pacing.md`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::id::JobKey;
@@ -65,12 +65,18 @@ impl State {
             || self.services_of_alloc(alloc.id).any(|service| service.health() == Health::Critical)
     }
 
-    pub fn round(&self, job: &Job, group: &TaskGroup) -> Round<'_> {
-        let key = job.key();
-        let allocs = || {
-            let own = |alloc: &Allocation| alloc.job_create_index == job.create_index;
-            self.allocs_of_job(&key).filter(move |alloc| alloc.task_group == group.name && own(alloc))
-        };
+    /// The rounds by group. A group is left out if none of its allocations has ever had a part in one.
+    pub fn rounds(&self, job: &Job) -> BTreeMap<&str, Round<'_>> {
+        let mut by_group: BTreeMap<&str, Vec<&Arc<Allocation>>> = BTreeMap::new();
+        for alloc in self.allocs_of_job(&job.key()).filter(|own| own.job_create_index == job.create_index) {
+            by_group.entry(&alloc.task_group).or_default().push(alloc);
+        }
+        let paced = by_group.into_iter().filter(|(_, all)| all.iter().any(|alloc| alloc.pacing.is_some()));
+        paced.filter_map(|(name, all)| Some((name, self.round(job, job.group(name)?, &all)))).inserted()
+    }
+
+    fn round<'a>(&self, job: &Job, group: &TaskGroup, all: &[&'a Arc<Allocation>]) -> Round<'a> {
+        let allocs = || all.iter().copied();
         let place = |alloc: &Allocation| {
             (alloc.index(), if job.kind == JobType::System { alloc.node_id } else { NodeId::NIL })
         };

@@ -1,6 +1,6 @@
 //! Generates the task and the proxy bind addresses of Consul Connect gateways.
 
-use super::{SidecarTask, add_port, apply, envoy};
+use super::{Present, SidecarTask, apply, envoy};
 use crate::job::TaskGroup;
 use crate::job::defaults::SECOND_NS;
 use crate::job::gateway::{BindAddress, Gateway, GatewayProxy};
@@ -11,7 +11,7 @@ const GATEWAY_IMAGE: &str = "${meta.connect.gateway_image}";
 
 impl TaskGroup {
     /// Adds the task of every gateway, and fills its proxy, unless they are there already.
-    pub(super) fn add_gateways(&mut self) {
+    pub(super) fn add_gateways(&mut self, present: &mut Present) {
         let bridged = self.networks.first().is_some_and(|network| network.mode == "bridge");
         let mut wanted: Vec<(&str, String, Option<SidecarTask>)> = Vec::new();
         for service in &mut self.services {
@@ -24,7 +24,7 @@ impl TaskGroup {
         }
         for (prefix, service, changes) in wanted {
             let kind = format!("{prefix}:{service}");
-            if !self.tasks.iter().any(|task| task.kind == kind) {
+            if present.kinds.insert(kind) {
                 let mut task = envoy(prefix, &service, GATEWAY_IMAGE, self);
                 if let Some(changes) = changes {
                     apply(&mut task, changes);
@@ -34,7 +34,7 @@ impl TaskGroup {
             if prefix == "connect-mesh"
                 && let Some(network) = self.networks.first_mut()
             {
-                add_port(network, format!("{prefix}-{service}-lan"));
+                present.add_port(network, format!("{prefix}-{service}-lan"));
             }
         }
     }

@@ -1,5 +1,7 @@
 //! Validates Consul Connect sidecars, gateways and exposed checks.
 
+use std::collections::BTreeSet;
+
 use super::Faults;
 use crate::job::connect::{Connect, TransparentProxy};
 use crate::job::gateway::{Gateway, Ingress, IngressService, Listener, Terminating};
@@ -93,12 +95,11 @@ impl TaskGroup {
 
 impl Task {
     /// Checks that a sidecar task belongs to a Connect service.
-    pub(super) fn validate_kind(&self, group: &TaskGroup, faults: &mut Faults) {
+    pub(super) fn validate_kind(&self, meshed: &BTreeSet<&str>, faults: &mut Faults) {
         let Some(service) = self.kind.strip_prefix(PROXY_KIND) else { return };
-        let meshed: Vec<_> = group.services.iter().filter(|own| own.connect.is_some()).collect();
         if meshed.is_empty() {
             faults.add(format!("No Connect services in task group with Connect proxy (\"{service}\")"));
-        } else if !meshed.iter().any(|own| own.name == service) {
+        } else if !meshed.contains(service) {
             faults.add(format!("Connect proxy service name (\"{service}\") not found in Connect services"));
         }
     }

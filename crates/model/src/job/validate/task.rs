@@ -1,13 +1,34 @@
 //! Validates a task's name, delays and log settings.
 
+use std::collections::BTreeSet;
+
+use sorting::Inserted;
+
 use super::constraint::{self, Place};
 use super::{Faults, affinity_and_spread};
 use crate::go_duration::format as go;
 use crate::job::{EphemeralDisk, JobType, LogConfig, Task, TaskGroup, UpdateStrategy};
 
+/// What the tasks of a group may refer to.
+pub(super) struct GroupNames<'a> {
+    ports: BTreeSet<&'a str>,
+    connect_services: BTreeSet<&'a str>,
+}
+
+impl<'a> GroupNames<'a> {
+    pub(super) fn of(group: &'a TaskGroup) -> Self {
+        let ports = group.networks.iter().flat_map(|own| own.reserved_ports.iter().chain(&own.dynamic_ports));
+        let meshed = group.services.iter().filter(|own| own.connect.is_some());
+        GroupNames {
+            ports: ports.map(|own| own.label.as_str()).inserted(),
+            connect_services: meshed.map(|own| own.name.as_str()).inserted(),
+        }
+    }
+}
+
 impl Task {
     /// Validates the task in the context of its group and job type.
-    pub(super) fn faults(&self, group: &TaskGroup, kind: &JobType) -> Faults {
+    pub(super) fn faults(&self, group: &TaskGroup, names: &GroupNames<'_>, kind: &JobType) -> Faults {
         let mut faults = Faults::default();
         if self.name.is_empty() {
             faults.add("Missing task name");
@@ -35,8 +56,8 @@ impl Task {
             JobType::System => {}
             _ => affinity_and_spread::affinities(&self.affinities, &mut faults),
         }
-        nested(super::task_service::faults(self, group), &mut faults);
-        self.validate_kind(group, &mut faults);
+        nested(super::task_service::faults(self, &names.ports), &mut faults);
+        self.validate_kind(&names.connect_services, &mut faults);
         if let Some(lifecycle) = &self.lifecycle {
             match lifecycle.hook.as_str() {
                 "poststop" if lifecycle.sidecar => faults.add(

@@ -1,6 +1,6 @@
 //! Validates a task's templates, actions, secrets, identities and mounts, and its group's volumes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Faults;
 use crate::go_duration::format as go;
@@ -54,13 +54,13 @@ impl Task {
         for (number, artifact) in self.artifacts.iter().enumerate() {
             within(&format!("Artifact {} validation failed", number + 1), artifact.faults(), faults);
         }
-        let mut targets: Vec<&str> = Vec::new();
+        let mut targets = BTreeMap::new();
         for (number, template) in self.templates.iter().enumerate() {
             within(&format!("Template {} validation failed", number + 1), template.faults(), faults);
-            if let Some(other) = targets.iter().position(|target| *target == template.dest_path) {
+            let other = *targets.entry(&template.dest_path).or_insert(number);
+            if other != number {
                 faults.add(format!("Template {} has same destination as {}", number + 1, other + 1));
             }
-            targets.push(&template.dest_path);
         }
         let mut names = BTreeSet::new();
         for action in &self.actions {

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use gotext::quote;
 
 use super::Faults;
-use crate::job::{Service, Task, TaskGroup};
+use crate::job::{Service, Task};
 
-pub(super) fn faults(task: &Task, group: &TaskGroup) -> Faults {
+pub(super) fn faults(task: &Task, group_ports: &BTreeSet<&str>) -> Faults {
     let mut faults = Faults::default();
     let mut seen = BTreeSet::new();
     let mut users: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
@@ -32,7 +32,8 @@ pub(super) fn faults(task: &Task, group: &TaskGroup) -> Faults {
             users.entry(label).or_default().insert(&service.name);
         }
     }
-    let networks = group.networks.iter().chain(&task.resources.networks);
+    users.retain(|label, _| !group_ports.contains(label));
+    let networks = task.resources.networks.iter();
     for port in networks.flat_map(|network| network.reserved_ports.iter().chain(&network.dynamic_ports)) {
         users.remove(port.label.as_str());
     }

@@ -6,7 +6,7 @@ use model::{Allocation, JobType, Node, Trigger};
 
 use super::SystemReconciler;
 use crate::feasible::in_reach;
-use crate::reconcile::in_place_update::needs_replacing;
+use crate::reconcile::canaries::Difference;
 use crate::reconcile::presence::Presence;
 use crate::reconcile::rollout::reliance;
 use crate::reconcile::slot::has_finished;
@@ -110,7 +110,9 @@ impl<'a> SystemReconciler<'a> {
             return;
         }
         self.changes.total += 1;
-        if needs_replacing(alloc, self.job, self.group) || !staying.filter(self.group).stays(alloc) {
+        if matches!(staying.difference(self.group, alloc), Difference::Tasks)
+            || !staying.filter(self.group).stays(alloc)
+        {
             self.outdated.push(alloc);
         } else if self.rollout.gate.is_halted() {
             self.changes.updates.ignore += 1;
