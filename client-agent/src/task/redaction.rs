@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use model::TaskEvent;
-use percent_encoding::percent_decode_str;
 use sorting::Inserted;
 
 use super::config::{ConfigInputs, TaskSite};
@@ -19,18 +18,11 @@ impl Redaction {
     }
 
     fn new(values: impl Iterator<Item = String>) -> Self {
-        // Messages quote texts, also those that are quoted already.
-        let quoted = |text: &str| format!("{text:?}")[1..].strip_suffix('"').unwrap_or_default().to_owned();
-        let spellings = |value: String| [quoted(&quoted(&value)), quoted(&value), value.trim().to_owned()];
-        Redaction(values.flat_map(spellings).filter(|text| !text.is_empty()).inserted())
+        Redaction(values.inserted())
     }
 
     pub(super) fn text(&self, text: &str) -> String {
-        let shows = |text: &str| self.0.iter().any(|secret| text.contains(secret));
-        let hidden = if shows(text) { template::redacted(text, &self.0) } else { text.to_owned() };
-        // The error of a download has its address in the encoding of URLs.
-        let decoded = percent_decode_str(&hidden).decode_utf8_lossy().into_owned();
-        if decoded != hidden && shows(&decoded) { template::redacted(&decoded, &self.0) } else { hidden }
+        if self.0.is_empty() || text.is_empty() { text.to_owned() } else { template::redacted(text, &self.0) }
     }
 
     pub(super) fn event(&self, mut event: TaskEvent) -> TaskEvent {

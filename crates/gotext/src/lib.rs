@@ -2,12 +2,13 @@
 //! which comes from Go's standard library.
 //!
 //! Job files and templates both evaluate such texts for callers who are not trusted, so the [`budget`] that they share
-//! is here too.
+//! is here too. So is the [`Redaction`] of secrets, which has to read every kind of quoting.
 
 pub mod budget;
 mod host_port;
 pub mod number;
 mod quote;
+mod redaction;
 pub mod regexp;
 pub mod strconv;
 mod trim;
@@ -16,5 +17,6 @@ pub mod version;
 
 pub use host_port::{host_port, split_host_port};
 pub use quote::{is_printed, quote, quote_ascii, quote_letter, quote_letter_ascii};
+pub use redaction::Redaction;
 pub use trim::trim;
 pub use unquote::{unquote, unquote_letter};

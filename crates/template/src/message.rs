@@ -5,30 +5,10 @@ use std::collections::BTreeSet;
 use crate::limits::MESSAGE_MAX;
 
 /// The start of a text, with `[redacted]` for each stretch of secrets.
-///
-/// The secrets are all searched in the unchanged text. Replacing one after another would also replace within
-/// `[redacted]`, and shortening first would leave the start of a secret.
 pub fn shown(text: &str, secrets: &BTreeSet<String>) -> String {
-    let end = text.floor_char_boundary(MESSAGE_MAX);
-    let mut hidden = vec![false; end];
-    for secret in secrets {
-        let reach = &text[..text.floor_char_boundary(end + secret.len())];
-        for (at, _) in reach.match_indices(secret.as_str()) {
-            hidden[at.min(end)..(at + secret.len()).min(end)].fill(true);
-        }
-    }
-    let mut shown = String::new();
-    for (at, letter) in text[..end].char_indices() {
-        if !hidden[at] {
-            shown.push(letter);
-        } else if at == 0 || !hidden[at - 1] {
-            shown.push_str("[redacted]");
-        }
-    }
-    if end < text.len() {
-        shown.push('…');
-    }
-    shown
+    let mut redaction = gotext::Redaction::default();
+    secrets.iter().for_each(|secret| redaction.add(secret));
+    redaction.shown(text, "[redacted]", MESSAGE_MAX)
 }
 
 #[cfg(test)]

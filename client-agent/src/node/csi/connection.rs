@@ -2,12 +2,12 @@
 //!
 //! Each call has a connection of its own, so no state outlives a restart of the plugin.
 
-use std::collections::BTreeSet;
 use std::io;
 use std::time::Duration;
 
+use gotext::Redaction;
 use hyper_util::rt::TokioIo;
-use model::csi::{Secrets, Trouble};
+use model::csi::{REDACTED, Secrets, Trouble};
 use model::job::MountOptions;
 use tokio::time::{Instant, timeout};
 use tonic::transport::{Channel, Endpoint};
@@ -16,9 +16,8 @@ use workdir::{CsiDirs, TaskDirs};
 
 /// The name under which a plugin listens.
 pub(crate) const SOCKET: &str = "csi.sock";
-const REDACTED: &str = "[REDACTED]";
-/// A shorter secret is hidden only where it is a whole word. The flag `ro` would otherwise garble "error".
-const INSIDE_WORDS_MIN: usize = 4;
+/// How much of a plugin's message is read, in bytes. A [`Trouble`] keeps less.
+const MESSAGE_MAX: usize = 16 << 10;
 /// The status codes, by number.
 const CODES: &str = "OK CANCELLED UNKNOWN INVALID_ARGUMENT DEADLINE_EXCEEDED NOT_FOUND ALREADY_EXISTS \
     PERMISSION_DENIED RESOURCE_EXHAUSTED FAILED_PRECONDITION ABORTED OUT_OF_RANGE UNIMPLEMENTED INTERNAL UNAVAILABLE \
@@ -39,12 +38,12 @@ pub(super) struct Attempt<'a> {
     step: &'static str,
     deadline: Duration,
     /// Plugins repeat their arguments in errors.
-    hidden: BTreeSet<String>,
+    hidden: Vec<String>,
 }
 
 impl Socket {
     pub(super) fn attempt(&self, step: &'static str, deadline: Duration) -> Attempt<'_> {
-        Attempt { socket: self, step, deadline, hidden: BTreeSet::new() }
+        Attempt { socket: self, step, deadline, hidden: Vec::new() }
     }
 
     async fn connect(&self) -> io::Result<Channel> {
@@ -67,7 +66,7 @@ impl Attempt<'_> {
         let flags = options.mount_flags.iter().flat_map(|flags| flags.split(','));
         let values = flags.clone().filter_map(|flag| Some(flag.split_once('=')?.1));
         let all = secrets.0.values().map(String::as_str).chain(flags).chain(values);
-        self.hidden.extend(all.map(str::trim).filter(|text| !text.is_empty()).map(str::to_owned));
+        self.hidden.extend(all.map(str::to_owned));
         self
     }
 
@@ -130,26 +129,9 @@ impl Attempt<'_> {
     }
 
     fn redacted(&self, text: &str) -> String {
-        let mut is_hidden = vec![false; text.len()];
-        for secret in &self.hidden {
-            for (at, _) in text.match_indices(secret) {
-                let end = at + secret.len();
-                let in_word = text[..at].ends_with(char::is_alphanumeric)
-                    || text[end..].starts_with(char::is_alphanumeric);
-                if secret.len() >= INSIDE_WORDS_MIN || !in_word {
-                    is_hidden[at..end].fill(true);
-                }
-            }
-        }
-        let mut shown = String::new();
-        for (at, letter) in text.char_indices() {
-            if !is_hidden[at] {
-                shown.push(letter);
-            } else if at == 0 || !is_hidden[at - 1] {
-                shown.push_str(REDACTED);
-            }
-        }
-        shown
+        let mut redaction = Redaction::sparing_words();
+        self.hidden.iter().for_each(|secret| redaction.add(secret));
+        redaction.shown(text, REDACTED, MESSAGE_MAX)
     }
 }
 

@@ -21,7 +21,7 @@ fn waits_for(step: &str) -> impl Fn(&Value) -> bool {
 
 pub(super) async fn calls_come_in_order_and_secrets_stay_with_the_plugin(site: &Site) {
     let mut secret = volume("secret[0]", "dirs", ONE_WRITER);
-    secret["Secrets"] = json!({ "key": "hush-1" });
+    secret["Secrets"] = json!({ "key": "hush-1", "quoted": "hush\"\nhush" });
     site.create(&secret).await;
     site.fault("Stage", "secret[0]", UNAVAILABLE);
     let mut job = user_job("secret", "secret", ONE_WRITER, SIGN);
