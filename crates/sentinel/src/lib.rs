@@ -3,6 +3,7 @@
 //! A [`Policy`] is parsed once and then judges any number of [`Subject`]s. This crate knows nothing of jobs or of
 //! enforcement levels, and the time is an argument. `docs/design/policies.md` gives the reasons for its design.
 
+mod budget;
 mod builtin;
 mod error;
 mod failure;
@@ -21,6 +22,7 @@ mod subject;
 mod syntax;
 mod value;
 
+pub use budget::Budget;
 pub use error::{ConvertError, Position, SyntaxError};
 pub use failure::Failure;
 pub use policy::Policy;

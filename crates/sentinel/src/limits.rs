@@ -9,6 +9,8 @@ pub const NESTING: usize = 100;
 /// The memory and the steps of one evaluation. An expression or a statement is one step, and work on long strings and
 /// collections is more.
 pub const BUDGET: Amount = Amount { bytes: 64 << 20, steps: 5_000_000 };
+/// The steps of all evaluations that share one [`Budget`](crate::Budget).
+pub const SHARED_STEPS: usize = 20_000_000;
 /// How many expressions and statements may be under evaluation at once, through all calls and rules.
 pub const DEPTH: usize = 640;
 /// How deep a value that is compared, joined or encoded may nest. It is above what JSON requests can hold.

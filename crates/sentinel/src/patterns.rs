@@ -31,6 +31,10 @@ impl Patterns {
         Ok(compiled.is_match(&String::from_utf8_lossy(text))?)
     }
 
+    pub(crate) fn bytes(&self) -> usize {
+        self.0.read().bytes
+    }
+
     fn compile(&self, pattern: &[u8]) -> Result<Arc<Pattern>> {
         if nesting(pattern) > PATTERN_NESTING {
             fail!("the groups of a regular expression nest more than {PATTERN_NESTING} levels deep");

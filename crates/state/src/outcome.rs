@@ -3,7 +3,8 @@
 pub mod answer;
 
 use model::PlanResult;
-use model::id::{AllocId, DeploymentId, EvalId};
+use model::csi::VolumeKey;
+use model::id::{AllocId, DeploymentId, EvalId, NodeId};
 use model::job::IndexConflict;
 use serde::{Deserialize, Serialize};
 
@@ -28,7 +29,8 @@ pub enum Outcome {
     Internal,
 }
 
-/// Why a command was rejected.
+/// Why a command was rejected. The state knows no caller, so a refusal that tells of an object which the command does
+/// not name has a variant of its own, with that object's namespace.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// Check-and-set: the job already exists.
@@ -157,4 +159,21 @@ pub enum Refusal {
     /// A CSI volume is unknown, in use, or in the way.
     #[error("{why}")]
     Volume { why: String },
+    /// Another volume stands for the same storage, and the two cannot share it.
+    #[error("external volume {external_id} is already registered as volume {} in namespace {}", .by.id, .by.namespace)]
+    StorageTaken { external_id: String, by: VolumeKey },
+    /// A deletion would take the data of another volume.
+    #[error("volume {} in namespace {} has the same data; deregister one of the two first", .with.id, .with.namespace)]
+    StorageShared { with: VolumeKey },
+    #[error(
+        "node {} can be reached and has the volume {} attached; drain it, or stop its agent and wait until it is down",
+        .node.short(), .volume.id
+    )]
+    NodeHasVolume { node: NodeId, volume: VolumeKey },
+    /// `fault` names the jobs of the cycle.
+    #[error("1 error occurred:\n\t* {fault}\n\n")]
+    DependencyCycle { namespace: String, fault: String },
+    /// A version that has to wait removes a running group, which `fault` names.
+    #[error("1 error occurred:\n\t* {fault}\n\n")]
+    StrandedGroup { namespace: String, fault: String },
 }

@@ -26,6 +26,7 @@
 //! | 66 | last launches of periodic jobs | namespace NUL id |
 //! | 72 | CSI volumes | namespace NUL id |
 //! | 73 | their attachments | namespace NUL id NUL node id (16 bytes) |
+//! | 74 | the namespaces of CSI snapshots | length of the plugin's id (u64, big-endian), plugin id, snapshot id |
 //! | 96 | parts of a snapshot that is being restored | number (u64, big-endian) |
 //!
 //! Job versions sort before the rows that refer to them. Ids are random, so keys start with the create index: rows
@@ -163,6 +164,7 @@ impl RowKey {
             acl::FIRST..=acl::BOOTSTRAP => self.acl_table().map_or("ACL Bootstrap", |(_, name)| name),
             csi::VOLUME => "CSI Volumes",
             csi::ATTACHMENT => "CSI Attachments",
+            csi::SNAPSHOT => "CSI Snapshots",
             restore::PART => "Restore Parts",
             _ => return None,
         })
@@ -292,7 +294,7 @@ impl State {
             }
             of_job::SUBMISSION | of_job::SCALING_EVENTS | of_job::LAUNCH => self.row_of_job(key),
             acl::FIRST..=acl::BOOTSTRAP => self.acl_row(key),
-            csi::VOLUME | csi::ATTACHMENT => self.csi_row(key),
+            csi::VOLUME..=csi::SNAPSHOT => self.csi_row(key),
             restore::PART => self.row_of_restore(key),
             _ => self.cluster_row(key),
         }
@@ -339,7 +341,7 @@ impl State {
         match key.tag() {
             of_job::SUBMISSION | of_job::SCALING_EVENTS | of_job::LAUNCH => self.load_row_of_job(key, value),
             acl::FIRST..=acl::BOOTSTRAP => self.load_acl_row(&key, value),
-            csi::VOLUME | csi::ATTACHMENT => self.load_csi_row(&key, value),
+            csi::VOLUME..=csi::SNAPSHOT => self.load_csi_row(&key, value),
             restore::PART => self.load_row_of_restore(&key, value),
             _ => self.load_cluster_row(key, value),
         }

@@ -70,6 +70,8 @@ pub enum Rule {
     VersionsKnowTheirOrigin,
     /// A node can say that it has trouble, that it begins ineligible, or that it wants a drain before its agent ends.
     NodesLimitTheirWork,
+    /// The namespace of each CSI snapshot is stored. Before, nothing about snapshots was.
+    SnapshotsHaveOwners,
     /// An allocation stores its address in its own network.
     NetworkAddressesAreStored,
     /// After a restore, the servers take over what the nodes run. Before, they went on from the backup alone.
@@ -107,6 +109,7 @@ impl Rule {
             | CountsAreNoReleases
             | VersionsBorrowNothing
             | ReleasesRememberSuccess
+            | SnapshotsHaveOwners
             | VersionsKnowTheirOrigin
             | RestoresTakeOver
             | NodesLimitTheirWork

@@ -7,6 +7,8 @@ mod cache;
 mod caller;
 mod freshness;
 mod jobs;
+mod reader;
+mod refusals;
 mod requester;
 mod resolve;
 pub(crate) mod rule;
@@ -21,6 +23,8 @@ use crate::message::Request;
 pub(crate) use cache::Cache;
 pub use caller::{Caller, Denial, Identity, require};
 pub(crate) use freshness::{Freshness, keep_fresh};
+pub(crate) use reader::Source;
+pub use reader::{Guarded, LIST_VOLUMES, READ_VOLUME};
 pub use requester::{Requester, RequesterKind};
 pub use rule::{Rule, Verdict};
 

@@ -14,7 +14,7 @@ use model::{Job, JobType};
 use super::Jobs;
 use super::jobs::namespace_or_default;
 use super::regions::no_path;
-use crate::access::Caller;
+use crate::access::{Caller, Guarded, Source};
 use crate::error::ApiError;
 use crate::policies::Preserved;
 
@@ -28,7 +28,7 @@ pub(super) struct Registration {
 
 impl Jobs<'_> {
     /// Checks a registration. `path_id` is the job id in the URL, or empty; `namespace` comes from the query.
-    pub(super) fn admit_registration(
+    pub(super) async fn admit_registration(
         self,
         caller: &Caller,
         request: RegisterRequest,
@@ -62,12 +62,12 @@ impl Jobs<'_> {
         job.forced_ns = self.forced_time(&job, request.force);
         let preserved = Preserved { counts: request.preserve_counts, resources: request.preserve_resources };
         let failed =
-            self.app.policies().judge_registration(caller, &job, preserved, request.policy_override)?;
+            self.app.policies().judge_registration(caller, &job, preserved, request.policy_override).await?;
         let (submission, too_large) =
             limit_submission(request.submission, self.app.options.limits.source_max);
         let mut warnings = [job.warnings(self.oversubscribes()), failed].concat();
         warnings.extend(too_large);
-        warnings.extend(self.dependency_warnings(&job));
+        warnings.extend(self.dependency_warnings(caller, &job));
         let counted =
             job.task_groups.iter().filter(|group| !request.preserve_counts && group.has_rolling_templates());
         warnings.extend(counted.filter_map(|group| self.keeps_the_broken(&job, &group.name, group.count)));
@@ -109,24 +109,25 @@ impl Jobs<'_> {
     }
 
     /// What this version would wait for in other jobs if it were registered now.
-    pub(super) fn dependency_warnings(self, job: &Job) -> Vec<String> {
+    pub(super) fn dependency_warnings(self, caller: &Caller, job: &Job) -> Vec<String> {
         let state = self.app.state();
         let Some(mut hold) = state.dependency_hold(job, None) else { return Vec::new() };
         // An unchanged job gets no new version, and waits only for what it waited for.
         if let Some(old) = state.job(&job.key()).filter(|old| old.same_specification(job)) {
             hold = old.hold.as_deref().cloned().unwrap_or_default();
         }
-        scheduler::explain::dependencies(&state, job, &hold).into_iter().map(|notice| notice.text).collect()
+        let notices = scheduler::explain::dependencies(&state, job, &hold);
+        caller.read_of_jobs(&job.namespace, notices.into_iter().map(|notice| notice.text).collect())
     }
 
     /// What a version that has just been written waits for.
-    pub(super) fn hold_warnings(self, key: &model::JobKey) -> Vec<String> {
+    pub(super) fn hold_warnings(self, caller: &Caller, key: &model::JobKey) -> Vec<String> {
         let state = self.app.state();
-        let job = state.job(key).filter(|job| !job.launches_children());
-        job.into_iter()
-            .flat_map(|job| scheduler::explain::holds(&state, job))
-            .map(|notice| notice.text)
-            .collect()
+        let Some(job) = state.job(key).filter(|job| !job.launches_children()) else { return Vec::new() };
+        let full = scheduler::explain::holds(&state, job).into_iter().map(|notice| notice.text).collect();
+        let waits = job.hold.iter().filter(|_| job.kept_version().is_none());
+        let brief = waits.map(|_| "The job waits in a queue or for another job.".to_owned()).collect();
+        caller.read(Guarded::new([Source::Jobs(job.namespace.clone())], full, brief))
     }
 
     /// Says so if this count would stop working allocations and keep one that has stopped a rolling restart.
@@ -148,7 +149,11 @@ impl Jobs<'_> {
     /// Checks a stored job again before a revert, a higher count or a child runs more of it. The rules may have changed
     /// since it was registered.
     pub(super) fn admit_stored(self, job: &Job) -> Result<(), ApiError> {
-        refuse([self.namespace_and_pool_faults(job), self.own_faults(job)].concat())
+        refuse([self.namespace_and_pool_faults(job), self.own_faults(job)].concat()).map_err(|error| {
+            let brief =
+                "the stored job breaks a rule of its namespace or of the servers; read-job shows which";
+            Guarded::new([Source::Jobs(job.namespace.clone())], error.text(), brief.to_owned()).into()
+        })
     }
 
     /// Returns a job's validation errors and warnings without registering it.
@@ -226,7 +231,7 @@ impl Jobs<'_> {
         let mut lines = if is_user { self.namespace_and_pool_faults(job) } else { Vec::new() };
         lines.extend(self.own_faults(job));
         // The cycle shows other jobs. `apply` refuses it for every caller.
-        if caller.rights.namespace(&job.namespace, &[Capability::ReadJob]) {
+        if caller.may_read(&[Source::Jobs(job.namespace.clone())]) {
             lines.extend(self.app.state().dependency_cycle(job));
         }
         lines

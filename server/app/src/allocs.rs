@@ -79,7 +79,7 @@ impl App {
         let command = Command::TransitionAllocs { transitions: vec![(id, transition)], evals: vec![eval] };
         let committed = self.propose(command).await?;
         match committed.outcome {
-            Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
+            Outcome::Refused(refusal) => Err(refusal.into()),
             _ => Ok(StopResult { index: committed.index, eval_id }),
         }
     }

@@ -1,6 +1,7 @@
 //! The leader's calls to client agents about CSI volumes. See `docs/design/csi.md`.
 
 mod define;
+mod owners;
 mod remove;
 
 use std::time::Duration;

@@ -107,13 +107,9 @@ impl Jobs<'_> {
         launched(id, committed.index, committed.outcome)
     }
 
-    /// What a child waits for. That tells of other jobs, so a caller who may not read them learns only that it waits.
+    /// What a child waits for.
     pub fn child_warnings(self, caller: &Caller, child: &JobKey) -> String {
-        let mut warnings = self.hold_warnings(child);
-        if !warnings.is_empty() && !caller.rights.namespace(child.namespace(), &[acl::Capability::ReadJob]) {
-            warnings = vec!["The job waits in a queue or for another job.".to_owned()];
-        }
-        warnings_text(&warnings)
+        warnings_text(&self.hold_warnings(caller, child))
     }
 
     async fn launch(self, child: Job) -> Result<ChildJob, ApiError> {
@@ -137,7 +133,7 @@ fn launched(id: String, index: u64, outcome: Outcome) -> Result<ChildJob, ApiErr
         Outcome::Refused(Refusal::Dispatched { job, create_index }) => {
             Ok(ChildJob { id: job, index: create_index, create_index, eval_id: EvalId::NIL })
         }
-        Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
+        Outcome::Refused(refusal) => Err(refusal.into()),
         other => Err(ApiError::Internal(format!("unexpected outcome of a child job launch: {other:?}"))),
     }
 }

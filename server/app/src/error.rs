@@ -5,6 +5,7 @@ use api::query::{InvalidBool, InvalidQuery};
 use http::StatusCode;
 use raft::ReadError;
 
+use crate::access::{Caller, Guarded};
 use crate::message::{Body, Response};
 
 /// Why a request failed.
@@ -26,6 +27,8 @@ pub enum ApiError {
     Unsupported(&'static str),
     /// The request was rejected during processing, which Nomad reports as a 500 with a plain message.
     Server(String),
+    /// Like `Server`, with a text that tells of stored objects. It stays brief unless [`ApiError::read_by`] opens it.
+    Guarded(Box<Guarded>),
     /// An unexpected failure in the server.
     Internal(String),
     /// No leader was elected while the request waited.
@@ -51,6 +54,14 @@ impl ApiError {
     /// Refuses a request for overload. The pause is random, so that the refused callers do not return together.
     pub(crate) fn try_later(text: String) -> Self {
         ApiError::Throttled { text, retry_after_seconds: 1 + runtime::Mint::random().below(5) }
+    }
+
+    /// The error as this caller may see it.
+    pub fn read_by(self, caller: &Caller) -> Self {
+        match self {
+            ApiError::Guarded(text) => ApiError::Server(caller.read(*text)),
+            other => other,
+        }
     }
 
     /// The message that a client would get.
@@ -79,6 +90,7 @@ impl ApiError {
                     .with_header(api::acl::DETAIL_HEADER, format!("this needs {right}"));
             }
             ApiError::NotFound(text) => (StatusCode::NOT_FOUND, text),
+            ApiError::Guarded(_) => return self.read_by(&Caller::default()).into_response(),
             ApiError::NoRoute => return Response::empty(StatusCode::NOT_FOUND),
             ApiError::MethodNotAllowed => (StatusCode::METHOD_NOT_ALLOWED, "Invalid method".to_owned()),
             ApiError::NotImplemented(what) => {
@@ -111,6 +123,12 @@ impl ApiError {
             }
         };
         Response::text(status, text)
+    }
+}
+
+impl From<Guarded> for ApiError {
+    fn from(text: Guarded) -> Self {
+        ApiError::Guarded(Box::new(text))
     }
 }
 

@@ -39,11 +39,12 @@ impl Jobs<'_> {
             self.admit_stored(&job)?;
             caller.accessor_id().clone_into(&mut job.nomad_token_id);
             job.origin = self.origin(caller, Cause::Revert);
-            let failed = self.app.policies().judge_revert(caller, &job)?;
+            let failed = self.app.policies().judge_revert(caller, &job).await?;
             let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
             let submission =
                 self.app.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
-            let mut warnings = [job.warnings(self.oversubscribes()), failed].concat();
+            let mut warnings =
+                [caller.read_of_jobs(&job.namespace, job.warnings(self.oversubscribes())), failed].concat();
             let runs_already =
                 |own: &&std::sync::Arc<Job>| own.hold.is_none() && own.same_specification(&job);
             if let Some(present) = self.app.state().job(key).filter(runs_already) {
@@ -61,7 +62,7 @@ impl Jobs<'_> {
             };
             let committed = self.app.propose_despite_backlog(command).await?;
             if !matches!(committed.outcome, Outcome::Refused(Refusal::JobChanged { .. })) {
-                let warnings = warnings_text(&[warnings, self.hold_warnings(key)].concat());
+                let warnings = warnings_text(&[warnings, self.hold_warnings(caller, key)].concat());
                 return written(committed.index, committed.outcome, warnings);
             }
         }
@@ -208,14 +209,14 @@ impl Jobs<'_> {
         if request.count.is_some() && job.kept_version().is_some() {
             return Err(ApiError::BadRequest(format!(
                 "the count cannot change yet. {}",
-                self.hold_warnings(&key).join(" ")
+                self.hold_warnings(caller, &key).join(" ")
             )));
         }
         let busy = state.deployments_of_job(&key).any(|deployment| deployment.status.active());
         if request.count.is_some() && busy {
             return Err(ApiError::BadRequest("job scaling blocked due to active deployment".to_owned()));
         }
-        let warnings = self.app.policies().judge_scaling(caller, job, &group, &request)?;
+        let warnings = self.app.policies().judge_scaling(caller, job, &group, &request).await?;
         if let Some(why) = request.count.and_then(|count| self.keeps_the_broken(job, &group, count)) {
             return Err(ApiError::BadRequest(format!(
                 "{why}; mend what its template reads first, or run the job with that count"
@@ -243,7 +244,7 @@ impl Jobs<'_> {
             JobOperation::Scale { job: key.clone(), group, count, event, enforce_index, eval, origin };
         let written = self.operate_job(operation).await?;
         Ok(JobWriteResult {
-            warnings: warnings_text(&[warnings, self.hold_warnings(&key)].concat()),
+            warnings: warnings_text(&[warnings, self.hold_warnings(caller, &key)].concat()),
             ..written
         })
     }

@@ -46,7 +46,7 @@ impl Jobs<'_> {
         let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
         let scaled = self.scaled_counts(request.job.as_ref());
         let Registration { job, submission, eval_priority, warnings } =
-            self.admit_registration(caller, request, path_id, namespace)?;
+            self.admit_registration(caller, request, path_id, namespace).await?;
         self.app.require_level_for(&job).await?;
         let eval = self.new_eval(&job.key(), job.kind.clone(), eval_priority, Trigger::JobRegister);
         if injected_faults::is_active(Bug::EnforceIndexEarly) {
@@ -155,7 +155,7 @@ pub(super) fn written(index: u64, outcome: Outcome, warnings: String) -> Result<
         Outcome::Job { job_modify_index, eval_id, .. } => {
             Ok(JobWriteResult { index, eval_id, job_modify_index, warnings })
         }
-        Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
+        Outcome::Refused(refusal) => Err(refusal.into()),
         other => Err(ApiError::Internal(format!("unexpected outcome of a job write: {other:?}"))),
     }
 }

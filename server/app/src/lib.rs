@@ -30,6 +30,7 @@ pub mod keystore;
 pub(crate) mod leader;
 pub mod limits;
 mod login;
+pub mod long_work;
 pub mod message;
 pub mod metrics;
 pub(crate) mod multiregion;
@@ -88,7 +89,8 @@ pub struct App {
     federation: regions::Federation,
     callers: access::Cache,
     freshness: access::Freshness,
-    parsed_policies: policies::Cache,
+    parsed_policies: Arc<policies::Cache>,
+    pub long_work: long_work::LongWork,
     pub keystore: Arc<Keystore>,
     pub events: Events,
     pub leader: LeaderState,
@@ -163,7 +165,8 @@ impl App {
             federation: regions::Federation::default(),
             callers: access::Cache::default(),
             freshness: access::Freshness::default(),
-            parsed_policies: policies::Cache::default(),
+            parsed_policies: Arc::default(),
+            long_work: long_work::LongWork::for_this_machine(options.acl.enabled),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
             leader: LeaderState {

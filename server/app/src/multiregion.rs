@@ -117,7 +117,7 @@ impl Registration<'_> {
                 done if done.is_empty() || is_done => error,
                 done => ApiError::OutcomeUnknown(format!(
                     "{}; the job is registered only in {}, where its deployment waits until it is run again",
-                    error.text(),
+                    error.read_by(&self.request.caller).text(),
                     done.join(", ")
                 )),
             };

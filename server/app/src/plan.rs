@@ -6,9 +6,8 @@ use std::time::{Duration, Instant};
 use acl::Capability;
 use api::evaluations::Annotations;
 use api::plan::{PlanRequest, PlanResponse, annotate};
-use model::id::JobKey;
 use model::job::warnings::warnings_text;
-use model::{Allocation, Job, Trigger};
+use model::{Allocation, Evaluation, Job, Trigger};
 use scheduler::{Context, Decision, process};
 use sorting::Inserted;
 use state::State;
@@ -54,7 +53,7 @@ fn next_launch(job: &Job, now_ns: i64) -> Option<String> {
 
 impl Jobs<'_> {
     /// Computes what would change if the job were registered now.
-    pub fn plan_job(
+    pub async fn plan_job(
         self,
         caller: &Caller,
         request: PlanRequest,
@@ -63,59 +62,70 @@ impl Jobs<'_> {
         let mut job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
         job.forced_ns = self.forced_time(&job, request.force);
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
-        let failed = self.app.policies().judge_plan(caller, &job, request.policy_override)?;
-        let snapshot = self.app.state();
-        let key: JobKey = job.key();
-        let existing = snapshot.job(&key).cloned();
+        let failed = self.app.policies().judge_plan(caller, &job, request.policy_override).await?;
         let warnings = warnings_text(
             &[
                 job.warnings(self.oversubscribes()),
                 failed,
-                self.dependency_warnings(&job),
+                self.dependency_warnings(caller, &job),
                 self.region_warnings(&job),
             ]
             .concat(),
         );
-        let next_launch = next_launch(&job, self.app.clock.now_ns());
-        let shown = api::job::Job::from(&job);
-        let old = existing.as_ref().map(|job| api::job::Job::from(&**job));
-        let eval = self.new_eval(&key, job.kind.clone(), job.priority, Trigger::JobRegister);
-        let now_ns = self.app.clock.now_ns();
+        let turn = self.app.long_work.turn(caller).await;
+        let eval = self.new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
+        let context = Context { now_ns: self.app.clock.now_ns(), seed: self.app.seed() };
         // Cloning is O(1), and writes to the clone reach neither the log nor the disk.
-        let mut state = (*snapshot).clone();
-        let simulated = state.simulate_registration(&job, &eval, now_ns);
-        simulated.map_err(|refusal| ApiError::Server(refusal.to_string()))?;
-        let began = Instant::now();
-        // A periodic or parameterized job stores no evaluation, but is planned like any other.
-        let eval = state.eval(eval.id).map_or(eval, |eval| (**eval).clone());
-        let mut decision = process(&state, &eval, &Context { now_ns, seed: self.app.seed() });
-        stamp(&mut decision, now_ns, began.elapsed());
-        let updates = decision.eval.plan_annotations.clone().unwrap_or_default();
-        let mut diff = request.diff.then(|| api::diff::job(old.as_ref(), &shown));
-        if let Some(diff) = &mut diff {
-            annotate(diff, &updates);
-        }
-        let failed = Some(&decision.eval.failed_tg_allocs).filter(|failed| !failed.is_empty());
-        let index = existing.map_or(0, |job| job.job_modify_index);
-        let preempted: Vec<_> = preempted(&state, &decision)
-            .filter(|alloc| caller.rights.namespace(&alloc.namespace, &[Capability::ReadJob]))
-            .map(|alloc| (&**alloc).into())
-            .collect();
-        let preempted_allocs = Some(preempted).filter(|allocs| !allocs.is_empty());
-        Ok(PlanResponse {
-            annotations: Some(Annotations { preempted_allocs, ..(&updates).into() }),
-            created_evals: decision.blocked.as_ref().map(|blocked| vec![blocked.into()]),
-            diff,
-            failed_tg_allocs: failed.map(|failed| {
-                failed
-                    .iter()
-                    .map(|(group, metric)| (group.clone(), failure(&state, &job, group, metric)))
-                    .inserted()
-            }),
-            index,
-            job_modify_index: index,
-            next_periodic_launch: next_launch,
-            warnings,
-        })
+        let (state, caller) = ((*self.app.state()).clone(), caller.clone());
+        turn.run(move || plan(state, &caller, &job, eval, &context, request.diff, warnings)).await
     }
+}
+
+/// Registers the job in `state` and schedules it. It may take seconds.
+fn plan(
+    mut state: State,
+    caller: &Caller,
+    job: &Job,
+    eval: Evaluation,
+    context: &Context,
+    with_diff: bool,
+    warnings: String,
+) -> Result<PlanResponse, ApiError> {
+    let (existing, now_ns) = (state.job(&job.key()).cloned(), context.now_ns);
+    let next_launch = next_launch(job, now_ns);
+    let shown = api::job::Job::from(job);
+    let old = existing.as_ref().map(|job| api::job::Job::from(&**job));
+    state.simulate_registration(job, &eval, now_ns)?;
+    let began = Instant::now();
+    // A periodic or parameterized job stores no evaluation, but is planned like any other.
+    let eval = state.eval(eval.id).map_or(eval, |eval| (**eval).clone());
+    let mut decision = process(&state, &eval, context);
+    stamp(&mut decision, now_ns, began.elapsed());
+    let updates = decision.eval.plan_annotations.clone().unwrap_or_default();
+    let mut diff = with_diff.then(|| api::diff::job(old.as_ref(), &shown));
+    if let Some(diff) = &mut diff {
+        annotate(diff, &updates);
+    }
+    let failed = Some(&decision.eval.failed_tg_allocs).filter(|failed| !failed.is_empty());
+    let index = existing.map_or(0, |job| job.job_modify_index);
+    let preempted: Vec<_> = preempted(&state, &decision)
+        .filter(|alloc| caller.rights.namespace(&alloc.namespace, &[Capability::ReadJob]))
+        .map(|alloc| (&**alloc).into())
+        .collect();
+    let preempted_allocs = Some(preempted).filter(|allocs| !allocs.is_empty());
+    Ok(PlanResponse {
+        annotations: Some(Annotations { preempted_allocs, ..(&updates).into() }),
+        created_evals: decision.blocked.as_ref().map(|blocked| vec![blocked.into()]),
+        diff,
+        failed_tg_allocs: failed.map(|failed| {
+            failed
+                .iter()
+                .map(|(group, metric)| (group.clone(), failure(&state, job, group, metric)))
+                .inserted()
+        }),
+        index,
+        job_modify_index: index,
+        next_periodic_launch: next_launch,
+        warnings,
+    })
 }

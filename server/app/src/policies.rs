@@ -4,6 +4,7 @@ mod cache;
 mod dry_run;
 mod judge;
 mod submission;
+mod verdict;
 
 use model::FeatureLevel;
 use model::job::validate::Faults;

@@ -168,7 +168,7 @@ impl App {
             };
             return match committed.outcome {
                 Outcome::Refused(Refusal::RestoreInterrupted) => Err(RestoreError::PartsDiscarded),
-                Outcome::Refused(refusal) => Err(RestoreError::Failed(ApiError::Server(refusal.to_string()))),
+                Outcome::Refused(refusal) => Err(RestoreError::Failed(refusal.into())),
                 _ => Ok(committed.index),
             };
         }

@@ -79,7 +79,7 @@ impl Simulation<'_> {
     fn apply(&mut self, command: Command) -> Result<Outcome, ApiError> {
         let envelope = Envelope { trace: String::new(), now_ns: self.now_ns, command };
         match self.state.apply(envelope).outcome {
-            Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
+            Outcome::Refused(refusal) => Err(refusal.into()),
             outcome => Ok(outcome),
         }
     }

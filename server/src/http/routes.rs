@@ -154,8 +154,8 @@ impl Route {
         if disabled { Route::find(method, ACL) } else { found }
     }
 
-    /// Calls the handler.
+    /// Calls the handler, and shows of its error what the caller may read.
     pub(super) async fn answer(&self, app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-        (self.row.handler)(app, request, &self.args).await
+        (self.row.handler)(app, request, &self.args).await.map_err(|error| error.read_by(&request.caller))
     }
 }

@@ -43,6 +43,7 @@ async fn policies_judge_jobs_and_volumes() {
     jobs::revert_and_scale_are_judged(&world).await;
     jobs::what_a_policy_sees(&world).await;
     jobs::preserved_counts_are_judged(&world).await;
+    jobs::all_policies_share_one_budget(&world).await;
     host_volumes_are_judged(&world).await;
     a_policy_outlasts_a_restart(&mut world).await;
     managing::the_number_of_policies_is_limited(&world).await;

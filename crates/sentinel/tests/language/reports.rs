@@ -64,3 +64,19 @@ fn reasons_stay_short() {
     let reasons = last_reasons("long = range(5000)\nmain = rule { any long as n { long is [n] } }");
     assert!(reasons.contains("n = 2") && reasons.len() < 2_000, "{reasons}");
 }
+
+#[test]
+fn a_report_without_values_has_nothing_of_the_subject() {
+    for source in [
+        "main = rule { filter job as key, _ { key is \"id\" } }",
+        "main = job.id",
+        "print(job.id)\nmain = false",
+        "main = rule { error(job.id) }",
+        "main = rule { \"\" matches \"(\" + job.id }",
+        "import \"time\"\nmain = rule { time.load(job.id).year > 0 }",
+    ] {
+        let failure = Policy::parse(source).unwrap().evaluate(&mut job(), NOW_NS).unwrap_err();
+        let reports = [true, false].map(|with_values| failure.report("p", with_values));
+        assert!(reports[0].contains("shop") && !reports[1].contains("shop"), "{reports:?}");
+    }
+}

@@ -45,7 +45,7 @@ impl Tx<'_> {
             "this version removes the running group \"{group}\", and would wait until {awaited}: \
              register it after that, or scale the group to 0 first"
         );
-        Some(Refusal::Forbidden { faults: vec![fault] })
+        Some(Refusal::StrandedGroup { namespace: job.namespace.clone(), fault })
     }
 
     /// Sends a finished child through the queue again if an operator has asked for more of its work.

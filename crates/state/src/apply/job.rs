@@ -61,9 +61,12 @@ impl Tx<'_> {
     pub(super) fn forbids(&self, job: &Job) -> Option<Refusal> {
         let namespace =
             self.state.namespace(&job.namespace).filter(|_| self.has_rule(Rule::NamespacesAreCheckedInApply));
-        let mut faults = namespace.map(|namespace| namespace.forbidden(job)).unwrap_or_default();
-        faults.extend(self.state.dependency_cycle(job));
-        (!faults.is_empty()).then_some(Refusal::Forbidden { faults })
+        let faults = namespace.map(|namespace| namespace.forbidden(job)).unwrap_or_default();
+        if !faults.is_empty() {
+            return Some(Refusal::Forbidden { faults });
+        }
+        let fault = self.state.dependency_cycle(job)?;
+        Some(Refusal::DependencyCycle { namespace: job.namespace.clone(), fault })
     }
 
     /// Applies a registration that has passed all checks.

@@ -22,6 +22,8 @@ pub enum VolumeChange {
     SetDeleting { key: VolumeKey, deleting: bool },
     /// Forgets a volume that has no claims. Without `force`, it must have no attachments either.
     Remove { key: VolumeKey, force: bool },
+    /// Records in which namespace a plugin's snapshot was made. `None` forgets a snapshot that has been deleted.
+    SetSnapshotOwner { plugin_id: String, id: String, namespace: Option<String> },
 }
 
 /// What the leader has to record between one volume and one node.

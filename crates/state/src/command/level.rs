@@ -3,7 +3,7 @@
 use model::FeatureLevel;
 
 use super::Command;
-use super::csi::AttachmentNews;
+use super::csi::{AttachmentNews, VolumeChange};
 use super::job_operation::JobOperation;
 use super::operation::{DeploymentAction, Operation};
 
@@ -55,6 +55,7 @@ impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
             Operation::TakeInventory { .. }
+            | Operation::ChangeVolume { change: VolumeChange::SetSnapshotOwner { .. } }
             | Operation::EndWaitForNodes { .. }
             | Operation::CompareAttachments { .. } => FeatureLevel::RELEASE_0_3,
             Operation::ChangeAttachments { changes, .. }

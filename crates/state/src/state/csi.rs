@@ -41,13 +41,23 @@ impl State {
 
     /// The other volumes that stand for the same storage.
     pub fn aliases_of<'a>(&'a self, volume: &'a Volume) -> impl Iterator<Item = &'a Arc<Volume>> {
-        let first = (volume.plugin_id.clone(), volume.external_id.clone(), VolumeKey::default());
-        let same = self.csi.by_external_id.range(first..);
-        same.take_while(|(plugin, external, _)| {
-            (plugin, external) == (&volume.plugin_id, &volume.external_id)
-        })
-        .filter(|(.., key)| *key != volume.key())
-        .filter_map(|(.., key)| self.csi_volume(key))
+        let names = self.names_of_storage(&volume.plugin_id, &volume.external_id);
+        names.filter(|key| **key != volume.key()).filter_map(|key| self.csi_volume(key))
+    }
+
+    /// The volumes that are registered with this external id.
+    pub fn names_of_storage<'a>(
+        &'a self,
+        plugin: &'a str,
+        id: &'a str,
+    ) -> impl Iterator<Item = &'a VolumeKey> {
+        let later = self.csi.by_external_id.range((plugin.to_owned(), id.to_owned(), VolumeKey::default())..);
+        later.take_while(move |(own, external, _)| own == plugin && external == id).map(|(.., key)| key)
+    }
+
+    /// The namespace in which a snapshot was made, if these servers have recorded that.
+    pub fn snapshot_owner(&self, plugin: &str, id: &str) -> Option<&String> {
+        self.csi.snapshot_owners.get(&(plugin.to_owned(), id.to_owned()))
     }
 
     fn first_volume_of(&self, plugin: &str) -> Option<&Arc<Volume>> {

@@ -17,6 +17,8 @@ pub(crate) struct Csi {
     pub(crate) volumes: OrdMap<VolumeKey, Arc<Volume>>,
     /// Plugin, external id and volume.
     pub(crate) by_external_id: OrdSet<(String, String, VolumeKey)>,
+    /// Namespaces, by plugin and snapshot id.
+    pub(crate) snapshot_owners: OrdMap<(String, String), String>,
     pub(crate) attachments: OrdMap<(VolumeKey, NodeId), Arc<Attachment>>,
     pub(crate) attached_to: OrdSet<(NodeId, VolumeKey)>,
     /// The allocations that occupy their nodes and name a volume.
@@ -38,6 +40,14 @@ impl Csi {
         if let Some(old) = self.volumes.remove(key) {
             self.by_external_id.remove(&external(&old));
         }
+    }
+
+    pub(crate) fn set_snapshot_owner(&mut self, plugin: &str, id: &str, namespace: Option<String>) {
+        let key = (plugin.to_owned(), id.to_owned());
+        match namespace {
+            Some(namespace) => self.snapshot_owners.insert(key, namespace),
+            None => self.snapshot_owners.remove(&key),
+        };
     }
 
     pub(crate) fn set_attachment(&mut self, key: &VolumeKey, node: NodeId, attachment: Option<Attachment>) {

@@ -4,7 +4,7 @@ use acl::Capability::{self, *};
 use acl::{Right, Scope};
 use model::Job;
 
-use super::{Caller, require};
+use super::{Caller, Source, require};
 use crate::Access;
 use crate::error::ApiError;
 
@@ -61,7 +61,7 @@ impl Caller {
     /// Like [`Caller::may_mount`] for a job that is not in the request, whose volumes only a reader may learn.
     pub(crate) fn may_mount_stored(&self, job: &Job) -> Result<(), ApiError> {
         let allowed = self.may_mount(job);
-        if self.rights.namespace(&job.namespace, &[ReadJob]) {
+        if self.may_read(&[Source::Jobs(job.namespace.clone())]) {
             allowed
         } else {
             require(allowed.is_ok(), "the rights to the job's volumes")

@@ -27,6 +27,8 @@ pub enum Rule {
     Namespace(&'static [Capability]),
     /// Like `Namespace`, but `*` is open to all and may list nothing.
     NamespaceOrAll(&'static [Capability]),
+    /// In at least one namespace. The handler asks again for each namespace that the body names.
+    NamespaceInBody(&'static [Capability]),
     /// `read-job`, or a workload identity.
     Services,
     /// In the namespace of the allocation in the path.
@@ -65,6 +67,7 @@ impl Rule {
         match self {
             Rule::Namespace(any)
             | Rule::NamespaceOrAll(any)
+            | Rule::NamespaceInBody(any)
             | Rule::Alloc(any)
             | Rule::ChangeDeployment(any) => any,
             Rule::Exec => &[AllocExec],
@@ -90,6 +93,7 @@ impl Rule {
             (Rule::Cluster(scope, capability), _) => rights.cluster(*scope, *capability),
             (Rule::Namespace(any), _) => rights.namespace(namespace, any),
             (Rule::NamespaceOrAll(any), _) => namespace == "*" || rights.namespace(namespace, any),
+            (Rule::NamespaceInBody(any), _) => rights.namespace("*", any),
             (Rule::Services, _) => namespace == "*" || rights.services(namespace),
             (Rule::Pool(capability), _) => rights.named(Scope::NodePool, subject, *capability),
             (Rule::Variable(capability), _) => rights.variable(namespace, subject, *capability),
@@ -132,7 +136,11 @@ impl Rule {
             Rule::Both(first, second) => return of_two(first, second),
             Rule::Exec => return of_two(&Rule::Alloc(&[AllocExec]), &Rule::Alloc(&[AllocNodeExec])),
             Rule::OrAgent(rule) | Rule::OrServer(rule) => return rule.missing(state, request, subject),
-            Rule::Alloc(_) | Rule::ReadEval | Rule::ReadDeployment | Rule::ChangeDeployment(_) => {
+            Rule::NamespaceInBody(_)
+            | Rule::Alloc(_)
+            | Rule::ReadEval
+            | Rule::ReadDeployment
+            | Rule::ChangeDeployment(_) => {
                 return format!("{} in the object's namespace", Capability::either(self.capabilities()));
             }
         };

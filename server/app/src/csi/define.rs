@@ -16,35 +16,42 @@ pub struct Definition {
     /// The plugin makes the volume, unless it is registered already.
     pub create: bool,
     pub replaced: Replaced,
-    pub policy_override: bool,
     /// The volume exists, whether or not its controller knows the external id.
     pub trusts_id: bool,
 }
 
 impl Csi<'_> {
-    /// Checks all that needs no plugin. Returns the warnings of policies.
-    pub async fn admit(self, caller: &Caller, asked: &Definition) -> Result<Vec<String>, ApiError> {
+    /// Checks all that needs no plugin. Returns the volume as policies are to judge it.
+    pub async fn admit(self, asked: &Definition) -> Result<Volume, ApiError> {
         let faults = asked.volume.faults();
         if !faults.is_empty() {
             return Err(ApiError::Server(format!("validation: {}", faults.join(", "))));
         }
         known_plugin(&self.app.state(), &asked.volume.plugin_id)?;
         self.app.require_level(FeatureLevel::STORAGE, "CSI volumes").await?;
-        let volume = self.merged(asked)?;
-        self.app.policies().judge_csi_volume(caller, &volume, asked.policy_override)
+        self.merged(asked)
     }
 
     /// Has the plugin make, check or expand an admitted volume, and stores it. Returns the index of the write, and
     /// a warning.
-    pub async fn define(self, asked: &Definition) -> Result<(u64, Option<String>), ApiError> {
+    pub async fn define(
+        self,
+        caller: &Caller,
+        asked: &Definition,
+    ) -> Result<(u64, Option<String>), ApiError> {
         let mut volume = self.merged(asked)?;
         let old = self.app.state().csi_volume(&volume.key()).cloned();
+        if old.is_none() {
+            self.may_define(caller, &volume, asked.create).await?;
+        }
         let plugin = volume.plugin_id.clone();
         let attaches = self.app.state().controllers_of(&plugin).next().map(|own| own.abilities.attach);
         volume.attaches = attaches.or(volume.attaches);
         let mut warning = None;
         if asked.create && old.is_none() {
             self.create(&mut volume).await?;
+            // For a name that it knows, a plugin returns the volume that it has made before.
+            self.may_use(caller, &plugin, &volume.external_id)?;
         } else if old.as_ref().is_none_or(|old| !old.is_used_like(&volume))
             && self.app.state().plugin_needs_controller(&plugin)
         {
@@ -117,7 +124,7 @@ impl Csi<'_> {
                 volume.topologies.dedup();
             }
         }
-        state.check_volume(&volume).map_err(ApiError::Server)?;
+        state.check_volume(&volume)?;
         Ok(volume)
     }
 }

@@ -101,7 +101,10 @@ async fn follow(app: Arc<App>, sources: Arc<Sources>, target: Target) {
         let Some((job, policy)) = target.read(&app) else { return };
         let failure = match policy {
             Ok(policy) => {
-                evaluate(&app, &sources, &job, &target.group, &policy).await.err().map(|why| why.text())
+                // The event and the log have readers who may not read the job.
+                let reader = if app.acls_enabled() { Caller::default() } else { Caller::UNCHECKED };
+                let evaluated = evaluate(&app, &sources, &job, &target.group, &policy).await;
+                evaluated.err().map(|why| why.read_by(&reader).text())
             }
             Err(mistake) => Some(format!("the policy is invalid: {mistake}")),
         };

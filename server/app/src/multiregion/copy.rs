@@ -60,7 +60,8 @@ impl Jobs<'_> {
             return self.check_copy(request, body, path_id, enforce_index).await.map(CopyAnswer::Checked);
         };
         let stamp = |job| Job { rollout_id: rollout, version: version.min(VERSION_MAX), ..job };
-        let (command, warnings) = self.copy_command(request, body, path_id, Some(enforce_index), stamp)?;
+        let (command, warnings) =
+            self.copy_command(request, body, path_id, Some(enforce_index), stamp).await?;
         let committed = self.app.propose(command).await?;
         match committed.outcome {
             Outcome::Refused(
@@ -79,7 +80,7 @@ impl Jobs<'_> {
         enforce_index: Option<u64>,
     ) -> Result<Checked, ApiError> {
         let before = self.app.state();
-        let (command, warnings) = self.copy_command(request, body, path_id, enforce_index, |job| job)?;
+        let (command, warnings) = self.copy_command(request, body, path_id, enforce_index, |job| job).await?;
         self.app.require_level(FeatureLevel::REGIONS, "a multiregion job").await?;
         let Command::RegisterJob { job, .. } = &command else {
             return Err(ApiError::Internal("no job".into()));
@@ -102,7 +103,7 @@ impl Jobs<'_> {
         })
     }
 
-    fn copy_command(
+    async fn copy_command(
         self,
         request: &Request,
         body: RegisterRequest,
@@ -112,7 +113,7 @@ impl Jobs<'_> {
     ) -> Result<(Command, String), ApiError> {
         let RegisterRequest { preserve_counts, preserve_resources, .. } = body;
         let Registration { job, submission, eval_priority, warnings } =
-            self.admit_registration(&request.caller, body, path_id, request.namespace())?;
+            self.admit_registration(&request.caller, body, path_id, request.namespace()).await?;
         let current = self.app.state().job(&job.key()).filter(|_| preserve_resources).cloned();
         let job = Box::new(stamp(with_resources_of(current.as_deref(), job)));
         let eval = Box::new(self.new_eval(&job.key(), job.kind.clone(), eval_priority, Trigger::JobRegister));

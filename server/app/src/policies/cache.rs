@@ -1,19 +1,28 @@
-//! Remembers the parsed policies. Each use compares them with the state's rows by address, so none goes stale, whether
-//! it was changed by a write, by replication or by a restore.
+//! Remembers parsed policies, as many as fit. Each use compares them with the state's rows by address, so none goes
+//! stale, whether it was changed by a write, by replication or by a restore.
+//!
+//! No policy makes room for another. Every request uses all policies in the same order, so each would be gone just
+//! before its next use.
 
-use std::cmp::Reverse;
+use std::collections::HashMap;
 use std::sync::Arc;
 
-use model::sentinel::{Scope, SentinelPolicy};
-use parking_lot::RwLock;
+use model::sentinel::SentinelPolicy;
+use parking_lot::Mutex;
 use sentinel::SyntaxError;
-use sorting::SliceOrder;
 use state::State;
 
+/// What the parsed policies and their regular expressions may take. Any further one is parsed for each request.
+const BYTES_MAX: usize = 64 << 20;
+
 #[derive(Default)]
-pub(crate) struct Cache {
-    /// By name, as in the state.
-    all: RwLock<Vec<Arc<Parsed>>>,
+pub(crate) struct Cache(Mutex<Kept>);
+
+#[derive(Default)]
+struct Kept {
+    /// Each with its size after its last use.
+    by_name: HashMap<String, (Arc<Parsed>, usize)>,
+    bytes: usize,
 }
 
 pub(super) struct Parsed {
@@ -23,26 +32,47 @@ pub(super) struct Parsed {
 }
 
 impl Cache {
-    /// The state's policies of one scope, the strictest first.
-    pub(super) fn of_scope(&self, state: &State, scope: Scope) -> Vec<Arc<Parsed>> {
-        let address = |policy| Arc::as_ptr(policy);
-        let mut all = self.all.read();
-        if !state.sentinel_policies("").map(address).eq(all.iter().map(|parsed| Arc::as_ptr(&parsed.stored)))
-        {
-            drop(all);
-            let mut changing = self.all.write();
-            *changing = state.sentinel_policies("").map(|stored| parsed(&changing, stored)).collect();
-            all = parking_lot::RwLockWriteGuard::downgrade(changing);
+    /// Forgets the policies that the state no longer has.
+    pub(super) fn follow(&self, state: &State) {
+        let mut kept = self.0.lock();
+        kept.by_name.retain(|name, _| state.sentinel_policy(name).is_some());
+        kept.bytes = kept.by_name.values().map(|(_, bytes)| bytes).sum();
+    }
+
+    /// Lends a parsed policy, and keeps it afterwards if it fits. No lock is held while it is parsed or used.
+    pub(super) fn with<T>(&self, stored: &Arc<SentinelPolicy>, evaluate: impl FnOnce(&Parsed) -> T) -> T {
+        let known = self.0.lock().by_name.get(&stored.name).map(|(parsed, _)| parsed.clone());
+        let parsed = known.filter(|known| Arc::ptr_eq(&known.stored, stored)).unwrap_or_else(|| {
+            Arc::new(Parsed { stored: stored.clone(), program: sentinel::Policy::parse(&stored.policy) })
+        });
+        let result = evaluate(&parsed);
+        let bytes = parsed.program.as_ref().map_or(0, sentinel::Policy::bytes);
+        let kept = &mut *self.0.lock();
+        kept.bytes -= kept.by_name.remove(&stored.name).map_or(0, |(_, bytes)| bytes);
+        if kept.bytes + bytes <= BYTES_MAX {
+            kept.bytes += bytes;
+            kept.by_name.insert(stored.name.clone(), (parsed, bytes));
         }
-        let mut wanted: Vec<_> = all.iter().filter(|parsed| parsed.stored.scope == scope).cloned().collect();
-        wanted.order_by_key(|parsed| Reverse(parsed.stored.enforcement_level));
-        wanted
+        result
     }
 }
 
-fn parsed(known: &[Arc<Parsed>], stored: &Arc<SentinelPolicy>) -> Arc<Parsed> {
-    match known.iter().find(|parsed| Arc::ptr_eq(&parsed.stored, stored)) {
-        Some(parsed) => parsed.clone(),
-        None => Arc::new(Parsed { stored: stored.clone(), program: sentinel::Policy::parse(&stored.policy) }),
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn policies_that_do_not_fit_are_used_and_not_kept() {
+        let (cache, long) = (Cache::default(), format!("main = true\n#{}", " ".repeat(250_000)));
+        let parses = |name: &str, text: &str| {
+            let stored =
+                SentinelPolicy { name: name.to_owned(), policy: text.to_owned(), ..Default::default() };
+            cache.with(&Arc::new(stored), |parsed| parsed.program.is_ok())
+        };
+        assert!((0..12).all(|number| parses(&number.to_string(), &long)));
+        assert_eq!(cache.0.lock().by_name.len(), 8);
+        assert!(!parses("0", "main ="), "a changed policy is parsed again");
+        cache.follow(&State::default());
+        assert_eq!(cache.0.lock().bytes, 0);
     }
 }

@@ -39,12 +39,12 @@ impl Policies<'_> {
             tried.checked += 1;
             let mut shown = submission.show(&state, caller, &is_wanted)?;
             require(
-                policy.program.as_ref().is_ok_and(|program| shown.may_explain(program)),
+                policy.program.as_ref().is_ok_and(|program| caller.may_read(&shown.sources_of(program))),
                 "the rights to read all that the policy looks at",
             )?;
-            if let Some(message) = policy.failure(&mut shown, now_ns) {
+            if let Some(report) = policy.failure(&mut shown, &mut sentinel::Budget::default(), now_ns) {
                 let (id, namespace) = (submission.id().to_owned(), submission.namespace().to_owned());
-                tried.failed.push(Violation { id, message, namespace });
+                tried.failed.push(Violation { id, message: caller.read(report), namespace });
             }
         }
         Ok(tried)

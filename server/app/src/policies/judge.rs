@@ -1,24 +1,17 @@
 //! The last step of admission. Each `judge_` method returns the warnings of the policies that failed without refusing,
 //! or the first refusal.
 
-use std::borrow::Cow;
-use std::sync::Arc;
-
 use api::job_actions::ScaleRequest;
 use model::Job;
-use model::job::validate::Faults;
 use model::node::DynamicVolume;
-use model::sentinel::{EnforcementLevel, Scope};
-use state::State;
+use model::sentinel::Scope;
 
-use super::cache::Parsed;
-use super::submission::{Shown, Submission};
+use super::submission::Submission;
+use super::verdict::{Judging, Warnings};
 use crate::Policies;
 use crate::access::Caller;
-use crate::error::ApiError;
 use crate::jobs::with_resources_of;
-
-type Warnings = Result<Vec<String>, ApiError>;
+use crate::long_work::Turn;
 
 /// What a registration keeps of the job's current version.
 #[derive(Clone, Copy)]
@@ -27,145 +20,109 @@ pub(crate) struct Preserved {
     pub resources: bool,
 }
 
-/// The policies that are in force for one request.
-struct InForce {
-    policies: Vec<Arc<Parsed>>,
-    state: Arc<State>,
-    now_ns: i64,
-}
-
 impl Policies<'_> {
     /// Judges the job as it would be stored. The caller's right to override has been checked.
-    pub(crate) fn judge_registration(
+    pub(crate) async fn judge_registration(
         self,
         caller: &Caller,
         job: &Job,
         preserved: Preserved,
         overrides: bool,
     ) -> Warnings {
-        let Some(in_force) = self.in_force(Scope::SubmitJob) else { return Ok(Vec::new()) };
-        let current = in_force.state.job(&job.key()).filter(|_| preserved.counts || preserved.resources);
-        let Some(current) = current else {
-            return in_force.judge(caller, Submission::Job(job), "register", overrides);
+        let Some((turn, judging)) = self.begin(Scope::SubmitJob, caller, "register", overrides).await else {
+            return Ok(Vec::new());
         };
-        let mut job = with_resources_of(Some(&**current).filter(|_| preserved.resources), job.clone());
+        let job = job.clone();
+        let Some(current) = judging.state.job(&job.key()).filter(|_| preserved.counts || preserved.resources)
+        else {
+            return turn.run(move || judging.judge(&[Submission::Job(&job)])).await;
+        };
+        let mut job = with_resources_of(Some(&**current).filter(|_| preserved.resources), job);
         for group in job.task_groups.iter_mut().filter(|_| preserved.counts) {
             group.count = current.group(&group.name).map_or(group.count, |old| old.count);
         }
-        in_force.judge(caller, Submission::StoredJob(&job), "register", overrides)
+        turn.run(move || judging.judge(&[Submission::StoredJob(&job)])).await
     }
 
     /// The caller's right to override has been checked.
-    pub(crate) fn judge_plan(self, caller: &Caller, job: &Job, overrides: bool) -> Warnings {
-        let Some(in_force) = self.in_force(Scope::SubmitJob) else { return Ok(Vec::new()) };
+    pub(crate) async fn judge_plan(self, caller: &Caller, job: &Job, overrides: bool) -> Warnings {
+        let Some((turn, judging)) = self.begin(Scope::SubmitJob, caller, "plan", overrides).await else {
+            return Ok(Vec::new());
+        };
         // A policy must see the job as a registration by this caller would show it.
-        let mut job = Cow::Borrowed(job);
-        if job.nomad_token_id != caller.accessor_id() {
-            caller.accessor_id().clone_into(&mut job.to_mut().nomad_token_id);
-        }
-        in_force.judge(caller, Submission::Job(&job), "plan", overrides)
+        let job = Job { nomad_token_id: caller.accessor_id().to_owned(), ..job.clone() };
+        turn.run(move || judging.judge(&[Submission::Job(&job)])).await
     }
 
     /// A revert has no way to override.
-    pub(crate) fn judge_revert(self, caller: &Caller, job: &Job) -> Warnings {
-        let Some(in_force) = self.in_force(Scope::SubmitJob) else { return Ok(Vec::new()) };
-        in_force.judge(caller, Submission::StoredJob(job), "revert", false)
+    pub(crate) async fn judge_revert(self, caller: &Caller, job: &Job) -> Warnings {
+        let Some((turn, judging)) = self.begin(Scope::SubmitJob, caller, "revert", false).await else {
+            return Ok(Vec::new());
+        };
+        let job = job.clone();
+        turn.run(move || judging.judge(&[Submission::StoredJob(&job)])).await
     }
 
     /// Judges the job with the group's new count. A request that only records an event changes nothing to judge.
-    pub(crate) fn judge_scaling(
+    pub(crate) async fn judge_scaling(
         self,
         caller: &Caller,
         job: &Job,
         group: &str,
         request: &ScaleRequest,
     ) -> Warnings {
-        // Without policies `PolicyOverride` needs no right here, because earlier releases and Nomad ignore it.
-        let Some((count, in_force)) = request.count.zip(self.in_force(Scope::SubmitJob)) else {
+        let (Some(count), overrides) = (request.count, request.policy_override) else {
             return Ok(Vec::new());
         };
-        caller.may_override(&job.namespace, request.policy_override)?;
-        let mut job = job.clone();
+        let Some((turn, judging)) = self.begin(Scope::SubmitJob, caller, "scale", overrides).await else {
+            return Ok(Vec::new());
+        };
+        // Without policies `PolicyOverride` needs no right here, because earlier releases and Nomad ignore it.
+        caller.may_override(&job.namespace, overrides)?;
+        // The job may have changed while the request waited.
+        let mut job = judging.state.job(&job.key()).map_or(job, |now| now).clone();
         for scaled in job.task_groups.iter_mut().filter(|one| one.name == group) {
             scaled.count = count;
         }
-        in_force.judge(caller, Submission::StoredJob(&job), "scale", request.policy_override)
+        turn.run(move || judging.judge(&[Submission::StoredJob(&job)])).await
     }
 
     /// Judges a host volume whose node has been chosen. The caller's right to override has been checked.
-    pub fn judge_volume(self, caller: &Caller, volume: &DynamicVolume, overrides: bool) -> Warnings {
-        let Some(in_force) = self.in_force(Scope::SubmitHostVolume) else { return Ok(Vec::new()) };
-        in_force.judge(caller, Submission::Volume(volume), "write volume", overrides)
+    pub async fn judge_volume(self, caller: &Caller, volume: &DynamicVolume, overrides: bool) -> Warnings {
+        let begun = self.begin(Scope::SubmitHostVolume, caller, "write volume", overrides).await;
+        let Some((turn, judging)) = begun else { return Ok(Vec::new()) };
+        let volume = volume.clone();
+        turn.run(move || judging.judge(&[Submission::Volume(&volume)])).await
     }
 
-    /// Judges a CSI volume before its plugin is called. The caller's right to override has been checked.
-    pub(crate) fn judge_csi_volume(
+    /// Judges the CSI volumes of a request before a plugin is called. The caller's right to override has been checked.
+    pub async fn judge_csi_volumes(
         self,
         caller: &Caller,
-        volume: &model::csi::Volume,
+        volumes: Vec<model::csi::Volume>,
         overrides: bool,
     ) -> Warnings {
-        let Some(in_force) = self.in_force(Scope::SubmitCsiVolume) else { return Ok(Vec::new()) };
-        in_force.judge(caller, Submission::CsiVolume(volume), "write volume", overrides)
+        let begun = self.begin(Scope::SubmitCsiVolume, caller, "write volume", overrides).await;
+        let Some((turn, judging)) = begun else { return Ok(Vec::new()) };
+        turn.run(move || judging.judge(&volumes.iter().map(Submission::CsiVolume).collect::<Vec<_>>())).await
     }
 
-    /// With ACLs off no request can read or delete a policy, so none is in force.
-    fn in_force(self, scope: Scope) -> Option<InForce> {
-        let state = self.app.acls_enabled().then(|| self.app.state())?;
-        let policies = self.app.parsed_policies.of_scope(&state, scope);
-        (!policies.is_empty()).then(|| InForce { policies, state, now_ns: self.app.clock.now_ns() })
-    }
-}
-
-impl InForce {
-    /// `action` names the request in the log.
-    fn judge(&self, caller: &Caller, submission: Submission<'_>, action: &str, overrides: bool) -> Warnings {
-        let programs = || self.policies.iter().filter_map(|policy| policy.program.as_ref().ok());
-        let is_wanted = |name: &str| programs().any(|one| one.mentions(name));
-        let mut shown = submission.show(&self.state, caller, &is_wanted)?;
-        let larger = submission.lowers(&self.state).map(Submission::StoredJob);
-        let mut before = larger.map(|job| job.show(&self.state, caller, &is_wanted)).transpose()?;
-        let mut warnings = Vec::new();
-        // The strictest come first, so no override is logged for a request that a policy then refuses.
-        for policy in &self.policies {
-            let Some(report) = policy.failure(&mut shown, self.now_ns) else { continue };
-            match policy.stored.enforcement_level {
-                EnforcementLevel::Advisory => {}
-                _ if before.as_mut().is_some_and(|before| policy.fails_already(before, self.now_ns)) => {}
-                EnforcementLevel::SoftMandatory if overrides => tracing::warn!(
-                    policy = policy.stored.name,
-                    action,
-                    namespace = submission.namespace(),
-                    id = submission.id(),
-                    accessor_id = caller.accessor_id(),
-                    caller = caller.name(),
-                    "a failed Sentinel policy was overridden"
-                ),
-                _ => return Err(ApiError::Server(Faults::from_lines(vec![report]).to_string())),
-            }
-            warnings.push(report);
+    /// Waits for the caller's turn, if a policy is in force. With ACLs off none is, because no request can delete one.
+    async fn begin(
+        self,
+        scope: Scope,
+        caller: &Caller,
+        action: &'static str,
+        overrides: bool,
+    ) -> Option<(Turn, Judging)> {
+        if !self.app.acls_enabled()
+            || self.app.state().sentinel_policies("").all(|policy| policy.scope != scope)
+        {
+            return None;
         }
-        Ok(warnings)
-    }
-}
-
-impl Parsed {
-    /// True if the stored job fails too. A policy about who asks, or when, judges the request and not what was so.
-    fn fails_already(&self, stored: &mut Shown, now_ns: i64) -> bool {
-        let judges_request =
-            |program: &sentinel::Policy| program.mentions("nomad_acl_token") || program.reads_time();
-        !self.program.as_ref().is_ok_and(judges_request) && self.failure(stored, now_ns).is_some()
-    }
-
-    /// The text for the submitter, unless the policy passes.
-    pub(super) fn failure(&self, shown: &mut Shown, now_ns: i64) -> Option<String> {
-        let name = &self.stored.name;
-        match &self.program {
-            Ok(program) => {
-                let failure = program.evaluate(&mut shown.subject, now_ns).err()?;
-                Some(failure.report(name, shown.may_explain(program)))
-            }
-            Err(error) => Some(format!("{name} : Result: false\n\nError message: {name}:{error}")),
-        }
+        let turn = self.app.long_work.turn(caller).await;
+        let (cache, state, now_ns) =
+            (self.app.parsed_policies.clone(), self.app.state(), self.app.clock.now_ns());
+        Some((turn, Judging { cache, state, now_ns, scope, caller: caller.clone(), action, overrides }))
     }
 }

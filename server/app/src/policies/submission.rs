@@ -2,14 +2,13 @@
 
 use std::cmp::Ordering;
 
-use acl::{Capability, Scope};
 use model::Job;
 use model::node::DynamicVolume;
 use sentinel::{ConvertError, Subject};
 use serde::Serialize;
 use state::State;
 
-use crate::access::Caller;
+use crate::access::{Caller, Source};
 use crate::acl::tokens::without_secret;
 use crate::error::ApiError;
 
@@ -27,8 +26,8 @@ pub(super) enum Submission<'a> {
 /// A submission in the form that policies judge.
 pub(super) struct Shown {
     pub(super) subject: Subject,
-    /// The names of the values that the caller has no right to read.
-    confidential: Vec<&'static str>,
+    /// The names of the values that are not from the request, and where each is from.
+    sources: Vec<(&'static str, Source)>,
 }
 
 /// Adds the values that some policy names. Converting the others would cost more than evaluating the policies.
@@ -79,12 +78,12 @@ impl<'a> Submission<'a> {
         is_wanted: &dyn Fn(&str) -> bool,
     ) -> Result<Shown, ApiError> {
         let mut builder =
-            Builder { shown: Shown { subject: Subject::default(), confidential: Vec::new() }, is_wanted };
+            Builder { shown: Shown { subject: Subject::default(), sources: Vec::new() }, is_wanted };
         let added = match self {
-            Submission::Job(job) => builder.job(state, caller, job, true),
-            Submission::StoredJob(job) => builder.job(state, caller, job, false),
-            Submission::Volume(volume) => builder.volume(state, caller, volume),
-            Submission::CsiVolume(volume) => builder.csi_volume(state, caller, volume),
+            Submission::Job(job) => builder.job(state, job, true),
+            Submission::StoredJob(job) => builder.job(state, job, false),
+            Submission::Volume(volume) => builder.volume(state, volume),
+            Submission::CsiVolume(volume) => builder.csi_volume(state, volume),
         };
         match added.and_then(|()| builder.submitter(state, caller, self.namespace())) {
             Ok(()) => Ok(builder.shown),
@@ -96,43 +95,37 @@ impl<'a> Submission<'a> {
 }
 
 impl Shown {
-    /// Whether the caller may see the values for which this policy failed.
-    pub(super) fn may_explain(&self, policy: &sentinel::Policy) -> bool {
-        !self.confidential.iter().any(|name| policy.mentions(name))
+    /// The stored objects that a report of this policy may tell of.
+    pub(super) fn sources_of(&self, policy: &sentinel::Policy) -> Vec<Source> {
+        self.sources
+            .iter()
+            .filter(|(name, _)| policy.mentions(name))
+            .map(|(_, source)| source.clone())
+            .collect()
     }
 }
 
 impl Builder<'_> {
-    fn job(
-        &mut self,
-        state: &State,
-        caller: &Caller,
-        job: &Job,
-        is_callers: bool,
-    ) -> Result<(), ConvertError> {
-        let may_read = caller.rights.namespace(&job.namespace, &[Capability::ReadJob]);
+    fn job(&mut self, state: &State, job: &Job, is_callers: bool) -> Result<(), ConvertError> {
+        let stored = || Source::Jobs(job.namespace.clone());
         let existing = state.job(&job.key());
-        self.add("job", may_read || is_callers, || api::job::Job::from(job))?;
-        self.add("job_exists", true, || existing.is_some())?;
-        self.add("existing_job", may_read || existing.is_none(), || {
+        self.add("job", (!is_callers).then(stored), || api::job::Job::from(job))?;
+        self.add("job_exists", None, || existing.is_some())?;
+        self.add("existing_job", existing.map(|_| stored()), || {
             existing.map(|job| api::job::Job::from(&**job))
         })
     }
 
-    fn volume(&mut self, state: &State, caller: &Caller, volume: &DynamicVolume) -> Result<(), ConvertError> {
+    fn volume(&mut self, state: &State, volume: &DynamicVolume) -> Result<(), ConvertError> {
         let existing = state.dynamic_volumes().map(|(_, known)| known).find(|known| known.id == volume.id);
         let node = volume.node_id.parse().ok().and_then(|id| state.node(id));
         let pool = node.and_then(|node| state.node_pool(&node.node_pool));
-        let may_read_pool =
-            pool.is_none_or(|pool| caller.rights.named(Scope::NodePool, &pool.name, Capability::Read));
         // The right to create volumes includes the right to read them.
-        self.add("volume", true, || volume)?;
-        self.add("volume_exists", true, || existing.is_some())?;
-        self.add("existing_volume", true, || existing)?;
-        self.add("node", caller.rights.cluster(Scope::Node, Capability::Read), || {
-            node.map(|node| api::nodes::Node::from(&**node))
-        })?;
-        self.add("node_pool", may_read_pool, || {
+        self.add("volume", None, || volume)?;
+        self.add("volume_exists", None, || existing.is_some())?;
+        self.add("existing_volume", None, || existing)?;
+        self.add("node", Some(Source::Nodes), || node.map(|node| api::nodes::Node::from(&**node)))?;
+        self.add("node_pool", pool.map(|pool| Source::NodePool(pool.name.clone())), || {
             let mut pool = api::node_pools::NodePool::from(&**pool?);
             pool.meta.get_or_insert_default();
             Some(pool)
@@ -140,23 +133,17 @@ impl Builder<'_> {
     }
 
     /// Secrets and mount flags are left out, as in the API.
-    fn csi_volume(
-        &mut self,
-        state: &State,
-        caller: &Caller,
-        volume: &model::csi::Volume,
-    ) -> Result<(), ConvertError> {
+    fn csi_volume(&mut self, state: &State, volume: &model::csi::Volume) -> Result<(), ConvertError> {
         let existing = state.csi_volume(&volume.key());
-        let may_read =
-            existing.is_none() || caller.rights.namespace(&volume.namespace, &[Capability::CsiReadVolume]);
-        self.add("volume", may_read, || api::csi::Volume::from(volume))?;
-        self.add("volume_exists", true, || existing.is_some())?;
-        self.add("existing_volume", may_read, || existing.map(|known| api::csi::Volume::from(&**known)))
+        let source = existing.map(|_| Source::CsiVolumes(volume.namespace.clone()));
+        self.add("volume", source.clone(), || api::csi::Volume::from(volume))?;
+        self.add("volume_exists", None, || existing.is_some())?;
+        self.add("existing_volume", source, || existing.map(|known| api::csi::Volume::from(&**known)))
     }
 
     fn submitter(&mut self, state: &State, caller: &Caller, namespace: &str) -> Result<(), ConvertError> {
-        self.add("nomad_acl_token", true, || caller.token().map(|token| without_secret(state, token)))?;
-        self.add("namespace", true, || {
+        self.add("nomad_acl_token", None, || caller.token().map(|token| without_secret(state, token)))?;
+        self.add("namespace", Some(Source::Namespace(namespace.to_owned())), || {
             // The default namespace has no row before the first leader has created it.
             let mut shown = match state.namespace(namespace) {
                 Some(stored) => api::namespaces::Namespace::from(&**stored),
@@ -170,15 +157,13 @@ impl Builder<'_> {
     fn add<T: Serialize>(
         &mut self,
         name: &'static str,
-        may_read: bool,
+        source: Option<Source>,
         value: impl FnOnce() -> T,
     ) -> Result<(), ConvertError> {
         if !(self.is_wanted)(name) {
             return Ok(());
         }
-        if !may_read {
-            self.shown.confidential.push(name);
-        }
+        self.shown.sources.extend(source.map(|source| (name, source)));
         self.shown.subject.add(name, &value())
     }
 }

@@ -18,15 +18,12 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token};
+pub(crate) use app::access::LIST_VOLUMES as LIST;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 pub(crate) use change::{create, delete, deregister, detach, register};
 pub(crate) use provider::{create_snapshots, delete_snapshot, external_volumes, snapshots};
-
-/// Any of these lists CSI volumes.
-pub(crate) const LIST: &[Capability] =
-    &[Capability::CsiListVolume, Capability::CsiReadVolume, Capability::CsiMountVolume, Capability::ListJobs];
 
 /// `GET /v1/volumes?type=csi`
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {

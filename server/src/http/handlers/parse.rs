@@ -12,8 +12,6 @@ use app::message::{Request, Response};
 
 /// The file name shown in diagnostics.
 const NAME: &str = "input.hcl";
-/// Files that are evaluated at a time. Others wait, because raft needs the same pool of threads.
-static AT_ONCE: tokio::sync::Semaphore = tokio::sync::Semaphore::const_new(8);
 
 pub(crate) async fn job_file(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: ParseRequest = api::json::from_slice(&request.body)?;
@@ -24,14 +22,8 @@ pub(crate) async fn job_file(app: &Arc<HttpApp>, request: &Request) -> Result<Re
     let cancel = Cancel::default();
     // This future is dropped when its caller leaves.
     let _ends_the_parse = cancel.on_drop();
-    let turn = AT_ONCE.acquire().await;
-    // A file within the limits may still take a while to evaluate: other requests must not wait for it.
-    let parsed = runtime::task::spawn_blocking(move || {
-        let _turn = turn;
-        parse(&app, body, &cancel)
-    })
-    .await;
-    let job = parsed.map_err(|error| ApiError::Internal(error.to_string()))??;
+    let turn = app.long_work.turn(&request.caller).await;
+    let job = turn.run(move || parse(&app, body, &cancel)).await?;
     Ok(Response::json(&job, request.params.pretty()))
 }
 

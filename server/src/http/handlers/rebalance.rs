@@ -36,6 +36,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 pub(crate) async fn begin(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: RebalanceRequest = api::json::from_slice(&request.body)?;
     for agreed in &body.moves {
+        request.caller.require(Right::In(&agreed.namespace, &[Capability::ReadJob]))?;
         request.caller.require(Right::In(&agreed.namespace, &[Capability::AllocLifecycle]))?;
     }
     Ok(Response::json(&app.jobs().begin_moves(body.moves.0).await?, request.params.pretty()))

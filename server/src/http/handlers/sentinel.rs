@@ -39,8 +39,8 @@ pub(crate) async fn delete(app: &HttpApp, _: &Request, name: &str) -> Result<Res
 
 pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let (policy, trying, caller) = (submitted(app, request, name)?, app.clone(), request.caller.clone());
-    let tried = runtime::task::spawn_blocking(move || trying.policies().dry_run(&caller, policy)).await;
-    let tried = tried.map_err(|error| ApiError::Internal(format!("the dry run failed: {error}")))??;
+    let turn = app.long_work.turn(&caller).await;
+    let tried = turn.run(move || trying.policies().dry_run(&caller, policy)).await?;
     Ok(Response::json(&tried, request.params.pretty()))
 }
 

@@ -46,6 +46,7 @@ fn needs(rule: &Rule) -> Option<String> {
         Rule::Server => "a server's own identity or a management token".to_owned(),
         Rule::Cluster(scope, capability) => format!("`{}` in the `{}` block", capability.name(), scope.key()),
         Rule::Namespace(any) | Rule::NamespaceOrAll(any) => format!("{} in the namespace", one_of(any)),
+        Rule::NamespaceInBody(any) => format!("{} in the namespace of each object in the body", one_of(any)),
         Rule::Services => "`read-job` in the namespace, or a workload identity".to_owned(),
         Rule::Alloc(any) => format!("{} in the allocation's namespace", one_of(any)),
         Rule::ReadEval => "`read-job` in the evaluation's namespace".to_owned(),

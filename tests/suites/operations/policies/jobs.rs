@@ -143,3 +143,23 @@ pub(super) async fn preserved_counts_are_judged(world: &World) {
     world.put("/v1/jobs", &batch("kept", 1)).await;
     world.remove("few").await;
 }
+
+/// Each policy stays below its own limit. A search is charged for its worst case, so these steps take little time.
+pub(super) async fn all_policies_share_one_budget(world: &World) {
+    let costly = "text = \"a\"\nfor range(16) as _ { text += text }\nmain = all range(4) as _ { text matches \"a|b{40}\" }";
+    let names: Vec<_> = (10..22).map(|number| format!("costly{number}")).collect();
+    for name in &names {
+        world.install(name, "advisory", costly).await;
+    }
+    world.install("last", "hard-mandatory", costly).await;
+    let (_, warnings) = submit(world, &world.root, &batch("costly", 2), 200, "steps for one request").await;
+    assert!(!warnings.contains("costly10") && warnings.contains("costly21"), "{warnings}");
+    for name in &names {
+        world.install(name, "hard-mandatory", costly).await;
+    }
+    // A policy that had no steps left has not shown that the stored job fails it too.
+    submit(world, &world.root, &batch("costly", 1), 500, "steps for one request").await;
+    for name in names.iter().map(String::as_str).chain(["last"]) {
+        world.remove(name).await;
+    }
+}

@@ -20,9 +20,13 @@ impl Tx<'_> {
             VolumeChange::SetDeleting { key, deleting } => {
                 let old = self.known_volume(key)?;
                 if *deleting {
-                    self.state.check_deletion(&old).map_err(refused)?;
+                    self.state.check_deletion(&old)?;
                 }
                 self.put_volume(Volume { deleting: *deleting, ..(*old).clone() });
+            }
+            VolumeChange::SetSnapshotOwner { plugin_id, id, namespace } => {
+                Arc::make_mut(&mut self.state.csi).set_snapshot_owner(plugin_id, id, namespace.clone());
+                self.dirty.push(RowKey::csi_snapshot(plugin_id, id));
             }
             VolumeChange::Remove { key, force } => {
                 let volume = self.known_volume(key)?;
@@ -48,7 +52,7 @@ impl Tx<'_> {
         if old.as_ref().map_or(0, |old| old.modify_index) != cas {
             return Err(refused(format!("volume {} was changed meanwhile; send the request again", key.id)));
         }
-        self.state.check_volume(volume).map_err(refused)?;
+        self.state.check_volume(volume)?;
         let (create_index, create_time_ns) =
             old.map_or((self.index, self.now_ns), |old| (old.create_index, old.create_time_ns));
         self.put_volume(Volume { create_index, create_time_ns, ..volume.clone() });
@@ -83,18 +87,21 @@ impl State {
     ///
     /// # Errors
     /// The reason that it cannot be stored.
-    pub fn check_volume(&self, volume: &Volume) -> Result<(), String> {
+    pub fn check_volume(&self, volume: &Volume) -> Result<(), Refusal> {
         if !self.has_namespace(&volume.namespace) {
-            return Err(format!("volume {} is in nonexistent namespace {:?}", volume.id, volume.namespace));
+            return Err(refused(format!(
+                "volume {} is in nonexistent namespace {:?}",
+                volume.id, volume.namespace
+            )));
         }
         let key = volume.key();
         let claimed = self.claims_on(&key).map(|(_, claim)| claim.capability());
         let attached = self.attachments_of(&key).map(|(_, attachment)| attachment.capability.clone());
         if let Some(used) = claimed.chain(attached).find(|used| !volume.capabilities.contains(used)) {
             let (access, attachment) = (used.access_mode, used.attachment_mode);
-            return Err(format!(
+            return Err(refused(format!(
                 "the capability {access}, {attachment} cannot be removed while it is in use"
-            ));
+            )));
         }
         // Each name has its own claims, so one could write beside the other's single writer, or detach it.
         let attaches = self.controllers_of(&volume.plugin_id).any(|controller| controller.abilities.attach);
@@ -102,27 +109,23 @@ impl State {
             |alias: &&Arc<Volume>| attaches || !alias.is_free_for_all() || !volume.is_free_for_all();
         let known = self.csi_volume(&key).is_some_and(|old| old.capabilities == volume.capabilities);
         match self.aliases_of(volume).find(clashes).filter(|_| !known && !volume.external_id.is_empty()) {
-            Some(alias) => Err(format!(
-                "external volume {} is already registered as volume {} in namespace {}",
-                volume.external_id, alias.id, alias.namespace
-            )),
+            Some(alias) => {
+                Err(Refusal::StorageTaken { external_id: volume.external_id.clone(), by: alias.key() })
+            }
             None => Ok(()),
         }
     }
 
-    fn check_deletion(&self, volume: &Volume) -> Result<(), String> {
+    fn check_deletion(&self, volume: &Volume) -> Result<(), Refusal> {
         if !self.knows_attachments(&volume.plugin_id) {
-            return Err(format!(
+            return Err(refused(format!(
                 "volume {} may be in use: the nodes or its plugin have not reported since the restore",
                 volume.id
-            ));
+            )));
         }
-        self.check_unused(&volume.key(), false)?;
+        self.check_unused(&volume.key(), false).map_err(refused)?;
         match self.aliases_of(volume).next() {
-            Some(alias) => Err(format!(
-                "volume {} in namespace {} has the same data; deregister one of the two first",
-                alias.id, alias.namespace
-            )),
+            Some(alias) => Err(Refusal::StorageShared { with: alias.key() }),
             None => Ok(()),
         }
     }

@@ -177,13 +177,7 @@ impl Tx<'_> {
         }
         // The volume would be detached without asking the node, and its tasks would go on writing.
         if let Some(key) = self.state.volumes_attached_to(id).find(|_| !self.state.node_is_gone(id)) {
-            let why = format!(
-                "node {} can be reached and has the volume {} attached; drain it, or stop its agent and wait until it \
-                 is down",
-                id.short(),
-                key.id
-            );
-            return Err(Refusal::Volume { why });
+            return Err(Refusal::NodeHasVolume { node: id, volume: key.clone() });
         }
         let eval_ids = self.evaluate_node(id, seed);
         if let Some(node) = self.state.drop_node(id) {

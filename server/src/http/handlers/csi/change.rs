@@ -37,7 +37,7 @@ async fn define(app: &Arc<HttpApp>, request: &Request, create: bool) -> Result<R
         _ => return Err(ApiError::BadRequest(format!("a request may have {AT_ONCE_MAX} volumes at most"))),
     }
     let trusts_id = request.params.flag("trust_id")?;
-    let (mut admitted, mut warnings) = (Vec::new(), Vec::new());
+    let (mut admitted, mut merged) = (Vec::new(), Vec::new());
     for volume in volumes {
         // A file for `create` lacks the context that the plugin has returned.
         let replaced =
@@ -48,13 +48,14 @@ async fn define(app: &Arc<HttpApp>, request: &Request, create: bool) -> Result<R
         }
         request.caller.require(Right::In(&volume.namespace, &[Capability::CsiWriteVolume]))?;
         request.caller.may_override(&volume.namespace, policy_override)?;
-        let definition = Definition { volume, create, replaced, policy_override, trusts_id };
-        warnings.extend(app.csi().admit(&request.caller, &definition).await?);
+        let definition = Definition { volume, create, replaced, trusts_id };
+        merged.push(app.csi().admit(&definition).await?);
         admitted.push(definition);
     }
+    let mut warnings = app.policies().judge_csi_volumes(&request.caller, merged, policy_override).await?;
     let mut written = VolumesWritten { known_leader: true, ..Default::default() };
     for definition in &admitted {
-        let (index, warning) = app.csi().define(definition).await?;
+        let (index, warning) = app.csi().define(&request.caller, definition).await?;
         written.index = index;
         warnings.extend(warning);
         let state = app.state();

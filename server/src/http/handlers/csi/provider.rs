@@ -1,4 +1,4 @@
-//! Handlers that only pass a question on to a CSI plugin: snapshots, and the storage provider's volumes.
+//! Handlers that pass a question on to a CSI plugin: snapshots, and the storage provider's volumes.
 
 use std::sync::Arc;
 
@@ -17,9 +17,10 @@ use app::message::{Request, Response};
 pub(crate) async fn external_volumes(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (max_entries, starting_token) = page_of(request)?;
     let call = ControllerCall::ListVolumes { max_entries, starting_token };
-    let reply =
-        app.csi().call_controller(required(request, "plugin_id")?, |can| can.list_volumes, call).await?;
-    let Reply::Volumes { volumes, next_token } = reply else { return Err(unexpected_reply()) };
+    let plugin = required(request, "plugin_id")?;
+    let reply = app.csi().call_controller(plugin, |can| can.list_volumes, call).await?;
+    let Reply::Volumes { mut volumes, next_token } = reply else { return Err(unexpected_reply()) };
+    volumes.retain(|own| app.csi().lists_volume(&request.caller, plugin, &own.external_id));
     let volumes = Some(volumes.into_iter().map(Into::into).collect());
     Ok(Response::json(
         &ExternalVolumes { next_token, volumes, ..Default::default() },
@@ -31,7 +32,8 @@ pub(crate) async fn snapshots(app: &Arc<HttpApp>, request: &Request) -> Result<R
     let (plugin, (max_entries, starting_token)) = (required(request, "plugin_id")?, page_of(request)?);
     let call = ControllerCall::ListSnapshots { max_entries, starting_token, secrets: secrets_of(request)? };
     let reply = app.csi().call_controller(plugin, |can| can.list_snapshots, call).await?;
-    let Reply::Snapshots { snapshots, next_token } = reply else { return Err(unexpected_reply()) };
+    let Reply::Snapshots { mut snapshots, next_token } = reply else { return Err(unexpected_reply()) };
+    snapshots.retain(|own| app.csi().lists_snapshot(&request.caller, plugin, own));
     let snapshots = Some(snapshots.into_iter().map(|own| Snapshot::of(own, plugin)).collect());
     Ok(Response::json(&Snapshots { next_token, snapshots, ..Default::default() }, request.params.pretty()))
 }
@@ -61,15 +63,21 @@ pub(crate) async fn create_snapshots(app: &Arc<HttpApp>, request: &Request) -> R
         };
         let reply = app.csi().call_controller(plugin, |can| can.snapshot, call).await?;
         let Reply::Snapshots { snapshots, .. } = reply else { return Err(unexpected_reply()) };
-        made.extend(snapshots.into_iter().map(|own| Snapshot::of(own, plugin)));
+        for own in snapshots {
+            app.csi().record_snapshot(&request.caller, &volume, &own).await?;
+            made.push(Snapshot::of(own, plugin));
+        }
     }
     Ok(Response::json(&Snapshots { snapshots: Some(made), ..Default::default() }, request.params.pretty()))
 }
 
 pub(crate) async fn delete_snapshot(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let (plugin, id) = (required(request, "plugin_id")?, required(request, "snapshot_id")?.to_owned());
-    let call = ControllerCall::DeleteSnapshot { id, secrets: secrets_of(request)? };
+    let (plugin, id) = (required(request, "plugin_id")?, required(request, "snapshot_id")?);
+    let secrets = secrets_of(request)?;
+    app.csi().may_use_snapshot(&request.caller, plugin, id, &secrets).await?;
+    let call = ControllerCall::DeleteSnapshot { id: id.to_owned(), secrets };
     app.csi().call_controller(plugin, |can| can.snapshot, call).await?;
+    app.csi().set_snapshot_owner(plugin, id, None).await?;
     Ok(Response::written(app.state().index()))
 }
 

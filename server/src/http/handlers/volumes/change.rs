@@ -91,7 +91,8 @@ async fn put(
             .saturating_add(volume.charged_bytes().max(1));
         quota.check_storage(model::quota::HOST_VOLUMES, bytes).map_err(ApiError::Server)?;
     }
-    let warnings = warnings_text(&app.policies().judge_volume(&request.caller, &volume, policy_override)?);
+    let warnings =
+        warnings_text(&app.policies().judge_volume(&request.caller, &volume, policy_override).await?);
     // An index before the node's registration: Nomad's command line waits for a change after this one.
     let (index, now_ns) = (app.state().index(), app.clock.now_ns());
     (volume.modify_index, volume.modify_time_ns) = (index, now_ns);

@@ -13,14 +13,14 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Read a CSI volume
     ///
     /// - 404: The volume is unknown.
-    Get "/v1/volume/csi/:volume" Read [Namespace(&[CsiReadVolume, CsiMountVolume, ReadJob])] => csi::read(volume),
+    Get "/v1/volume/csi/:volume" Read [Namespace(app::access::READ_VOLUME)] => csi::read(volume),
         query("@read").answers(&[Json(Volume::schema)]);
     /// Register a CSI volume
     ///
     /// Makes a volume known that the storage provider has already, or changes a known one. The body names it.
     ///
     /// - 500: The volume is invalid, its plugin is unknown or does not confirm it, or a policy refuses it.
-    Put "/v1/volume/csi/:volume" Write [CSI_WRITE] => csi::register(),
+    Put "/v1/volume/csi/:volume" Write [CSI_DEFINE] => csi::register(),
         query("namespace trust_id").takes(VolumesRequest::schema).answers(&[Json(VolumesWritten::schema)]);
     /// Deregister a CSI volume
     ///
@@ -34,7 +34,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Has the plugin make a volume, and registers it. For a known volume it does the same as registering.
     ///
     /// - 500: The volume is invalid, its plugin is unknown or fails, or a policy refuses it.
-    Put "/v1/volume/csi/:volume/create" Write [CSI_WRITE] => csi::create(),
+    Put "/v1/volume/csi/:volume/create" Write [CSI_DEFINE] => csi::create(),
         query("namespace").takes(VolumesRequest::schema).answers(&[Json(VolumesWritten::schema)]);
     /// Delete a CSI volume
     ///
@@ -52,11 +52,14 @@ pub(super) const ROWS: &[Row] = rows! {
     Other "/v1/volume/csi/:volume/:endpoint" Any [Public] => unsupported::no_resource();
     /// List a storage provider's volumes
     ///
+    /// Leaves out those of namespaces in which the token may not list volumes.
+    ///
     /// - 500: The plugin has no healthy controller, cannot list volumes, or fails.
     Get "/v1/volumes/external" Write [Namespace(csi::LIST)] => csi::external_volumes(),
         query("namespace plugin_id per_page next_token").answers(&[Json(ExternalVolumes::schema)]);
     /// List snapshots of CSI volumes
     ///
+    /// Leaves out those of namespaces in which the token may not list volumes.
     /// The header `X-Nomad-CSI-Secrets` passes secrets to the plugin.
     ///
     /// - 500: The plugin has no healthy controller, cannot list snapshots, or fails.

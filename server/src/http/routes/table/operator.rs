@@ -80,7 +80,8 @@ pub(super) const ROWS: &[Row] = rows! {
         query("job namespace pending").answers(&[Json(Rebalance::schema)]);
     /// Begin the moves of a rebalancing
     ///
-    /// The token also needs `alloc-lifecycle` in the namespaces of the moves. Nomad does not have this endpoint.
+    /// The token also needs `read-job` and `alloc-lifecycle` in the namespaces of the moves. Nomad does not have this
+    /// endpoint.
     Put "/v1/operator/rebalance" Write [OPERATOR_WRITE] => rebalance::begin(),
         no_query().takes(RebalanceRequest::schema).answers(&[Json(Rebalance::schema)]);
     /// Read the scheduler's configuration

@@ -15,3 +15,4 @@ pub(super) const OPERATOR_READ: Rule = Cluster(Scope::Operator, Read);
 pub(super) const OPERATOR_WRITE: Rule = Cluster(Scope::Operator, Write);
 pub(super) const PLUGIN_READ: Rule = Cluster(Scope::Plugin, Read);
 pub(super) const CSI_WRITE: Rule = Both(&Namespace(&[CsiWriteVolume]), &PLUGIN_READ);
+pub(super) const CSI_DEFINE: Rule = Both(&NamespaceInBody(&[CsiWriteVolume]), &PLUGIN_READ);

@@ -25,7 +25,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Register CSI volumes
     ///
     /// Does the same as `PUT /v1/volume/csi/:volume`.
-    Put "/v1/volumes" Write [CSI_WRITE] => csi::register(),
+    Put "/v1/volumes" Write [CSI_DEFINE] => csi::register(),
         query("namespace trust_id").takes(VolumesRequest::schema).answers(&[Json(VolumesWritten::schema)]);
     /// Create a host volume
     ///

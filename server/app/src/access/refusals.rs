@@ -1,0 +1,52 @@
+//! Says which stored objects each refusal of the state tells of. The match names every variant, so a new one must choose.
+
+use state::Refusal::{self, *};
+
+use super::{Guarded, Source};
+use crate::error::ApiError;
+
+impl From<Refusal> for ApiError {
+    fn from(refusal: Refusal) -> Self {
+        let full = refusal.to_string();
+        match source_and_brief(refusal) {
+            Some((source, brief)) => Guarded::new([source], full, brief.to_owned()).into(),
+            None => ApiError::Server(full),
+        }
+    }
+}
+
+/// `None` if every caller who may send the command may also read its refusal.
+#[rustfmt::skip]
+fn source_and_brief(refusal: Refusal) -> Option<(Source, &'static str)> {
+    Some(match refusal {
+        DependencyCycle { namespace, .. } => (Source::Jobs(namespace), "depends_on would form a cycle"),
+        StrandedGroup { namespace, .. } => (
+            Source::Jobs(namespace),
+            "this version removes a running group, and would wait for another job: scale the group to 0 first",
+        ),
+        StorageTaken { by, .. } => {
+            (Source::CsiVolumes(by.namespace), "the external volume is already registered")
+        }
+        StorageShared { with } => (
+            Source::CsiVolumes(with.namespace),
+            "another volume has the same data; deregister one of the two first",
+        ),
+        NodeHasVolume { volume, .. } => (
+            Source::CsiVolumes(volume.namespace),
+            "the node can be reached and has a volume attached; drain it, or stop its agent and wait until it is down",
+        ),
+        QuotaInUse { namespace, .. } => (Source::Namespace(namespace), "the quota is in use by a namespace"),
+        JobExists | JobMissing { .. } | JobChanged { .. } | TypeChanged { .. } | LauncherChanged { .. }
+        | StaleTenure | UnknownService | UnknownJob | UnknownVersion { .. } | UnknownVersionToTag { .. }
+        | UnknownTag { .. } | TagTaken { .. } | Dispatched { .. } | UnknownNode | UnknownDeployment
+        | NoSuchNamespace { .. } | DefaultNamespace | UnknownNamespace | NamespaceHasJobs { .. }
+        | NamespaceHasVariables { .. } | NoSuchQuota { .. } | UnknownQuota | QuotaExceeded { .. }
+        | BuiltInNodePool { .. } | UnknownNodePool { .. } | NodePoolHasJobs { .. } | NodePoolHasNodes { .. }
+        | NodeIsDraining | EvalBrokerEnabled | UnknownEval | DeploymentNotFound | TerminalDeployment { .. }
+        | UnhealthyCanaries { .. } | UnknownAlloc { .. } | AllocOfOther { .. } | UnknownVariable | NotLocked
+        | UnknownRootKey | ActiveRootKey | AclBootstrapped { .. } | AclObjectDeleted { .. }
+        | AclRoleExists { .. } | DefaultAuthMethodExists { .. } | RootKeyInUse | RestoreInterrupted
+        | RestoreRefused { .. } | WrongNodeSecret | Forbidden { .. } | DeploymentHasStatus { .. }
+        | Volume { .. } => return None,
+    })
+}

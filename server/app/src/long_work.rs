@@ -1,0 +1,106 @@
+//! Runs long computations for requests beside the threads that answer requests, and shares the room among callers.
+//!
+//! A request first waits behind those of its own caller, and only then for a thread. So however many requests one caller
+//! sends, it has half of the threads at most, and as many places in the queue for them.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
+
+use parking_lot::Mutex;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use crate::access::{Caller, Identity};
+use crate::error::ApiError;
+
+/// The threads, and each caller's share of them.
+pub struct LongWork {
+    threads: Arc<Semaphore>,
+    threads_per_caller: usize,
+    /// A share ends with the last request of its caller.
+    shares: Mutex<HashMap<String, Weak<Semaphore>>>,
+}
+
+/// The right to one thread. A request copies its input only once it has this, so that waiting takes no memory.
+pub struct Turn {
+    _permits: [Option<OwnedSemaphorePermit>; 2],
+}
+
+impl LongWork {
+    /// Without ACLs all requests have the same caller, which therefore gets all threads.
+    pub(crate) fn for_this_machine(acls_enabled: bool) -> Self {
+        let threads = std::thread::available_parallelism().map_or(2, |cores| cores.get().clamp(2, 8));
+        LongWork::new(threads, if acls_enabled { threads / 2 } else { threads })
+    }
+
+    fn new(threads: usize, threads_per_caller: usize) -> Self {
+        LongWork { threads: Arc::new(Semaphore::new(threads)), threads_per_caller, shares: Mutex::default() }
+    }
+
+    /// Waits for the caller's turn.
+    pub async fn turn(&self, caller: &Caller) -> Turn {
+        // No semaphore is ever closed.
+        let of_share = self.share_of(caller).acquire_owned().await.ok();
+        Turn { _permits: [self.threads.clone().acquire_owned().await.ok(), of_share] }
+    }
+
+    fn share_of(&self, caller: &Caller) -> Arc<Semaphore> {
+        let name = match &caller.identity {
+            // A team can start any number of tasks.
+            Identity::Task { workload, .. } => format!("tasks of {}", workload.namespace),
+            _ => caller.accessor_id().to_owned(),
+        };
+        let mut shares = self.shares.lock();
+        shares.get(&name).and_then(Weak::upgrade).unwrap_or_else(|| {
+            let share = Arc::new(Semaphore::new(self.threads_per_caller));
+            shares.retain(|_, other| other.strong_count() > 0);
+            shares.insert(name, Arc::downgrade(&share));
+            share
+        })
+    }
+}
+
+impl Turn {
+    /// Runs the work. The turn lasts until that ends, also if the caller has left.
+    ///
+    /// # Errors
+    /// That of the work, or that it has panicked.
+    pub async fn run<T: Send + 'static>(
+        self,
+        work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let span = tracing::Span::current();
+        let done = runtime::task::spawn_blocking(move || {
+            let _turn = self;
+            span.in_scope(work)
+        });
+        done.await.map_err(|error| ApiError::Internal(error.to_string()))?
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+
+    use super::*;
+
+    fn holder(accessor_id: &str) -> Caller {
+        let mut caller = Caller::UNCHECKED;
+        let token = model::acl::Token { accessor_id: accessor_id.to_owned(), ..Default::default() };
+        caller.identity = Identity::Token(Arc::new(token));
+        caller
+    }
+
+    #[tokio::test]
+    async fn a_caller_waits_behind_its_own_work_and_leaves_room_for_others() {
+        let (room, busy) = (LongWork::new(2, 1), holder("busy"));
+        let (end, ended) = std::sync::mpsc::channel();
+        // This test has one thread, and the request is dropped as when its caller leaves.
+        assert!(room.turn(&busy).await.run(move || Ok(ended.recv())).now_or_never().is_none());
+        let mut next = Box::pin(room.turn(&busy));
+        assert!((&mut next).now_or_never().is_none());
+        let other = room.turn(&holder("other")).now_or_never();
+        assert!(other.is_some() && room.turn(&holder("third")).now_or_never().is_none());
+        end.send(()).unwrap();
+        next.await;
+    }
+}
