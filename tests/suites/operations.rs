@@ -24,6 +24,7 @@ mod pages;
 mod peers;
 mod policies;
 mod quorum;
+mod readers;
 mod regions;
 mod replace;
 mod restore;

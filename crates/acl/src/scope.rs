@@ -45,7 +45,8 @@ const NAMESPACE_WRITE: &[Capability] = &[
 ];
 
 impl Scope {
-    pub(crate) const TOP_LEVEL: [Scope; 9] = [
+    /// The blocks that a policy itself may have.
+    pub const TOP_LEVEL: [Scope; 9] = [
         Scope::Namespace,
         Scope::NodePool,
         Scope::HostVolume,
@@ -85,7 +86,8 @@ impl Scope {
         }
     }
 
-    pub(crate) fn is_labelled(self) -> bool {
+    /// True if the block names what it is about, as in `namespace "default"`.
+    pub fn is_labelled(self) -> bool {
         matches!(self, Scope::Namespace | Scope::NodePool | Scope::HostVolume | Scope::Variable)
     }
 

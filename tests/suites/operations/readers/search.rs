@@ -1,0 +1,144 @@
+//! Sends the requests as each caller, and compares the markers that come back with the manual.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use serde_json::json;
+
+use super::callers::{self, Caller};
+use super::manual::{self, Allowance};
+use super::objects::with;
+use super::requests::{self, Request};
+use super::world::World;
+
+/// A seed picks one of this many requests whose route names the caller's right, or whose caller is the other team.
+const LIKELY_ONE_IN: u64 = 6;
+/// The same for all other requests, most of which are refused at once.
+const OTHERS_ONE_IN: u64 = 150;
+
+struct Search<'a> {
+    world: &'a World,
+    /// Without one, all requests are sent.
+    seed: Option<u64>,
+    allowances: Vec<Allowance>,
+    used_allowances: BTreeSet<usize>,
+    seen: BTreeSet<&'a str>,
+    sent: usize,
+    /// By route and fields: the rights that were enough, and one request.
+    leaks: BTreeMap<(String, Vec<&'a str>), (BTreeSet<String>, String)>,
+}
+
+pub(super) async fn run(world: &World, seed: Option<u64>) {
+    let (callers, requests) = (callers::all(world).await, requests::all(world).await);
+    let (used_allowances, seen, leaks) = Default::default();
+    let mut search =
+        Search { world, seed, allowances: manual::allowances(), used_allowances, seen, sent: 0, leaks };
+    let of = |method: &str| Vec::from_iter(requests.iter().filter(|own| own.method == method));
+    let (of_cluster, of_teams): (Vec<_>, Vec<_>) = callers.iter().partition(|own| own.home.is_empty());
+    search.send(&Vec::from_iter(&callers), &of("GET")).await;
+    // The writes are refused by the namespace, then by policies, and then pass with warnings.
+    let strict = with(&world.namespace, json!({ "Capabilities": { "EnabledTaskDrivers": ["none"] } }));
+    for (namespace, level) in
+        [(&strict, "advisory"), (&world.namespace, "hard-mandatory"), (&world.namespace, "advisory")]
+    {
+        world.put("/v1/namespace", namespace).await;
+        world.set_policies(level).await;
+        search.send(&of_teams, &of("PUT")).await;
+    }
+    search.send(&of_teams, &of("DELETE")).await;
+    // The other rights can pause the scheduler or remove a node, so they write last.
+    search.send(&of_cluster, &[of("PUT"), of("DELETE")].concat()).await;
+    let operator = callers.iter().find(|own| own.right == "agent:read").unwrap();
+    search.compare(
+        operator,
+        "/v1/agent/monitor",
+        "the logs",
+        &(world.cluster.log(0) + &world.cluster.log(1)),
+    );
+    search.report();
+}
+
+impl Search<'_> {
+    async fn send(&mut self, callers: &[&Caller], requests: &[&Request<'_>]) {
+        let world = self.world;
+        for (number, request) in requests.iter().enumerate() {
+            for caller in callers {
+                let namespaces = [world.team.as_str(), "*", "blue"];
+                for namespace in &namespaces[..2 + usize::from(caller.home == "blue")] {
+                    if self.picks(caller, request, (number, namespace)) {
+                        self.try_one(caller, request, namespace).await;
+                    }
+                }
+            }
+        }
+    }
+
+    fn picks(&self, caller: &Caller, request: &Request<'_>, variant: impl Hash) -> bool {
+        let mut hasher = DefaultHasher::new();
+        (self.seed, self.sent, &caller.right, variant).hash(&mut hasher);
+        let is_likely =
+            caller.home == "blue" || caller.right.split(':').all(|word| request.rights.contains(word));
+        self.seed.is_none()
+            || hasher.finish().is_multiple_of(if is_likely { LIKELY_ONE_IN } else { OTHERS_ONE_IN })
+    }
+
+    async fn try_one(&mut self, caller: &Caller, request: &Request<'_>, namespace: &str) {
+        let (world, line) = (self.world, format!("{} {}namespace={namespace}", request.method, request.path));
+        let (status, answer) = world.ask(&caller.token, &line, &request.body).await;
+        self.sent += 1;
+        let asked = format!("{line} {}", request.body);
+        self.compare(caller, request.route, &asked, &answer);
+        if status / 100 != 2 || request.method == "GET" || caller.home != world.team {
+            return;
+        }
+        // The next caller must find the markers again. If this is refused, so was any change.
+        for (path, body) in &world.objects {
+            let id = path.trim_end_matches("/create").rsplit('/').next().unwrap();
+            if ["web", "batch", "cron", "data"].contains(&id)
+                && asked.contains(id)
+                && body["Job"]["Priority"].is_null()
+            {
+                world.ask(&world.root, &format!("PUT {path}?namespace={}", world.team), body).await;
+            }
+        }
+    }
+
+    /// An answer may repeat the markers of its request.
+    fn compare(&mut self, caller: &Caller, route: &str, asked: &str, answer: &str) {
+        let (markers, is_of_team) = (&self.world.markers, caller.home == self.world.team);
+        let mut leaked = Vec::new();
+        for &field in markers.found_in(answer).difference(&markers.found_in(asked)) {
+            self.seen.insert(field);
+            match self.allowances.iter().position(|row| row.covers(&caller.right, is_of_team, route, field)) {
+                Some(row) if !manual::is_secret(field) => self.used_allowances.extend([row]),
+                _ => leaked.push(field),
+            }
+        }
+        if !leaked.is_empty() {
+            let (rights, example) = self.leaks.entry((route.to_owned(), leaked)).or_default();
+            rights.insert(caller.right.clone());
+            asked.clone_into(example);
+        }
+    }
+
+    fn report(&self) {
+        let unseen =
+            Vec::from_iter(self.world.markers.fields.iter().filter(|own| !self.seen.contains(own.as_str())));
+        println!(
+            "{} requests showed {} fields. These took no marker or are never shown: {unseen:?}",
+            self.sent,
+            self.seen.len()
+        );
+        let leaks = self.leaks.iter().map(|((route, fields), (rights, example))| {
+            format!("{route} shows {:.400}\n  to {rights:?}\n  as in {example:.200}\n", fields.join(" "))
+        });
+        assert!(self.leaks.is_empty(), "seed {:?}:\n{}", self.seed, leaks.collect::<String>());
+        assert!(self.seen.len() >= 150, "only {} fields were shown to any caller", self.seen.len());
+        let rows = self.allowances.iter().enumerate();
+        let unused = Vec::from_iter(rows.filter(|(row, _)| !self.used_allowances.contains(row)));
+        assert!(
+            self.seed.is_some() || unused.is_empty(),
+            "the manual allows what no route shows: {unused:#?}"
+        );
+    }
+}
