@@ -6,6 +6,7 @@ mod files;
 pub(crate) mod grant;
 pub(crate) mod inventory;
 mod nvidia;
+mod size;
 mod spec;
 
 use std::sync::Arc;

@@ -7,13 +7,15 @@ use crate::function::parse::yaml;
 use crate::limits;
 use crate::value::Value;
 
-/// The first document of a YAML text.
+/// A text in YAML or JSON, with every scalar as the string that was written. Only the caller knows whether `0017` is a
+/// number.
 ///
 /// # Errors
 ///
-/// A syntax error, or a document that is too large or too deep once its aliases are expanded.
+/// A syntax error, a repeated key, a second document, or one that is too large or too deep once its aliases are expanded.
 pub fn yaml_to_json(text: &str) -> Result<Json, String> {
-    let (json, account) = budget::within(limits::BUDGET, None, || to_json(&yaml::read(text)?, 0));
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let (json, account) = budget::within(limits::BUDGET, None, || to_json(&yaml::read_as_written(text)?, 0));
     account.stop.map_or(json, |stop| Err(format!("the document {stop}")))
 }
 
@@ -21,9 +23,6 @@ fn to_json(value: &Value, depth: usize) -> Result<Json, String> {
     limits::visit(depth)?;
     budget::bytes(size_of::<Json>())?;
     Ok(match value {
-        Value::Bool(flag) => Json::from(*flag),
-        Value::Int(whole) => Json::from(*whole),
-        Value::Float(number) => Json::from(*number),
         Value::Text(text) => {
             budget::bytes(text.bytes().len())?;
             Json::from(text.chars())
@@ -46,7 +45,7 @@ mod tests {
     #[test]
     fn aliases_are_expanded_within_the_budget() {
         let small = yaml_to_json("a: &x [1, \"2\"]\nb: *x").unwrap();
-        assert_eq!(small, serde_json::json!({"a": [1, "2"], "b": [1, "2"]}));
+        assert_eq!(small, serde_json::json!({"a": ["1", "2"], "b": ["1", "2"]}));
         let level = |n: usize| format!("k{n}: &a{n} [{}]\n", vec![format!("*a{}", n - 1); 9].join(", "));
         let first = format!("k0: &a0 {}\n", "x".repeat(10_000));
         let large: String = [first].into_iter().chain((1..12).map(level)).collect();

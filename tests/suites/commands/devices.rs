@@ -138,3 +138,37 @@ fn the_block_of_nomads_nvidia_plugin_is_honoured() {
     assert_eq!(devices_of_node(&agent)[0]["Instances"].as_array().unwrap().len(), 1);
     assert!(!agent.log().contains("has no effect"), "{}", agent.log());
 }
+
+#[test]
+fn files_past_a_limit_of_the_node_are_named_and_the_node_goes_on() {
+    let dir = tempfile::tempdir().unwrap();
+    let write = |name: &str, devices: usize, width: usize, attribute: &str| {
+        let devices: Vec<_> =
+            (0..devices).map(|number| json!({"name": format!("{number:0width$}")})).collect();
+        let spec = json!({"kind": format!("a.com/{name}"), "devices": devices, "annotations": {"drover/attr.a": attribute}});
+        std::fs::write(dir.path().join(name), spec.to_string()).unwrap();
+    };
+    write("a.json", 1000, 1, &"x".repeat(900_000));
+    (10..23).for_each(|number| write(&format!("b{number}.json"), 1000, 250, ""));
+    write("c.json", 1, 1, "");
+    write("d.yml", 1, 1, "");
+    (1016..2003).for_each(|number| write(&format!("e{number}.json"), 0, 1, ""));
+    let config = format!(
+        "plugin \"cdi\" {{ config {{ spec_dirs = [{:?}], fingerprint_period = \"1s\" }} }}",
+        dir.path()
+    );
+    let agent = Agent::with_node(&["-dev"], &config);
+    for (file, why) in [
+        ("a.json", "limit of 4 MiB"),
+        ("b22.json", "limit of 4 MiB"),
+        ("d.yml", "must end in"),
+        ("e2000.json", "2 more are past the limit of 1000 files"),
+    ] {
+        eventually(file, || agent.log().lines().any(|line| line.contains(file) && line.contains(why)));
+    }
+    agent.submit(&asking("small", "raw_exec", json!({"Name": "a/c.json"}), "echo runs; sleep 600"));
+    assert_eq!(agent.output("small", 1).trim(), "runs");
+
+    (10..22).for_each(|number| std::fs::remove_file(dir.path().join(format!("b{number}.json"))).unwrap());
+    eventually("the file that has got room", || devices_of_node(&agent)[0]["Type"] == "b22.json");
+}

@@ -2,13 +2,14 @@
 
 #![expect(clippy::disallowed_methods, reason = "these are the machine's own files")]
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use sorting::{Inserted, SliceOrder};
 
+use super::size::Size;
 use super::spec::Spec;
 
 const FILE_BYTES_MAX: u64 = 4 << 20;
@@ -17,25 +18,61 @@ const FILES_MAX: usize = 1000;
 
 /// The files in the order of their directories, and by name within each.
 #[derive(Default)]
-pub(super) struct SpecFiles(Vec<SpecFile>);
+pub(super) struct SpecFiles {
+    files: Vec<SpecFile>,
+    /// The files and directories whose devices are not offered, each with the reason.
+    faults: BTreeSet<(PathBuf, String)>,
+}
 
 struct SpecFile {
     path: PathBuf,
     /// Inode, size and time of the last change.
     version: (u64, u64, i64, i64),
-    /// `None` if the file is wrong.
+    /// The error says why the file is wrong.
+    size: Result<Size, String>,
+    /// `None` if the file is wrong, or the node has no room for it.
     spec: Option<Spec>,
 }
 
 impl SpecFiles {
     pub(super) async fn refresh(&mut self, dirs: &[PathBuf]) {
-        let (known, dirs) = (std::mem::take(&mut self.0), dirs.to_vec());
-        self.0 = runtime::task::spawn_blocking(move || scan(known, &dirs)).await.unwrap_or_default();
+        let (SpecFiles { files, faults }, dirs) = (std::mem::take(self), dirs.to_vec());
+        *self = runtime::task::spawn_blocking(move || scan(files, &dirs)).await.unwrap_or_default();
+        for (path, why) in self.faults.difference(&faults) {
+            tracing::warn!(file = %path.display(), why, "cannot use a CDI file; its devices are not offered");
+        }
     }
 
-    /// Each valid file with its directory.
+    /// Each file in use with its directory.
     pub(super) fn specs(&self) -> impl Iterator<Item = (&Path, &Spec)> {
-        self.0.iter().filter_map(|file| file.path.parent().zip(file.spec.as_ref()))
+        self.files.iter().filter_map(|file| file.path.parent().zip(file.spec.as_ref()))
+    }
+
+    /// The files of a directory. Most machines have no such directory, so a missing one is no fault.
+    fn list(&mut self, dir: &Path) -> Vec<PathBuf> {
+        let entries = fs::read_dir(dir);
+        let error = entries.as_ref().err().filter(|error| error.kind() != std::io::ErrorKind::NotFound);
+        self.faults.extend(error.map(|error| (dir.to_owned(), error.to_string())));
+        let mut paths: Vec<_> = entries.into_iter().flatten().flatten().map(|entry| entry.path()).collect();
+        paths.retain(|path| {
+            path.extension()
+                .is_some_and(|end| ["json", "yaml", "yml"].iter().any(|own| end.eq_ignore_ascii_case(own)))
+        });
+        paths.order();
+        if let Some(first) = paths.get(FILES_MAX) {
+            let others = paths.len() - FILES_MAX - 1;
+            let why = format!("it and {others} more are past the limit of {FILES_MAX} files in a directory");
+            self.faults.insert((first.clone(), why));
+        }
+        paths.truncate(FILES_MAX);
+        paths
+    }
+}
+
+impl SpecFile {
+    /// Whether the file was left out, and would now fit beside `others`.
+    fn has_got_room(&self, mut others: Size) -> bool {
+        self.spec.is_none() && self.size.as_ref().is_ok_and(|size| others.admit(*size).is_ok())
     }
 }
 
@@ -45,32 +82,35 @@ pub(super) fn is_device(path: &Path) -> bool {
         .is_ok_and(|found| found.file_type().is_char_device() || found.file_type().is_block_device())
 }
 
-fn scan(known: Vec<SpecFile>, dirs: &[PathBuf]) -> Vec<SpecFile> {
+fn scan(known: Vec<SpecFile>, dirs: &[PathBuf]) -> SpecFiles {
     let mut known: BTreeMap<_, _> = known.into_iter().map(|file| (file.path.clone(), file)).inserted();
-    let current = |path: PathBuf| {
-        let found = fs::metadata(&path).ok().filter(Metadata::is_file)?;
+    let (mut now, mut total) = (SpecFiles::default(), Size::default());
+    let paths: Vec<_> = dirs.iter().flat_map(|dir| now.list(dir)).collect();
+    for path in paths {
+        let Some(found) = fs::metadata(&path).ok().filter(Metadata::is_file) else { continue };
         let version = (found.ino(), found.len(), found.ctime(), found.ctime_nsec());
-        Some(known.remove(&path).filter(|file| file.version == version).unwrap_or_else(|| {
-            let spec = read(&path, &found).inspect_err(|why| {
-                tracing::warn!(file = %path.display(), why, "cannot use a CDI file; its devices are not offered");
-            });
-            SpecFile { path, version, spec: spec.ok() }
-        }))
-    };
-    dirs.iter().flat_map(|dir| list(dir)).filter_map(current).collect()
-}
-
-/// Most machines have no such directory, so a missing one is no error.
-fn list(dir: &Path) -> Vec<PathBuf> {
-    let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
-    let mut paths: Vec<_> =
-        paths.filter(|path| path.extension().is_some_and(|end| end == "json" || end == "yaml")).collect();
-    paths.order();
-    paths.truncate(FILES_MAX);
-    paths
+        let unchanged =
+            known.remove(&path).filter(|file| file.version == version && !file.has_got_room(total));
+        let mut file = unchanged.unwrap_or_else(|| match read(&path, &found) {
+            Ok(spec) => SpecFile { path, version, size: Ok(spec.size), spec: Some(spec) },
+            Err(why) => SpecFile { path, version, size: Err(why), spec: None },
+        });
+        if let Err(why) =
+            file.size.clone().and_then(|size| total.admit(size).map_err(|excess| excess.to_string()))
+        {
+            file.spec = None;
+            now.faults.insert((file.path.clone(), why));
+        }
+        now.files.push(file);
+    }
+    now
 }
 
 fn read(path: &Path, found: &Metadata) -> Result<Spec, String> {
+    // A container engine would not find the devices of such a file.
+    if path.extension().is_none_or(|end| end != "json" && end != "yaml") {
+        return Err("its name must end in .json or .yaml".to_owned());
+    }
     if found.len() > FILE_BYTES_MAX {
         return Err(format!("it is larger than {} MiB", FILE_BYTES_MAX >> 20));
     }

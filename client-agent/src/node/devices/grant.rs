@@ -1,6 +1,7 @@
 //! Turns the instances that an allocation names into what a task needs in order to use them. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use drivers::DeviceEdits;
 use model::resources::AllocatedDevice;
@@ -18,7 +19,7 @@ impl Inventory {
         let mut granted = DeviceEdits { only_nvidia: true, ..DeviceEdits::default() };
         // The devices of one file share its edits, and an engine refuses a second mount at the same path.
         let (mut nodes, mut mounts) = (BTreeMap::new(), BTreeMap::new());
-        let (mut gids, mut for_runtime) = (BTreeSet::new(), BTreeSet::new());
+        let (mut gids, mut for_runtime, mut files) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         for (group, id) in
             assigned.iter().flat_map(|group| group.device_ids.iter().map(move |id| (group, id)))
         {
@@ -30,7 +31,8 @@ impl Inventory {
             granted.names.push(format!("{}={name}", device.kind));
             granted.spec_dirs.extend(device.spec_dir.clone());
             granted.only_nvidia &= device.kind == nvidia::KIND;
-            for edits in [&*device.edits.0, &device.edits.1] {
+            let (shared, own) = &device.edits;
+            for edits in files.insert(Arc::as_ptr(shared)).then_some(&**shared).into_iter().chain([own]) {
                 env.extend(edits.env.clone());
                 nodes.extend(edits.nodes.iter().map(|node| (&node.target, node)));
                 mounts.extend(edits.mounts.iter().map(|mount| (&mount.target, mount)));

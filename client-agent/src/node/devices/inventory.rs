@@ -12,7 +12,7 @@ use model::node::{DeviceInstance, NodeDevice};
 use sorting::Inserted;
 
 use super::nvidia::{self, Card, Cards};
-use super::spec::{self, Edits, Spec, SpecDevice};
+use super::spec::{Edits, Spec, SpecDevice};
 use drivers::device_settings::Settings;
 
 /// The model of a device for which nothing names one.
@@ -52,9 +52,13 @@ impl Inventory {
             devices.extend(cards.by_uuid.values().map(without_file));
         }
         let mut inventory = Inventory::default();
+        let complete = |edits: &Edits| edits.nodes.iter().all(|node| exists(&node.source));
+        // What the devices of a file share is looked for once.
+        let mut files = BTreeMap::new();
         for mut device in devices {
-            device.healthy =
-                device.edits.0.nodes.iter().chain(&device.edits.1.nodes).all(|node| exists(&node.source));
+            let (shared, own) = &device.edits;
+            let file = files.entry(Arc::as_ptr(shared)).or_insert_with(|| complete(shared));
+            device.healthy = *file && complete(own);
             let card_id = (device.kind == nvidia::KIND).then(|| device.describe_card(cards)).flatten();
             let id = card_id.unwrap_or_else(|| device.names[0].clone());
             if !device.is_ignored(&id, settings) {
@@ -94,9 +98,9 @@ impl Device {
         };
         for (key, value) in spec.annotations.iter().chain(&own.annotations) {
             if key == MODEL_ANNOTATION {
-                device.model = spec::text(value);
+                device.model.clone_from(value);
             } else if let Some(name) = key.strip_prefix(ATTRIBUTE_ANNOTATION) {
-                device.attributes.insert(name.to_owned(), spec::text(value));
+                device.attributes.insert(name.to_owned(), value.clone());
             }
         }
         device

@@ -1,11 +1,14 @@
 //! One CDI file, in JSON or YAML. Pure.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use drivers::{DeviceNode, Mount, RuntimeEdit};
+use serde::de::{DeserializeOwned, Error};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
+
+use super::size::Size;
 
 /// The most devices in one file.
 const DEVICES_MAX: usize = 1024;
@@ -15,22 +18,23 @@ const DEVICES_MAX: usize = 1024;
 pub(super) struct Spec {
     /// `vendor/class`, such as `nvidia.com/gpu`.
     pub(super) kind: String,
-    #[serde(default, deserialize_with = "or_empty")]
-    pub(super) annotations: BTreeMap<String, Value>,
+    #[serde(default, deserialize_with = "own_annotations")]
+    pub(super) annotations: BTreeMap<String, String>,
     #[serde(deserialize_with = "or_empty")]
     pub(super) devices: Vec<SpecDevice>,
     /// For a task that has any of the file's devices.
     #[serde(default, deserialize_with = "or_empty")]
     pub(super) container_edits: Edits,
+    #[serde(skip)]
+    pub(super) size: Size,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct SpecDevice {
-    #[serde(deserialize_with = "name")]
     pub(super) name: String,
-    #[serde(default, deserialize_with = "or_empty")]
-    pub(super) annotations: BTreeMap<String, Value>,
+    #[serde(default, deserialize_with = "own_annotations")]
+    pub(super) annotations: BTreeMap<String, String>,
     #[serde(default, deserialize_with = "or_empty")]
     pub(super) container_edits: Edits,
 }
@@ -49,11 +53,16 @@ pub(super) struct Edits {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct WrittenEdits {
-    env: Option<Vec<String>>,
-    device_nodes: Option<Vec<WrittenNode>>,
-    mounts: Option<Vec<WrittenMount>>,
-    hooks: Option<Vec<WrittenHook>>,
-    additional_gids: Option<Vec<u32>>,
+    #[serde(default, deserialize_with = "or_empty")]
+    env: Vec<String>,
+    #[serde(default, deserialize_with = "or_empty")]
+    device_nodes: Vec<WrittenNode>,
+    #[serde(default, deserialize_with = "or_empty")]
+    mounts: Vec<WrittenMount>,
+    #[serde(default, deserialize_with = "or_empty")]
+    hooks: Vec<WrittenHook>,
+    #[serde(default, deserialize_with = "or_empty")]
+    additional_gids: Vec<String>,
     #[serde(flatten)]
     others: BTreeMap<String, Value>,
 }
@@ -62,8 +71,10 @@ struct WrittenEdits {
 #[serde(rename_all = "camelCase")]
 struct WrittenNode {
     path: PathBuf,
-    host_path: Option<PathBuf>,
-    permissions: Option<String>,
+    #[serde(default, deserialize_with = "or_empty")]
+    host_path: PathBuf,
+    #[serde(default, deserialize_with = "or_empty")]
+    permissions: String,
 }
 
 #[derive(Deserialize)]
@@ -71,9 +82,10 @@ struct WrittenNode {
 struct WrittenMount {
     host_path: PathBuf,
     container_path: String,
-    options: Option<Vec<String>>,
-    #[serde(rename = "type")]
-    kind: Option<String>,
+    #[serde(default, deserialize_with = "or_empty")]
+    options: Vec<String>,
+    #[serde(default, deserialize_with = "or_empty", rename = "type")]
+    kind: String,
 }
 
 #[derive(Deserialize)]
@@ -84,20 +96,23 @@ struct WrittenHook {
 impl Spec {
     /// The error is for the agent's log.
     pub(super) fn parse(text: &str) -> Result<Spec, String> {
-        let json = match serde_json::from_str(text) {
-            Ok(json) => json,
-            Err(_) => template::yaml_to_json(text)?,
-        };
-        let spec = Spec::deserialize::<Value>(json).map_err(|error| error.to_string())?;
+        let document = template::yaml_to_json(text)?;
+        let size = Size::of_document(&document);
+        Size::default().admit(size).map_err(|excess| excess.to_string())?;
+        let spec = Spec::deserialize::<Value>(document).map_err(|error| error.to_string())?;
         if !spec.kind.split_once('/').is_some_and(|(vendor, class)| is_name(vendor) && is_name(class)) {
             return Err(format!("the kind {:?} is not of the form vendor.com/class", spec.kind));
         }
         if spec.devices.len() > DEVICES_MAX {
             return Err(format!("it has more than {DEVICES_MAX} devices"));
         }
+        let mut names = BTreeSet::new();
+        if let Some(second) = spec.devices.iter().find(|device| !names.insert(&device.name)) {
+            return Err(format!("two devices have the name {:?}", second.name));
+        }
         match spec.devices.iter().find(|device| !is_name(&device.name)) {
             Some(device) => Err(format!("{:?} cannot be the name of a device", device.name)),
-            None => Ok(spec),
+            None => Ok(Spec { size: size.with_devices_of(&spec), ..spec }),
         }
     }
 }
@@ -110,34 +125,33 @@ impl TryFrom<WrittenEdits> for Edits {
     type Error = String;
 
     fn try_from(written: WrittenEdits) -> Result<Self, String> {
-        let mut edits = Edits { gids: written.additional_gids.unwrap_or_default(), ..Edits::default() };
+        let gids = written.additional_gids.iter().map(|text| gid(text)).collect::<Result<_, _>>()?;
+        let mut edits = Edits { gids, ..Edits::default() };
         // The specification says to ignore root's group.
         edits.gids.retain(|gid| *gid != 0);
-        for entry in written.env.unwrap_or_default() {
+        for entry in written.env {
             let pair = entry.split_once('=').filter(|(name, _)| !name.is_empty());
             let (name, value) = pair.ok_or_else(|| format!("the variable {entry:?} is not NAME=VALUE"))?;
             edits.env.insert(name.to_owned(), value.to_owned());
         }
-        for WrittenNode { path, host_path, permissions } in written.device_nodes.unwrap_or_default() {
-            let source = host_path.filter(|own| !own.as_os_str().is_empty()).unwrap_or_else(|| path.clone());
+        for WrittenNode { path, host_path, permissions } in written.device_nodes {
+            let source = if host_path.as_os_str().is_empty() { path.clone() } else { host_path };
             absolute([&source, &path])?;
-            let permissions = permissions.filter(|own| !own.is_empty()).unwrap_or_else(|| "rwm".to_owned());
+            let permissions = if permissions.is_empty() { "rwm".to_owned() } else { permissions };
             edits.nodes.push(DeviceNode { source, target: path, permissions });
         }
-        for mount in written.mounts.unwrap_or_default() {
-            if let Some(kind) = mount.kind.filter(|kind| !matches!(kind.as_str(), "" | "bind" | "none")) {
-                edits.for_runtime.push(RuntimeEdit::Other(format!("a mount of the type {kind}")));
+        for mount in written.mounts {
+            if !matches!(mount.kind.as_str(), "" | "bind" | "none") {
+                edits.for_runtime.push(RuntimeEdit::Other(format!("a mount of the type {}", mount.kind)));
                 continue;
             }
             absolute([&mount.host_path, Path::new(&mount.container_path)])?;
-            let read_only = mount.options.iter().flatten().any(|option| option == "ro");
+            let read_only = mount.options.iter().any(|option| option == "ro");
             let (source, target) = (mount.host_path, mount.container_path);
             edits.mounts.push(Mount { source, target, read_only, ..Mount::default() });
         }
-        edits
-            .for_runtime
-            .extend(written.hooks.into_iter().flatten().map(|hook| RuntimeEdit::Hook(hook.path)));
-        let others = written.others.into_iter().filter(|(_, value)| !value.is_null());
+        edits.for_runtime.extend(written.hooks.into_iter().map(|hook| RuntimeEdit::Hook(hook.path)));
+        let others = written.others.into_iter().filter(|(_, value)| !is_null(value));
         edits.for_runtime.extend(others.map(|(key, _)| RuntimeEdit::Other(format!("the edit {key}"))));
         Ok(edits)
     }
@@ -148,19 +162,30 @@ fn absolute(paths: [&Path; 2]) -> Result<(), String> {
     relative.map_or(Ok(()), |path| Err(format!("{path:?} is not an absolute path")))
 }
 
+/// A container engine that applies the file itself takes `010` for 8.
+fn gid(text: &str) -> Result<u32, String> {
+    let plain = text.parse().ok().filter(|gid: &u32| gid.to_string() == text);
+    plain.ok_or_else(|| format!("the group {text:?} is not a decimal number without leading zeros"))
+}
+
 /// Go writes an empty list or map as null.
-fn or_empty<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(from: D) -> Result<T, D::Error> {
-    Ok(Option::deserialize(from)?.unwrap_or_default())
+fn or_empty<'de, D: Deserializer<'de>, T: DeserializeOwned + Default>(from: D) -> Result<T, D::Error> {
+    let value = Value::deserialize(from)?;
+    if is_null(&value) { Ok(T::default()) } else { T::deserialize(value).map_err(D::Error::custom) }
 }
 
-/// Names are often numbers, which YAML need not quote.
-fn name<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
-    Ok(text(&Value::deserialize(from)?))
+fn is_null(value: &Value) -> bool {
+    matches!(value.as_str(), Some("" | "~" | "null" | "Null" | "NULL"))
 }
 
-/// A scalar as it was written.
-pub(super) fn text(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+/// Leaves out the annotations for other programs.
+fn own_annotations<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, String>, D::Error> {
+    let all: BTreeMap<String, Value> = or_empty(from)?;
+    let text = |(key, value)| match value {
+        Value::String(text) => Ok((key, text)),
+        _ => Err(D::Error::custom(format!("the annotation {key} is not a text"))),
+    };
+    all.into_iter().filter(|(key, _)| key.starts_with("drover/")).map(text).collect()
 }
 
 #[cfg(test)]
@@ -173,6 +198,10 @@ mod tests {
         for (text, why) in [
             ("kind: a.com/b".to_owned(), "missing field `devices`"),
             ("kind: gpu\ndevices: []".to_owned(), "not of the form"),
+            (device("name: a}, {name: a"), "two devices have the name"),
+            (device("name: a, name: b"), "given twice"),
+            (device("name: a") + "\n---\nkind: a.com/c", "second YAML document"),
+            (device("name: a, containerEdits: {additionalGids: [010]}"), "leading zeros"),
             (device("name: 'a,b'"), "cannot be the name"),
             (device("name: a, containerEdits: {env: [X]}"), "not NAME=VALUE"),
             (device("name: a, containerEdits: {deviceNodes: [{path: x}]}"), "not an absolute path"),
@@ -180,6 +209,26 @@ mod tests {
         ] {
             let error = Spec::parse(&text).unwrap_err();
             assert!(error.contains(why), "{error}");
+        }
+    }
+
+    #[test]
+    fn names_and_attributes_are_read_as_written() {
+        for word in ["0017", "3.10", "0x1F", "1e3", "1_0", "1:30", "on", "No", "null", "99999999999999999999"]
+        {
+            let yaml = format!(
+                "\u{feff}# c\nkind: a.com/b\nannotations:\n  drover/e:\ndevices:\n- name: {word}\n  containerEdits:\n  annotations:\n    drover/a: {word}\n---\n"
+            );
+            let json = format!(
+                "{{\n\t\"kind\":\t\"a.com\\/b\",\"annotations\":{{\"drover/e\":\"\"}},\n\t\"devices\":[{{\"name\":{word},\"annotations\":{{\"drover/a\":\t{word}}}}}]\n}}"
+            );
+            for text in [yaml.replace('\n', "\r"), yaml, json] {
+                let Spec { devices, annotations, .. } = Spec::parse(&text).expect(&text);
+                assert_eq!(
+                    [&devices[0].name, &devices[0].annotations["drover/a"], &annotations["drover/e"]],
+                    [word, word, ""]
+                );
+            }
         }
     }
 }

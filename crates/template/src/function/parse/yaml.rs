@@ -13,15 +13,20 @@ type Read<T> = Result<T, String>;
 
 /// Reads the first document of a text.
 pub(crate) fn read(text: &str) -> Read<Value> {
-    budget::room_to_decode(text)?;
-    let events = Parser::new_from_str(text);
-    let events = events.map(|event| event.map(|(event, _)| event).map_err(|error| error.to_string()));
-    let mut reader = Reader { events: Box::new(events), anchors: BTreeMap::new() };
+    Reader::new(text, false)?.document()
+}
+
+/// Reads a text in which every scalar is the text that was written. A repeated key and a second document are errors.
+pub(crate) fn read_as_written(text: &str) -> Read<Value> {
+    let mut reader = Reader::new(text, true)?;
+    let document = reader.document()?;
     loop {
         match reader.next()? {
-            Event::StreamStart | Event::Nothing | Event::DocumentStart(_) => {}
-            Event::StreamEnd => return Ok(Value::map(BTreeMap::new(), MapKind::Any)),
-            first => return reader.value(first, 0),
+            Event::StreamEnd => return Ok(document),
+            Event::DocumentEnd | Event::DocumentStart(_) => {}
+            // A last `---` begins an empty document.
+            Event::Scalar(text, ..) if matches!(resolve(&text), Value::Nil) => {}
+            _ => return Err("it has a second YAML document; give each a file of its own".to_owned()),
         }
     }
 }
@@ -30,9 +35,27 @@ struct Reader<'t> {
     events: Box<dyn Iterator<Item = Read<Event<'t>>> + 't>,
     /// An alias shares its anchor's value, so it costs nothing until a function descends into it.
     anchors: BTreeMap<usize, Value>,
+    as_written: bool,
 }
 
 impl<'t> Reader<'t> {
+    fn new(text: &'t str, as_written: bool) -> Read<Self> {
+        budget::room_to_decode(text)?;
+        let events = Parser::new_from_str(text);
+        let events = events.map(|event| event.map(|(event, _)| event).map_err(|error| error.to_string()));
+        Ok(Reader { events: Box::new(events), anchors: BTreeMap::new(), as_written })
+    }
+
+    fn document(&mut self) -> Read<Value> {
+        loop {
+            match self.next()? {
+                Event::StreamStart | Event::Nothing | Event::DocumentStart(_) => {}
+                Event::StreamEnd => return Ok(Value::map(BTreeMap::new(), MapKind::Any)),
+                first => return self.value(first, 0),
+            }
+        }
+    }
+
     fn next(&mut self) -> Read<Event<'t>> {
         self.events.next().unwrap_or(Ok(Event::StreamEnd))
     }
@@ -41,6 +64,7 @@ impl<'t> Reader<'t> {
         limits::visit(depth)?;
         let (value, anchor) = match event {
             Event::Alias(anchor) => (self.anchors.get(&anchor).cloned().ok_or("unknown anchor")?, 0),
+            Event::Scalar(text, _, anchor, _) if self.as_written => (Value::text(&*text), anchor),
             Event::Scalar(text, style, anchor, tag) => (scalar(&text, style, tag.as_deref())?, anchor),
             Event::SequenceStart(anchor, _) => {
                 let mut items = Vec::new();
@@ -79,7 +103,9 @@ impl<'t> Reader<'t> {
                 }
                 (true, value) => merged.push(value),
                 (false, value) => {
-                    entries.insert(format::shown(&key)?, value);
+                    if entries.insert(format::shown(&key)?, value).is_some() && self.as_written {
+                        return Err(format!("the key {:?} is given twice", format::shown(&key)?));
+                    }
                 }
             }
         }
