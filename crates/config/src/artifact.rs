@@ -78,23 +78,29 @@ impl Default for Artifacts {
     }
 }
 
-/// Parses a size such as `100GB`, `512 MiB` or `1024` into bytes.
+/// Parses a size such as `100GB`, `1.5 GiB`, `10Gi` or `1,024` into whole bytes. A comma only separates thousands: Nomad
+/// drops every comma, and reads `1,5GB` as 15 GB.
 pub fn bytes(text: &str) -> Option<u64> {
-    let text = text.trim();
-    let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
-    let unit = match text[digits..].trim().to_ascii_lowercase().as_str() {
-        "" | "b" => 1,
-        "k" | "kb" => 1_000,
-        "kib" => 1 << 10,
-        "m" | "mb" => 1_000_000,
-        "mib" => 1 << 20,
-        "g" | "gb" => 1_000_000_000,
-        "gib" => 1 << 30,
-        "t" | "tb" => 1_000_000_000_000,
-        "tib" => 1 << 40,
+    let text = text.trim().to_ascii_lowercase();
+    let (number, unit) =
+        text.split_at(text.find(|c| !matches!(c, '0'..='9' | '.' | ',')).unwrap_or(text.len()));
+    let power =
+        |letter: &u8| b"kmgtpe".iter().zip(1..).find_map(|(own, power)| (own == letter).then_some(power));
+    let unit = match unit.strip_suffix('b').unwrap_or(unit).trim_start().as_bytes() {
+        [] => 1,
+        [letter] => 1000_u128.pow(power(letter)?),
+        [letter, b'i'] => 1024_u128.pow(power(letter)?),
         _ => return None,
     };
-    text[..digits].parse::<u64>().ok()?.checked_mul(unit)
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    if whole.starts_with(',')
+        || whole.starts_with("0,")
+        || whole.split(',').skip(1).any(|group| group.len() != 3)
+    {
+        return None;
+    }
+    let digits: u128 = (whole.replace(',', "") + fraction).parse().ok()?;
+    (digits.checked_mul(unit)? / 10_u128.checked_pow(fraction.len().try_into().ok()?)?).try_into().ok()
 }
 
 #[cfg(test)]
@@ -106,6 +112,18 @@ mod tests {
         assert_eq!(bytes("100GB"), Some(100_000_000_000));
         assert_eq!(bytes(" 2 MiB"), Some(2 << 20));
         assert_eq!(bytes("7"), Some(7));
-        assert_eq!((bytes("GB"), bytes("1.5GB"), bytes("99999999999TB")), (None, None, None));
+        for (text, size) in [
+            ("1.5GiB", 3 << 29),
+            ("10Gi", 10 << 30),
+            (".5 k", 500),
+            ("1,024 mib", 1 << 30),
+            ("2PiB", 2 << 50),
+            ("4.35MB", 4_350_000),
+        ] {
+            assert_eq!(bytes(text), Some(size), "{text}");
+        }
+        for text in ["GB", ".", "1,5GB", "0,500GB", "1.2.3", "-1", "1ib", "1e3", "99999999999TB"] {
+            assert_eq!(bytes(text), None, "{text}");
+        }
     }
 }

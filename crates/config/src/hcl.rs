@@ -4,6 +4,22 @@ use super::node::{Node, Value, insert};
 use hcl1::SyntaxError;
 use std::collections::BTreeMap;
 
+/// The keys and blocks whose values are texts of the user's own. A number there is the text that was written.
+const TEXTS: &[&str] = &[
+    "constraint",
+    "context",
+    "external_id",
+    "id",
+    "items",
+    "meta",
+    "name",
+    "parameters",
+    "secrets",
+    "segments",
+    "snapshot_id",
+    "clone_id",
+];
+
 /// Parse a whole file into a block.
 pub(crate) fn parse(text: &str) -> Result<Node, SyntaxError> {
     parse_with_lists(text, &[])
@@ -11,14 +27,15 @@ pub(crate) fn parse(text: &str) -> Result<Node, SyntaxError> {
 
 /// Parses a file in which repeated blocks named in `lists` form a list and are not merged.
 pub(crate) fn parse_with_lists(text: &str, lists: &[&str]) -> Result<Node, SyntaxError> {
-    Ok(Node { line: 1, value: block(hcl1::parse(text)?, lists) })
+    Ok(Node { line: 1, value: block(hcl1::parse(text)?, lists, false) })
 }
 
-fn block(items: Vec<hcl1::Item>, lists: &[&str]) -> Value {
+fn block(items: Vec<hcl1::Item>, lists: &[&str], is_text: bool) -> Value {
     let mut block = BTreeMap::new();
     for hcl1::Item { at, key, labels, node } in items {
         let line = at.line;
-        let mut node = Node { line, ..convert(node, lists) };
+        let is_text = is_text || TEXTS.iter().any(|own| own.eq_ignore_ascii_case(&key));
+        let mut node = Node { line, ..convert(node, lists, is_text) };
         // `plugin "x" { … }` means the same as `plugin = { x = { … } }`.
         for label in labels.into_iter().rev() {
             node = Node { line, value: Value::Block(BTreeMap::from([(label, node)])) };
@@ -33,15 +50,17 @@ fn block(items: Vec<hcl1::Item>, lists: &[&str]) -> Value {
     Value::Block(block)
 }
 
-fn convert(node: hcl1::Node, lists: &[&str]) -> Node {
-    let value = match node.value {
+fn convert(node: hcl1::Node, lists: &[&str], is_text: bool) -> Node {
+    let value = match node.spelling.filter(|_| is_text).map_or(node.value, hcl1::Value::Text) {
         hcl1::Value::Null => Value::Null,
         hcl1::Value::Bool(value) => Value::Bool(value),
         hcl1::Value::Integer(value) => Value::Integer(value),
         hcl1::Value::Float(value) => Value::Float(value),
         hcl1::Value::Text(value) => Value::Text(value),
-        hcl1::Value::List(nodes) => Value::List(nodes.into_iter().map(|node| convert(node, lists)).collect()),
-        hcl1::Value::Block(items) => block(items, lists),
+        hcl1::Value::List(nodes) => {
+            Value::List(nodes.into_iter().map(|node| convert(node, lists, is_text)).collect())
+        }
+        hcl1::Value::Block(items) => block(items, lists, is_text),
     };
     Node { line: node.at.line, value }
 }

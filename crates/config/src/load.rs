@@ -138,6 +138,12 @@ fn syntax(text: &str, file: &Path, lists: &[&str]) -> Result<Node, ConfigError> 
             line: u32::try_from(e.line()).unwrap_or(0),
             message: e.to_string(),
         })?))
+    } else if let Some((_, line)) = gotext::line_ends::bare_return(text) {
+        Err(ConfigError::Syntax {
+            file: file.to_owned(),
+            line,
+            message: gotext::line_ends::BARE_RETURN.to_owned(),
+        })
     } else {
         hcl::parse_with_lists(text, lists).map_err(|e| ConfigError::Syntax {
             file: file.to_owned(),

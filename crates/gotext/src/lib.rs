@@ -6,6 +6,7 @@
 
 pub mod budget;
 mod host_port;
+pub mod line_ends;
 pub mod number;
 mod quote;
 pub mod regexp;

@@ -26,6 +26,8 @@ pub struct Item {
 pub struct Node {
     pub at: Position,
     pub value: Value,
+    /// The text of a number that would be printed in another way, such as `0755` or `2.20`.
+    pub spelling: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq)]

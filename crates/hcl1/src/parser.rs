@@ -157,6 +157,7 @@ impl<'a> Parser<'a> {
     }
 
     fn value(&mut self) -> Result<Node, SyntaxError> {
+        let start = self.rest;
         let at = self.position();
         let value = match self.peek() {
             Some('"') => Value::Text(self.string()?),
@@ -169,7 +170,13 @@ impl<'a> Parser<'a> {
             Some(_) => self.word()?,
             None => return self.fail("expected a value, found the end of the file"),
         };
-        Ok(Node { at, value })
+        let written = &start[..start.len() - self.rest.len()];
+        let differs = match value {
+            Value::Integer(number) => number.to_string() != written,
+            Value::Float(number) => number.to_string() != written || number.fract() == 0.0,
+            _ => false,
+        };
+        Ok(Node { at, value, spelling: differs.then(|| written.to_owned()) })
     }
 
     fn list(&mut self) -> Result<Vec<Node>, SyntaxError> {

@@ -17,8 +17,10 @@ pub(crate) mod tree;
 
 use std::rc::Rc;
 
+use gotext::line_ends;
+
 use crate::diagnostic::Diagnostic;
-use crate::position::Position;
+use crate::position::{Position, Range};
 use cursor::Parser;
 use tree::{Body, Expression};
 
@@ -31,6 +33,16 @@ pub(crate) fn parse_file(source: &Rc<str>, text: usize, file: &Rc<str>) -> (Body
     let mut parser = Parser::new(scanner::scan(source, text, Position::START), source.clone(), file.clone());
     let mut body = parser.body(token::Kind::End);
     body.range.start = Position::START;
+    if let Some((at, line)) = line_ends::bare_return(source) {
+        let start = Position::START.after(&source[..at]);
+        let mut places = parser.diagnostics.iter().filter_map(|found| found.subject.as_ref());
+        // Among proper lines it is a stray character, for which Nomad's message is right.
+        if line == 1 || !places.any(|place| place.start.byte == at) {
+            let subject = parser.subject(Range { text, start, end: start.after("\r") });
+            let detail = format!("Here {}.", line_ends::BARE_RETURN);
+            return (body, vec![Diagnostic::error(Some(subject), "Invalid line end", &detail)]);
+        }
+    }
     (body, parser.diagnostics)
 }
 

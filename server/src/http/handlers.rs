@@ -27,6 +27,7 @@ pub(crate) mod openapi;
 pub(crate) mod operator;
 pub(crate) mod operator_config;
 pub(crate) mod parse;
+mod policy_text;
 pub(crate) mod quotas;
 pub(crate) mod rebalance;
 pub(crate) mod scaling;

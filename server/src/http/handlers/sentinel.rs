@@ -50,6 +50,7 @@ fn submitted(app: &HttpApp, request: &Request, name: &str) -> Result<Policy, Api
     if policy.name != name {
         return Err(ApiError::BadRequest("Sentinel policy name does not match request path".to_owned()));
     }
+    super::policy_text::check_line_ends(&policy.policy)?;
     Ok(policy)
 }
 

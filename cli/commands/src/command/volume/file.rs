@@ -115,7 +115,7 @@ pub(super) fn text(value: &Value) -> Result<String, String> {
 
 pub(super) fn size(value: &Value) -> Result<i64, String> {
     let bytes = config::bytes(&text(value)?).and_then(|bytes| bytes.try_into().ok());
-    bytes.ok_or_else(|| format!("expected a whole number with a unit, such as \"10GiB\", found {value}"))
+    bytes.ok_or_else(|| format!("expected a size such as \"500MB\" or \"1.5GiB\", found {value}"))
 }
 
 /// Reads a block that may be repeated.
@@ -178,5 +178,17 @@ mod tests {
         assert!(matches!(parse(examples.json, "-"), Ok(Specification::Csi(volume)) if volume.id == "data"));
         let error = parse("type = \"csi\"\nsecrets { key = [\"hush\"] }", "v.hcl").unwrap_err();
         assert_eq!(error, "v.hcl: secrets: expected a block of strings");
+    }
+
+    #[test]
+    fn sizes_and_numbers_are_read_as_written() {
+        let text =
+            "type = \"host\"\nname = 007\ncapacity_min = \"1.5GiB\"\nparameters { mode = 0755, v = 2.20 }";
+        let Ok(Specification::Host(volume)) = parse(text, "v.hcl") else { panic!("no host volume") };
+        assert_eq!(volume.capacity_min_bytes, 3 << 29);
+        assert_eq!(
+            [&volume.name, &volume.parameters["mode"], &volume.parameters["v"]],
+            ["007", "0755", "2.20"]
+        );
     }
 }

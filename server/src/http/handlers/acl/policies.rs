@@ -44,6 +44,7 @@ pub(in crate::http) async fn put(app: &HttpApp, request: &Request, name: &str) -
     not_empty(name, NO_NAME)?;
     let body: Policy = api::json::from_slice(&request.body)?;
     super::same(name, &body.name, "policy name")?;
+    crate::http::handlers::policy_text::check_line_ends(&body.rules)?;
     let refusal = match app.acls().put_policy(body.clone()).await {
         Ok(done) => return Ok(Response::written(done.index)),
         Err(refusal) => refusal,
