@@ -19,7 +19,7 @@ pub mod reasons;
 pub mod session;
 mod spelling;
 pub mod top;
-mod user_file;
+pub mod user_file;
 pub mod view;
 
 use console::Console;

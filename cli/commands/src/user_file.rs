@@ -2,12 +2,17 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::Path;
 
 /// Makes a file that does not exist. After an error there is none.
 pub(crate) fn create(path: impl AsRef<Path>, bytes: &[u8]) -> io::Result<()> {
     File::create_new(&path)?.write_all(bytes).inspect_err(|_| drop(fs::remove_file(&path)))
+}
+
+/// Opens a new file that only its owner can read, for what the cluster shows only to a token.
+pub fn create_private(path: impl AsRef<Path>) -> io::Result<File> {
+    File::options().write(true).create_new(true).mode(0o600).open(path)
 }
 
 /// Changes a file in place, which keeps its owner, its mode and the links to it. It takes the new room first.

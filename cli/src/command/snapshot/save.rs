@@ -46,7 +46,7 @@ async fn run(args: &SnapshotSave, console: Console) -> Result<u8, Failure> {
     let stream = client.stream(PATH, query).await;
     let mut stream = std::pin::pin!(stream.map_err(|e| Failure::because("Failed to get snapshot file", &e))?);
     let failed = |e: std::io::Error| Failure::new(format!("Failed to write {name:?}: {}", reason(&e)));
-    let mut file = std::fs::File::create_new(&name).map_err(failed)?;
+    let mut file = commands::user_file::create_private(&name).map_err(failed)?;
     while let Some(piece) = stream.next().await {
         let written = piece
             .map_err(|e| Failure::because("Failed to get snapshot file", &e))

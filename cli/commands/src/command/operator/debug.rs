@@ -278,14 +278,14 @@ fn write_folder(folder: &Path, files: &Files) -> std::io::Result<PathBuf> {
         if let Some(parent) = path.parent() {
             std::fs::create_dir_all(parent)?;
         }
-        std::fs::write(path, bytes)?;
+        crate::user_file::create_private(path)?.write_all(bytes)?;
     }
     Ok(folder.to_owned())
 }
 
 fn write_archive(name: &str, files: &Files) -> std::io::Result<PathBuf> {
     let path = PathBuf::from(format!("{name}.tar.gz"));
-    let packed = GzEncoder::new(std::fs::File::create_new(&path)?, Compression::default());
+    let packed = GzEncoder::new(crate::user_file::create_private(&path)?, Compression::default());
     let mut archive = tar::Builder::new(packed);
     for (file, bytes) in files {
         let mut header = tar::Header::new_gnu();
