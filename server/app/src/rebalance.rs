@@ -11,9 +11,6 @@ use state::{Operation, State};
 use super::Jobs;
 use crate::error::ApiError;
 
-/// Maximum number of moves of one request.
-const MOVES_MAX: usize = 50_000;
-
 impl Jobs<'_> {
     /// The moves for the `wanted` jobs, or with `only_pending` just the number of those under way. Changes nothing.
     pub async fn list_moves(
@@ -34,10 +31,6 @@ impl Jobs<'_> {
 
     /// Records those of the `agreed` moves that a plan for their jobs still has, and returns them.
     pub async fn begin_moves(self, agreed: Vec<Move>) -> Result<Rebalance, ApiError> {
-        if agreed.len() > MOVES_MAX {
-            let text = format!("{} moves are more than the limit of {MOVES_MAX}; name one job", agreed.len());
-            return Err(ApiError::BadRequest(text));
-        }
         let state = self.app.state();
         let planned = runtime::task::spawn_blocking(move || {
             let jobs: BTreeSet<_> = agreed.iter().map(|own| (&own.namespace, &own.job_id)).inserted();

@@ -14,6 +14,8 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 const PATH: &str = "/v1/operator/rebalance";
+/// The moves of one request, in bytes. It stays below the default of `limits.http_max_body_bytes`.
+const REQUEST_BYTES: usize = 2_000_000;
 /// Polling interval.
 const PAUSE: Duration = Duration::from_millis(500);
 /// When no move has ended for this long, the command says what they wait for.
@@ -75,11 +77,16 @@ async fn run(args: &OperatorRebalance, console: Console) -> Result<u8, Failure> 
     if args.dry_run || listed.moves.is_empty() {
         return if args.json { print_raw(console, &Raw::Json, &answer) } else { Ok(0) };
     }
-    let question = format!("\nMake {}?", view::rebalance::moves(listed.moves.len()));
+    let agreed = of_one_request(&listed.moves);
+    if agreed.len() < listed.moves.len() {
+        console
+            .error(format!("One run makes the first {} moves. Run it again for the others.", agreed.len()));
+    }
+    let question = format!("\nMake {}?", view::rebalance::moves(agreed.len()));
     if !args.yes && !console.confirm(&question, "Nothing was moved")? {
         return Ok(0);
     }
-    let (failed, body) = ("Error beginning the moves", json!({ "Moves": answer["Moves"] }));
+    let (failed, body) = ("Error beginning the moves", json!({ "Moves": agreed }));
     let (answer, _) =
         client.put::<_, Value>(PATH, &[], &body).await.map_err(|e| Failure::because(failed, &e))?;
     let say = |text: &str| if args.json { console.error(text) } else { console.line(text) };
@@ -100,6 +107,21 @@ async fn run(args: &OperatorRebalance, console: Console) -> Result<u8, Failure> 
         }
     }
     Ok(status)
+}
+
+/// The first moves that fit into a request, each with only what identifies it. A second request could not follow at once,
+/// because the servers would make another plan for it.
+fn of_one_request(moves: &[Move]) -> Vec<Value> {
+    let mut bytes = 0;
+    let named = moves.iter().map(|own| {
+        let Move { alloc_id, job_id, namespace, to_node_id, .. } = own;
+        json!({ "AllocID": alloc_id, "JobID": job_id, "Namespace": namespace, "ToNodeID": to_node_id })
+    });
+    let fits = |own: &Value| {
+        bytes += own.to_string().len() + 1;
+        bytes <= REQUEST_BYTES
+    };
+    named.take_while(fits).collect()
 }
 
 /// Waits for the verdict on a move's replacement, and says what is wrong with it.
@@ -168,5 +190,20 @@ async fn follow(
             Err(error) => return Err(Failure::because("The moves go on, but cannot be followed", &error)),
         }
         tokio::time::sleep(PAUSE).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_request_has_as_many_moves_as_a_server_reads() {
+        let (id, job_id, namespace) = ("0".repeat(36), "web".to_owned(), "default".to_owned());
+        let one = Move { alloc_id: id.clone(), to_node_id: id, job_id, namespace, ..Move::default() };
+        let body = json!({ "Moves": of_one_request(&vec![one; 30_000]) }).to_string();
+        assert!(body.len() <= config::Limits::default().http_max_body_bytes);
+        let read: api::rebalance::RebalanceRequest = api::json::from_slice(body.as_bytes()).unwrap();
+        assert!(read.moves.len() > 14_000);
     }
 }
