@@ -22,7 +22,8 @@ struct Writer<'a> {
 pub(crate) fn printed(heap: &Heap, values: &[Value], limit: usize) -> String {
     let mut writer = Writer { heap, out: String::new(), limit, is_brief: false };
     writer.separated(values, " ", |writer, value| match value {
-        Value::Text(text) => writer.out.push_str(&writer.start_of(heap.text(text))),
+        // A subject's text must not pass for a line of the report.
+        Value::Text(text) => writer.out.push_str(&writer.start_of(heap.text(text)).replace('\n', "\\n")),
         _ => writer.value(value, 0),
     });
     writer.out

@@ -1,5 +1,6 @@
 //! Errors of the API client. `Display` gives the text that Go's client gives.
 
+use crate::output::visible;
 use std::error::Error;
 use std::io;
 use thiserror::Error as ThisError;
@@ -67,9 +68,10 @@ impl HttpError {
 
 /// The right that a refusal names follows the brackets, because scripts look for `(Permission denied)`.
 fn in_brackets(code: u16, body: &str) -> String {
-    match body.rsplit_once("\n\t* ").filter(|(text, _)| code == 403 && *text == "Permission denied") {
-        Some((text, detail)) => format!("({text}): {detail}"),
-        None => format!("({})", crate::output::listed(body)),
+    match body.rsplit_once("\n\t* ").filter(|(text, _)| !text.contains("occurred:")) {
+        Some((text @ "Permission denied", detail)) if code == 403 => format!("({text}): {detail}"),
+        Some((text, detail)) if code < 500 => format!("({}\n\t* {})", visible(text), visible(detail)),
+        _ => format!("({})", crate::output::listed(body)),
     }
 }
 

@@ -19,7 +19,9 @@ pub fn escape_controls(json: &str) -> String {
     let mut escaped = String::with_capacity(json.len());
     for letter in json.chars() {
         match letter {
-            '\u{7f}'..='\u{9f}' => escaped.push_str(&format!("\\u{:04x}", u32::from(letter))),
+            '\u{7f}'..='\u{9f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
+                escaped.push_str(&format!("\\u{:04x}", u32::from(letter)))
+            }
             _ => escaped.push(letter),
         }
     }
@@ -32,5 +34,10 @@ mod tests {
     fn json_is_indented_by_four_spaces() {
         let value = serde_json::json!([{"a": []}]);
         assert_eq!(super::pretty(&value).unwrap(), "[\n    {\n        \"a\": []\n    }\n]");
+    }
+
+    #[test]
+    fn characters_that_reverse_a_line_are_escaped() {
+        assert_eq!(super::pretty(&"a\u{202e}").unwrap(), r#""a\u202e""#);
     }
 }

@@ -18,25 +18,59 @@ pub fn screened(text: &str, paint: Paint) -> String {
     shown + &visible(rest)
 }
 
-/// A server's list of errors or warnings. A line feed that begins no entry comes from a name in it, and is escaped,
-/// except in the report of a Sentinel policy, which has many lines. Any other text stays as it is.
+/// A server's error or warnings. A line feed is escaped unless it belongs to their layout: that of a list, of the
+/// report of a Sentinel policy, or of the paragraphs about regions. Any other comes from a name or from a plugin.
 pub fn listed(text: &str) -> String {
-    let is_list = text
-        .lines()
-        .next()
-        .is_some_and(|head| ["occurred:", "warning:", "warnings:"].iter().any(|end| head.ends_with(end)));
-    let mut lines = text.split('\n');
-    let mut shown = lines.next().unwrap_or_default().to_owned();
-    let mut in_report = false;
-    for line in lines {
+    let (mut shown, mut part) = (String::with_capacity(text.len()), Part::Sentence);
+    for (number, line) in text.split('\n').enumerate() {
         let entry = line.trim_start_matches('\t').strip_prefix("* ");
-        let policy = entry.and_then(|entry| entry.strip_suffix(" : Result: false"));
-        in_report |= policy.is_some_and(|name| model::name_rules::check_name(name, true).is_ok());
-        let is_layout = !is_list || in_report || line.is_empty() || entry.is_some();
-        shown.push_str(if is_layout { "\n" } else { "\\n" });
+        let entry = entry.filter(|_| !matches!(part, Part::Sentence | Part::Printed));
+        let is_paragraph = shown.ends_with('\n') && PARAGRAPHS.iter().any(|start| line.starts_with(start));
+        let in_report = matches!(part, Part::Report | Part::Printed | Part::Error);
+        if number > 0 {
+            let is_layout = in_report || is_paragraph || line.is_empty() || entry.is_some();
+            shown.push_str(if is_layout { "\n" } else { "\\n" });
+        }
         shown.push_str(line);
+        let is_heading = ["occurred:", "warning:", "warnings:"].iter().any(|end| line.ends_with(end));
+        part = match (part, entry) {
+            (_, Some(entry)) if begins_report(entry) => Part::Report,
+            (_, Some(_)) => Part::List,
+            _ if number == 0 || is_paragraph => {
+                if is_heading {
+                    Part::List
+                } else {
+                    Part::Sentence
+                }
+            }
+            (Part::Report, _) if line.starts_with("Error message: ") => Part::Error,
+            (Part::Report, _) if line == "Print messages:" => Part::Printed,
+            (Part::Printed, _) if line.contains(" - Rule \"") => Part::Report,
+            _ => part,
+        };
     }
     shown
+}
+
+/// How the paragraphs begin that follow the warnings of a multiregion job.
+const PARAGRAPHS: [&str; 2] = ["Region \"", "Only this region "];
+
+/// What a line of a server's text belongs to.
+#[derive(Clone, Copy)]
+enum Part {
+    Sentence,
+    List,
+    Report,
+    /// What a policy has printed before its rules. It may look like entries of a list.
+    Printed,
+    /// The report of a policy that ended with an error, which has no rules.
+    Error,
+}
+
+fn begins_report(entry: &str) -> bool {
+    entry
+        .strip_suffix(" : Result: false")
+        .is_some_and(|name| model::name_rules::check_name(name, true).is_ok())
 }
 
 #[cfg(test)]
@@ -56,5 +90,17 @@ mod tests {
         let text = "a\r\n\t\u{1b}[1mb\r\u{1b}[2J\u{7}";
         assert_eq!(screened(text, Paint::new(true)), "a\r\n\t\u{1b}[1mb\\r\\u001b[2J\\u0007");
         assert_eq!(screened(text, Paint::new(false)), "a\r\n\t\\u001b[1mb\\r\\u001b[2J\\u0007");
+    }
+
+    #[test]
+    fn a_line_feed_outside_the_layout_is_escaped() {
+        for text in [
+            "CreateVolume: no room|forged|* forged",
+            "No path to region \"a|forged\"",
+            "2 warnings:\n\n* a : Result: false\n\nPrint messages:\n\n* b\n\na:1:1 - Rule \"main\"\n  Value:\n* Group a|forged",
+            "Region \"a|forged\" is gone\n\nRegion \"b\": 1 warning:\n\n* c|forged",
+        ] {
+            assert_eq!(listed(&text.replace('|', "\n")), text.replace('|', "\\n"));
+        }
     }
 }

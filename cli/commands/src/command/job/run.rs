@@ -107,7 +107,8 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         return attach::follow(&client, console, &id, Some(answer.eval_create_index), args.verbose).await;
     }
     if !left.is_empty() {
-        let (path, names) = (format!("/v1/job/{}", path_segment(&id)), left.join(", "));
+        let (path, names) =
+            (format!("/v1/job/{}", path_segment(&id)), crate::output::visible(&left.join(", ")).into_owned());
         let failed =
             |error| Failure::because(&format!("The job is registered, but still runs in {names}"), &error);
         client.delete::<Value>(&path, &[("global", "true")]).await.map_err(failed)?;

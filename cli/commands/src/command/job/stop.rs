@@ -90,7 +90,7 @@ async fn one(client: &ApiClient, console: Console, args: &JobStop, prefix: &str)
         query.push(("no_shutdown_delay", "true"));
     }
     let path = format!("/v1/job/{}", path_segment(&stub.id));
-    let error_prefix = format!("Error deregistering job with id {} err", stub.id);
+    let error_prefix = format!("Error deregistering job with id {} err", crate::output::visible(&stub.id));
     let (answer, _) =
         client.delete::<Value>(&path, &query).await.map_err(|e| Failure::because(&error_prefix, &e))?;
     let answer: DeregisterResponse =
