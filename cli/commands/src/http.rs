@@ -192,6 +192,7 @@ impl ApiClient {
         let (bytes, meta) = self.exchange(method, path, query, body).await?;
         // Some writes return an empty body; `()` and `Option` accept null.
         let text: &[u8] = if bytes.is_empty() { b"null" } else { &bytes };
+        api::json::check_answer(text).map_err(|e| HttpError::Decode { reason: e.to_string() })?;
         let value = serde_json::from_slice(text).map_err(|e| HttpError::Decode { reason: e.to_string() })?;
         Ok((value, meta))
     }

@@ -15,6 +15,7 @@ use serde::de::DeserializeOwned;
 pub use compiled::DECODERS;
 pub use encode::{Numbers, to_vec};
 pub use indent::indent;
+pub use limits::check_answer;
 
 /// Why a body could not be decoded. The message is sent to the client with status 400.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

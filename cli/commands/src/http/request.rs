@@ -7,15 +7,16 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request};
 use http_body_util::Full;
+use hyper_util::client::legacy::Error as ClientError;
 use tower::ServiceExt;
 use tower_http::follow_redirect::FollowRedirect;
-use tower_http::follow_redirect::policy::{PolicyExt, Standard, clone_body_fn};
+use tower_http::follow_redirect::policy::{Action, Attempt, Limited, PolicyExt, clone_body_fn, redirect_fn};
 use url::{Position, Url};
 
 pub(super) type Response = http::Response<hyper::body::Incoming>;
 
 impl ApiClient {
-    /// Sends a request and follows redirects. `headers` replace the client's own of the same name.
+    /// Sends a request and follows redirects within its server. `headers` replace the client's own of the same name.
     pub(super) async fn ask(
         &self,
         method: Method,
@@ -30,10 +31,18 @@ impl ApiClient {
             let mut request = self.head(agent, &call)?.map(|()| Full::new(body.clone()));
             request.headers_mut().extend(headers.clone());
             let resend = clone_body_fn(|body: &Full<Bytes>| Some(body.clone()));
-            let policy = Standard::default().and::<_, Full<Bytes>, ()>(resend);
+            let policy = Limited::default()
+                .and::<_, Full<Bytes>, ClientError>(redirect_fn(|attempt| Ok(follows(attempt))));
+            let policy = policy.and::<_, Full<Bytes>, ClientError>(resend);
             match FollowRedirect::with_policy(agent.http.clone(), policy).oneshot(request).await {
                 Ok(response) => {
                     self.agents.prefer(at);
+                    let target = response.headers().get(http::header::LOCATION);
+                    if let Some(target) = target.filter(|_| response.status().is_redirection()) {
+                        return Err(call.failed(format!(
+                            "the redirect to {target:?} is not followed; use that address if you trust it"
+                        )));
+                    }
                     return Ok((response, call));
                 }
                 Err(error) if error.is_connect() => unreached.add(call.unsent(&error)),
@@ -76,4 +85,15 @@ impl ApiClient {
         let colon = if user.contains(':') { "" } else { ":" };
         format!("Basic {}", STANDARD.encode(format!("{user}{colon}")))
     }
+}
+
+/// Headers and bodies hold tokens and secrets, so a request goes only to the server that the user has named. That server
+/// may move it from the standard port of HTTP to that of HTTPS.
+fn follows(attempt: &Attempt<'_>) -> Action {
+    let [from, to] = [attempt.previous(), attempt.location()].map(|uri| Url::parse(&uri.to_string()).ok());
+    let stays = from.zip(to).is_some_and(|(from, to)| {
+        (from.host(), from.port()) == (to.host(), to.port())
+            && [from.scheme(), "https"].contains(&to.scheme())
+    });
+    if stays { Action::Follow } else { Action::Stop }
 }

@@ -171,3 +171,24 @@ async fn a_request_that_may_have_arrived_is_not_retried() {
     let knock = tokio::time::timeout(std::time::Duration::from_millis(50), second.accept()).await;
     assert!(knock.is_err(), "{knock:?}");
 }
+
+#[tokio::test]
+async fn a_redirect_to_another_port_is_named_and_not_followed() {
+    let (other, asked) = answering("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n[]").await;
+    let answer = format!("HTTP/1.1 307 Moved\r\nLocation: {other}/v1/jobs\r\nContent-Length: 0\r\n\r\n");
+    let (address, _served) = answering(answer.leak()).await;
+    let error = error(&address, "/v1/jobs", &[]).await;
+    assert!(
+        error.contains(&format!("\"{other}/v1/jobs\" is not followed")) && !asked.is_finished(),
+        "{error}"
+    );
+}
+
+#[tokio::test]
+async fn an_answer_of_very_many_small_values_is_refused_before_it_is_decoded() {
+    for (value, count) in [(r#"{"a":1},"#, 400_000), ("[[[1]]],", 600_000), ("1,", 3_000_000)] {
+        let answer = format!("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n[{}1]", value.repeat(count));
+        let (address, _served) = answering(answer.leak()).await;
+        assert!(error(&address, "/v1/jobs", &[]).await.contains("the limit is 256 MiB"), "{value}");
+    }
+}

@@ -6,6 +6,10 @@ use super::JsonError;
 const OBJECTS_MAX: usize = 100_000;
 /// Entries of one list. Some checks compare each entry with all others.
 const ENTRIES_MAX: usize = 20_000;
+/// The memory that any decoded answer may take.
+const ANSWER_MEMORY_BYTES: usize = 256 << 20;
+/// A larger one may take this multiple of its text, so that the lists of a large cluster can be read.
+const ANSWER_GROWTH_MAX: usize = 16;
 
 /// Reads only the punctuation. The decoder reports what is malformed.
 pub(super) fn check(body: &[u8]) -> Result<(), JsonError> {
@@ -44,6 +48,32 @@ pub(super) fn check(body: &[u8]) -> Result<(), JsonError> {
         }
     }
     Ok(())
+}
+
+/// Refuses an answer whose values would take far more memory than those of any real answer of its size.
+///
+/// # Errors
+/// [`JsonError::Limit`], which names the limit.
+pub fn check_answer(body: &[u8]) -> Result<(), JsonError> {
+    let (mut bytes, mut memory) = (body.iter(), 0);
+    while let Some(byte) = bytes.next() {
+        // Roughly what `serde_json::Value` allocates for a map's first node, for a list, and for one more entry.
+        match byte {
+            b'"' => skip_text(&mut bytes),
+            b'{' if bytes.as_slice().first() != Some(&b'}') => memory += 704,
+            b'[' => memory += 144,
+            b',' => memory += 96,
+            _ => {}
+        }
+    }
+    if memory <= ANSWER_MEMORY_BYTES.max(body.len() * ANSWER_GROWTH_MAX) {
+        return Ok(());
+    }
+    Err(JsonError::Limit(format!(
+        "it has so many values that they would take {} MiB; the limit is {} MiB, or {ANSWER_GROWTH_MAX} times its size",
+        memory >> 20,
+        ANSWER_MEMORY_BYTES >> 20
+    )))
 }
 
 fn skip_text(bytes: &mut std::slice::Iter<'_, u8>) {
