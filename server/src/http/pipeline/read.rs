@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use axum::body::{Body, BodyDataStream};
+use axum::body::BodyDataStream;
 use axum::extract::Request as AxumRequest;
 use bytes::Bytes;
 use config::Limits;
@@ -18,6 +18,8 @@ use app::upload::{self, Upload};
 
 /// The time limit of a body begins again after this many bytes, so a slow link passes it and a trickle does not.
 const STEP_BYTES: usize = 64 << 10;
+/// How long a caller may go on sending a body that has been refused.
+const DISCARD_LIMIT: Duration = Duration::from_secs(5);
 
 /// Reads and admits a request, and passes it to `handle`. An upload is spooled to a file in `dir`.
 pub(crate) async fn and_answer<F: Future<Output = Result<Response, ApiError>>>(
@@ -31,7 +33,12 @@ pub(crate) async fn and_answer<F: Future<Output = Result<Response, ApiError>>>(
     let target = parts.uri.path_and_query().map_or("/", |target| target.as_str());
     let mut request = Request::new(parts.method, target, parts.headers, Bytes::new(), 0);
     request.origin = Some(origin);
-    let read = read_body(agent, &mut request, body, dir).await;
+    let mut body = body.into_data_stream();
+    let read = read_body(agent, &mut request, &mut body, dir).await;
+    // A body that is late or cut short has no rest to wait for.
+    if !matches!(read, Ok(()) | Err(ApiError::BadRequest(_))) {
+        runtime::task::spawn(tokio::time::timeout(DISCARD_LIMIT, discard(body)));
+    }
     let entry = Entry::admit(agent, &request, origin).await?;
     let answer = match read {
         Ok(()) => handle(request).await,
@@ -43,10 +50,16 @@ pub(crate) async fn and_answer<F: Future<Output = Result<Response, ApiError>>>(
     entry.finish(answer).await
 }
 
+/// Reads the rest of a refused body while the answer goes out. Closing a connection with unread input resets it, and a
+/// caller that is still sending would get "broken pipe" instead of the refusal.
+async fn discard(mut body: BodyDataStream) {
+    while let Some(Ok(_)) = body.next().await {}
+}
+
 async fn read_body(
     agent: &impl Receiver,
     request: &mut Request,
-    body: Body,
+    body: &mut BodyDataStream,
     dir: &Path,
 ) -> Result<(), ApiError> {
     let limits = &agent.options().limits;
@@ -63,22 +76,22 @@ async fn read_body(
             matches!(kind, RequesterKind::Unchecked | RequesterKind::Management),
             acl::Right::Management,
         )?;
-        request.upload = Some(Upload::receive(body.into_data_stream(), dir).await?);
+        request.upload = Some(Upload::receive(body, dir).await?);
         return Ok(());
     }
     request.body = whole(body, limits).await?;
     Ok(())
 }
 
-async fn whole(body: Body, limits: &Limits) -> Result<Bytes, ApiError> {
+async fn whole(pieces: &mut BodyDataStream, limits: &Limits) -> Result<Bytes, ApiError> {
     let timeout = if limits.http_body_timeout.is_zero() { Duration::MAX } else { limits.http_body_timeout };
     let late = |_elapsed| {
         ApiError::BadRequest(format!(
             "the request body did not arrive in time ({timeout:?}); raise limits.http_body_timeout to wait longer"
         ))
     };
-    let (mut pieces, mut bytes) = (body.into_data_stream(), Vec::new());
-    while tokio::time::timeout(timeout, read_step(&mut pieces, &mut bytes, limits)).await.map_err(late)?? {}
+    let mut bytes = Vec::new();
+    while tokio::time::timeout(timeout, read_step(pieces, &mut bytes, limits)).await.map_err(late)?? {}
     Ok(bytes.into())
 }
 
@@ -114,7 +127,7 @@ mod tests {
             tokio::time::sleep(pause).await;
             Ok::<_, std::io::Error>(vec![0; bytes])
         });
-        whole(Body::from_stream(pieces), &limits).await
+        whole(&mut axum::body::Body::from_stream(pieces).into_data_stream(), &limits).await
     }
 
     #[tokio::test(start_paused = true)]
