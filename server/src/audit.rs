@@ -80,7 +80,7 @@ impl AuditLog {
             payload["auth"] = json!(requester);
         }
         if first && !self.sink.write(line(RECEIVED, payload.clone())).await {
-            return Err(ApiError::Server(
+            return Err(ApiError::Internal(
                 "the audit log cannot be written, so the request was not carried out".into(),
             ));
         }

@@ -18,7 +18,7 @@ pub use parameters::known_parameters;
 
 /// Error statuses that any request may get, with a plain-text body.
 const COMMON_ERRORS: &[(u16, &str)] = &[
-    (400, "A parameter or the body is malformed."),
+    (400, "A parameter or the body is malformed, or the request is refused for what it asks."),
     (403, "The token is unknown or has expired, or it lacks a right."),
     (404, "The path or the object is unknown."),
     (405, "The path does not take this method."),
@@ -29,7 +29,7 @@ const COMMON_ERRORS: &[(u16, &str)] = &[
     ),
     (
         500,
-        "The request was refused or has failed, and the text says why. If it begins with `outcome unknown`, a write \
+        "The request has failed, or no path leads to its region. If the text begins with `outcome unknown`, a write \
          may or may not have happened.",
     ),
 ];
@@ -53,6 +53,8 @@ pub struct Endpoint {
     pub comment: &'static str,
     /// The rights that the row's rule checks, as a sentence. The comment's rights follow it.
     pub rights: Option<String>,
+    /// Whether a caller's mistake can get status 500, as in Nomad.
+    pub refuses_with_500: bool,
     pub operation: &'static Operation,
 }
 
@@ -105,7 +107,10 @@ fn refusals() -> Map<String, Value> {
 }
 
 fn operation(endpoint: &Endpoint, registry: &mut SchemaRegistry) -> Value {
-    let (row, about) = (endpoint.operation, About::read(endpoint.comment));
+    let (row, mut about) = (endpoint.operation, About::read(endpoint.comment));
+    if endpoint.refuses_with_500 {
+        about.errors.entry(500).or_insert_with(|| "As in Nomad, some mistakes in the request.".to_owned());
+    }
     let mut parameters: Vec<Value> = names(endpoint.path).map(parameters::in_path).collect();
     parameters.extend(parameters::in_query(row.query));
     let rights: Vec<&str> = endpoint.rights.iter().chain(&about.rights).map(String::as_str).collect();
@@ -135,8 +140,10 @@ fn responses(row: &Operation, about: &About, registry: &mut SchemaRegistry) -> M
     for status in COMMON_ERRORS.iter().map(|(status, _)| status).chain(about.errors.keys()) {
         responses.insert(status.to_string(), json!({ "$ref": format!("#/components/responses/{status}") }));
     }
-    for (status, content) in row.other {
-        let other = json!({ "description": "The reason.", "content": contents(&[*content], registry) });
+    for (status, _) in row.other {
+        let all: Vec<_> =
+            row.other.iter().filter(|(own, _)| own == status).map(|(_, content)| *content).collect();
+        let other = json!({ "description": "The reason.", "content": contents(&all, registry) });
         responses.insert(status.to_string(), other);
     }
     for (status, when) in &about.errors {

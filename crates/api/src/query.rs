@@ -21,7 +21,7 @@ pub enum InvalidQuery {
     PerPage,
 }
 
-/// An invalid boolean parameter. As in Nomad, it is reported with status 500.
+/// An invalid boolean parameter.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("Failed to parse value of \"{name}\" ({value}) as a bool: {why}")]
 pub struct InvalidBool {

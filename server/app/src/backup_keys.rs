@@ -18,7 +18,7 @@ impl Keys<'_> {
         let key =
             std::fs::read(path).map_err(|error| error.to_string()).and_then(|text| SnapshotKey::new(&text));
         key.map(Some)
-            .map_err(|why| ApiError::Server(format!("server.snapshot_key_file {}: {why}", path.display())))
+            .map_err(|why| ApiError::Internal(format!("server.snapshot_key_file {}: {why}", path.display())))
     }
 
     /// The root keys of a state that this server holds, sealed with each of the operator's keys.
@@ -32,7 +32,8 @@ impl Keys<'_> {
     /// Distributes the files of a backup's root keys to a majority of servers.
     pub(super) async fn take_root_keys(self, files: BTreeSet<Vec<u8>>) -> Result<(), ApiError> {
         for file in files {
-            let failed = |error| ApiError::Server(format!("{}: {error}", self.app.keystore.dir().display()));
+            let failed =
+                |error| ApiError::Internal(format!("{}: {error}", self.app.keystore.dir().display()));
             self.share_key(&*self.app.keystore.receive(file).await.map_err(failed)?).await?;
         }
         Ok(())

@@ -74,7 +74,7 @@ impl Csi<'_> {
                 let state = self.app.state();
                 known_plugin(&state, plugin_id)?;
                 let controller =
-                    state.controller_of(plugin_id).map_err(|trouble| ApiError::Server(trouble.error))?;
+                    state.controller_of(plugin_id).map_err(|trouble| ApiError::Internal(trouble.error))?;
                 if !supports(controller.abilities) {
                     return Err(ApiError::Server(format!(
                         "plugin {plugin_id} does not support {}",
@@ -91,7 +91,7 @@ impl Csi<'_> {
                     let may_pass =
                         !trouble.permanent && !trouble.not_found && began.elapsed() < call::DEADLINE;
                     let pause = pauses.next().filter(|_| may_pass);
-                    tokio::time::sleep(pause.ok_or_else(|| ApiError::Server(trouble.to_string()))?).await;
+                    tokio::time::sleep(pause.ok_or_else(|| ApiError::Internal(trouble.to_string()))?).await;
                 }
             }
         }
@@ -153,7 +153,7 @@ impl Csi<'_> {
 fn known_plugin(state: &state::State, id: &str) -> Result<(), ApiError> {
     match state.is_plugin_reported(id) {
         true => Ok(()),
-        false => Err(ApiError::Server(format!("no CSI plugin named: {id} could be found"))),
+        false => Err(ApiError::Unknown(format!("no CSI plugin named: {id} could be found"))),
     }
 }
 

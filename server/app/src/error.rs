@@ -24,9 +24,11 @@ pub enum ApiError {
     NotImplemented(String),
     /// A feature that does not apply to Drover. Holds the explanation.
     Unsupported(&'static str),
-    /// The request was rejected during processing, which Nomad reports as a 500 with a plain message.
+    /// The request is refused for what it asks. Nomad answers 500; see [`Self::into_mistake`].
     Server(String),
-    /// An unexpected failure in the server.
+    /// Like [`Self::Server`], for a request that names an unknown object.
+    Unknown(String),
+    /// The server, or something that it has asked, has failed. The request may well be right.
     Internal(String),
     /// No leader was elected while the request waited.
     NoLeader,
@@ -51,6 +53,15 @@ impl ApiError {
     /// Refuses a request for overload. The pause is random, so that the refused callers do not return together.
     pub(crate) fn try_later(text: String) -> Self {
         ApiError::Throttled { text, retry_after_seconds: 1 + runtime::Mint::random().below(5) }
+    }
+
+    /// Gives a refusal the status 400 or 404, for a route on which no client of Nomad's expects the 500.
+    pub fn into_mistake(self) -> Self {
+        match self {
+            ApiError::Server(text) => ApiError::BadRequest(text),
+            ApiError::Unknown(text) => ApiError::NotFound(text),
+            other => other,
+        }
     }
 
     /// The message that a client would get.
@@ -85,7 +96,9 @@ impl ApiError {
                 (StatusCode::NOT_IMPLEMENTED, format!("{what} is not built yet"))
             }
             ApiError::Unsupported(why) => (StatusCode::NOT_IMPLEMENTED, why.to_owned()),
-            ApiError::Server(text) | ApiError::Internal(text) => (StatusCode::INTERNAL_SERVER_ERROR, text),
+            ApiError::Server(text) | ApiError::Unknown(text) | ApiError::Internal(text) => {
+                (StatusCode::INTERNAL_SERVER_ERROR, text)
+            }
             ApiError::NoLeader | ApiError::NotLeader => {
                 (StatusCode::INTERNAL_SERVER_ERROR, "No cluster leader".to_owned())
             }

@@ -120,7 +120,7 @@ async fn open_local(app: &Arc<App>, request: &Request, node: NodeId) -> Result<E
             () = receiving => {}
         }
     });
-    let gone = |_| ApiError::Server("the agent's session ended".into());
+    let gone = |_| ApiError::Internal("the agent's session ended".into());
     Ok(ExecStream { status: head.await.map_err(gone)?, input, output })
 }
 
@@ -137,11 +137,11 @@ pub async fn open_via_server(
     let first = ConverseInput { request: Some(wire(request, hops)), body: Bytes::new() };
     let rest = ReceiverStream::new(incoming).map(|body| ConverseInput { request: None, body });
     let messages = futures::stream::iter([first]).chain(rest);
-    let failed = |status: tonic::Status| ApiError::Server(status.message().to_owned());
+    let failed = |status: tonic::Status| ApiError::Internal(status.message().to_owned());
     let mut chunks = client.converse(messages).await.map_err(failed)?.into_inner();
     let head = chunks.message().await.map_err(failed)?;
     let head =
-        head.ok_or_else(|| ApiError::Server("the server closed the exec stream before responding".into()))?;
+        head.ok_or_else(|| ApiError::Internal("the server closed the exec stream before responding".into()))?;
     let (sender, output) = mpsc::channel(MESSAGES_MAX);
     runtime::task::spawn(async move {
         loop {

@@ -65,7 +65,7 @@ impl Jobs<'_> {
                 return written(committed.index, committed.outcome, warnings);
             }
         }
-        Err(ApiError::Server(format!("job \"{}\" kept changing while it was reverted", key.id())))
+        Err(ApiError::Internal(format!("job \"{}\" kept changing while it was reverted", key.id())))
     }
 
     /// Returns the target version and the current version's `job_modify_index`.

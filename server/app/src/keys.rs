@@ -48,7 +48,7 @@ impl Keys<'_> {
                 return Ok(secrets);
             }
             if tokio::time::Instant::now() >= deadline {
-                return Err(ApiError::Server("keyring has not been initialized yet".to_owned()));
+                return Err(ApiError::Internal("keyring has not been initialized yet".to_owned()));
             }
             tokio::time::sleep(POLL).await;
         }
@@ -105,7 +105,7 @@ impl Keys<'_> {
         let made = runtime::task::spawn_blocking(move || keystore.make(&mint)).await;
         let made = made.map_err(|error| ApiError::Internal(error.to_string()))?;
         let secrets = made
-            .map_err(|error| ApiError::Server(format!("{}: {error}", self.app.keystore.dir().display())))?;
+            .map_err(|error| ApiError::Internal(format!("{}: {error}", self.app.keystore.dir().display())))?;
         self.share_key(&secrets).await?;
         let key = secrets.public();
         let id = key.id.clone();
@@ -133,7 +133,7 @@ impl Keys<'_> {
             holders += usize::from(answer.is_some());
         }
         if holders <= voters / 2 {
-            return Err(ApiError::Server(format!(
+            return Err(ApiError::Internal(format!(
                 "only {holders} of {voters} servers hold the new root key"
             )));
         }

@@ -141,7 +141,7 @@ impl From<CommandError> for ApiError {
             CommandError::Busy => ApiError::Busy,
             CommandError::Backlog => ApiError::try_later(error.to_string()),
             CommandError::Unknown(why) => ApiError::OutcomeUnknown(why),
-            CommandError::Refused(text) => ApiError::Server(text),
+            CommandError::Refused(text) => ApiError::Internal(text),
             CommandError::WrongNodeSecret => ApiError::Server(error.to_string()),
         }
     }

@@ -81,7 +81,7 @@ impl Method {
     /// The reason names addresses and settings, so only the log gets it.
     fn unavailable(&self, reason: &str) -> ApiError {
         self.log_refusal(reason);
-        ApiError::Server(format!(
+        ApiError::Internal(format!(
             "auth-method {:?} could not complete the login; the leader's log has the reason",
             self.stored.name
         ))

@@ -78,7 +78,7 @@ impl Registration<'_> {
         let enforce_index = self.body.enforce_index.0.then_some(self.body.job_modify_index);
         let own = jobs.check_copy(self.request, self.body.clone(), self.path_id, enforce_index).await?;
         if let Some(lost) = self.regions.iter().find(|region| !regions.is_alive(region)) {
-            return Err(ApiError::Server(format!("No path to region \"{lost}\"")));
+            return Err(ApiError::Internal(format!("No path to region \"{lost}\"")));
         }
         let asked: Vec<_> = self.regions.iter().map(|region| self.check_in(region, &own)).collect();
         futures::future::try_join_all(asked).await
@@ -194,7 +194,7 @@ impl App {
             StatusCode::FORBIDDEN => ApiError::Forbidden(text),
             StatusCode::BAD_REQUEST => ApiError::BadRequest(text),
             StatusCode::TOO_MANY_REQUESTS => ApiError::try_later(text),
-            _ => ApiError::Server(text),
+            _ => ApiError::Internal(text),
         })
     }
 }

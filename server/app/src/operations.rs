@@ -24,6 +24,9 @@ impl App {
 pub fn operated(index: u64, outcome: Outcome) -> Result<Operated, ApiError> {
     match outcome {
         Outcome::Operated(answer) => Ok(Operated { index, answer }),
+        Outcome::Refused(refusal @ state::Refusal::UnknownQuota) => {
+            Err(ApiError::Unknown(refusal.to_string()))
+        }
         Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
         other => Err(ApiError::Internal(format!("unexpected outcome of an operation: {other:?}"))),
     }

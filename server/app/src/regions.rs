@@ -52,7 +52,7 @@ impl Federation {
 
 /// Nomad's answer for a region that is unknown or has failed.
 pub(crate) fn no_path() -> ApiError {
-    ApiError::Server("No path to region".to_owned())
+    ApiError::Internal("No path to region".to_owned())
 }
 
 impl<'a> Regions<'a> {

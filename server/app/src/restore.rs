@@ -103,7 +103,7 @@ impl App {
         let _only_one = self
             .restoring
             .try_lock()
-            .map_err(|_held| ApiError::Server("another snapshot is being restored".to_owned()))?;
+            .map_err(|_held| ApiError::Internal("another snapshot is being restored".to_owned()))?;
         let id = self.seed();
         tracing::info!(restore = %id.0, "restoring a snapshot");
         let restored = self.restore_as(id, &archive).await;
@@ -168,7 +168,9 @@ impl App {
             };
             return match committed.outcome {
                 Outcome::Refused(Refusal::RestoreInterrupted) => Err(RestoreError::PartsDiscarded),
-                Outcome::Refused(refusal) => Err(RestoreError::Failed(ApiError::Server(refusal.to_string()))),
+                Outcome::Refused(refusal) => {
+                    Err(RestoreError::Failed(ApiError::Internal(refusal.to_string())))
+                }
                 _ => Ok(committed.index),
             };
         }
@@ -176,7 +178,7 @@ impl App {
 }
 
 fn interrupted() -> ApiError {
-    ApiError::Server(Refusal::RestoreInterrupted.to_string())
+    ApiError::Internal(Refusal::RestoreInterrupted.to_string())
 }
 
 /// Batches rows into parts until the archive ends or the receiver is dropped. Blocks.

@@ -28,7 +28,7 @@ pub async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Resul
 }
 
 async fn ask_here(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
-    let gone = || ApiError::Server("the agent's session ended".into());
+    let gone = || ApiError::Internal("the agent's session ended".into());
     let (head_sender, head) = tokio::sync::oneshot::channel();
     let (body_sender, body) = tokio::sync::mpsc::channel::<io::Result<Bytes>>(16);
     let (app, method, target, payload) =

@@ -68,7 +68,7 @@ impl Variables<'_> {
         let plain = secrets.and_then(|secrets| secrets.open(&variable.data, &context(variable)));
         let items = plain.and_then(|plain| serde_json::from_slice(&plain).ok());
         items.ok_or_else(|| {
-            ApiError::Server(format!("root key {} of the variable is not on this server", variable.key_id))
+            ApiError::Internal(format!("root key {} of the variable is not on this server", variable.key_id))
         })
     }
 }

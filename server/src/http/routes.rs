@@ -96,6 +96,10 @@ impl Verb {
 }
 
 impl Row {
+    fn refuses_with_500(&self) -> bool {
+        table::status_500::ROWS.iter().any(|(path, verbs)| *path == self.path && verbs.contains(&self.verb))
+    }
+
     /// True if the route may have side effects, whatever its method.
     pub(super) fn changes(&self) -> bool {
         self.access == Access::Write || !matches!(self.verb, Verb::Get | Verb::Other)
@@ -104,6 +108,10 @@ impl Row {
 
 impl Route {
     pub(super) fn find(method: &Method, path: &str) -> Result<Route, ApiError> {
+        // Once decoded, the request to deregister `a/delete` would be the one that deletes the data of `a`.
+        if path.starts_with("/v1/volume/") && ["%2F", "%2f"].iter().any(|slash| path.contains(slash)) {
+            return Err(ApiError::BadRequest("the id of a volume cannot contain a slash".to_owned()));
+        }
         let path = api::query::percent_decode(path, false);
         let mut fitting = None;
         for row in table::all() {
@@ -156,6 +164,7 @@ impl Route {
 
     /// Calls the handler.
     pub(super) async fn answer(&self, app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-        (self.row.handler)(app, request, &self.args).await
+        let answer = (self.row.handler)(app, request, &self.args).await;
+        answer.map_err(|error| if self.row.refuses_with_500() { error } else { error.into_mistake() })
     }
 }

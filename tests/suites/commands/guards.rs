@@ -1,6 +1,7 @@
 //! What a job, a caller or a wrong configuration must not be able to do.
 
 mod admission;
+mod answers;
 mod limits;
 mod nomads_directories;
 mod own_files;

@@ -40,10 +40,9 @@ impl Csi<'_> {
         }
         match deleted {
             Ok(_) => self.change(VolumeChange::Remove { key, force: false }).await,
-            Err(ApiError::Server(why)) if may_be_gone => {
-                Err(ApiError::Server(format!("{why}; volume {} {BEING_DELETED}", key.id)))
+            Err(error) if may_be_gone => {
+                Err(ApiError::Internal(format!("{}; volume {} {BEING_DELETED}", error.text(), key.id)))
             }
-            Err(error) if may_be_gone => Err(error),
             Err(error) => {
                 self.change(VolumeChange::SetDeleting { key, deleting: false }).await.and(Err(error))
             }
@@ -57,7 +56,7 @@ impl Csi<'_> {
         if let Some(user) = user_that_stays(&self.app.state(), &key, Some(node)) {
             return Err(ApiError::Server(format!("volume in use: {}: stop allocation {user} first", key.id)));
         }
-        let refused = |trouble| ApiError::Server(format!("volume {} is not detached: {trouble}", key.id));
+        let refused = |trouble| ApiError::Internal(format!("volume {} is not detached: {trouble}", key.id));
         if self.app.state().attachment(&key, node).is_some() && !self.app.state().node_is_gone(node) {
             self.ask(node, &Call::Abandon { volume: key.clone() }).await.map_err(refused)?;
         }
@@ -86,7 +85,7 @@ impl Csi<'_> {
     /// Records an attachment to release, if the state has none.
     async fn suspect(self, volume: &Volume, node: NodeId) -> Result<(), ApiError> {
         let (state, id) = (self.app.state(), &volume.id);
-        let refused = |why| Err(ApiError::Server(format!("volume {id} is not detached: {why}")));
+        let refused = |why| Err(ApiError::Internal(format!("volume {id} is not detached: {why}")));
         if !state.knows_attachments(&volume.plugin_id) {
             return refused("the servers still wait for the nodes or the controller plugin after a restore");
         }
@@ -111,7 +110,7 @@ impl Csi<'_> {
 
     fn known(self, key: &VolumeKey) -> Result<Arc<Volume>, ApiError> {
         let volume = self.app.state().csi_volume(key).cloned();
-        volume.ok_or_else(|| ApiError::Server(format!("volume not found: {}", key.id)))
+        volume.ok_or_else(|| ApiError::Unknown(format!("volume not found: {}", key.id)))
     }
 
     /// Waits for a while if the volume is about to be free, on one node or on all. Scripts remove a volume right after

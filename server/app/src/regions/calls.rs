@@ -157,7 +157,7 @@ fn crossing(request: &Request, region: &str, order: Option<CopyOrder>) -> Reques
 
 /// The request has had no effect. Nomad's messages for that begin with the same words.
 fn unreachable(region: &str) -> ApiError {
-    ApiError::Server(format!("rpc error: no server of region \"{region}\" answers"))
+    ApiError::Internal(format!("rpc error: no server of region \"{region}\" answers"))
 }
 
 /// The deepest cause of a failed call, which says more than gRPC's own text.

@@ -81,7 +81,9 @@ impl Subscriber {
 
 pub(crate) async fn stream(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     if app.options.limits.event_buffer.is_none() {
-        return Err(ApiError::Server("the event stream is off: server.enable_event_broker is false".into()));
+        return Err(ApiError::Internal(
+            "the event stream is off: server.enable_event_broker is false".into(),
+        ));
     }
     let topics = checked_topics(request)?;
     let index = match request.params.get("index").unwrap_or_default() {

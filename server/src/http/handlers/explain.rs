@@ -66,7 +66,7 @@ pub(crate) async fn what_if(app: &Arc<HttpApp>, request: &Request) -> Result<Res
     let simulating = app.clone();
     // A simulation may run thousands of evaluations, so keep it off the request threads.
     let simulated = runtime::task::spawn_blocking(move || simulating.jobs().what_if(body)).await;
-    let mut answered = simulated.map_err(|error| ApiError::Server(error.to_string()))??;
+    let mut answered = simulated.map_err(|error| ApiError::Internal(error.to_string()))??;
     answered.moves.retain(|moved| request.allows(&moved.namespace));
     answered.unplaced.retain(|group| request.allows(&group.namespace));
     Ok(Response::json(&answered, request.params.pretty()).with_header("x-nomad-index", answered.index))

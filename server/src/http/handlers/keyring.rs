@@ -80,7 +80,7 @@ pub(crate) async fn jwks(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         let keys: Vec<Jwk> = state.root_keys().map(key).collect();
         let index = state.table_index(Table::RootKeys);
         if keys.is_empty() {
-            let value = Err(ApiError::Server("no signing key yet".to_owned()));
+            let value = Err(ApiError::Internal("no signing key yet".to_owned()));
             return Found { value, index, next_token: None };
         }
         Found::new(Jwks { keys }, index)

@@ -69,7 +69,8 @@ pub(crate) async fn export(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     let is_directory = tokio::fs::metadata(path).await.is_ok_and(|found| found.is_dir());
     let path = if is_directory { format!("{path}/nomad.log") } else { path.to_owned() };
     let file = tokio::fs::File::open(&path).await;
-    let file = file.map_err(|error| ApiError::Server(format!("cannot read the log file {path}: {error}")))?;
+    let file =
+        file.map_err(|error| ApiError::Internal(format!("cannot read the log file {path}: {error}")))?;
     let framed = |piece: io::Result<Bytes>| {
         let frame = Frame { data: Some(STANDARD.encode(piece?)), ..Frame::default() };
         Ok(serde_json::to_vec(&frame)?.into())
@@ -99,7 +100,7 @@ async fn from_other_server(app: &Arc<HttpApp>, request: &Request) -> Result<Opti
     let Some(member) = other.filter(|_| request.hops < HOPS_MAX) else { return Ok(None) };
     match app.forward_to(&member, request).await? {
         ForwardResult::Answer(response) => Ok(Some(response)),
-        ForwardResult::NoEffect => Err(ApiError::Server(format!("server {} was not reached", member.name))),
+        ForwardResult::NoEffect => Err(ApiError::Internal(format!("server {} was not reached", member.name))),
     }
 }
 

@@ -102,6 +102,6 @@ fn member_error(error: raft::MemberError) -> ApiError {
     match error {
         raft::MemberError::NotLeader => ApiError::NotLeader,
         raft::MemberError::Unfinished(why) => ApiError::OutcomeUnknown(why),
-        refused => ApiError::Server(refused.to_string()),
+        refused => ApiError::Internal(refused.to_string()),
     }
 }

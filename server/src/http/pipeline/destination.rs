@@ -46,7 +46,7 @@ pub(super) async fn of(app: &HttpApp, request: &Request, route: &Route) -> Resul
     }
     match app.regions().followed() {
         Some(_) if !Box::pin(shared_writes::is_one(app, request, route)).await => Ok(None),
-        Some(region) if request.crossings() >= CROSSINGS_MAX => Err(ApiError::Server(format!(
+        Some(region) if request.crossings() >= CROSSINGS_MAX => Err(ApiError::Internal(format!(
             "the regions disagree on server.authoritative_region: {} has {region}, and another has {0}",
             app.regions().own()
         ))),

@@ -40,7 +40,7 @@ pub(super) async fn answer(state: &ProxyState, request: &Request) -> Result<Opti
         let node = state
             .proxy
             .own_node()
-            .ok_or_else(|| ApiError::Server("the client agent has not started yet".into()))?;
+            .ok_or_else(|| ApiError::Internal("the client agent has not started yet".into()))?;
         request.query = format!("node_id={node}&{}", request.query);
     }
     let answer = from_server(state, &request).await?;

@@ -107,3 +107,13 @@ fn routes_beyond_the_contract_are_listed() {
         assert!(there && !reason.is_empty(), "{name} is not in the route table");
     }
 }
+
+#[test]
+fn only_routes_of_nomads_refuse_with_500() {
+    let rows: Vec<_> = table::all().filter(|row| row.refuses_with_500()).map(named).collect();
+    let listed: usize = table::status_500::ROWS.iter().map(|(_, verbs)| verbs.len()).sum();
+    assert_eq!(rows.len(), listed, "the list names a row that does not exist");
+    for (name, reason) in EXTENSIONS.iter().filter(|(name, _)| rows.iter().any(|row| row == name)) {
+        assert_eq!(*reason, "Nomad has it too", "{name}");
+    }
+}

@@ -30,6 +30,7 @@ pub(in crate::http) fn openapi_document() -> serde_json::Value {
                 path: row.path,
                 comment: row.comment,
                 rights,
+                refuses_with_500: row.refuses_with_500(),
                 operation,
             });
         }

@@ -15,6 +15,7 @@ mod quotas;
 mod rules;
 mod scheduling;
 mod sentinel;
+pub(super) mod status_500;
 mod volumes;
 pub(super) mod with_acls;
 
@@ -40,8 +41,6 @@ pub(super) const SECTIONS: &[(&str, &[Row])] = &[
 pub(super) const NOT_IMPLEMENTED: &[(&str, &str)] = &[
     ("/v1/agent/reload", "Answers 501. Send the agent SIGHUP instead."),
     ("/v1/operator/upgrade-check/*rest", "Answers 501, because it is not built."),
-    ("/v1/client/*rest", "Answers 501 for every path that is not an endpoint."),
-    ("/v1/volume/*rest", "Answers 501 for every path that is not an endpoint."),
 ];
 
 /// Every row, in the order in which paths are matched.

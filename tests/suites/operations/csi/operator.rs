@@ -59,6 +59,7 @@ pub(super) async fn commands_manage_a_volume(site: &Site) {
         json!(["typed"])
     );
     shows(site, "/v1/volumes?type=csi&filter=PluginID==dirs", "\"typed\"").await;
+    listed_as_documented(site).await;
     shows(site, "/ui/storage", "/ui/storage/volumes/csi/typed@default").await;
     shows(site, "/ui/storage/volumes/csi/typed@default", ONE_WRITER).await;
     shows(site, "/ui/storage/plugins/dirs", "1 of 1 healthy").await;
@@ -218,4 +219,15 @@ pub(super) async fn rights_and_policies_apply(site: &mut Site) {
         "403 Permission denied"
     );
     assert_eq!(put("/v1/jobs", site.storage.plugin_job("b", "node")).await, "403 Permission denied");
+}
+
+/// The contract suite has no plugin, so its list of CSI volumes is always empty.
+async fn listed_as_documented(site: &Site) {
+    let mut document = site.until("/v1/openapi.json", |_| true).await;
+    let mut schema =
+        document["paths"]["/v1/volumes"]["get"]["responses"]["200"]["content"]["application/json"]["schema"]
+            .take();
+    schema["components"] = document["components"].take();
+    let listed = site.until("/v1/volumes?type=csi", |all| all[0].is_object()).await;
+    assert!(jsonschema::draft202012::is_valid(&schema, &listed), "{listed}");
 }

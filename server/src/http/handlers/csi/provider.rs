@@ -45,7 +45,7 @@ pub(crate) async fn create_snapshots(app: &Arc<HttpApp>, request: &Request) -> R
     for snapshot in wanted {
         let id = &snapshot.source_volume_id;
         let volume = app.state().csi_volume(&key_of(request, id)).cloned();
-        let volume = volume.ok_or_else(|| ApiError::Server(format!("no such volume {id:?}")))?;
+        let volume = volume.ok_or_else(|| ApiError::NotFound(format!("no such volume {id:?}")))?;
         let plugin = &volume.plugin_id;
         if !["", plugin].contains(&snapshot.plugin_id.as_str()) {
             return Err(ApiError::Server(format!("volume {id} belongs to plugin {plugin}")));

@@ -44,7 +44,7 @@ pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
     let state = app.state();
     let found = find(&state, namespace_or_default(request.namespace()), id)
         .filter(|(_, volume)| request.allows(&volume.namespace));
-    let (node, volume) = found.ok_or_else(|| ApiError::Server(format!("no such volume: {id}")))?;
+    let (node, volume) = found.ok_or_else(|| ApiError::Unknown(format!("no such volume: {id}")))?;
     let allocs: Vec<String> = users(&state, node, volume).map(|alloc| alloc.id.text()).collect();
     if !allocs.is_empty() {
         return Err(ApiError::Server(format!("volume {id} in use by allocations: [{}]", allocs.join(" "))));

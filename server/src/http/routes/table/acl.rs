@@ -187,11 +187,14 @@ pub(super) const ROWS: &[Row] = rows! {
     /// The answer is a new token with the rights that the method's binding rules give.
     ///
     /// - 401: The JWT is not valid for this method.
+    /// - 500: The method's provider or its keys cannot be used.
     Put "/v1/acl/login" Write [Public] => auth_methods::login(),
         no_query().takes(LoginRequest::schema).answers(&[Json(Token::schema)]);
     /// Begin an OIDC login
     ///
     /// The answer is the provider's page, on which the user signs in.
+    ///
+    /// - 500: The method's provider or its keys cannot be used.
     Put "/v1/acl/oidc/auth-url" Write [Public] => auth_methods::auth_url(),
         no_query().takes(AuthUrlRequest::schema).answers(&[Json(AuthUrl::schema)]);
     /// Complete an OIDC login
@@ -199,6 +202,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// The answer is a new token with the rights that the method's binding rules give.
     ///
     /// - 401: The provider's token is not valid for this method.
+    /// - 500: The method's provider or its keys cannot be used.
     Put "/v1/acl/oidc/complete-auth" Write [Public] => auth_methods::complete_auth(),
         no_query().takes(CompleteAuthRequest::schema).answers(&[Json(Token::schema)]);
     /// Create a token that introduces a new node

@@ -6,10 +6,10 @@ use api::agent::{AgentSelf, HealthOf, Joined, Members, Schedulers, SchedulersCon
 use api::client::Frame;
 use api::events::Batch;
 use api::metrics::Metrics;
-use api::openapi::Content::{Html, Json, Lines, Text};
+use api::openapi::Content::{self, Html, Json, Lines, Text};
 use api::openapi::{no_query, query};
-use model::openapi_schema::Described;
-use serde_json::Value;
+use model::openapi_schema::{Described, SchemaRegistry};
+use serde_json::{Value, json};
 
 use super::rows;
 use crate::http::handlers::{
@@ -105,12 +105,18 @@ pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/agent/monitor" Local [AGENT_READ] => monitor::stream(),
         query("log_level log_json plain node_id server_id").answers(&[Lines(Frame::schema), Text]);
     /// Refused while access control is off. With it on, a server answers with facts about its machine.
+    ///
+    /// - 200: Access control is on.
+    /// - 501: The request names another agent.
     Get "/v1/agent/host" Local [AGENT_READ] => unsupported::profiling(),
-        no_query().always_fails();
+        no_query().always_fails().other_responses(&[(200, Json(host_facts))]);
     /// Refused, because Drover has no profiles of Go. With access control on, `cmdline` answers with the names of the
     /// agent's flags.
+    ///
+    /// - 200: Access control is on, and the profile is `cmdline`.
+    /// - 501: The request names another profile or agent.
     Get "/v1/agent/pprof/*rest" Local [AGENT_READ] => unsupported::profiling(),
-        no_query().always_fails();
+        no_query().always_fails().other_responses(&[(200, Text)]);
     /// Follow the cluster's events
     ///
     /// The answer stays open, and has one JSON object on each line. With `index`, it begins at that index, if the
@@ -130,17 +136,26 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// Rights: Each page shows what the visitor's token may read.
     Get "/ui/*rest" Local [Public] => ui::answer(),
-        no_query().answers(&[Html]);
+        no_query().answers(&[Html]).other_responses(ERROR_PAGES);
     /// Send a form of the web interface
     ///
     /// The forms are for browsers, and their paths may change.
     ///
     /// Rights: Each action needs the same right as its endpoint.
     Put "/ui/*rest" Local [Public] => ui::answer(),
-        no_query().answers(&[Html]);
+        no_query().answers(&[Html]).other_responses(ERROR_PAGES);
     /// Read an agent's metrics
     ///
     /// - 415: `format=prometheus` is set, and `telemetry.prometheus_metrics` is off.
     Get "/v1/metrics" Local [Public] => operator::metrics(),
         query("format").answers(&[Json(Metrics::schema), Text]);
 };
+
+/// A page reports its errors as a page. What is refused before it reaches the web interface gets the usual text.
+const ERROR_PAGES: &[(u16, Content)] =
+    &[(400, Html), (400, Text), (403, Html), (403, Text), (404, Html), (404, Text)];
+
+fn host_facts(registry: &mut SchemaRegistry) -> Value {
+    let (id, data) = (String::schema(registry), BTreeMap::<String, String>::schema(registry));
+    json!({ "type": "object", "properties": { "AgentID": id, "HostData": data } })
+}

@@ -146,11 +146,15 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Make a host volume on a node
     ///
     /// The leader sends this to a node. Other callers use `/v1/volume/host/create`.
+    ///
+    /// - 500: The node refuses the volume, or its plugin fails. The leader passes this answer on.
     Put "/v1/client/volume" Session [Server] => client::of_node(),
         query("@node").takes(DynamicVolume::schema);
     /// Remove a host volume from a node
     ///
     /// The leader sends this to a node. Other callers use `/v1/volume/host/{volume}`.
+    ///
+    /// - 500: The node refuses the volume, or its plugin fails. The leader passes this answer on.
     Delete "/v1/client/volume/:volume" Session [Server] => client::of_node(),
         query("@node");
 };

@@ -128,6 +128,8 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Answers Consul's reads of services, nodes, checks and keys. Nomad does not have this endpoint.
     ///
     /// Rights: Needs any right in a namespace, or a workload identity. The answer has only what the token may read.
+    ///
+    /// - 500: The filter is malformed, for which Consul has this status too.
     Get "/v1/consul/v1/*path" Read [InHandler] => consul::read(path),
         query("@read node_id filter").answers(&[Json(Value::schema)]);
     /// List services

@@ -48,7 +48,8 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().takes(QuotaSpec::schema);
     /// Delete a quota
     ///
-    /// - 500: The quota is unknown, or a namespace names it.
+    /// - 400: A namespace names the quota.
+    /// - 404: The quota is unknown.
     Delete "/v1/quota/:quota" Write [Cluster(Scope::Quota, Write)] => quotas::delete(quota),
         no_query();
 };

@@ -1,11 +1,12 @@
 //! Routes for host volumes, and the list of all volumes.
 
-use api::csi::{VolumesRequest, VolumesWritten};
+use api::csi::{VolumeStub, VolumesRequest, VolumesWritten};
 use api::openapi::Content::Json;
 use api::openapi::query;
 use api::volumes::{HostVolume, HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten};
 use model::node::DynamicVolume;
-use model::openapi_schema::Described;
+use model::openapi_schema::{Described, SchemaRegistry};
+use serde_json::{Value, json};
 
 use super::rows;
 use crate::http::handlers::{csi, volumes};
@@ -14,14 +15,13 @@ use crate::http::routes::{Access, Row, Verb};
 pub(super) const ROWS: &[Row] = rows! {
     /// List volumes
     ///
-    /// `type=host` lists the host volumes that were made at run time. `type=csi` lists CSI volumes instead, with the
-    /// short fields of a `CsiVolume` and the counts `CurrentReaders` and `CurrentWriters`.
+    /// `type=host` lists the host volumes that were made at run time. `type=csi` lists CSI volumes instead.
     ///
     /// Rights: Lists the host volumes of the namespaces in which the token has `host-volume-read`. CSI volumes need
     /// `csi-list-volume`, `csi-read-volume`, `csi-mount-volume` or `list-jobs`.
     Get "/v1/volumes" Read [InHandler] => volumes::list(),
         query("@read @page type node_id node_pool plugin_id")
-            .answers(&[Json(Vec::<DynamicVolume>::schema)]);
+            .answers(&[Json(volumes_of_either_type)]);
     /// Register CSI volumes
     ///
     /// Does the same as `PUT /v1/volume/csi/:volume`.
@@ -58,3 +58,7 @@ pub(super) const ROWS: &[Row] = rows! {
     Delete "/v1/volume/host/:volume" Write [Namespace(&[HostVolumeDelete])] => volumes::delete(volume),
         query("namespace").answers(&[Json(HostVolumeDeleted::schema)]);
 };
+
+fn volumes_of_either_type(registry: &mut SchemaRegistry) -> Value {
+    json!({ "type": "array", "items": { "anyOf": [DynamicVolume::schema(registry), VolumeStub::schema(registry)] } })
+}
