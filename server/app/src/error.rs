@@ -25,11 +25,13 @@ pub enum ApiError {
     NotImplemented(String),
     /// A feature that does not apply to Drover. Holds the explanation.
     Unsupported(&'static str),
-    /// The request was rejected during processing, which Nomad reports as a 500 with a plain message.
+    /// The request is refused for what it asks. Nomad answers 500; see [`Self::into_mistake`].
     Server(String),
     /// Like `Server`, with a text that tells of stored objects. It stays brief unless [`ApiError::read_by`] opens it.
     Guarded(Box<Guarded>),
-    /// An unexpected failure in the server.
+    /// Like [`Self::Server`], for a request that names an unknown object.
+    Unknown(String),
+    /// The server, or something that it has asked, has failed. The request may well be right.
     Internal(String),
     /// No leader was elected while the request waited.
     NoLeader,
@@ -60,6 +62,15 @@ impl ApiError {
     pub fn read_by(self, caller: &Caller) -> Self {
         match self {
             ApiError::Guarded(text) => ApiError::Server(caller.read(*text)),
+            other => other,
+        }
+    }
+
+    /// Gives a refusal the status 400 or 404, for a route on which no client of Nomad's expects the 500.
+    pub fn into_mistake(self) -> Self {
+        match self {
+            ApiError::Server(text) => ApiError::BadRequest(text),
+            ApiError::Unknown(text) => ApiError::NotFound(text),
             other => other,
         }
     }
@@ -97,7 +108,9 @@ impl ApiError {
                 (StatusCode::NOT_IMPLEMENTED, format!("{what} is not built yet"))
             }
             ApiError::Unsupported(why) => (StatusCode::NOT_IMPLEMENTED, why.to_owned()),
-            ApiError::Server(text) | ApiError::Internal(text) => (StatusCode::INTERNAL_SERVER_ERROR, text),
+            ApiError::Server(text) | ApiError::Unknown(text) | ApiError::Internal(text) => {
+                (StatusCode::INTERNAL_SERVER_ERROR, text)
+            }
             ApiError::NoLeader | ApiError::NotLeader => {
                 (StatusCode::INTERNAL_SERVER_ERROR, "No cluster leader".to_owned())
             }

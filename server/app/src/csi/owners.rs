@@ -116,7 +116,7 @@ impl Csi<'_> {
             return Ok(());
         }
         if !(1..=ID_MAX).contains(&id.len()) {
-            return Err(ApiError::Server(format!(
+            return Err(ApiError::Internal(format!(
                 "the plugin's id for the snapshot must have 1 to {ID_MAX} bytes"
             )));
         }
