@@ -12,6 +12,7 @@ mod records;
 use std::path::Path;
 use std::sync::Arc;
 
+use model::codec::encode;
 use model::node::volume::MKDIR;
 use model::node::{DynamicVolume, HostVolume};
 use model::{AllocId, Node};
@@ -23,6 +24,8 @@ use records::Records;
 
 /// Volumes of one node: all of them have to fit into one registration.
 const VOLUMES_MAX: usize = 1_024;
+/// Their bytes in a registration, which has each name four times.
+const VOLUMES_BYTES_MAX: usize = 2 << 20;
 
 /// Makes and removes volumes, one at a time.
 pub(crate) struct Volumes {
@@ -126,6 +129,11 @@ fn admit(node: &Node, volume: &DynamicVolume) -> Result<(), String> {
         return Err(fault);
     }
     let name = &volume.name;
+    let grows = node.dynamic_volumes.get(name).is_none_or(|old| encode(old).len() < encode(volume).len());
+    if grows && encode(&(&node.dynamic_volumes, &node.host_volumes)).len() > VOLUMES_BYTES_MAX {
+        let limit = VOLUMES_BYTES_MAX >> 20;
+        return Err(format!("the definitions of this node's volumes have reached the limit of {limit} MiB"));
+    }
     match node.dynamic_volumes.values().find(|old| old.id == volume.id) {
         Some(old) if old.name == *name => Ok(()),
         Some(_) => Err("the name of a volume cannot change".to_owned()),
@@ -156,4 +164,22 @@ fn enter(node: &mut Node, volume: DynamicVolume, usable: bool) {
         );
     }
     node.dynamic_volumes.insert(name, volume);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_names_cannot_make_a_node_too_large_to_register() {
+        let volume = |number: usize| DynamicVolume {
+            id: uuid::Uuid::from_u128(number as u128 + 1).to_string(),
+            name: format!("{number:x<3500}"),
+            ..DynamicVolume::default()
+        };
+        let mut node = Node::default();
+        (0..200).for_each(|number| enter(&mut node, volume(number), true));
+        assert_eq!(admit(&node, &volume(7)), Ok(()));
+        assert!(admit(&node, &volume(200)).unwrap_err().contains("limit of 2 MiB"));
+    }
 }
