@@ -14,7 +14,7 @@ use model::{Job, JobType};
 use super::Jobs;
 use super::jobs::namespace_or_default;
 use super::regions::no_path;
-use crate::access::Caller;
+use crate::access::{Caller, Guarded, Source};
 use crate::error::ApiError;
 
 /// A registration that has passed every check.
@@ -30,7 +30,7 @@ pub(super) struct Registration {
 
 impl Jobs<'_> {
     /// Checks a registration. `path_id` is the job id in the URL, or empty; `namespace` comes from the query.
-    pub(super) fn admit_registration(
+    pub(super) async fn admit_registration(
         self,
         caller: &Caller,
         request: RegisterRequest,
@@ -66,17 +66,16 @@ impl Jobs<'_> {
         let own_warnings = job.warnings(self.oversubscribes());
         let based_on = self.preserve(&preserved, &mut job)?;
         let has_stored_parts = based_on > Some(0) && (preserved.counts || preserved.resources);
-        let failed = self.app.policies().judge_registration(
-            caller,
-            &job,
-            has_stored_parts,
-            request.policy_override,
-        )?;
+        let failed = self
+            .app
+            .policies()
+            .judge_registration(caller, &job, has_stored_parts, request.policy_override)
+            .await?;
         let (submission, too_large) =
             limit_submission(request.submission, self.app.options.limits.source_max);
         let mut warnings = [own_warnings, failed].concat();
         warnings.extend(too_large);
-        warnings.extend(self.dependency_warnings(&job));
+        warnings.extend(self.dependency_warnings(caller, &job));
         warnings.extend(self.keeps_the_broken(&job));
         if job.multiregion.is_none() {
             warnings.extend(self.region_warnings(&job));
@@ -133,24 +132,25 @@ impl Jobs<'_> {
     }
 
     /// What this version would wait for in other jobs if it were registered now.
-    pub(super) fn dependency_warnings(self, job: &Job) -> Vec<String> {
+    pub(super) fn dependency_warnings(self, caller: &Caller, job: &Job) -> Vec<String> {
         let state = self.app.state();
         let Some(mut hold) = state.dependency_hold(job, None) else { return Vec::new() };
         // An unchanged job gets no new version, and waits only for what it waited for.
         if let Some(old) = state.job(&job.key()).filter(|old| old.same_specification(job)) {
             hold = old.hold.as_deref().cloned().unwrap_or_default();
         }
-        scheduler::explain::dependencies(&state, job, &hold).into_iter().map(|notice| notice.text).collect()
+        let notices = scheduler::explain::dependencies(&state, job, &hold);
+        caller.read_of_jobs(&job.namespace, notices.into_iter().map(|notice| notice.text).collect())
     }
 
     /// What a version that has just been written waits for.
-    pub(super) fn hold_warnings(self, key: &model::JobKey) -> Vec<String> {
+    pub(super) fn hold_warnings(self, caller: &Caller, key: &model::JobKey) -> Vec<String> {
         let state = self.app.state();
-        let job = state.job(key).filter(|job| !job.launches_children());
-        job.into_iter()
-            .flat_map(|job| scheduler::explain::holds(&state, job))
-            .map(|notice| notice.text)
-            .collect()
+        let Some(job) = state.job(key).filter(|job| !job.launches_children()) else { return Vec::new() };
+        let full = scheduler::explain::holds(&state, job).into_iter().map(|notice| notice.text).collect();
+        let waits = job.hold.iter().filter(|_| job.kept_version().is_none());
+        let brief = waits.map(|_| "The job waits in a queue or for another job.".to_owned()).collect();
+        caller.read(Guarded::new([Source::Jobs(job.namespace.clone())], full, brief))
     }
 
     /// Says so for each new count that would stop working allocations and keep one that has stopped a rolling restart.
@@ -174,7 +174,11 @@ impl Jobs<'_> {
     /// Checks a stored job again before a revert, a higher count or a child runs more of it. The rules may have changed
     /// since it was registered.
     pub(super) fn admit_stored(self, job: &Job) -> Result<(), ApiError> {
-        refuse([self.namespace_and_pool_faults(job), self.own_faults(job)].concat())
+        refuse([self.namespace_and_pool_faults(job), self.own_faults(job)].concat()).map_err(|error| {
+            let brief =
+                "the stored job breaks a rule of its namespace or of the servers; read-job shows which";
+            Guarded::new([Source::Jobs(job.namespace.clone())], error.text(), brief.to_owned()).into()
+        })
     }
 
     /// Returns a job's validation errors and warnings without registering it.
@@ -250,7 +254,7 @@ impl Jobs<'_> {
         let mut lines = if is_user { self.namespace_and_pool_faults(job) } else { Vec::new() };
         lines.extend(self.own_faults(job));
         // The cycle shows other jobs. `apply` refuses it for every caller.
-        if caller.rights.namespace(&job.namespace, &[Capability::ReadJob]) {
+        if caller.may_read(&[Source::Jobs(job.namespace.clone())]) {
             lines.extend(self.app.state().dependency_cycle(job));
         }
         lines

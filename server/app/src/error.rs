@@ -5,6 +5,7 @@ use api::query::{InvalidBool, InvalidQuery};
 use http::StatusCode;
 use raft::ReadError;
 
+use crate::access::{Caller, Guarded};
 use crate::message::{Body, Response};
 
 /// Why a request failed.
@@ -24,9 +25,13 @@ pub enum ApiError {
     NotImplemented(String),
     /// A feature that does not apply to Drover. Holds the explanation.
     Unsupported(&'static str),
-    /// The request was rejected during processing, which Nomad reports as a 500 with a plain message.
+    /// The request is refused for what it asks. Nomad answers 500; see [`Self::into_mistake`].
     Server(String),
-    /// An unexpected failure in the server.
+    /// Like `Server`, with a text that tells of stored objects. It stays brief unless [`ApiError::read_by`] opens it.
+    Guarded(Box<Guarded>),
+    /// Like [`Self::Server`], for a request that names an unknown object.
+    Unknown(String),
+    /// The server, or something that it has asked, has failed. The request may well be right.
     Internal(String),
     /// No leader was elected while the request waited.
     NoLeader,
@@ -51,6 +56,23 @@ impl ApiError {
     /// Refuses a request for overload. The pause is random, so that the refused callers do not return together.
     pub(crate) fn try_later(text: String) -> Self {
         ApiError::Throttled { text, retry_after_seconds: 1 + runtime::Mint::random().below(5) }
+    }
+
+    /// The error as this caller may see it.
+    pub fn read_by(self, caller: &Caller) -> Self {
+        match self {
+            ApiError::Guarded(text) => ApiError::Server(caller.read(*text)),
+            other => other,
+        }
+    }
+
+    /// Gives a refusal the status 400 or 404, for a route on which no client of Nomad's expects the 500.
+    pub fn into_mistake(self) -> Self {
+        match self {
+            ApiError::Server(text) => ApiError::BadRequest(text),
+            ApiError::Unknown(text) => ApiError::NotFound(text),
+            other => other,
+        }
     }
 
     /// The message that a client would get.
@@ -79,13 +101,16 @@ impl ApiError {
                     .with_header(api::acl::DETAIL_HEADER, format!("this needs {right}"));
             }
             ApiError::NotFound(text) => (StatusCode::NOT_FOUND, text),
+            ApiError::Guarded(_) => return self.read_by(&Caller::default()).into_response(),
             ApiError::NoRoute => return Response::empty(StatusCode::NOT_FOUND),
             ApiError::MethodNotAllowed => (StatusCode::METHOD_NOT_ALLOWED, "Invalid method".to_owned()),
             ApiError::NotImplemented(what) => {
                 (StatusCode::NOT_IMPLEMENTED, format!("{what} is not built yet"))
             }
             ApiError::Unsupported(why) => (StatusCode::NOT_IMPLEMENTED, why.to_owned()),
-            ApiError::Server(text) | ApiError::Internal(text) => (StatusCode::INTERNAL_SERVER_ERROR, text),
+            ApiError::Server(text) | ApiError::Unknown(text) | ApiError::Internal(text) => {
+                (StatusCode::INTERNAL_SERVER_ERROR, text)
+            }
             ApiError::NoLeader | ApiError::NotLeader => {
                 (StatusCode::INTERNAL_SERVER_ERROR, "No cluster leader".to_owned())
             }
@@ -111,6 +136,12 @@ impl ApiError {
             }
         };
         Response::text(status, text)
+    }
+}
+
+impl From<Guarded> for ApiError {
+    fn from(text: Guarded) -> Self {
+        ApiError::Guarded(Box::new(text))
     }
 }
 

@@ -38,11 +38,12 @@ impl Jobs<'_> {
             self.admit_stored(&job)?;
             caller.accessor_id().clone_into(&mut job.nomad_token_id);
             job.origin = self.origin(caller, Cause::Revert);
-            let failed = self.app.policies().judge_revert(caller, &job)?;
+            let failed = self.app.policies().judge_revert(caller, &job).await?;
             let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
             let submission =
                 self.app.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
-            let mut warnings = [job.warnings(self.oversubscribes()), failed].concat();
+            let mut warnings =
+                [caller.read_of_jobs(&job.namespace, job.warnings(self.oversubscribes())), failed].concat();
             let runs_already =
                 |own: &&std::sync::Arc<Job>| own.hold.is_none() && own.same_specification(&job);
             if let Some(present) = self.app.state().job(key).filter(runs_already) {
@@ -60,11 +61,11 @@ impl Jobs<'_> {
             };
             let committed = self.app.propose_despite_backlog(command).await?;
             if !matches!(committed.outcome, Outcome::Refused(Refusal::JobChanged { .. })) {
-                let warnings = warnings_text(&[warnings, self.hold_warnings(key)].concat());
+                let warnings = warnings_text(&[warnings, self.hold_warnings(caller, key)].concat());
                 return written(committed.index, committed.outcome, warnings);
             }
         }
-        Err(ApiError::Server(format!("job \"{}\" kept changing while it was reverted", key.id())))
+        Err(ApiError::Internal(format!("job \"{}\" kept changing while it was reverted", key.id())))
     }
 
     /// Returns the target version and the current version's `job_modify_index`.

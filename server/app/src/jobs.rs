@@ -48,7 +48,7 @@ impl Jobs<'_> {
             let may_repeat = enforce_index.is_none() && !self.preserved_by(&request).is_nothing();
             let again = may_repeat.then(|| request.clone());
             let Registration { job, based_on, submission, eval_priority, warnings } =
-                self.admit_registration(caller, request, path_id, namespace)?;
+                self.admit_registration(caller, request, path_id, namespace).await?;
             self.app.require_level_for(&job).await?;
             let key = job.key();
             if injected_faults::is_active(Bug::EnforceIndexEarly) {
@@ -141,7 +141,7 @@ pub(super) fn written(index: u64, outcome: Outcome, warnings: String) -> Result<
         Outcome::Job { job_modify_index, eval_id, .. } => {
             Ok(JobWriteResult { index, eval_id, job_modify_index, warnings })
         }
-        Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
+        Outcome::Refused(refusal) => Err(refusal.into()),
         other => Err(ApiError::Internal(format!("unexpected outcome of a job write: {other:?}"))),
     }
 }

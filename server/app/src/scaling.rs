@@ -68,20 +68,20 @@ impl Jobs<'_> {
         };
         let mut warnings = Vec::new();
         if scaling.has_counts() {
-            let scaled = self.admit_counts(&job, &scaling)?;
-            warnings = self.app.policies().judge_scaling(caller, &scaled, asked.policy_override)?;
+            self.admit_counts(caller, &job, &scaling)?;
+            warnings =
+                self.app.policies().judge_scaling(caller, &job, &scaling, asked.policy_override).await?;
         }
         // Requests that wait for their commit would each keep an old version in memory.
         drop(job);
         let written = self.operate_job(self.scaling_operation(scaling)).await?;
         Ok(JobWriteResult {
-            warnings: warnings_text(&[warnings, self.hold_warnings(&key)].concat()),
+            warnings: warnings_text(&[warnings, self.hold_warnings(caller, &key)].concat()),
             ..written
         })
     }
 
-    /// Returns the job with the new counts.
-    fn admit_counts(self, job: &Job, scaling: &Scaling) -> Result<Job, ApiError> {
+    fn admit_counts(self, caller: &Caller, job: &Job, scaling: &Scaling) -> Result<(), ApiError> {
         let (state, key) = (self.app.state(), &scaling.job);
         let refuse = |text| Err(ApiError::BadRequest(text));
         let scaled = scaling.applied_to(job).map_err(ApiError::Server)?;
@@ -90,7 +90,10 @@ impl Jobs<'_> {
             self.admit_stored(job)?;
         }
         if job.kept_version().is_some() {
-            return refuse(format!("the count cannot change yet. {}", self.hold_warnings(key).join(" ")));
+            return refuse(format!(
+                "the count cannot change yet. {}",
+                self.hold_warnings(caller, key).join(" ")
+            ));
         }
         if state.deployments_of_job(key).any(|deployment| deployment.status.active()) {
             return refuse("job scaling blocked due to active deployment".to_owned());
@@ -107,7 +110,7 @@ impl Jobs<'_> {
                 job.version
             ));
         }
-        Ok(scaled)
+        Ok(())
     }
 
     /// The command in the form that all servers can read.

@@ -106,13 +106,15 @@ fn events_for(app: &App, job: &Job, findings: BTreeMap<String, Finding>) -> Even
 
 /// Goes on after `last_tried`, so that groups which are refused in each round do not keep the others from their turn.
 async fn write_singly(app: &App, job: &Job, events: &Events, last_tried: &mut String) {
+    // The event and the log have readers who may not read the job.
+    let reader = if app.acls_enabled() { Caller::default() } else { Caller::UNCHECKED };
     let passed = events.keys().take_while(|group| **group <= *last_tried).count();
     for (group, event) in events.iter().cycle().skip(passed).take(SINGLE_TRIES.min(events.len())) {
         last_tried.clone_from(group);
         let why = match write(app, job, [(group.clone(), event.clone())].into()).await {
             Ok(()) if event.count.is_some() => return,
             Ok(()) => continue,
-            Err(why) => why.text(),
+            Err(why) => why.read_by(&reader).text(),
         };
         let note = autoscale::failure_event(&app.state(), job, group, &why, app.clock.now_ns());
         // This is refused too if the job has changed, so a lost race leaves no note.

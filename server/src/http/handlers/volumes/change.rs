@@ -44,7 +44,7 @@ pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
     let state = app.state();
     let found = find(&state, namespace_or_default(request.namespace()), id)
         .filter(|(_, volume)| request.allows(&volume.namespace));
-    let (node, volume) = found.ok_or_else(|| ApiError::Server(format!("no such volume: {id}")))?;
+    let (node, volume) = found.ok_or_else(|| ApiError::Unknown(format!("no such volume: {id}")))?;
     let allocs: Vec<String> = users(&state, node, volume).map(|alloc| alloc.id.text()).collect();
     if !allocs.is_empty() {
         return Err(ApiError::Server(format!("volume {id} in use by allocations: [{}]", allocs.join(" "))));
@@ -91,7 +91,8 @@ async fn put(
             .saturating_add(volume.charged_bytes().max(1));
         quota.check_storage(model::quota::HOST_VOLUMES, bytes).map_err(ApiError::Server)?;
     }
-    let warnings = warnings_text(&app.policies().judge_volume(&request.caller, &volume, policy_override)?);
+    let warnings =
+        warnings_text(&app.policies().judge_volume(&request.caller, &volume, policy_override).await?);
     // An index before the node's registration: Nomad's command line waits for a change after this one.
     let (index, now_ns) = (app.state().index(), app.clock.now_ns());
     (volume.modify_index, volume.modify_time_ns) = (index, now_ns);
