@@ -66,6 +66,8 @@ pub enum Rule {
     PrioritiesEndWithTheirVersion,
     /// One command scales several groups, and `apply` checks the job's totals. Before, each group made a version.
     GroupsScaleTogether,
+    /// A batch job is complete for its dependents when all its work has succeeded. Before, it also had to be dead.
+    FinishedWorkAwaitsNoTimer,
     /// A new version has no tag, and has a source only if that describes it. Before, it took over both.
     VersionsBorrowNothing,
     /// A release stores that it has worked. Before, only a version whose own deployment succeeded did.
@@ -113,6 +115,7 @@ impl Rule {
             | CountsAreNoReleases
             | PrioritiesEndWithTheirVersion
             | GroupsScaleTogether
+            | FinishedWorkAwaitsNoTimer
             | VersionsBorrowNothing
             | ReleasesRememberSuccess
             | SnapshotsHaveOwners

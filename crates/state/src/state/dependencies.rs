@@ -69,6 +69,9 @@ impl State {
     fn short_of(&self, job: &Job, condition: &DependencyCondition) -> Option<Unmet> {
         let (key, to_end) = (job.key(), *condition == DependencyCondition::Complete);
         let is_dead = job.reported_status() == JobStatus::Dead;
+        // Nothing of it runs, but an evaluation is open. That may be a timer which nothing needs any more.
+        let is_idle = (&job.kind, job.status) == (&JobType::Batch, JobStatus::Pending)
+            && self.has_rule(crate::Rule::FinishedWorkAwaitsNoTimer);
         let deployment = self.latest_deployment(&key).filter(|own| own.is_of(job)).map(|own| own.status);
         Some(match () {
             () if job.stop => Unmet::Stopped,
@@ -76,6 +79,7 @@ impl State {
             () if to_end && !matches!(job.kind, JobType::Batch | JobType::Sysbatch) => Unmet::Endless,
             () if job.task_groups.iter().all(|group| group.count == 0) => Unmet::Empty,
             () if job.hold.is_some() => Unmet::Held,
+            () if is_idle && self.is_whole(job) => return None,
             () if to_end && !is_dead || deployment.is_some_and(DeploymentStatus::active) => Unmet::UnderWay,
             () if self.is_whole(job) => return None,
             () if is_dead || deployment == Some(DeploymentStatus::Failed) => Unmet::Failed,
