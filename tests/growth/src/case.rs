@@ -131,6 +131,6 @@ fn first_entry(collection: &mut Value) -> &mut Value {
 pub(crate) fn numbered(text: &str, number: usize) -> String {
     let port = (1_024 + number).to_string();
     // All numbers have five digits, so that names do not get longer.
-    let digits = |number| (10_000 + number).to_string();
+    let digits = |number: usize| (10_000 + number).to_string();
     text.replace('#', &digits(number + 1)).replace('~', &digits(number)).replace("\"@\"", &port)
 }
