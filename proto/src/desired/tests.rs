@@ -11,7 +11,7 @@ use super::*;
 use crate::parts::PART_BYTES;
 
 fn id(number: u64) -> AllocId {
-    format!("00000000-0000-0000-0000-{number:012}").parse().unwrap()
+    format!("10000000-0000-0000-0000-{number:012}").parse().unwrap()
 }
 
 fn add(set: &mut Desired, number: u64, volume: &VolumeKey, verdict: Verdict) {
