@@ -110,7 +110,8 @@ fn routes_beyond_the_contract_are_listed() {
 
 #[test]
 fn only_routes_of_nomads_refuse_with_500() {
-    let rows: Vec<_> = table::all().filter(|row| row.refuses_with_500()).map(named).collect();
+    let all = table::all().chain(table::with_acls::ROWS);
+    let rows: Vec<_> = all.filter(|row| row.refuses_with_500()).map(named).collect();
     let listed: usize = table::status_500::ROWS.iter().map(|(_, verbs)| verbs.len()).sum();
     assert_eq!(rows.len(), listed, "the list names a row that does not exist");
     for (name, reason) in EXTENSIONS.iter().filter(|(name, _)| rows.iter().any(|row| row == name)) {

@@ -17,16 +17,15 @@ fn a_mistake_gets_500_only_where_nomads_clients_rely_on_it() {
         ("GET", "evaluation/abc/explain", 400),
         ("PUT", "operator/whatif", 400),
         ("GET", "volumes/external", 400),
-        ("GET", "volumes/snapshot?plugin_id=none", 404),
-        ("PUT", "volumes/snapshot", 404),
-        ("DELETE", "volume/csi/none/delete", 404),
-        ("DELETE", "volume/csi/none/detach?node=abc", 400),
+        ("GET", "volumes/snapshot", 400),
+        ("DELETE", "volumes/snapshot?plugin_id=none&snapshot_id=a", 404),
         ("PUT", "volume/csi/a%2Fb/create", 400),
         ("DELETE", "volume/csi/a%2Fdelete", 400),
         ("PUT", "volume/csi/a/b/create", 404),
         ("DELETE", "quota/none", 404),
         ("GET", "client/none", 404),
         ("PUT", "jobs", 500),
+        ("PUT", "volumes/snapshot", 500),
         ("GET", "evaluation/abc", 500),
         ("DELETE", "volume/csi/none", 500),
     ] {
@@ -94,7 +93,7 @@ fn every_kind_of_file_is_refused_for_a_bare_carriage_return() {
 #[test]
 fn what_a_policy_prints_of_a_job_stays_on_its_line() {
     let (run, mut web) = (with_acls(), job("web", "service", "sleep 600"));
-    (web["Job"]["Meta"], web["Job"]["TaskGroups"][0]["Count"]) = (json!({ "a": "b\nFORGED" }), 0.into());
+    (web["Job"]["Meta"], web["Job"]["Datacenters"]) = (json!({ "a": "b\nFORGED" }), json!(["none"]));
     let policy = "print(job.meta.a)\nmain = rule { error(job.meta.a) }";
     run("sentinel apply TOKEN -scope=submit-job a FILE", policy).ok();
     let submitted = run("job run TOKEN -detach -json FILE", &web.to_string());

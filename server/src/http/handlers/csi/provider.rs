@@ -47,10 +47,10 @@ pub(crate) async fn create_snapshots(app: &Arc<HttpApp>, request: &Request) -> R
     for snapshot in wanted {
         let id = &snapshot.source_volume_id;
         let volume = app.state().csi_volume(&key_of(request, id)).cloned();
-        let volume = volume.ok_or_else(|| ApiError::NotFound(format!("no such volume {id:?}")))?;
+        let volume = volume.ok_or_else(|| ApiError::Unknown(format!("no such volume {id:?}")))?;
         let plugin = &volume.plugin_id;
         if !["", plugin].contains(&snapshot.plugin_id.as_str()) {
-            return Err(ApiError::Server(format!("volume {id} belongs to plugin {plugin}")));
+            return Err(ApiError::BadRequest(format!("volume {id} belongs to plugin {plugin}")));
         }
         // The name is what makes a repeated call harmless, so the specification requires one.
         let name = Some(snapshot.name).filter(|name| !name.is_empty()).unwrap_or_else(|| app.mint.id());
@@ -83,7 +83,7 @@ pub(crate) async fn delete_snapshot(app: &Arc<HttpApp>, request: &Request) -> Re
 
 fn required<'a>(request: &'a Request, name: &str) -> Result<&'a str, ApiError> {
     let value = Some(request.param(name)).filter(|value| !value.is_empty());
-    value.ok_or_else(|| ApiError::Server(format!("the parameter {name} is required")))
+    value.ok_or_else(|| ApiError::BadRequest(format!("the parameter {name} is required")))
 }
 
 fn page_of(request: &Request) -> Result<(i32, String), ApiError> {

@@ -40,17 +40,13 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// Has the plugin delete the data, and deregisters the volume. The header `X-Nomad-CSI-Secrets` adds secrets.
     ///
-    /// - 400: The volume is in use.
-    /// - 404: The volume or its plugin is unknown.
-    /// - 500: The plugin fails.
+    /// - 500: The volume is unknown or in use, or the plugin fails.
     Delete "/v1/volume/csi/:volume/delete" Write [CSI_WRITE] => csi::delete(volume), query("namespace");
     /// Detach a CSI volume from a node
     ///
     /// The node's agent unmounts what its plugin does not. It succeeds if nothing is left to do.
     ///
-    /// - 400: An allocation on the node should go on using the volume.
-    /// - 404: The volume is unknown.
-    /// - 500: The controller fails.
+    /// - 500: The volume is unknown, an allocation on the node should go on using it, or the controller fails.
     Delete "/v1/volume/csi/:volume/detach" Write [Both(&Namespace(&[CsiMountVolume]), &PLUGIN_READ)]
         => csi::detach(volume), query("namespace node");
     Other "/v1/volume/csi/:volume/:endpoint" Any [Public] => unsupported::no_resource();
@@ -58,9 +54,8 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// Leaves out those of namespaces in which the token may not list volumes.
     ///
-    /// - 400: `plugin_id` is missing, or the plugin cannot list volumes.
-    /// - 404: The plugin is unknown.
-    /// - 500: The plugin has no healthy controller, or fails.
+    /// - 400: `plugin_id` is missing.
+    /// - 500: The plugin is unknown, has no healthy controller, cannot list volumes, or fails.
     Get "/v1/volumes/external" Write [Namespace(csi::LIST)] => csi::external_volumes(),
         query("namespace plugin_id per_page next_token").answers(&[Json(ExternalVolumes::schema)]);
     /// List snapshots of CSI volumes
@@ -68,16 +63,13 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Leaves out those of namespaces in which the token may not list volumes.
     /// The header `X-Nomad-CSI-Secrets` passes secrets to the plugin.
     ///
-    /// - 400: `plugin_id` is missing, or the plugin cannot list snapshots.
-    /// - 404: The plugin is unknown.
-    /// - 500: The plugin has no healthy controller, or fails.
+    /// - 400: `plugin_id` is missing.
+    /// - 500: The plugin is unknown, has no healthy controller, cannot list snapshots, or fails.
     Get "/v1/volumes/snapshot" Write [Namespace(csi::LIST)] => csi::snapshots(),
         query("namespace plugin_id per_page next_token").answers(&[Json(Snapshots::schema)]);
     /// Create snapshots of CSI volumes
     ///
-    /// - 400: The plugin cannot make snapshots.
-    /// - 404: A volume is unknown.
-    /// - 500: The plugin fails.
+    /// - 500: A volume is unknown, or its plugin cannot make snapshots or fails.
     Put "/v1/volumes/snapshot" Write [CSI_WRITE] => csi::create_snapshots(),
         query("namespace").takes(Snapshots::schema).answers(&[Json(Snapshots::schema)]);
     /// Delete a snapshot of a CSI volume
