@@ -61,6 +61,7 @@ impl DeviceFinder {
 /// Why the file cannot be used.
 pub fn devices_in(text: &str) -> Result<Vec<model::node::NodeDevice>, String> {
     let spec = spec::Spec::parse(text)?;
+    size::Size::default().admit(spec.size).map_err(|excess| excess.to_string())?;
     let specs = std::iter::once((std::path::Path::new(""), &spec));
     Ok(Inventory::of(specs, &nvidia::Cards::default(), &Settings::default(), |_| true).groups())
 }

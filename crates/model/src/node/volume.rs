@@ -175,11 +175,21 @@ impl Node {
         wanted: &[(String, &VolumeRequest)],
         mut held: impl Iterator<Item = (String, &'a VolumeRequest)>,
     ) -> Option<String> {
+        let alone = |name: &str, request: &VolumeRequest| {
+            let volume = self.dynamic_volumes.get(name).filter(|_| !request.read_only)?;
+            Some(volume.modes(request).all(|mode| mode == SINGLE_WRITER))
+        };
+        // For each volume that is to be written, whether a writer has to be its only one.
+        let mut written = std::collections::BTreeMap::<&str, bool>::new();
+        for (name, is_alone) in wanted.iter().filter_map(|(name, own)| Some((name, alone(name, own)?))) {
+            *written.entry(name.as_str()).or_default() |= is_alone;
+        }
+        if written.is_empty() {
+            return None;
+        }
         held.find_map(|(name, other)| {
-            let volume = self.dynamic_volumes.get(&name).filter(|_| !other.read_only)?;
-            let alone = |request: &VolumeRequest| volume.modes(request).all(|mode| mode == SINGLE_WRITER);
-            let mut writers = wanted.iter().filter(|(wanted, request)| *wanted == name && !request.read_only);
-            writers.any(|(_, request)| alone(request) || alone(other)).then_some(name)
+            let is_wanted_alone = *written.get(name.as_str())?;
+            (alone(&name, other)? || is_wanted_alone).then_some(name)
         })
     }
 }

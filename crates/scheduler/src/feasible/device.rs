@@ -100,11 +100,16 @@ fn best_instances(
     let mut free: Vec<_> = left.map(|(device, own)| (preference(device, &own.id, ask), own)).collect();
     free.order_by(|(one, _), (other, _)| other.total_cmp(one));
     let best_of = |mixes_models: bool| {
+        let mut by_kind = BTreeMap::<_, Vec<_>>::new();
+        for entry @ (_, own) in &free {
+            by_kind.entry((&own.vendor, (!mixes_models).then_some(&own.name))).or_default().push(entry);
+        }
         let choices = named().filter_map(|device| {
-            let alike = free
-                .iter()
-                .filter(|(_, own)| own.vendor == device.vendor && (mixes_models || own.name == device.name));
-            let (scores, instances): (Vec<f64>, Vec<Instance>) = alike.take(wanted).cloned().unzip();
+            let alike = by_kind
+                .remove(&(&device.vendor, (!mixes_models).then_some(&device.name)))
+                .unwrap_or_default();
+            let (scores, instances): (Vec<f64>, Vec<Instance>) =
+                alike.into_iter().take(wanted).cloned().unzip();
             (instances.len() == wanted)
                 .then(|| (scores.iter().sum::<f64>() / wanted.max(1) as f64, instances))
         });

@@ -154,12 +154,11 @@ impl<'a> GroupPlacement<'a> {
         cluster: &mut ClusterView<'a>,
         hints: &PlacementHints,
     ) -> Result<Choice, Refused> {
-        let mut metric = self.nodes.metric();
-        let (mut fitting, mut full) = (Vec::new(), Vec::new());
+        let (mut fitting, mut full, mut filtered) = (Vec::new(), Vec::new(), Vec::new());
         for (at, candidate) in self.nodes.candidates().iter().enumerate() {
             let Some(node) = cluster.state().node(candidate.id) else { continue };
             if let Some(reason) = self.reason_against(cluster, at, node, hints.index) {
-                count_filtered(&mut metric, node, reason, 1);
+                filtered.push((node, reason));
                 continue;
             }
             match self.nodes.assign(at, node, &cluster.used(node.id)) {
@@ -174,21 +173,30 @@ impl<'a> GroupPlacement<'a> {
                     );
                     fitting.push((rank, score, at, given));
                 }
-                Err(dimension) => {
-                    count_exhausted(&mut metric, node, dimension.to_string(), 1);
-                    full.push(at);
-                }
+                Err(dimension) => full.push((at, node, dimension)),
             }
         }
+        // Only a group's first success and its first failure are described.
+        let describe = |mut metric: AllocMetric| {
+            filtered.into_iter().for_each(|(node, reason)| count_filtered(&mut metric, node, reason, 1));
+            full.iter().for_each(|(_, node, lack)| count_exhausted(&mut metric, node, lack.to_string(), 1));
+            metric
+        };
         let best = fitting.into_iter().reduce(|best, next| if next.0 >= best.0 { next } else { best });
         if let Some((_, score, at, given)) = best {
-            self.metrics.record_placement(|| Some(AllocMetric { scores: vec![score], ..metric }));
+            self.metrics.record_placement(|| {
+                Some(AllocMetric { scores: vec![score], ..describe(self.nodes.metric()) })
+            });
             return Ok(self.commit(cluster, at, given, &[]));
         }
-        if let Some(choice) = full.iter().find_map(|at| self.preempt_on(cluster, *at)) {
+        if let Some(choice) = full.iter().find_map(|(at, ..)| self.preempt_on(cluster, *at)) {
             return Ok(choice);
         }
         let refused = if full.is_empty() { Refused::Filtered } else { Refused::Exhausted };
+        if self.metrics.coalesce_failure(self.nodes.group()).is_some() {
+            return Err(refused);
+        }
+        let mut metric = describe(self.nodes.metric());
         add_wanted(&mut metric, self.group());
         Err(self.metrics.record_failure(self.nodes.group(), metric, refused))
     }

@@ -51,7 +51,7 @@ impl<'a> VolumeRules<'a> {
                 return Some(format!("sticky host volume {name} is on node {}", other.name));
             }
         }
-        let in_use = cluster.volumes_in_use(node.id).take_while(|_| !wanted.is_empty());
+        let in_use = cluster.volumes_in_use(node.id);
         let contested = node.contested_volume(&wanted, in_use);
         contested
             .map(|name| format!("host volume {name} has its one writer"))
