@@ -82,9 +82,9 @@ fn grow(input: &mut Value, site: &Site, size: usize) {
     match (&site.kind, place) {
         (Kind::Count, place) => *place = json!(size),
         (Kind::Text, Value::String(text)) => text.push_str(&padding),
-        (Kind::Key, Value::Object(map)) => {
+        (Kind::Key(sample), Value::Object(map)) => {
             let (key, value) =
-                map.iter().next().map_or(("v#", json!("x")), |(key, value)| (key, value.clone()));
+                map.iter().next().map_or(("v#", sample.clone()), |(key, value)| (key, value.clone()));
             map.insert(format!("{key}{padding}"), value);
         }
         (Kind::Collection(sample), place) => {
@@ -99,7 +99,7 @@ fn grow(input: &mut Value, site: &Site, size: usize) {
                 map.extend((1..).map(|number| numbered(&key, number)).zip(entries));
             }
         }
-        (Kind::Text | Kind::Key, _) => unreachable!("`reach` has put a value of the site's type there"),
+        (Kind::Text | Kind::Key(_), _) => unreachable!("`reach` has put a value of the site's type there"),
     }
 }
 

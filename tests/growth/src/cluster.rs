@@ -69,7 +69,9 @@ impl<'a> Cluster<'a> {
             healthy,
             ..AllocUpdate::default()
         });
-        self.submit(Command::UpdateAllocs { node_id: NODE, updates: updates.collect(), seed: self.seed() })?;
+        let updates: Vec<_> = updates.collect();
+        self.meter.reported += updates.len();
+        self.submit(Command::UpdateAllocs { node_id: NODE, updates, seed: self.seed() })?;
         self.meter.stage("tick", || self.leader.on_tick(&self.state, NOW));
         for order in self.leader.take_orders(&self.state, NOW) {
             self.apply("apply order", order.command);

@@ -24,6 +24,8 @@ pub(crate) struct Meter {
     /// Begins the names of the next stages.
     pub(crate) phase: &'static str,
     pub(crate) stages: BTreeMap<String, Cost>,
+    /// How many reports of allocations the node has made.
+    pub(crate) reported: usize,
     /// Only this stage runs inside [`counted`].
     pub(crate) watched: Option<String>,
 }

@@ -27,8 +27,8 @@ pub(crate) enum Step {
 pub(crate) enum Kind {
     #[default]
     Text,
-    /// The text of a map's key.
-    Key,
+    /// The text of a map's key, with the sample of its value.
+    Key(Value),
     Count,
     /// A list or a map, with the sample of an entry.
     Collection(Value),
@@ -72,10 +72,9 @@ impl Site {
     /// Adds this site as a collection of entries like `entry`.
     fn collects(self, entry: &Site, is_map: bool, found: &mut Vec<Site>) {
         let (name, field) = (format!("{}(key)", self.name), format!("{}(key)", self.field));
-        found.extend(is_map.then(|| Site { name, field, kind: Kind::Key, ..self.clone() }));
-        found.extend(
-            entry.path.last().map(|(_, sample)| Site { kind: Kind::Collection(sample.clone()), ..self }),
-        );
+        let Some((_, sample)) = entry.path.last() else { return };
+        found.extend(is_map.then(|| Site { name, field, kind: Kind::Key(sample.clone()), ..self.clone() }));
+        found.push(Site { kind: Kind::Collection(sample.clone()), ..self });
     }
 }
 

@@ -3,7 +3,7 @@
 use std::hint::black_box;
 
 use acl::{Capability, Rights};
-use anyhow::anyhow;
+use anyhow::{anyhow, ensure};
 use model::csi::{Replaced, Volume};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -66,15 +66,20 @@ impl Subject {
         (self.play)(input, meter)
     }
 
-    /// Fails if the base is refused, because no case would then reach the later stages.
+    /// Fails if the base is refused or not placed, because no case would then reach the later stages.
     pub(crate) fn find_sites(&mut self) -> anyhow::Result<()> {
         match self.schema {
             Some(name) => site::of_schema(&json!({ "$ref": name }), Site::default(), &mut self.sites),
             None => site::of_example(&self.base, Site::default(), &mut self.sites),
         }
+        // A field's deeper sites are often in blocks that are refused.
+        self.sites.sort_by_key(|site| site.path.len());
         let base = crate::case::numbered(&self.base.to_string(), 0);
-        self.play(&base, &mut Meter::default())
-            .map_err(|why| anyhow!("the base of {} is refused: {why}", self.name))
+        let mut meter = Meter::default();
+        self.play(&base, &mut meter).map_err(|why| anyhow!("the base of {} is refused: {why}", self.name))?;
+        let is_run = meter.stages.contains_key("run: apply");
+        ensure!(!is_run || meter.reported > 0, "the base of {} gets no allocation", self.name);
+        Ok(())
     }
 }
 

@@ -27,10 +27,7 @@ pub(crate) struct Verdict {
 pub(crate) fn of(case: Case<'_>, size: usize, trusts_time: bool) -> anyhow::Result<Verdict> {
     // Where one thing is repeated for each of another, the work is their product, and the limit is on that.
     if let Shape::Pair(first, second) = case.shape
-        && [first, second]
-            .iter()
-            .any(|site| ["Job.TaskGroups", "TaskGroup.Count"].contains(&site.field.as_str()))
-        && let Some(limit) = crate::job::total_fault(&case.input(PRODUCT_SIZE))
+        && let Some(limit) = [first, second].iter().find_map(|site| product_limit(case, &site.field))
     {
         return Ok(Verdict { refusal: Some(limit), excesses: Vec::new() });
     }
@@ -75,4 +72,15 @@ pub(crate) fn of(case: Case<'_>, size: usize, trusts_time: bool) -> anyhow::Resu
         }
     }
     Ok(verdict)
+}
+
+/// The limit that refuses a large pair, if others are repeated for each entry of this field.
+fn product_limit(case: Case<'_>, field: &str) -> Option<String> {
+    match field {
+        "Job.TaskGroups" | "TaskGroup.Count" => crate::job::total_fault(&case.input(PRODUCT_SIZE)),
+        ".devices" => {
+            client_agent::devices_in(&case.input(PRODUCT_SIZE)).err().filter(|why| why.contains("the limit"))
+        }
+        _ => None,
+    }
 }
