@@ -96,7 +96,8 @@ struct WrittenHook {
 impl Spec {
     /// The error is for the agent's log.
     pub(super) fn parse(text: &str) -> Result<Spec, String> {
-        let document = template::yaml_to_json(text)?;
+        // JSON is read as YAML, whose parser wants a space after a colon where some programs write a tab.
+        let document = template::yaml_to_json(&text.replace("\":\t", "\": "))?;
         let size = Size::of_document(&document);
         Size::default().admit(size).map_err(|excess| excess.to_string())?;
         let spec = Spec::deserialize::<Value>(document).map_err(|error| error.to_string())?;
@@ -182,6 +183,8 @@ fn is_null(value: &Value) -> bool {
 fn own_annotations<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, String>, D::Error> {
     let all: BTreeMap<String, Value> = or_empty(from)?;
     let text = |(key, value)| match value {
+        // The parser gives a missing value as YAML's sign for it.
+        Value::String(text) if text == "~" => Ok((key, String::new())),
         Value::String(text) => Ok((key, text)),
         _ => Err(D::Error::custom(format!("the annotation {key} is not a text"))),
     };
