@@ -50,7 +50,7 @@ impl Jobs<'_> {
             return Err(ApiError::Server("job can't be submitted with 'Dispatched' set".into()));
         }
         let body_namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
-        let mut job = self.canonicalize(job, namespace.or(body_namespace))?;
+        let mut job = self.canonicalize(caller, job, namespace.or(body_namespace))?;
         if job.kind == JobType::System && job.task_groups.iter().any(|group| group.scaling.is_some()) {
             return Err(ApiError::BadRequest(
                 "Task groups with job type system do not support scaling blocks".into(),
@@ -108,7 +108,7 @@ impl Jobs<'_> {
         job: api::job::Job,
         namespace: Option<&str>,
     ) -> Result<Job, ApiError> {
-        let mut job = self.canonicalize(job, namespace)?;
+        let mut job = self.canonicalize(caller, job, namespace)?;
         self.admit_canonical(caller, &mut job)?;
         // A dry run shows no change that only comes from who asks.
         job.nomad_token_id =
@@ -216,14 +216,22 @@ impl Jobs<'_> {
 
     /// Fills in defaults, scaled counts, and a multiregion job's values for this region. `namespace` overrides the
     /// job's own.
-    fn canonicalize(self, job: api::job::Job, namespace: Option<&str>) -> Result<Job, ApiError> {
+    fn canonicalize(
+        self,
+        caller: &Caller,
+        job: api::job::Job,
+        namespace: Option<&str>,
+    ) -> Result<Job, ApiError> {
         let scaled = self.scaled_counts(Some(&job));
         let mut job = self.app.options.limits.with_priority(job).in_region(self.app.regions().own());
         if let Some(namespace) = namespace {
             job.namespace = Some(namespace.to_owned());
         }
         let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
-        self.preserve(&Preserved { scaled, ..Preserved::default() }, &mut job)?;
+        // Rights are checked after validation, whose faults would tell an outsider of the stored counts.
+        if caller.rights.has(Right::AnyIn(&job.namespace)) {
+            self.preserve(&Preserved { scaled, ..Preserved::default() }, &mut job)?;
+        }
         Ok(job)
     }
 

@@ -20,6 +20,7 @@ async fn markers_reach_only_the_readers_that_the_manual_names() {
     cases::storage_stays_with_its_namespace(world).await;
     cases::a_snapshot_stays_with_its_namespace(world).await;
     cases::moves_need_the_right_to_read(world).await;
+    cases::validation_tells_an_outsider_nothing_of_a_stored_count(world).await;
     let seed = std::env::var("DROVER_MARKERS").unwrap_or_else(|_| "1".to_owned());
     search::run(world, (seed != "all").then(|| seed.parse().unwrap())).await;
 }

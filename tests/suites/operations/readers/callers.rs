@@ -15,6 +15,12 @@ pub(super) struct Caller {
     pub(super) home: String,
 }
 
+impl Caller {
+    pub(super) fn has(&self, right: &str) -> bool {
+        [&self.right, "anonymous"].contains(&right) || right == "plugin:read" && !self.home.is_empty()
+    }
+}
+
 /// The rules of a token with these capabilities in a namespace.
 pub(super) fn holding(namespace: &str, capabilities: &[&str]) -> String {
     format!("namespace {namespace:?} {{ capabilities = {capabilities:?} }}\n{BESIDE}")

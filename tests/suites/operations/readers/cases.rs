@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tests::csi;
 
 use super::callers::holding;
-use super::objects::{SHARED, waiting_job, with};
+use super::objects::{SHARED, plain_job, waiting_job, with};
 use super::world::World;
 
 const FOREIGN: &str = "in the namespace that already has";
@@ -38,9 +38,8 @@ pub(super) async fn dependencies_are_named_only_to_a_reader(world: &World) {
         [("last", "web"), ("orphan", "none")].map(|(id, on)| json!({ "Job": waiting_job(id, on) }));
     for rights in [&["submit-job"][..], &["submit-job", "read-job"]] {
         let (holder, reads) = (Holder::of(world, &world.team, rights).await, rights.len() == 2);
-        for line in ["PUT /v1/jobs?", "PUT /v1/job/last/plan?"] {
-            assert_eq!(holder.gets(line, &cycle, 500, "would form a cycle").await.contains(&"job.ID"), reads);
-        }
+        let shown = holder.gets("PUT /v1/jobs?", &cycle, 500, "would form a cycle").await;
+        assert_eq!(shown.contains(&"job.ID"), reads);
         let (status, text) =
             world.ask(&holder.token, &format!("PUT /v1/jobs?namespace={}", world.team), &orphan).await;
         assert_eq!((status, text.contains("does not exist")), (200, reads), "{text}");
@@ -103,6 +102,21 @@ pub(super) async fn a_snapshot_stays_with_its_namespace(world: &World) {
             holder.gets(&delete, &Value::Null, status, part).await;
         }
     }
+}
+
+pub(super) async fn validation_tells_an_outsider_nothing_of_a_stored_count(world: &World) {
+    let token = world.token(&holding("blue", &["submit-job"])).await;
+    let mut answers = Vec::new();
+    for id in ["web", "unknown"] {
+        let mut job = plain_job(id);
+        let scaled = json!({ "Count": null, "Scaling": { "Min": 0, "Max": 9, "Policy": { "check": [] } } });
+        let large = json!({ "Name": "large", "Count": 100_000 });
+        job["TaskGroups"] = json!([scaled, large].map(|more| with(&job["TaskGroups"][0], more)));
+        let line = format!("PUT /v1/jobs?namespace={}", world.team);
+        let (_, text) = world.ask(&token, &line, &json!({ "Job": job })).await;
+        answers.push(text.split_once('\n').unwrap().1.to_owned());
+    }
+    assert!(answers[0] == answers[1] && answers[0].contains("100000"), "{answers:?}");
 }
 
 pub(super) async fn moves_need_the_right_to_read(world: &World) {

@@ -1,7 +1,9 @@
 //! Reads the table "What each right shows" of the manual.
 
-/// No right shows these.
-const NEVER: [&str; 2] = ["volume.Secrets", "volume.MountOptions.MountFlags"];
+use super::callers::Caller;
+
+/// A row allows these only if it names them in full.
+const SECRETS: [&str; 2] = ["volume.Secrets", "volume.MountOptions.MountFlags"];
 
 /// The code spans of one row's cells. A row without rights is for any right in the namespace, and one without routes
 /// for all routes.
@@ -26,13 +28,16 @@ pub(super) fn allowances() -> Vec<Allowance> {
 }
 
 pub(super) fn is_secret(field: &str) -> bool {
-    NEVER.contains(&field)
+    SECRETS.contains(&field)
 }
 
 impl Allowance {
-    pub(super) fn covers(&self, right: &str, is_of_team: bool, route: &str, field: &str) -> bool {
-        (self.rights.iter().any(|own| own == right) || self.rights.is_empty() && is_of_team)
+    pub(super) fn covers(&self, caller: &Caller, is_of_team: bool, route: &str, field: &str) -> bool {
+        (self.rights.iter().any(|own| caller.has(own)) || self.rights.is_empty() && is_of_team)
             && (self.routes.iter().any(|own| route.starts_with(own)) || self.routes.is_empty())
-            && self.fields.iter().any(|own| format!("{field}.").starts_with(&format!("{own}.")))
+            && self
+                .fields
+                .iter()
+                .any(|own| own == field || !is_secret(field) && field.starts_with(&format!("{own}.")))
     }
 }

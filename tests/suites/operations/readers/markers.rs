@@ -10,7 +10,7 @@ const PREFIX: &str = "mqz";
 /// How many faults validation finds in an object.
 pub(super) type Faults = fn(&Value) -> usize;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Markers {
     /// Paths without indexes and keys, such as `job.TaskGroups.Meta`.
     pub(super) fields: Vec<String>,
@@ -80,27 +80,25 @@ impl Filling<'_> {
         }
     }
 
-    /// A block is tried with all its texts, because some are required, and then without those that cause faults.
+    /// A block that is invalid with all its texts is tried with none, one and two of them. The walk adds the others.
     fn add(&mut self, schema: &Value, parent: &str, name: &str, field: &str) {
-        let Some(value) = self.example(schema, field, true) else { return };
-        let (before, faults_before) = (self.object.clone(), (self.faults)(&self.object));
-        let block = format!("{parent}/{name}{}", if value.is_array() { "/0" } else { "" });
-        self.object.pointer_mut(parent).unwrap()[name] = value;
-        let mut faults = (self.faults)(&self.object);
-        for key in self.object.pointer(&block).unwrap().as_object().cloned().unwrap_or_default().keys() {
-            if faults <= faults_before {
+        let Some(whole) = self.example(schema, field, true) else { return };
+        let texts = whole.get(0).unwrap_or(&whole).as_object().cloned().unwrap_or_default();
+        let pairs = texts
+            .keys()
+            .flat_map(|one| texts.keys().filter(move |two| one <= *two).map(move |two| vec![one, two]));
+        let parts = [Vec::new()].into_iter().chain(pairs).filter(|_| !texts.is_empty()).map(|keys| {
+            let block: Value = keys.into_iter().map(|key| (key.clone(), texts[key].clone())).collect();
+            if whole.is_array() { json!([block]) } else { block }
+        });
+        let faults_before = (self.faults)(&self.object);
+        for value in [whole.clone()].into_iter().chain(parts) {
+            self.object.pointer_mut(parent).unwrap()[name] = value;
+            if (self.faults)(&self.object) <= faults_before {
                 return;
             }
-            let mut without = self.object.clone();
-            without.pointer_mut(&block).unwrap().as_object_mut().unwrap().remove(key);
-            let fewer = (self.faults)(&without);
-            if fewer < faults {
-                (self.object, faults) = (without, fewer);
-            }
         }
-        if faults > faults_before {
-            self.object = before;
-        }
+        self.object.pointer_mut(parent).unwrap().as_object_mut().unwrap().remove(name);
     }
 
     fn example(&mut self, schema: &Value, field: &str, with_blocks: bool) -> Option<Value> {

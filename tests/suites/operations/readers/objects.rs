@@ -27,7 +27,8 @@ pub(super) fn waiting_job(id: &str, awaited: &str) -> Value {
 
 pub(super) fn namespace(markers: &mut Markers, document: &Value) -> Value {
     let base = json!({ "Name": "?", "Quota": "web", "Capabilities": { "EnabledTaskDrivers": null, "EnabledNetworkModes": null },
-        "NodePoolConfiguration": null, "VaultConfiguration": null, "ConsulConfiguration": null, "RequiredExtraClaims": null });
+        "NodePoolConfiguration": null, "VaultConfiguration": null, "ConsulConfiguration": null, "RequiredExtraClaims": null,
+        "OptionalExtraClaims": null });
     markers.fill(document, ["namespace", "NamespaceInput"], base, |_| 0)
 }
 
@@ -60,11 +61,9 @@ pub(super) fn storage(markers: &mut Markers, document: &Value) -> Vec<Object> {
 pub(super) fn full_jobs(markers: &mut Markers, document: &Value) -> Vec<Object> {
     let mut full = markers.fill(document, ["job", "JobInput"], required_of_job(), |job| {
         let Ok(job) = api::json::from_value::<api::job::Job>(job) else { return usize::MAX };
-        let checked = job.into_model().and_then(|job| job.validate_up_to(100, 100).map(|()| job));
-        checked.map_or_else(
-            |faults| faults.to_string().lines().count(),
-            |job| job.incomplete().into_iter().chain(job.needs_consul()).count(),
-        )
+        let Ok(job) = job.into_model() else { return usize::MAX };
+        let invalid = job.validate_up_to(100, 100).err().map_or(0, |own| own.to_string().lines().count());
+        invalid + job.incomplete().into_iter().chain(job.needs_consul()).count()
     });
     let source = json!({ "Format": "hcl2", "JobID": null, "Namespace": null });
     let source = markers.fill(document, ["job.Submission", "JobSubmissionInput"], source, |_| 0);
@@ -117,6 +116,7 @@ pub(super) fn active_jobs(markers: &mut Markers) -> Vec<Object> {
     let policy = json!({ "evaluation_interval": "1s", "cooldown": "0s", "check": check });
     scaled["TaskGroups"][0]["Scaling"] = json!({ "Min": 0, "Max": 9, "Policy": policy });
     scaled["TaskGroups"][0]["Count"] = json!(0);
+    (scaled["Type"], scaled["TaskGroups"][0]["Update"]) = (json!("service"), json!({ "MaxParallel": 0 }));
     [live, stuck, scaled].map(|job| stored(job, &Value::Null)).into()
 }
 

@@ -31,7 +31,9 @@ pub(super) async fn all(world: &World) -> Vec<Request<'_>> {
             let (rights, path) = (operation["x-rights"].as_str().unwrap_or_default(), format!("{route}?"));
             let body = if operation["requestBody"].is_null() { Value::Null } else { json!({}) };
             let first = Request { method: method.to_uppercase(), route, rights, path, body };
-            all.extend(variants(first, &world.document, operation, &values));
+            // A page's action is a request to one of the other routes.
+            let most = if route.starts_with("/ui") && method == "put" { 1 } else { usize::MAX };
+            all.extend(variants(first, &world.document, operation, &values).into_iter().take(most));
         }
     }
     all
@@ -89,10 +91,12 @@ async fn values(world: &World) -> Value {
         [volume("data", json!({})), volume("alias", json!({ "ExternalID": "data", "Name": "data" }))];
     let topics =
         ["*", "Job", "Allocation", "Evaluation", "Deployment", "Service", "Node", "CSIVolume", "CSIPlugin"];
+    let marked = |field| world.markers.clone().of(field);
     let in_team = |job| with(&job, json!({ "Namespace": world.team }));
     json!({
         "path": { "job": ["web", "batch", "cron", "scaled"], "alloc": ids("allocations?").await, "node": node,
-            "eval": ids("evaluations?").await, "deployment": ids("deployments?").await, "volume": ["data", host[0]],
+            "eval": ids("evaluations?").await, "deployment": ids("deployments?").await,
+            "volume": ["data", host[0], marked("volume.ID")], "name": [marked("job.TaskGroups.Services.Name")],
             "plugin": ["dirs"], "pool": ["default"], "namespace": [world.team], "what": ["ls", "cat"],
             "path": ["catalog/services", "health/state/any"] },
         "query": { "type": ["", "csi", "host", "stdout"], "plugin_id": ["dirs"], "task": ["main"], "node_id": ["", node[0]],
