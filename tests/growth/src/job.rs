@@ -70,6 +70,9 @@ pub(crate) fn chain(input: &str, meter: &mut Meter) -> Played {
     let (input, mut cluster, model) = (parsed(input), Cluster::new(meter, Vec::new()), batch(""));
     let entries = input.as_object().into_iter().flatten().filter_map(|(_, list)| list.as_array()).flatten();
     for (id, awaited) in entries.filter_map(|entry| entry.as_str()?.split_once(' ')) {
+        if awaited.len() > model::job::limits::NAME_MAX {
+            return Err("past the limit of a job's ID".to_owned());
+        }
         let awaited =
             Dependency { job: awaited.to_owned(), condition: DependencyCondition::Complete, meta: None };
         register(&mut cluster, &Job { id: id.to_owned(), depends_on: vec![awaited], ..model.clone() })?;

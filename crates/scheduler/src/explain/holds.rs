@@ -12,7 +12,7 @@ use super::Outlook::{self, Attention, Note, Passing, Stopped};
 /// Number of dependencies to explain for one job.
 const TOLD_MAX: usize = 8;
 /// How many dependencies of other jobs the warnings of a registration follow. A chain may be as long as its namespace.
-const FOLLOWED_MAX: usize = 32;
+const FOLLOWED_MAX: usize = 8;
 
 /// What keeps a stored version from beginning, and what a revert has not waited for.
 pub fn holds(state: &State, job: &Job) -> Vec<Notice> {

@@ -75,6 +75,8 @@ impl<'a> GroupRequest<'a> {
         if used.fills(node) {
             return Err(Dimension::Allocs);
         }
+        // From one start, each allocation would first try the ports of all those before it.
+        let seed = seed.wrapping_add(u64::from(used.allocs).wrapping_mul(0xD6E8_FEB8_6659_FD93));
         let ports = if self.ports { used.ports.assign(node, self.group, seed)? } else { Vec::new() };
         let by_task = devices.choose(node, used)?.by_task;
         let (mut given_cores, mut core_mhz) = Default::default();
