@@ -19,7 +19,7 @@ impl Tx<'_> {
             && job.same_release(before)
     }
 
-    /// A stopped version begins no release, because nobody can return to it.
+    /// A stopped version begins no release, because no revert returns to it.
     pub(super) fn can_be_continued(&self, job: &Job) -> bool {
         self.has_rule(Rule::CountsAreNoReleases) && (job.continues_release || !job.stop)
     }
