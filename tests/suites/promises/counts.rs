@@ -69,6 +69,20 @@ async fn a_count_that_finds_no_room_is_not_reverted_and_is_filled_later() {
 }
 
 #[tokio::test]
+async fn a_count_without_room_is_still_filled_after_a_stop() {
+    let mut site = Site::start(1).await;
+    let rules = update(r#"max_parallel = 3, healthy_deadline = "4s", progress_deadline = "5s""#);
+    let web = service("web").with(rules).with(block("constraint", "distinct_hosts = true"));
+    site.deploy(&web).await;
+    site.stop("web").await;
+    site.until("web", "the stop", |web| web.count("complete") == 1).await;
+    site.run(&web.count(2)).await;
+    site.until("web", "the deadline", |web| web.deployment(2) == "failed").await;
+    site.add_node("").await;
+    site.until("web", "the second", |web| web.live().len() == 2).await;
+}
+
+#[tokio::test]
 async fn a_release_that_began_without_allocations_is_scaled_like_any_other() {
     let mut site = Site::start(1).await;
     let rules =

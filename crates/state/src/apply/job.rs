@@ -144,9 +144,10 @@ impl Tx<'_> {
         }
         // The copies of a rollout ask for the same version in all regions.
         job.version = (existing.version + 1).max(if is_rollout { job.version } else { 0 });
-        job.continues_release = self.continues_release(existing, &job);
-        job.only_counts = job.continues_release && existing.stop == job.stop && self.may_be_scaled(existing);
-        self.put_job(job);
+        let mut groups = existing.task_groups.iter().zip(&job.task_groups);
+        let is_same_release = (existing.stop != job.stop || groups.any(|(old, new)| old.count != new.count))
+            && job.same_release(existing);
+        self.put_next_version(existing, job, is_same_release);
         self.index
     }
 
@@ -184,9 +185,6 @@ impl Tx<'_> {
                 hold: None,
                 origin: self.kept_origin(origin),
                 stable: false,
-                only_counts: false,
-                continues_release: running.is_none() && self.can_be_continued(&job),
-                has_worked: false,
                 version_tag: self.kept_tag(&job),
                 rollout_id: RolloutId::NIL,
                 version: job.version + 1,
@@ -200,7 +198,8 @@ impl Tx<'_> {
                 // An autoscaler must not act on a stopped job.
                 stopped.scaling_policies_mut().for_each(|policy| policy.enabled = Some(false));
             }
-            self.put_job(stopped);
+            let is_same_release = running.is_none();
+            self.put_next_version(&job, stopped, is_same_release);
             self.keep_submission(key, None);
             self.prune_versions(key);
             self.reset_schedule(key);

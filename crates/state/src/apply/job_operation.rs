@@ -121,12 +121,9 @@ impl Tx<'_> {
             let scaled =
                 scaling.applied_to(&job).map_err(|fault| Refusal::Forbidden { faults: vec![fault] })?;
             let hold = self.queue_hold(&job, Some(&job)).map(Box::new).or_else(|| job.hold.clone());
-            let job = Job {
+            let next = Job {
                 version: job.version + 1,
                 stable: false,
-                has_worked: false,
-                only_counts: self.may_be_scaled(&job),
-                continues_release: self.can_be_continued(&job),
                 version_tag: None,
                 rollout_id: RolloutId::NIL,
                 submit_time_ns: self.now_ns,
@@ -137,7 +134,7 @@ impl Tx<'_> {
                 ..scaled
             };
             let starts = (!job.stop || self.has_rule(Rule::StopsAreVersions)) && !job.launches_children();
-            self.put_job(job);
+            self.put_next_version(&job, next, true);
             self.keep_submission(key, None);
             self.prune_versions(key);
             if starts {

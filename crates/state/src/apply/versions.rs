@@ -11,22 +11,20 @@ use crate::Rule;
 use crate::row::RowKey;
 
 impl Tx<'_> {
-    /// The value for [`Job::continues_release`] of a registered version.
-    pub(super) fn continues_release(&self, before: &Job, job: &Job) -> bool {
-        let mut groups = before.task_groups.iter().zip(&job.task_groups);
-        (before.stop != job.stop || groups.any(|(old, new)| old.count != new.count))
-            && self.can_be_continued(before)
-            && job.same_release(before)
-    }
-
-    /// A stopped version begins no release, because no revert returns to it.
-    pub(super) fn can_be_continued(&self, job: &Job) -> bool {
-        self.has_rule(Rule::CountsAreNoReleases) && (job.continues_release || !job.stop)
+    /// Stores the version that follows `before`, with its place among the releases. Every new version of a job that the
+    /// servers make comes through here.
+    pub(super) fn put_next_version(&mut self, before: &Job, job: Job, is_same_release: bool) {
+        // A stopped version begins no release, because no revert returns to it.
+        let continues_release = is_same_release
+            && (before.continues_release || !before.stop)
+            && self.has_rule(Rule::CountsAreNoReleases);
+        let only_counts = continues_release && !job.stop && self.may_be_scaled(before);
+        self.put_job(Job { continues_release, only_counts, has_worked: false, ..job });
     }
 
     /// False for a release that has not yet taken the place of a stable one. A new count then goes on with that release,
     /// and can be reverted as it can.
-    pub(super) fn may_be_scaled(&self, job: &Job) -> bool {
+    fn may_be_scaled(&self, job: &Job) -> bool {
         let displaces = || {
             let stable = self.state.job_versions(&job.key()).into_iter().find(|own| own.stable);
             stable.is_some_and(|stable| !stable.same_release(job))
@@ -34,7 +32,7 @@ impl Tx<'_> {
         // A release that needs no deployment never becomes stable.
         let is_deployed =
             job.task_groups.iter().any(|group| group.count > 0 && group.rolling_update().is_some());
-        self.has_rule(Rule::CountsAreNoReleases) && (job.only_counts || !is_deployed || !displaces())
+        job.only_counts || !is_deployed || !displaces()
     }
 
     /// Stores what a deployment's end shows in the version that began its release, because a collection removes the

@@ -119,7 +119,12 @@ impl Tx<'_> {
 
     /// Makes what the backup wants the newest version, as a revert does. The index of the restore marks such a version.
     pub(super) fn want_again(&mut self, wanted: &Job, version: u64) {
-        self.put_job(Job {
+        // An earlier inventory may have shown another release.
+        let is_revert = wanted.job_modify_index == self.state.restored_index && !wanted.continues_release;
+        let versions = self.state.job_versions(&wanted.key());
+        let mut since = versions.iter().take_while(|own| own.version >= wanted.version);
+        let is_same_release = !is_revert && since.all(|own| own.same_release(wanted));
+        let again = Job {
             version,
             modify_index: self.index,
             job_modify_index: wanted.job_modify_index.max(self.state.restored_index),
@@ -127,12 +132,10 @@ impl Tx<'_> {
             rollout_id: RolloutId::NIL,
             stable: false,
             origin: Some(Origin::of(Cause::Restore)),
-            only_counts: false,
-            continues_release: false,
-            has_worked: false,
             version_tag: None,
             ..wanted.clone()
-        });
+        };
+        self.put_next_version(wanted, again, is_same_release);
     }
 }
 
