@@ -47,7 +47,7 @@ impl Jobs<'_> {
         }
         check_eval_priority(request.eval_priority)?;
         if job.dispatched {
-            return Err(ApiError::Server("job can't be submitted with 'Dispatched' set".into()));
+            return Err(ApiError::Refused("job can't be submitted with 'Dispatched' set".into()));
         }
         let body_namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
         let mut job = self.canonicalize(caller, job, namespace.or(body_namespace))?;
@@ -192,7 +192,7 @@ impl Jobs<'_> {
         let asked = namespace_or_default(namespace).to_owned();
         if job.namespace.as_deref() == Some("") {
             let text = format!("mismatched request namespace in request: \"{asked}\", \"\"");
-            return Err(ApiError::Server(text));
+            return Err(ApiError::Refused(text));
         }
         caller.require(Right::In(job.namespace.as_deref().unwrap_or(&asked), &[Capability::ReadJob]))?;
         let region_is_empty = job.region.as_deref() == Some("");
@@ -208,7 +208,7 @@ impl Jobs<'_> {
             job.region.clear();
         }
         if let Some(text) = job.incomplete() {
-            return Err(ApiError::Server(text));
+            return Err(ApiError::Refused(text));
         }
         let lines = self.faults(caller, &job);
         Ok((Faults::from_lines(lines), job.warnings(self.oversubscribes())))
@@ -227,7 +227,7 @@ impl Jobs<'_> {
         if let Some(namespace) = namespace {
             job.namespace = Some(namespace.to_owned());
         }
-        let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
+        let mut job = job.into_model().map_err(|faults| ApiError::Refused(faults.to_string()))?;
         // Rights are checked after validation, whose faults would tell an outsider of the stored counts.
         if caller.rights.has(Right::AnyIn(&job.namespace)) {
             self.preserve(&Preserved { scaled, ..Preserved::default() }, &mut job)?;
@@ -248,7 +248,7 @@ impl Jobs<'_> {
         }
         job.region.clone_from(region);
         if let Some(text) = job.incomplete() {
-            return Err(ApiError::Server(text));
+            return Err(ApiError::Refused(text));
         }
         refuse(self.faults(caller, job))?;
         self.app.identities().add_vault_identities(job);
@@ -299,7 +299,7 @@ impl Jobs<'_> {
 }
 
 fn refuse(faults: Vec<String>) -> Result<(), ApiError> {
-    if faults.is_empty() { Ok(()) } else { Err(ApiError::Server(Faults::from_lines(faults).to_string())) }
+    if faults.is_empty() { Ok(()) } else { Err(ApiError::Refused(Faults::from_lines(faults).to_string())) }
 }
 
 pub fn require_job(job: Option<api::job::Job>) -> Result<api::job::Job, ApiError> {

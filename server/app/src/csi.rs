@@ -77,7 +77,7 @@ impl Csi<'_> {
                 let controller =
                     state.controller_of(plugin_id).map_err(|trouble| ApiError::Internal(trouble.error))?;
                 if !supports(controller.abilities) {
-                    return Err(ApiError::Server(format!(
+                    return Err(ApiError::Refused(format!(
                         "plugin {plugin_id} does not support {}",
                         call.name()
                     )));

@@ -37,7 +37,7 @@ impl Jobs<'_> {
         request: DispatchRequest,
         idempotency_token: &str,
     ) -> Result<ChildJob, ApiError> {
-        let refuse = |text: String| Err(ApiError::Server(text));
+        let refuse = |text: String| Err(ApiError::Refused(text));
         let state = self.app.state();
         let Some(parent) = state.job(key) else {
             return refuse("parameterized job not found".to_owned());
@@ -49,7 +49,7 @@ impl Jobs<'_> {
             return refuse(format!("Specified job \"{}\" is stopped", key.id()));
         }
         self.admit_stored(parent)?;
-        check_dispatch(parent, &request).map_err(ApiError::Server)?;
+        check_dispatch(parent, &request).map_err(ApiError::Refused)?;
         let most = self.app.options.limits.priority_max;
         if !(0..=most).contains(&request.priority) {
             return refuse(format!("dispatch job priority must be between [1, {most}]"));
@@ -80,7 +80,7 @@ impl Jobs<'_> {
 
     /// Launches a child of a periodic job now, regardless of its schedule.
     pub async fn force_periodic(self, key: &JobKey) -> Result<ChildJob, ApiError> {
-        let refuse = |text: &str| Err(ApiError::Server(text.to_owned()));
+        let refuse = |text: &str| Err(ApiError::Refused(text.to_owned()));
         let state = self.app.state();
         let Some(parent) = state.job(key) else {
             return refuse("job not found");

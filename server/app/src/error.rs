@@ -26,10 +26,10 @@ pub enum ApiError {
     /// A feature that does not apply to Drover. Holds the explanation.
     Unsupported(&'static str),
     /// The request is refused for what it asks. Nomad answers 500; see [`Self::into_mistake`].
-    Server(String),
-    /// Like `Server`, with a text that tells of stored objects. It stays brief unless [`ApiError::read_by`] opens it.
+    Refused(String),
+    /// Like `Refused`, with a text that tells of stored objects. It stays brief unless [`ApiError::read_by`] opens it.
     Guarded(Box<Guarded>),
-    /// Like [`Self::Server`], for a request that names an unknown object.
+    /// Like [`Self::Refused`], for a request that names an unknown object.
     Unknown(String),
     /// The server, or something that it has asked, has failed. The request may well be right.
     Internal(String),
@@ -61,7 +61,7 @@ impl ApiError {
     /// The error as this caller may see it.
     pub fn read_by(self, caller: &Caller) -> Self {
         match self {
-            ApiError::Guarded(text) => ApiError::Server(caller.read(*text)),
+            ApiError::Guarded(text) => ApiError::Refused(caller.read(*text)),
             other => other,
         }
     }
@@ -69,7 +69,7 @@ impl ApiError {
     /// Gives a refusal the status 400 or 404, for a route on which no client of Nomad's expects the 500.
     pub fn into_mistake(self) -> Self {
         match self {
-            ApiError::Server(text) => ApiError::BadRequest(text),
+            ApiError::Refused(text) => ApiError::BadRequest(text),
             ApiError::Unknown(text) => ApiError::NotFound(text),
             other => other,
         }
@@ -108,7 +108,7 @@ impl ApiError {
                 (StatusCode::NOT_IMPLEMENTED, format!("{what} is not built yet"))
             }
             ApiError::Unsupported(why) => (StatusCode::NOT_IMPLEMENTED, why.to_owned()),
-            ApiError::Server(text) | ApiError::Unknown(text) | ApiError::Internal(text) => {
+            ApiError::Refused(text) | ApiError::Unknown(text) | ApiError::Internal(text) => {
                 (StatusCode::INTERNAL_SERVER_ERROR, text)
             }
             ApiError::NoLeader | ApiError::NotLeader => {
@@ -171,6 +171,6 @@ impl From<InvalidQuery> for ApiError {
 
 impl From<InvalidBool> for ApiError {
     fn from(error: InvalidBool) -> Self {
-        ApiError::Server(error.to_string())
+        ApiError::Refused(error.to_string())
     }
 }

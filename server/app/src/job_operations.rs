@@ -71,7 +71,7 @@ impl Jobs<'_> {
     /// Returns the target version and the current version's `job_modify_index`.
     fn version_to_revert_to(self, key: &JobKey, request: &RevertRequest) -> Result<(Job, u64), ApiError> {
         let state = self.app.state();
-        let refuse = |text: String| Err(ApiError::Server(text));
+        let refuse = |text: String| Err(ApiError::Refused(text));
         let Some(current) = state.job(key) else {
             return refuse(format!("job \"{}\" not found", key.id()));
         };
@@ -155,7 +155,7 @@ impl Jobs<'_> {
     /// Creates an evaluation for a job. `force` reschedules failed allocations regardless of their reschedule policy.
     pub async fn evaluate_job(self, key: &JobKey, force: bool) -> Result<JobWriteResult, ApiError> {
         let state = self.app.state();
-        let refuse = |text: &str| ApiError::Server(text.to_owned());
+        let refuse = |text: &str| ApiError::Refused(text.to_owned());
         let job = state.job(key).ok_or_else(|| refuse("job not found"))?;
         if job.periodic.is_some() {
             return Err(refuse("can't evaluate periodic job"));

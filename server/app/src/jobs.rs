@@ -74,7 +74,7 @@ impl Jobs<'_> {
                 None => return written(committed.index, committed.outcome, warnings),
                 Some(again) if tries_left > 1 => (request, tries_left) = (again, tries_left - 1),
                 Some(_) => {
-                    return Err(ApiError::Server(format!(
+                    return Err(ApiError::Refused(format!(
                         "job \"{}\" kept changing while its resources or counts were preserved",
                         key.id()
                     )));

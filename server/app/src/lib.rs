@@ -145,7 +145,7 @@ impl From<CommandError> for ApiError {
             CommandError::Backlog => ApiError::try_later(error.to_string()),
             CommandError::Unknown(why) => ApiError::OutcomeUnknown(why),
             CommandError::Refused(text) => ApiError::Internal(text),
-            CommandError::WrongNodeSecret => ApiError::Server(error.to_string()),
+            CommandError::WrongNodeSecret => ApiError::Refused(error.to_string()),
         }
     }
 }

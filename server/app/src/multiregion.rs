@@ -125,7 +125,7 @@ impl Registration<'_> {
                 CopyAnswer::Registered(written) if *region == self.app.regions().own() => own = Some(written),
                 CopyAnswer::Registered(_) => {}
                 _ => {
-                    return Ok(Err(partial(ApiError::Server(format!(
+                    return Ok(Err(partial(ApiError::Refused(format!(
                         "region \"{region}\": the job has changed meanwhile"
                     )))));
                 }

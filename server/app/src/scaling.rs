@@ -84,7 +84,7 @@ impl Jobs<'_> {
     fn admit_counts(self, caller: &Caller, job: &Job, scaling: &Scaling) -> Result<(), ApiError> {
         let (state, key) = (self.app.state(), &scaling.job);
         let refuse = |text| Err(ApiError::BadRequest(text));
-        let scaled = scaling.applied_to(job).map_err(ApiError::Server)?;
+        let scaled = scaling.applied_to(job).map_err(ApiError::Refused)?;
         // A job that is no longer allowed can still be made smaller, as it can be stopped.
         if scaling.raises(job) {
             self.admit_stored(job)?;

@@ -179,7 +179,7 @@ impl Simulation<'_> {
                 self.evaluations += 1;
                 if self.evaluations > EVALS_MAX {
                     let text = format!("simulation too large: more than {EVALS_MAX} evaluations");
-                    return Err(ApiError::Server(text));
+                    return Err(ApiError::Refused(text));
                 }
                 self.process(&eval)?;
             }

@@ -27,7 +27,7 @@ pub(super) fn bare_prefix(text: &str) -> Result<(), ApiError> {
 
 fn bare(error: ApiError) -> ApiError {
     match error {
-        ApiError::Server(text) => ApiError::Server(text.trim_start_matches(" lookup failed: ").to_owned()),
+        ApiError::Refused(text) => ApiError::Refused(text.trim_start_matches(" lookup failed: ").to_owned()),
         other => other,
     }
 }
@@ -77,7 +77,7 @@ fn digits(text: &str) -> Result<(), String> {
 }
 
 fn failed(table: &str, fault: &str) -> ApiError {
-    ApiError::Server(format!("{table} lookup failed: index error: {fault}"))
+    ApiError::Refused(format!("{table} lookup failed: index error: {fault}"))
 }
 
 #[cfg(test)]
@@ -87,7 +87,7 @@ mod tests {
     #[test]
     fn invalid_ids_and_prefixes_get_nomads_errors() {
         let text = |result: Result<(), ApiError>| match result {
-            Err(ApiError::Server(text)) => text,
+            Err(ApiError::Refused(text)) => text,
             other => panic!("{other:?}"),
         };
         assert_eq!(

@@ -10,7 +10,7 @@ impl From<Refusal> for ApiError {
         let full = refusal.to_string();
         match source_and_brief(refusal) {
             Some((source, brief)) => Guarded::new([source], full, brief.to_owned()).into(),
-            None => ApiError::Server(full),
+            None => ApiError::Refused(full),
         }
     }
 }

@@ -25,7 +25,7 @@ impl Csi<'_> {
     pub async fn admit(self, asked: &Definition) -> Result<Volume, ApiError> {
         let faults = asked.volume.faults();
         if !faults.is_empty() {
-            return Err(ApiError::Server(format!("validation: {}", faults.join(", "))));
+            return Err(ApiError::Refused(format!("validation: {}", faults.join(", "))));
         }
         known_plugin(&self.app.state(), &asked.volume.plugin_id)?;
         self.app.require_level(FeatureLevel::STORAGE, "CSI volumes").await?;
@@ -69,7 +69,7 @@ impl Csi<'_> {
     async fn validate(self, volume: &Volume, trusts_id: bool) -> Result<Option<String>, ApiError> {
         let call = ControllerCall::Validate { volume: volume.clone() };
         match self.call_controller(&volume.plugin_id, |_| true, call).await? {
-            Reply::Unconfirmed { why, is_unknown: true } if !trusts_id => Err(ApiError::Server(format!(
+            Reply::Unconfirmed { why, is_unknown: true } if !trusts_id => Err(ApiError::Refused(format!(
                 "{why}; if the external id is right and the plugin knows only the volumes that it has made since its \
                  start, as that of JuiceFS does, use `volume register -trust-id`"
             ))),
@@ -91,7 +91,7 @@ impl Csi<'_> {
         volume.context.extend(made.context);
         // It is not deleted again, because a plugin also answers with a volume of that name that existed before.
         volume.size_fault(None).map_or(Ok(()), |fault| {
-            Err(ApiError::Server(format!(
+            Err(ApiError::Refused(format!(
                 "with the plugin's answer, {fault}; the storage provider has the volume {:?}, which is not registered",
                 volume.name
             )))
@@ -112,7 +112,7 @@ impl Csi<'_> {
         let state = self.app.state();
         let mut volume = asked.volume.clone();
         match state.csi_volume(&volume.key()) {
-            Some(old) => volume = old.updated_by(volume, asked.replaced).map_err(ApiError::Server)?,
+            Some(old) => volume = old.updated_by(volume, asked.replaced).map_err(ApiError::Refused)?,
             None if asked.create => {
                 // The plugin says which volume it has made.
                 volume.external_id.clear();
@@ -131,7 +131,7 @@ impl Csi<'_> {
             }
         }
         if let Some(fault) = volume.size_fault(state.csi_volume(&volume.key()).map(|old| &**old)) {
-            return Err(ApiError::Server(format!("validation: as it would be stored, {fault}")));
+            return Err(ApiError::Refused(format!("validation: as it would be stored, {fault}")));
         }
         state.check_volume(&volume)?;
         Ok(volume)

@@ -54,7 +54,10 @@ impl Csi<'_> {
     pub async fn detach(self, key: VolumeKey, node: NodeId) -> Result<u64, ApiError> {
         let volume = self.known(&key)?;
         if let Some(user) = user_that_stays(&self.app.state(), &key, Some(node)) {
-            return Err(ApiError::Server(format!("volume in use: {}: stop allocation {user} first", key.id)));
+            return Err(ApiError::Refused(format!(
+                "volume in use: {}: stop allocation {user} first",
+                key.id
+            )));
         }
         let refused = |trouble| ApiError::Internal(format!("volume {} is not detached: {trouble}", key.id));
         if self.app.state().attachment(&key, node).is_some() && !self.app.state().node_is_gone(node) {
@@ -71,7 +74,7 @@ impl Csi<'_> {
             step.and_then(|step| Errand::of(&state, &(key.clone(), node), step))
         };
         let in_use =
-            || ApiError::Server(format!("volume in use: {}: an allocation has not ended yet", key.id));
+            || ApiError::Refused(format!("volume in use: {}: an allocation has not ended yet", key.id));
         let errand = errand.ok_or_else(in_use)?;
         // The leader repeats this answer for ever, as the specification asks. An operator may know better.
         self.run_errand(&errand)

@@ -71,7 +71,7 @@ impl Policies<'_> {
         // The job may have changed while the request waited.
         let job = scaling
             .applied_to(judging.state.job(&scaling.job).map_or(job, |now| now))
-            .map_err(ApiError::Server)?;
+            .map_err(ApiError::Refused)?;
         turn.run(move || judging.judge(&[Submission::StoredJob(&job)])).await
     }
 

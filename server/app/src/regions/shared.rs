@@ -119,6 +119,10 @@ impl Regions<'_> {
                 .iter()
                 .map(|(users, regions)| format!("{key} has {users} in regions: [{}]", regions.join(" "))),
         );
-        if faults.is_empty() { Ok(()) } else { Err(ApiError::Server(Faults::from_lines(faults).to_string())) }
+        if faults.is_empty() {
+            Ok(())
+        } else {
+            Err(ApiError::Refused(Faults::from_lines(faults).to_string()))
+        }
     }
 }

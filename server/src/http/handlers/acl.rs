@@ -116,5 +116,5 @@ fn same(in_path: &str, in_body: &str, what: &str) -> Result<(), ApiError> {
 
 /// Nomad's answer to a workload identity on a route that takes only tokens.
 fn not_a_token() -> ApiError {
-    ApiError::Server("acl token lookup failed: index error: UUID must be 36 characters".to_owned())
+    ApiError::Refused("acl token lookup failed: index error: UUID must be 36 characters".to_owned())
 }

@@ -83,7 +83,7 @@ pub(crate) async fn checks(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
 
 pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     if id.is_empty() {
-        return Err(ApiError::Server("missing job ID".into()));
+        return Err(ApiError::Refused("missing job ID".into()));
     }
     // As in Nomad, an invalid boolean counts as false here.
     let all = request.params.flag("all").unwrap_or(false);
@@ -118,7 +118,7 @@ pub(crate) async fn of_deployment(
     id: &str,
 ) -> Result<Response, ApiError> {
     if id.is_empty() {
-        return Err(ApiError::Server("missing deployment ID".into()));
+        return Err(ApiError::Refused("missing deployment ID".into()));
     }
     let id = DeploymentId(lookup::bare_id(id)?);
     blocking::read(app, request, &TABLES, |state, _| {

@@ -153,7 +153,7 @@ pub(crate) async fn stats(app: &Arc<HttpApp>, request: &Request) -> Result<Respo
 
 /// `GET /v1/client/gc`, and reading the metadata of a node.
 pub(crate) async fn of_node(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let node = target_node(app, request.param("node_id"), ApiError::Server)?;
+    let node = target_node(app, request.param("node_id"), ApiError::Refused)?;
     ask_node(app, request, node).await
 }
 
@@ -161,7 +161,7 @@ pub(crate) async fn of_node(app: &Arc<HttpApp>, request: &Request) -> Result<Res
 pub(crate) async fn apply_metadata(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: NodeMetaApplyRequest = api::json::from_slice(&request.body)?;
     let named = if body.node_id.is_empty() { request.param("node_id") } else { &body.node_id };
-    let node = target_node(app, named, ApiError::Server)?;
+    let node = target_node(app, named, ApiError::Refused)?;
     ask_node(app, &with_canonical_body(request, &body)?, node).await
 }
 
@@ -172,7 +172,7 @@ pub(crate) async fn renew_identity(app: &Arc<HttpApp>, request: &Request) -> Res
         body => body?,
     };
     let named = if body.node_id.is_empty() { request.param("node_id") } else { &body.node_id };
-    ask_node(app, request, target_node(app, named, ApiError::Server)?).await
+    ask_node(app, request, target_node(app, named, ApiError::Refused)?).await
 }
 
 /// The allocation id in an exec path.
@@ -195,7 +195,7 @@ pub(crate) fn is_exec_path(path: &str) -> bool {
 pub(crate) fn parse_exec_request(request: &Request) -> Result<Request, ApiError> {
     let path = api::query::percent_decode(&request.path, false);
     if let Err(invalid) = request.params.flag("tty") {
-        return Err(ApiError::Server(format!("tty value is not a boolean: {}", invalid.why)));
+        return Err(ApiError::Refused(format!("tty value is not a boolean: {}", invalid.why)));
     }
     let Some(job) = action_job(&path) else {
         let words = api::json::from_slice::<Vec<String>>(request.param("command").as_bytes());
@@ -206,7 +206,7 @@ pub(crate) fn parse_exec_request(request: &Request) -> Result<Request, ApiError>
                     JsonError::Empty => "unexpected end of JSON input".to_owned(),
                     other => other.to_string(),
                 };
-                Err(ApiError::Server(format!("failed to marshal command into json: {why}")))
+                Err(ApiError::Refused(format!("failed to marshal command into json: {why}")))
             }
         };
     };
@@ -231,7 +231,7 @@ pub(crate) fn parse_exec_request(request: &Request) -> Result<Request, ApiError>
 /// Rejects an exec or action request that is not a WebSocket upgrade.
 pub(crate) async fn without_socket(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     if app.acls_enabled() {
-        return Err(ApiError::Server("websocket connection not found in context".into()));
+        return Err(ApiError::Refused("websocket connection not found in context".into()));
     }
     parse_exec_request(request)?;
     let why =

@@ -41,7 +41,7 @@ pub(crate) async fn unblock(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
         return change(app, request, id, DeploymentAction::Unblock).await;
     }
     if app.state().deployment(id).is_some_and(|deployment| !deployment.status.active()) {
-        return Err(ApiError::Server("can't unblock terminal deployment".into()));
+        return Err(ApiError::Refused("can't unblock terminal deployment".into()));
     }
     let nothing = DeploymentUpdated::default();
     Ok(Response::json(&nothing, request.params.pretty()).with_header("x-nomad-index", 0))
@@ -53,15 +53,15 @@ pub(crate) async fn health(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
     let (healthy, unhealthy) = (body.healthy.unwrap_or_default(), body.unhealthy.unwrap_or_default());
     if healthy.is_empty() && unhealthy.is_empty() {
         let fault = "must specify at least one healthy/unhealthy allocation ID";
-        return Err(ApiError::Server(fault.into()));
+        return Err(ApiError::Refused(fault.into()));
     }
     let id = known(app, request, id)?;
     if app.state().deployment(id).is_some_and(|deployment| !deployment.status.active()) {
-        return Err(ApiError::Server("can't set health of allocations for a terminal deployment".into()));
+        return Err(ApiError::Refused("can't set health of allocations for a terminal deployment".into()));
     }
     let ids = |texts: Vec<String>| -> Result<Vec<AllocId>, ApiError> {
         let id =
-            |text: String| text.parse().map_err(|_| ApiError::Server(format!("unknown alloc \"{text}\"")));
+            |text: String| text.parse().map_err(|_| ApiError::Refused(format!("unknown alloc \"{text}\"")));
         texts.into_iter().map(id).collect()
     };
     let action = DeploymentAction::SetHealth { healthy: ids(healthy)?, unhealthy: ids(unhealthy)? };
@@ -79,12 +79,12 @@ fn same(named: &str, id: &str) -> Result<(), ApiError> {
 
 fn known(app: &HttpApp, request: &Request, id: &str) -> Result<DeploymentId, ApiError> {
     if id.is_empty() {
-        return Err(ApiError::Server("missing deployment ID".into()));
+        return Err(ApiError::Refused("missing deployment ID".into()));
     }
     let id = DeploymentId(lookup::id(id, "deployment")?);
     match app.state().deployment(id).filter(|found| request.allows(&found.namespace)) {
         Some(_) => Ok(id),
-        None => Err(ApiError::Server(Refusal::DeploymentNotFound.to_string())),
+        None => Err(ApiError::Refused(Refusal::DeploymentNotFound.to_string())),
     }
 }
 

@@ -35,7 +35,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     if id.is_empty() {
-        return Err(ApiError::Server("missing deployment ID".into()));
+        return Err(ApiError::Refused("missing deployment ID".into()));
     }
     let id = DeploymentId(lookup::id(id, "deployment")?);
     blocking::read(app, request, &TABLES, |state, _| {

@@ -48,7 +48,7 @@ pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     }
     let state = app.state();
     if !state.scheduler_configuration().pause_eval_broker {
-        return Err(ApiError::Server(state::Refusal::EvalBrokerEnabled.to_string()));
+        return Err(ApiError::Refused(state::Refusal::EvalBrokerEnabled.to_string()));
     }
     let ids = if named.is_empty() {
         let namespace = namespace_or_default(request.namespace());
@@ -72,10 +72,10 @@ fn by_name(state: &State, named: &[String]) -> Result<Vec<EvalId>, ApiError> {
     for text in named {
         let id = EvalId(lookup::id(text, "eval")?);
         let Some(eval) = state.eval(id) else {
-            return Err(ApiError::Server(state::Refusal::UnknownEval.to_string()));
+            return Err(ApiError::Refused(state::Refusal::UnknownEval.to_string()));
         };
         if !safe_to_delete(state, eval) {
-            return Err(ApiError::Server(format!("eval {id} is not safe to delete")));
+            return Err(ApiError::Refused(format!("eval {id} is not safe to delete")));
         }
         ids.push(id);
     }
@@ -102,7 +102,7 @@ fn matching(
     prefix: &str,
     filter: &str,
 ) -> Result<Vec<Arc<Evaluation>>, ApiError> {
-    let filter = parse_filter(filter).map_err(|error| ApiError::Server(error.to_string()))?;
+    let filter = parse_filter(filter).map_err(|error| ApiError::Refused(error.to_string()))?;
     let filter_view = filter_view();
     let mut found = Vec::new();
     for eval in state.evals() {
@@ -110,7 +110,7 @@ fn matching(
             continue;
         }
         let passes = filter.as_ref().map_or(Ok(true), |filter| filter_view.passes(filter, eval));
-        if passes.map_err(|error| ApiError::Server(error.to_string()))? {
+        if passes.map_err(|error| ApiError::Refused(error.to_string()))? {
             found.push(eval.clone());
         }
     }

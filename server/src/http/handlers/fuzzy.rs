@@ -23,11 +23,11 @@ pub(crate) async fn search(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     let body: FuzzySearchRequest = api::json::from_slice(&request.body)?;
     let SearchLimits { fuzzy, text_min, objects_max, matches_max } = app.options.limits.search;
     if !fuzzy {
-        return Err(ApiError::Server("fuzzy search is not enabled".to_owned()));
+        return Err(ApiError::Refused("fuzzy search is not enabled".to_owned()));
     }
     if body.text.len() < text_min {
         let fault = "fuzzy search query must be at least";
-        return Err(ApiError::Server(format!("{fault} {text_min} characters, got {}", body.text.len())));
+        return Err(ApiError::Refused(format!("{fault} {text_min} characters, got {}", body.text.len())));
     }
     let contexts = contexts(request, &body.context)?;
     let tables: Vec<Table> = contexts.iter().filter_map(|(_, table)| *table).collect();

@@ -202,7 +202,7 @@ pub(crate) async fn untag(
 pub(crate) async fn actions(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Jobs], |state, options| {
         let Some(job) = state.job(&key(options, id)) else {
-            let unknown = ApiError::Server(format!("Unknown job \"{id}\""));
+            let unknown = ApiError::Refused(format!("Unknown job \"{id}\""));
             return Found { value: Err(unknown), index: 0, next_token: None };
         };
         let mut found = Vec::new();

@@ -139,7 +139,7 @@ pub(crate) async fn deregister(
     id: &str,
 ) -> Result<Response, ApiError> {
     if id.is_empty() {
-        return Err(ApiError::Server("missing job ID for deregistering".into()));
+        return Err(ApiError::Refused("missing job ID for deregistering".into()));
     }
     let purge = request.params.flag("purge")? || request.params.flag("Purge")?;
     let global = request.params.flag("global")?;
@@ -147,7 +147,7 @@ pub(crate) async fn deregister(
     let eval_priority = match request.params.get("eval_priority") {
         None | Some("") => 0,
         Some(text) => gotext::strconv::atoi(text).map_err(|why| {
-            ApiError::Server(format!("Failed to parse value of \"eval_priority\" ({text}) as a int: {why}"))
+            ApiError::Refused(format!("Failed to parse value of \"eval_priority\" ({text}) as a int: {why}"))
         })?,
     };
     check_eval_priority(eval_priority)?;
@@ -179,7 +179,7 @@ pub(crate) async fn deregister(
     }
     if !failures.is_empty() {
         let failures = failures.join("; ");
-        return Err(ApiError::Server(format!(
+        return Err(ApiError::Refused(format!(
             "the job is stopped here, but not everywhere; try again: {failures}"
         )));
     }
@@ -225,7 +225,7 @@ pub(crate) async fn versions(app: &Arc<HttpApp>, request: &Request, id: &str) ->
     let origins = request.params.flag("origins")?;
     let base = match request.param("diff_version") {
         "" => None,
-        text => Some(gotext::strconv::parse_uint(text).map_err(|why| ApiError::Server(why.to_string()))?),
+        text => Some(gotext::strconv::parse_uint(text).map_err(|why| ApiError::Refused(why.to_string()))?),
     };
     blocking::read(app, request, &[Table::Jobs], |state, options| {
         let found = state.job_versions(&key(options, id));
@@ -256,10 +256,10 @@ fn differences(
 ) -> Result<Vec<JobDiff>, ApiError> {
     let at = if !tag.is_empty() {
         let tagged = |job: &Arc<model::Job>| job.version_tag.as_ref().is_some_and(|own| own.name == tag);
-        let unknown = || ApiError::Server(format!("tag \"{tag}\" not found"));
+        let unknown = || ApiError::Refused(format!("tag \"{tag}\" not found"));
         Some(found.iter().position(tagged).ok_or_else(unknown)?)
     } else if let Some(base) = base {
-        let unknown = || ApiError::Server(format!("version {base} not found"));
+        let unknown = || ApiError::Refused(format!("version {base} not found"));
         Some(found.iter().position(|job| job.version == base).ok_or_else(unknown)?)
     } else {
         None

@@ -60,7 +60,7 @@ async fn put_named(app: &Arc<HttpApp>, request: &Request, path: Option<&str>) ->
     let name = &namespace.name;
     if !faults.is_empty() {
         let faults = Faults::from_lines(faults);
-        return Err(ApiError::Server(format!("Invalid namespace \"{name}\": {faults}")));
+        return Err(ApiError::Refused(format!("Invalid namespace \"{name}\": {faults}")));
     }
     let written = app.operate(Operation::PutNamespace { namespace: Box::new(namespace) }).await?;
     Ok(Response::written(written.index))

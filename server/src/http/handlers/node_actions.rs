@@ -44,7 +44,7 @@ pub(crate) async fn eligibility(
     let eligibility = match body.eligibility.as_str() {
         "eligible" => Eligibility::Eligible,
         "ineligible" => Eligibility::Ineligible,
-        other => return Err(ApiError::Server(format!("invalid scheduling eligibility \"{other}\""))),
+        other => return Err(ApiError::Refused(format!("invalid scheduling eligibility \"{other}\""))),
     };
     let node_id = target_node(&body.node_id, id)?;
     let known = app.state().node(node_id).map(|node| node.eligibility);

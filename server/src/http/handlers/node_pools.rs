@@ -80,7 +80,7 @@ async fn put_named(app: &Arc<HttpApp>, request: &Request, path: Option<&str>) ->
         return Err(ApiError::BadRequest(format!("modifying node pool \"{}\" is not allowed", pool.name)));
     }
     if governed {
-        return Err(ApiError::Server("Feature \"Node Pools Governance\" is unlicensed".into()));
+        return Err(ApiError::Refused("Feature \"Node Pools Governance\" is unlicensed".into()));
     }
     let written = app.operate(Operation::PutNodePool { pool: Box::new(pool) }).await?;
     Ok(Response::written(written.index))

@@ -78,7 +78,7 @@ pub(crate) fn contexts(
         return Ok(chosen);
     }
     let names = CONTEXTS.map(|(context, _)| context).join(" ");
-    Err(ApiError::Server(format!(
+    Err(ApiError::Refused(format!(
         "context must be one of [{names}] or 'all' for all contexts; got \"{asked}\""
     )))
 }

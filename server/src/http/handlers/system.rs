@@ -52,7 +52,7 @@ pub(crate) async fn remove_peer(app: &Arc<HttpApp>, request: &Request) -> Result
     if text("id").is_empty() {
         return Err(ApiError::BadRequest("Must specify the peer's ID to remove".into()));
     }
-    let id = member_with(app, text("id")).map_err(ApiError::Server)?;
+    let id = member_with(app, text("id")).map_err(ApiError::Refused)?;
     remove(app, id).await?;
     Ok(Response::empty(StatusCode::OK))
 }

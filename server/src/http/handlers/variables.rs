@@ -166,7 +166,7 @@ async fn release(
     match state.variable(&namespace, &path) {
         None => return Err(ApiError::NotFound("variable not found".into())),
         Some(free) if free.lock.is_none() => {
-            let refused = ApiError::Server(state::Refusal::NotLocked.to_string()).into_response();
+            let refused = ApiError::Refused(state::Refusal::NotLocked.to_string()).into_response();
             return Ok(refused.with_header("x-nomad-index", 0));
         }
         Some(_) => {}
@@ -217,7 +217,7 @@ fn lock_id(body: &VariableDecrypted) -> Result<LockId, ApiError> {
     let id = body.lock.as_ref().map_or("", |lock| lock.id.as_str());
     if id.is_empty() {
         let faults = Faults::from_lines(vec!["missing lock ID".to_owned()]);
-        return Err(ApiError::Server(faults.to_string()));
+        return Err(ApiError::Refused(faults.to_string()));
     }
     Ok(id.parse().unwrap_or(LockId::NIL))
 }

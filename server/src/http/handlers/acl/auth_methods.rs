@@ -38,7 +38,8 @@ pub(in crate::http) async fn put(app: &HttpApp, request: &Request, name: &str) -
 
 pub(in crate::http) async fn delete(app: &HttpApp, _: &Request, name: &str) -> Answered {
     not_empty(name, NO_NAME)?;
-    super::delete(app, Kind::AuthMethod, name, ApiError::Server("ACL auth method not found".to_owned())).await
+    super::delete(app, Kind::AuthMethod, name, ApiError::Refused("ACL auth method not found".to_owned()))
+        .await
 }
 
 pub(in crate::http) async fn list_rules(app: &Arc<HttpApp>, request: &Request) -> Answered {
@@ -67,7 +68,8 @@ pub(in crate::http) async fn put_rule(app: &HttpApp, request: &Request, id: &str
 
 pub(in crate::http) async fn delete_rule(app: &HttpApp, _: &Request, id: &str) -> Answered {
     not_empty(id, NO_RULE_ID)?;
-    super::delete(app, Kind::BindingRule, id, ApiError::Server("ACL binding rule not found".to_owned())).await
+    super::delete(app, Kind::BindingRule, id, ApiError::Refused("ACL binding rule not found".to_owned()))
+        .await
 }
 
 /// Nomad reports no index for a login.

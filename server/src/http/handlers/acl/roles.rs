@@ -49,7 +49,7 @@ pub(in crate::http) async fn put(app: &HttpApp, request: &Request, id: &str) -> 
 
 pub(in crate::http) async fn delete(app: &HttpApp, _: &Request, id: &str) -> Answered {
     not_empty(id, NO_ID)?;
-    super::delete(app, Kind::Role, id, ApiError::Server("ACL role not found".to_owned())).await
+    super::delete(app, Kind::Role, id, ApiError::Refused("ACL role not found".to_owned())).await
 }
 
 fn may_read(Request { caller, .. }: &Request, id: &str) -> bool {

@@ -98,7 +98,7 @@ pub(in crate::http) async fn put(app: &HttpApp, request: &Request, id: &str) -> 
 pub(in crate::http) async fn delete(app: &HttpApp, _: &Request, id: &str) -> Answered {
     not_empty(id, NO_ACCESSOR)?;
     let id = match lookup::id(id, LOOKUP_FOR_WRITE) {
-        Err(ApiError::Server(text)) => return Err(ApiError::BadRequest(text)),
+        Err(ApiError::Refused(text)) => return Err(ApiError::BadRequest(text)),
         id => id?.to_string(),
     };
     super::delete(
@@ -112,7 +112,7 @@ pub(in crate::http) async fn delete(app: &HttpApp, _: &Request, id: &str) -> Ans
 
 pub(in crate::http) async fn create_one_time(app: &HttpApp, request: &Request) -> Answered {
     if request.secret().is_empty() {
-        return Err(ApiError::Server("acl token lookup failed: missing secret id".to_owned()));
+        return Err(ApiError::Refused("acl token lookup failed: missing secret id".to_owned()));
     }
     let created = app
         .acls()
@@ -124,7 +124,7 @@ pub(in crate::http) async fn create_one_time(app: &HttpApp, request: &Request) -
 pub(in crate::http) async fn exchange(app: &HttpApp, request: &Request) -> Answered {
     let ExchangeRequest { one_time_secret_id: secret } = api::json::from_slice(&request.body)?;
     if secret.is_empty() {
-        return Err(ApiError::Server("one-time token lookup failed: missing secret".to_owned()));
+        return Err(ApiError::Refused("one-time token lookup failed: missing secret".to_owned()));
     }
     lookup::id(&secret, "one-time token")?;
     let exchanged = app.acls().exchange_one_time_token(&secret).await?;

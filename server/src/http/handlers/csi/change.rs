@@ -32,7 +32,7 @@ pub(crate) async fn register(app: &Arc<HttpApp>, request: &Request) -> Result<Re
 async fn define(app: &Arc<HttpApp>, request: &Request, create: bool) -> Result<Response, ApiError> {
     let VolumesRequest { policy_override, volumes } = api::json::from_slice(&request.body)?;
     match volumes.len() {
-        0 => return Err(ApiError::Server("missing volume definition".into())),
+        0 => return Err(ApiError::Refused("missing volume definition".into())),
         1..=AT_ONCE_MAX => {}
         _ => return Err(ApiError::BadRequest(format!("a request may have {AT_ONCE_MAX} volumes at most"))),
     }

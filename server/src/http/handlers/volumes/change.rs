@@ -34,7 +34,7 @@ pub(crate) async fn register(app: &Arc<HttpApp>, request: &Request) -> Result<Re
     let (volume, policy_override) = asked(request, Capability::HostVolumeRegister)?;
     for (value, name) in [(&volume.node_id, "node ID"), (&volume.host_path, "host path")] {
         if value.is_empty() {
-            return Err(ApiError::Server(format!("cannot register volume: {name} is required")));
+            return Err(ApiError::Refused(format!("cannot register volume: {name} is required")));
         }
     }
     put(app, request, DynamicVolume { plugin_id: String::new(), ..volume }, policy_override).await
@@ -47,10 +47,10 @@ pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
     let (node, volume) = found.ok_or_else(|| ApiError::Unknown(format!("no such volume: {id}")))?;
     let allocs: Vec<String> = users(&state, node, volume).map(|alloc| alloc.id.text()).collect();
     if !allocs.is_empty() {
-        return Err(ApiError::Server(format!("volume {id} in use by allocations: [{}]", allocs.join(" "))));
+        return Err(ApiError::Refused(format!("volume {id} in use by allocations: [{}]", allocs.join(" "))));
     }
     if node.is_unreachable() {
-        return Err(ApiError::Server(format!(
+        return Err(ApiError::Refused(format!(
             "the node of volume {id} is down; if it is gone for good, PUT /v1/node/{}/purge forgets its volumes",
             node.id
         )));
@@ -67,7 +67,7 @@ pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
 /// The volume in the body, and whether the body overrides policies.
 fn asked(request: &Request, needed: Capability) -> Result<(DynamicVolume, bool), ApiError> {
     let body: HostVolumeRequest = api::json::from_slice(&request.body)?;
-    let mut volume = body.volume.ok_or_else(|| ApiError::Server("missing volume definition".into()))?;
+    let mut volume = body.volume.ok_or_else(|| ApiError::Refused("missing volume definition".into()))?;
     if volume.namespace.is_empty() {
         namespace_or_default(request.namespace()).clone_into(&mut volume.namespace);
     }
@@ -82,14 +82,14 @@ async fn put(
     volume: DynamicVolume,
     policy_override: bool,
 ) -> Result<Response, ApiError> {
-    let mut volume = definition::complete(&app.state(), volume).map_err(ApiError::Server)?;
+    let mut volume = definition::complete(&app.state(), volume).map_err(ApiError::Refused)?;
     if let Some(quota) = app.state().quota_of(&volume.namespace) {
         // A volume that asks for no size still needs a quota that allows any.
         let bytes = app
             .state()
             .host_volume_bytes(&quota.name, &volume.id)
             .saturating_add(volume.charged_bytes().max(1));
-        quota.check_storage(model::quota::HOST_VOLUMES, bytes).map_err(ApiError::Server)?;
+        quota.check_storage(model::quota::HOST_VOLUMES, bytes).map_err(ApiError::Refused)?;
     }
     let warnings =
         warnings_text(&app.policies().judge_volume(&request.caller, &volume, policy_override).await?);

@@ -80,15 +80,15 @@ pub(super) fn answer(
     match (route.row.path, denial) {
         (_, Denial::CutOff) => Ok(denied),
         (_, Denial::Behind) => Err(denial.into()),
-        ("/v1/acl/token/self", Denial::Invalid(why)) => Err(ApiError::Server(why.to_owned())),
+        ("/v1/acl/token/self", Denial::Invalid(why)) => Err(ApiError::Refused(why.to_owned())),
         ("/v1/agent/self" | "/v1/jobs/parse", Denial::Invalid(why)) => {
-            Err(ApiError::Server(format!("ACL token not found or invalid workload identity: {why}")))
+            Err(ApiError::Refused(format!("ACL token not found or invalid workload identity: {why}")))
         }
         ("/v1/agent/servers", _) if app.options.local_agent.is_none() => {
             Err(ApiError::Unsupported("Invalid method"))
         }
         ("/v1/allocation/:alloc", Denial::Forbidden) => {
-            Err(ApiError::Server(format!("Unknown allocation {:?}", route.args.last())))
+            Err(ApiError::Refused(format!("Unknown allocation {:?}", route.args.last())))
         }
         ("/v1/client/fs/logs/:alloc", Denial::Unknown(_)) => {
             Ok(Response { status: StatusCode::INTERNAL_SERVER_ERROR, ..denied })
