@@ -53,6 +53,25 @@ async fn a_newer_version_is_replaced_at_its_pace_unless_it_has_data() {
 }
 
 #[tokio::test]
+async fn a_restore_that_only_undoes_a_count_pushes_no_release_out() {
+    let site = Site::start(1).await;
+    let web = |release: u32| {
+        service("web").with(update("max_parallel = 0")).with_on_job(format!("priority = {}", 50 + release))
+    };
+    for release in 0..6 {
+        site.run(&web(release)).await;
+    }
+    site.until("web", "the last release", |web| web.live_of(5).len() == 1).await;
+    eventually("a root key", || site.cluster.get(0, "/.well-known/jwks.json")).await;
+    site.prints("operator snapshot save -key-file key backup", 0, "").await;
+    site.run(&web(5).count(2)).await;
+    site.until("web", "the new count", |web| web.count("running") == 2).await;
+    site.prints("operator snapshot restore -key-file key backup", 0, "").await;
+    site.until("web", "the backup's count", |web| web.live_of(7).len() == 1).await;
+    assert_eq!(site.get("/v1/job/web/versions").await["Versions"][7]["Version"], 0);
+}
+
+#[tokio::test]
 async fn promotions_dispatches_and_stops_since_the_backup_are_not_undone() {
     let mut site = Site::start(0).await;
     site.add_node(&block("host_volume \"v\"", &format!("path = {:?}", site.cluster.dir()))).await;
