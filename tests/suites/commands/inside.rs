@@ -46,7 +46,13 @@ fn exec_and_fs_reach_a_running_task() {
     assert!(picture.contains("in.g[0]"), "{picture}");
     // A purged job gives a one-line error.
     agent.run(&["job", "stop", "-purge", "-yes", "in"]).ok();
-    let gone = exec(&[&id, "/bin/true"]).failed(1);
+    // Until the node has stopped the task, the command still runs, or is killed with it.
+    let refused = || {
+        Some(exec(&[&id, "/bin/true"]))
+            .filter(|ran| !matches!(ran.exit(), Some(0 | 137)))
+            .map(|ran| ran.failed(1))
+    };
+    let gone = eventually("a refusal", refused);
     assert!(gone.contains("is not running") || gone.contains(&id), "{gone}");
 }
 
