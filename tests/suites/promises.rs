@@ -12,6 +12,7 @@ mod job_file;
 mod launches;
 mod node_bad_days;
 mod node_keys;
+mod node_requests;
 mod node_tasks;
 mod pacing;
 mod reasons;

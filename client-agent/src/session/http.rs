@@ -15,7 +15,7 @@ use super::{Outgoing, message, send};
 use crate::api::http::responder::Responder;
 use crate::api::http::{HttpAnswer, answer, csi, open_stream};
 
-/// Limit on concurrent requests; further ones are rejected.
+/// Limit on the concurrent requests of one [`Share`]; further ones are rejected.
 const REQUESTS_MAX: usize = 64;
 
 /// The requests of one session. They end with it, but for an answer that has a connection of its own.
@@ -26,8 +26,29 @@ pub(super) struct Requests {
     _end: DropGuard,
 }
 
+/// The requests that count against one limit, so that a team's streams hold up neither another team nor the servers.
+#[derive(PartialEq, Eq)]
+enum Share {
+    /// Those about the allocations of one namespace.
+    Namespace(String),
+    Volumes,
+    Node,
+}
+
+impl Share {
+    fn of(responder: &Responder, target: &str) -> Share {
+        let path = target.split_once('?').map_or(target, |(path, _)| path);
+        match path.split('/').find_map(|part| responder.registry.get(part.parse().ok()?)) {
+            Some(listing) => Share::Namespace(listing.alloc.borrow().namespace.clone()),
+            None if path == model::csi::call::PATH => Share::Volumes,
+            None => Share::Node,
+        }
+    }
+}
+
 /// One request under way.
 struct Open {
+    share: Share,
     cancel: CancellationToken,
     /// The input channel of a bidirectional stream.
     input: Option<mpsc::Sender<Bytes>>,
@@ -52,11 +73,12 @@ impl Requests {
             }
             return;
         }
-        let crowded = open.len() >= REQUESTS_MAX;
+        let share = Share::of(&self.responder, &frame.target);
+        let crowded = open.values().filter(|other| other.share == share).count() >= REQUESTS_MAX;
         let cancel = self.responder.cancel.child_token();
         let (sender, said) = mpsc::channel(INPUT_WINDOW);
         let input = frame.conversation.then_some(sender);
-        open.insert(frame.request, Open { cancel: cancel.clone(), input });
+        open.insert(frame.request, Open { share, cancel: cancel.clone(), input });
         drop(open);
         let (responder, ways, open) =
             (Arc::clone(&self.responder), Arc::clone(&self.ways), Arc::clone(&self.open));
