@@ -4,8 +4,11 @@
 //! sends, it has half of the threads at most, and as many places in the queue for them.
 
 use std::collections::HashMap;
+use std::future::poll_fn;
 use std::sync::{Arc, Weak};
+use std::task::Poll;
 
+use futures::FutureExt;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
@@ -41,6 +44,21 @@ impl LongWork {
         // No semaphore is ever closed.
         let of_share = self.share_of(caller).acquire_owned().await.ok();
         Turn { _permits: [self.threads.clone().acquire_owned().await.ok(), of_share] }
+    }
+
+    /// Runs a future that may compute for long between its waits. It has a turn only while it computes, and must take no
+    /// other.
+    pub async fn in_turns<T>(&self, caller: &Caller, mut work: impl Future<Output = T> + Unpin) -> T {
+        loop {
+            let turn = self.turn(caller).await;
+            let step =
+                poll_fn(|context| Poll::Ready(runtime::blocking::in_place(|| work.poll_unpin(context))));
+            if let Poll::Ready(result) = step.await {
+                return result;
+            }
+            drop(turn);
+            futures::pending!();
+        }
     }
 
     fn share_of(&self, caller: &Caller) -> Arc<Semaphore> {
@@ -79,8 +97,6 @@ impl Turn {
 
 #[cfg(test)]
 mod tests {
-    use futures::FutureExt;
-
     use super::*;
 
     fn holder(accessor_id: &str) -> Caller {
@@ -88,6 +104,27 @@ mod tests {
         let token = model::acl::Token { accessor_id: accessor_id.to_owned(), ..Default::default() };
         caller.identity = Identity::Token(Arc::new(token));
         caller
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn a_future_leaves_its_thread_to_others_and_has_no_turn_while_it_waits() {
+        let (room, (wake, woken)) = (Arc::new(LongWork::new(2, 1)), tokio::sync::oneshot::channel());
+        let work = Box::pin({
+            let room = room.clone();
+            async move {
+                let (end, ended) = std::sync::mpsc::channel();
+                runtime::task::spawn(async move {
+                    end.send(room.turn(&holder("busy")).now_or_never().is_none()).unwrap();
+                    room.turn(&holder("busy")).await;
+                    wake.send(()).unwrap();
+                });
+                let had_the_turn = ended.recv().unwrap();
+                had_the_turn && woken.await.is_ok()
+            }
+        });
+        assert!(
+            runtime::task::spawn(async move { room.in_turns(&holder("busy"), work).await }).await.unwrap()
+        );
     }
 
     #[tokio::test]

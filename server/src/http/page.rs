@@ -79,7 +79,7 @@ pub(super) fn take<T>(
 
 /// The filter of a request; `None` when there is none.
 pub(super) fn parse_filter(text: &str) -> Result<Option<Filter>, filter::ParseError> {
-    if text.is_empty() { Ok(None) } else { Filter::parse(text).map(Some) }
+    if text.is_empty() { Ok(None) } else { runtime::blocking::in_place(|| Filter::parse(text)).map(Some) }
 }
 
 /// A pagination token: an item's position in its list.

@@ -164,7 +164,12 @@ impl Route {
 
     /// Calls the handler, and shows of its error what the caller may read.
     pub(super) async fn answer(&self, app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-        let answer = (self.row.handler)(app, request, &self.args).await;
+        let mut answering = (self.row.handler)(app, request, &self.args);
+        // A filter is the caller's program, and runs once for each item.
+        if self.row.access == Access::Read && !request.param("filter").is_empty() {
+            answering = Box::pin(app.long_work.in_turns(&request.caller, answering));
+        }
+        let answer = answering.await;
         let answer = answer.map_err(|error| error.read_by(&request.caller));
         answer.map_err(|error| if self.row.refuses_with_500() { error } else { error.into_mistake() })
     }
