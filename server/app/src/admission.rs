@@ -5,6 +5,7 @@
 
 use acl::{Capability, Right, Scope};
 use api::jobs::RegisterRequest;
+use gotext::budget::{self, Amount};
 use model::job::submission::human_size;
 use model::job::validate::Faults;
 use model::job::warnings::warnings_text;
@@ -16,6 +17,10 @@ use super::jobs::namespace_or_default;
 use super::regions::no_path;
 use crate::access::{Caller, Guarded, Source};
 use crate::error::ApiError;
+
+/// The steps that a validation may take on a thread that answers requests, and in all. A usual pattern takes 2,500.
+const QUICK_STEPS: usize = 50_000;
+const PATTERN_STEPS_MAX: usize = 5_000_000;
 
 /// A registration that has passed every check.
 pub(super) struct Registration {
@@ -174,7 +179,7 @@ impl Jobs<'_> {
     /// Checks a stored job again before a revert, a higher count or a child runs more of it. The rules may have changed
     /// since it was registered.
     pub(super) fn admit_stored(self, job: &Job) -> Result<(), ApiError> {
-        refuse([self.namespace_and_pool_faults(job), self.own_faults(job)].concat()).map_err(|error| {
+        refuse([self.namespace_and_pool_faults(job), self.own_faults(job, true)].concat()).map_err(|error| {
             let brief =
                 "the stored job breaks a rule of its namespace or of the servers; read-job shows which";
             Guarded::new([Source::Jobs(job.namespace.clone())], error.text(), brief.to_owned()).into()
@@ -257,10 +262,16 @@ impl Jobs<'_> {
     }
 
     fn faults(self, caller: &Caller, job: &Job) -> Vec<String> {
-        // Nomad validates before it checks rights. A caller without any must not learn which namespaces exist.
-        let is_user = caller.rights.anything_in(Scope::Namespace, "*");
-        let mut lines = if is_user { self.namespace_and_pool_faults(job) } else { Vec::new() };
-        lines.extend(self.own_faults(job));
+        // Nomad validates before it checks rights. An outsider, who is refused next, must not learn a namespace's rules.
+        let is_user = caller.rights.has(Right::AnyIn(&job.namespace));
+        // As in Nomad, the user of any namespace is told of a misspelt one.
+        let is_misspelt = || {
+            caller.rights.anything_in(Scope::Namespace, "*")
+                && !self.app.state().has_namespace(&job.namespace)
+        };
+        let mut lines =
+            if is_user || is_misspelt() { self.namespace_and_pool_faults(job) } else { Vec::new() };
+        lines.extend(self.own_faults(job, is_user));
         // The cycle shows other jobs. `apply` refuses it for every caller.
         if caller.may_read(&[Source::Jobs(job.namespace.clone())]) {
             lines.extend(self.app.state().dependency_cycle(job));
@@ -268,10 +279,23 @@ impl Jobs<'_> {
         lines
     }
 
-    fn own_faults(self, job: &Job) -> Vec<String> {
+    /// Regular expressions take long to compile. With `may_take_long` off, a job that has many gets no faults here.
+    fn own_faults(self, job: &Job, may_take_long: bool) -> Vec<String> {
         let limits = &self.app.options.limits;
-        let faults = job.validate_up_to(limits.priority_max, limits.count_max).err().unwrap_or_default();
-        faults.lines().iter().cloned().chain(job.needs_consul()).collect()
+        let within = |steps| {
+            let validate =
+                || job.validate_up_to(limits.priority_max, limits.count_max).err().unwrap_or_default();
+            let (faults, account) = budget::within(Amount { bytes: usize::MAX, steps }, None, validate);
+            account.stop.map_or(Ok(faults), Err)
+        };
+        let faults = within(QUICK_STEPS).or_else(|_| match may_take_long {
+            true => runtime::blocking::in_place(|| within(PATTERN_STEPS_MAX)),
+            false => Ok(Faults::default()),
+        });
+        match faults {
+            Ok(faults) => faults.lines().iter().cloned().chain(job.needs_consul()).collect(),
+            Err(stop) => vec![format!("compiling the job's regular expressions {stop}")],
+        }
     }
 
     /// True if memory oversubscription is enabled, which affects a job's warnings.

@@ -42,6 +42,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "config",
             "controllers",
             "filter",
+            "gotext",
             "model",
             "proto",
             "raft",

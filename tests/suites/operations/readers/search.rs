@@ -24,9 +24,12 @@ struct Search<'a> {
     used_allowances: BTreeSet<usize>,
     seen: BTreeSet<&'a str>,
     sent: usize,
-    /// By route and fields: the rights that were enough, and one request.
-    leaks: BTreeMap<(String, Vec<&'a str>), (BTreeSet<String>, String)>,
+    /// By route and fields.
+    leaks: BTreeMap<(String, Vec<&'a str>), Leak>,
 }
+
+/// The rights that were enough, and one request.
+type Leak = (BTreeSet<String>, String);
 
 pub(super) async fn run(world: &World, seed: Option<u64>) {
     let (callers, requests) = (callers::all(world).await, requests::all(world).await);

@@ -90,3 +90,27 @@ async fn a_large_body_is_not_decoded_for_a_caller_without_a_token() {
     }
     assert_eq!(send(&cluster, 0, "", "POST /v1/jobs/statuses?namespace=*", large).await.0, 403);
 }
+
+#[tokio::test]
+async fn the_patterns_of_a_job_have_one_budget_and_an_outsider_learns_nothing_from_validation() {
+    let cluster = server("", "").await;
+    let put = async |token: &str, path: &str, body| {
+        send(&cluster, 0, token, &format!("PUT /v1/{path}"), body).await
+    };
+    let job = |namespace: &str, patterns| {
+        let constraint = json!({ "LTarget": "${meta.a}", "Operand": "regexp", "RTarget": "a{1000}" });
+        let group = json!({ "Name": "g", "Constraints": vec![constraint; patterns], "Tasks": [{ "Name": "t", "Driver": "exec" }] });
+        json!({ "Job": { "ID": "j", "Namespace": namespace, "TaskGroups": [group] } })
+    };
+    assert_eq!(put(ROOT, "jobs", job("default", 2)).await.0, 200);
+    assert!(put(ROOT, "jobs", job("default", 200)).await.1.contains("limit of 5000000 steps"));
+    assert_eq!(put("", "jobs", job("default", 200)).await.0, 403);
+
+    let closed = json!({ "Name": "blue", "Capabilities": { "DisabledTaskDrivers": ["exec"] } });
+    assert_eq!(put(ROOT, "namespace/blue", closed).await.0, 200);
+    let rules = json!({ "Name": "team", "Rules": "namespace \"default\" { policy = \"write\" }" });
+    assert_eq!(put(ROOT, "acl/policy/team", rules).await.0, 200);
+    let (_, team) = put(ROOT, "acl/token", json!({ "Type": "client", "Policies": ["team"] })).await;
+    let team: Value = serde_json::from_str(&team).unwrap();
+    assert_eq!(put(team["SecretID"].as_str().unwrap(), "jobs", job("blue", 0)).await.0, 403);
+}
