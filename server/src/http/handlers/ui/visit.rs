@@ -57,34 +57,36 @@ impl Visit {
                 let caller = app.access().authenticate(&self.viewer.secret).await.unwrap_or_default();
                 turn = Some(app.long_work.turn(&caller).await);
             }
-            let render = || {
-                work(&Context {
-                    state: &state,
-                    url: &self.url,
-                    form: self.form.as_ref(),
-                    rights: &rights,
-                    now_ns,
-                    has_leader,
-                    backup_failure: &backup_failure,
-                    server_warnings: &server_warnings,
-                    autoscaler_status: &|job| app.autoscaler_status(&state, job),
-                    log_refusal: &|missing| {
-                        tracing::info!(
-                            path = self.viewer.request.path,
-                            missing,
-                            "permission denied to a page"
-                        )
-                    },
-                    regions: &regions,
-                    preferences: Preferences::parse(
-                        cookie::PREFERENCES.get(&self.viewer.request).unwrap_or_default(),
-                    ),
-                    answers: &answers,
-                    overview: &|| overview.get_or_init(|| app.pages.overview(&state)),
-                    job_filter: &job_filter,
-                })
+            let outcome = {
+                let render = || {
+                    work(&Context {
+                        state: &state,
+                        url: &self.url,
+                        form: self.form.as_ref(),
+                        rights: &rights,
+                        now_ns,
+                        has_leader,
+                        backup_failure: &backup_failure,
+                        server_warnings: &server_warnings,
+                        autoscaler_status: &|job| app.autoscaler_status(&state, job),
+                        log_refusal: &|missing| {
+                            tracing::info!(
+                                path = self.viewer.request.path,
+                                missing,
+                                "permission denied to a page"
+                            )
+                        },
+                        regions: &regions,
+                        preferences: Preferences::parse(
+                            cookie::PREFERENCES.get(&self.viewer.request).unwrap_or_default(),
+                        ),
+                        answers: &answers,
+                        overview: &|| overview.get_or_init(|| app.pages.overview(&state)),
+                        job_filter: &job_filter,
+                    })
+                };
+                if turn.is_some() { runtime::blocking::in_place(render) } else { render() }
             };
-            let outcome = if turn.is_some() { runtime::blocking::in_place(render) } else { render() };
             drop(turn);
             let wanted = answers.take_wanted();
             if wanted.is_empty() {
