@@ -1,7 +1,10 @@
 //! `distinct_hosts` and `distinct_property`: constraints on where a job's allocations are, not on a single node.
 
+mod tally;
+
 use model::job::{Constraint, Operand};
 use model::{Job, TaskGroup};
+pub(crate) use tally::Tally;
 
 /// The reason under which nodes with an allocation already are counted.
 pub const DISTINCT_HOSTS: &str = "distinct_hosts";

@@ -26,7 +26,7 @@ pub(super) fn keeps_earlier(
     let in_trouble = input.deployment.is_some_and(|own| !own.status.advances() || own.has_unhealthy());
     let is_outdated = |alloc: &Allocation| {
         let excluded = |node: &Arc<Node>| !NodeFilter::new(state, job, group).node(node);
-        let crowds = || !Staying::new(state, job).takes_properties(group, alloc);
+        let crowds = || !Staying::new(state, job).properties.take(group, alloc);
         needs_replacing(alloc, job, group)
             || !alloc.is_of(job) && (state.node(alloc.node_id).is_some_and(excluded) || crowds())
     };

@@ -98,7 +98,7 @@ impl<'a> SystemReconciler<'a> {
         if self.incumbent.is_none_or(|own| rank(own) < rank(alloc)) {
             self.incumbent = Some(alloc);
         }
-        if !staying.filter(self.group).node(node) || !staying.takes_properties(self.group, alloc) {
+        if !staying.filter(self.group).node(node) || !staying.properties.take(self.group, alloc) {
             if !injected_faults::is_active(Bug::ExcludedNodeKept) {
                 self.excluded.push(alloc);
             }
