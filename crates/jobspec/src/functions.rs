@@ -12,7 +12,7 @@ mod file;
 mod format;
 mod format_number;
 mod hash;
-mod json;
+pub(crate) mod json;
 mod list;
 mod map;
 mod set;

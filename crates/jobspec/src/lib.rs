@@ -40,3 +40,4 @@ pub use parse::{parse, parse_request};
 pub use position::Position;
 pub use schema::keys::keys;
 pub use schema::outline::{BlockOutline, KeyOutline, outline};
+pub use variables::submitted::{Submitted, submitted};

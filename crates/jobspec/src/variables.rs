@@ -4,6 +4,7 @@ mod declaration;
 mod given;
 pub(crate) mod kind;
 mod locals;
+pub(crate) mod submitted;
 mod validation;
 
 use std::collections::BTreeMap;
@@ -35,14 +36,7 @@ pub(crate) fn top_shape() -> Shape<'static> {
 impl Env<'_> {
     /// Builds the job's scope. `None` on error.
     pub(crate) fn names(&self, blocks: &[Block], out: &mut Out) -> Option<Rc<Scope>> {
-        let mut declarations: BTreeMap<String, Declaration> = BTreeMap::new();
-        for block in blocks {
-            match block.kind.as_str() {
-                "variable" => self.declare(block, &mut declarations, out),
-                "variables" => self.declare_all(block, &mut declarations, out),
-                _ => {}
-            }
-        }
+        let mut declarations = self.declarations(blocks, out);
         let locals = self.collect_locals(blocks, out);
         if !out.is_empty() {
             return None;
@@ -68,5 +62,17 @@ impl Env<'_> {
         let locals = self.evaluate_locals(&locals, &variables, out)?;
         let names = [("var".to_owned(), variables), ("local".to_owned(), locals)];
         Some(Scope::root(names.into()))
+    }
+
+    fn declarations(&self, blocks: &[Block], out: &mut Out) -> BTreeMap<String, Declaration> {
+        let mut declarations = BTreeMap::new();
+        for block in blocks {
+            match block.kind.as_str() {
+                "variable" => self.declare(block, &mut declarations, out),
+                "variables" => self.declare_all(block, &mut declarations, out),
+                _ => {}
+            }
+        }
+        declarations
     }
 }

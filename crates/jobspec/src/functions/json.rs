@@ -30,7 +30,7 @@ fn has_infinity(value: &Value) -> bool {
 }
 
 /// Writes compact JSON.
-pub(super) fn write(value: &Value, out: &mut String) {
+pub(crate) fn write(value: &Value, out: &mut String) {
     match value {
         Value::Null(_) | Value::Unknown => out.push_str("null"),
         Value::Bool(flag) => out.push_str(if *flag { "true" } else { "false" }),
