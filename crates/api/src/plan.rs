@@ -39,6 +39,8 @@ shape! {
         /// That of the stored job, or 0 if there is none. Register with `EnforceIndex` and this value to be sure that
         /// the job has not changed since.
         "JobModifyIndex" job_modify_index: u64,
+        /// If a multiregion job keeps none of its regions, those in which it would be stopped. Only Drover has this.
+        "LeftRegions" left_regions: Vec<String> = empty,
         /// When a periodic job would launch next, in RFC 3339.
         "NextPeriodicLaunch" next_periodic_launch: Option<String>,
         "Warnings" warnings: String,

@@ -4,13 +4,14 @@
 //! region authorizes and admits its copy like any other job.
 
 mod copy;
+mod left;
 mod stop;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use api::jobs::RegisterRequest;
-use http::StatusCode;
+use http::{Method, StatusCode};
 use model::id::{JobKey, RolloutId};
 use model::job::Multiregion;
 use serde::{Deserialize, Serialize};
@@ -143,10 +144,13 @@ impl Registration<'_> {
 
     /// Stops the job in the regions that the block no longer names, and says so in the warnings.
     async fn stop_removed(&self, checks: &[Checked], written: &mut JobWriteResult) {
-        let before = checks.iter().flat_map(|check| &check.regions).map(String::as_str);
-        let removed: BTreeSet<_> = before.filter(|region| !self.regions.contains(region)).inserted();
         let Some(check) = checks.first() else { return };
-        let request = stop::request_like(self.request, &JobKey::new(&check.namespace, &check.job_id));
+        let key = JobKey::new(&check.namespace, &check.job_id);
+        let left = self.app.left_regions(self.request, &key, &self.regions).await;
+        let left = left.inspect_err(|unknown| written.warn(&unknown.to_string())).unwrap_or_default();
+        let before = checks.iter().flat_map(|check| &check.regions).chain(&left).map(String::as_str);
+        let removed: BTreeSet<_> = before.filter(|region| !self.regions.contains(region)).inserted();
+        let request = stop::request_like(self.request, Method::DELETE, &key);
         for region in removed {
             let outcome = match self.app.order_copy(region, &request, CopyOrder::Stop).await {
                 // The job there is no longer a copy of this one.

@@ -125,6 +125,7 @@ fn plan(
         }),
         index,
         job_modify_index: index,
+        left_regions: Vec::new(),
         next_periodic_launch: next_launch,
         warnings,
     })

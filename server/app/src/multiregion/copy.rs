@@ -127,9 +127,7 @@ impl Jobs<'_> {
         };
         let warning = |name: &str| match &job.multiregion {
             Some(block) if block.names().any(|kept| kept == name) => None,
-            Some(_) => Some(format!(
-                "Region \"{name}\" is no longer in the multiregion block. The job will be stopped there."
-            )),
+            Some(_) => Some(super::left::will_stop(name)),
             None => Some(format!(
                 "The job no longer has a multiregion block. Its copy in region \"{name}\" stays as it is."
             )),

@@ -30,10 +30,10 @@ impl App {
     }
 }
 
-/// A request of the same caller that stops the job.
-pub(super) fn request_like(request: &Request, key: &JobKey) -> Request {
+/// A request of the same caller that reads or stops the job.
+pub(super) fn request_like(request: &Request, method: Method, key: &JobKey) -> Request {
     let [id, namespace] = [key.id(), key.namespace()].map(api::query::percent_encode);
     let target = format!("/v1/job/{id}?namespace={namespace}");
-    let stop = Request::new(Method::DELETE, &target, request.headers.clone(), Bytes::new(), 0);
-    Request { caller: request.caller.clone(), ..stop }
+    let like = Request::new(method, &target, request.headers.clone(), Bytes::new(), 0);
+    Request { caller: request.caller.clone(), ..like }
 }

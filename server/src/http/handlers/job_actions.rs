@@ -84,7 +84,7 @@ pub(crate) async fn plan(app: &HttpApp, request: &Request, id: &str) -> Result<R
     if body.job.as_ref().is_some_and(|job| job.id.as_deref() != Some(id)) {
         return Err(bad("Job ID does not match"));
     }
-    let plan = app.jobs().plan_job(&request.caller, body, request.namespace()).await?;
+    let plan = app.plan_with_left_regions(request, body).await?;
     Ok(answer(request, &plan, plan.index))
 }
 

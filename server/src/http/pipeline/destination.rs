@@ -31,7 +31,11 @@ const OF_THIS_AGENT: [&str; 11] = [
 ];
 
 /// The other region that has to answer the request; `None` for this one.
-pub(super) async fn of(app: &HttpApp, request: &Request, route: &Route) -> Result<Option<String>, ApiError> {
+pub(super) async fn of(
+    app: &HttpApp,
+    request: &mut Request,
+    route: &Route,
+) -> Result<Option<String>, ApiError> {
     if request.hops > 0 {
         return Ok(None);
     }

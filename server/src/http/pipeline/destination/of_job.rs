@@ -1,5 +1,6 @@
 //! Which region a registration or a plan is for. The body is only skimmed, because no token has been checked yet.
 
+use api::query::{Params, percent_encode};
 use model::job::defaults::DEFAULT_REGION;
 
 use crate::http::HttpApp;
@@ -7,7 +8,9 @@ use crate::http::pipeline::job_names::JobNames;
 use app::message::Request;
 
 /// The other region that has to answer. A body that cannot be read names none; the handler then says what is wrong.
-pub(super) fn region(app: &HttpApp, request: &Request) -> Option<String> {
+///
+/// For a multiregion job, the query then names the region that the caller has addressed, which the job may be leaving.
+pub(super) fn region(app: &HttpApp, request: &mut Request) -> Option<String> {
     let (job, regions) = (JobNames::of(&request.body), app.regions());
     let listed: Vec<_> = job.regions.iter().map(String::as_str).collect();
     let is_given = |region: &&str| !region.is_empty();
@@ -20,5 +23,12 @@ pub(super) fn region(app: &HttpApp, request: &Request) -> Option<String> {
         chosen => chosen.unwrap_or(regions.own()),
     };
     let region = listed.iter().find(|listed| **listed == chosen).or(listed.first()).unwrap_or(&chosen);
-    (*region != regions.own()).then(|| (*region).to_owned())
+    let other = (*region != regions.own()).then(|| (*region).to_owned());
+    if !listed.is_empty() && request.param("region") != chosen {
+        let named = format!("region={}", percent_encode(chosen));
+        let rest = request.query.split('&').filter(|pair| !pair.is_empty() && !pair.starts_with("region="));
+        request.query = Vec::from_iter([named.as_str()].into_iter().chain(rest)).join("&");
+        request.params = Params::parse(&request.query);
+    }
+    other
 }
