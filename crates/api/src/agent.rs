@@ -20,6 +20,20 @@ shape! {
         /// Figures about its parts, such as `raft`, as texts.
         "stats" stats: BTreeMap<String, BTreeMap<String, String>>,
     }
+    /// The part of an agent's configuration that commands read.
+    Settings as "AgentSettings" {
+        /// The agent's region.
+        "Region" region: String,
+        /// The settings of the web interface.
+        "UI" ui: UiSettings,
+    }
+    /// The settings of the web interface. An older agent may lack each.
+    UiSettings as "AgentUiSettings" {
+        /// Whether the agent serves it.
+        "Enabled" enabled: Option<bool>,
+        /// Whether commands print links to it.
+        "ShowCLIHints" show_cli_hints: Option<bool>,
+    }
     /// Servers that an agent knows.
     Members {
         /// The servers.
@@ -132,5 +146,22 @@ shape! {
         "RaftProtocol" raft_protocol: String,
         /// True if it counts in elections and for the quorum.
         "Voter" voter: bool,
+    }
+}
+
+impl AgentSelf {
+    /// A figure of `stats`; `None` if it is missing or empty.
+    pub fn stat(&self, part: &str, name: &str) -> Option<&str> {
+        self.stats.get(part)?.get(name).map(String::as_str).filter(|text| !text.is_empty())
+    }
+
+    /// The id of the agent's node; `None` if it runs no client agent.
+    pub fn node_id(&self) -> Option<&str> {
+        self.stat("client", "node_id")
+    }
+
+    /// The defaults if the configuration has another form.
+    pub fn settings(&self) -> Settings {
+        crate::json::from_value(&self.config).unwrap_or_default()
     }
 }

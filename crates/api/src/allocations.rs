@@ -193,7 +193,7 @@ shape! {
         /// Its processor time and cores.
         "Cpu" cpu: Cpu,
         /// Its devices.
-        "Devices" devices: Option<Vec<Value>> as Option<Vec<AllocatedDevice>>,
+        "Devices" devices: Option<Vec<AllocatedDevice>>,
         /// Its memory.
         "Memory" memory: Memory,
         /// Always null. Ports belong to the allocation.
@@ -364,11 +364,11 @@ impl From<&model::alloc::DesiredTransition> for Transition {
 impl From<&model::Allocation> for Allocated {
     fn from(alloc: &model::Allocation) -> Self {
         let resources = &alloc.resources;
-        let device = |device: &model::resources::AllocatedDevice| {
-            json!({
-                "Vendor": device.vendor, "Type": device.kind, "Name": device.name,
-                "DeviceIDs": device.device_ids,
-            })
+        let device = |device: &model::resources::AllocatedDevice| AllocatedDevice {
+            device_ids: device.device_ids.clone(),
+            name: device.name.clone(),
+            kind: device.kind.clone(),
+            vendor: device.vendor.clone(),
         };
         let task = |given: &model::resources::TaskResources| AllocatedTask {
             cpu: Cpu {

@@ -52,7 +52,7 @@ shape! {
         /// The quota that holds back a placement, if any.
         "QuotaLimitReached" quota_limit_reached: String,
         /// With `related=true`, the evaluations before and after this one.
-        "RelatedEvals" related_evals: Option<Vec<Value>> as Option<Vec<EvaluationStub>>,
+        "RelatedEvals" related_evals: Option<Vec<EvaluationStub>>,
         /// The index of the state that the scheduler saw.
         "SnapshotIndex" snapshot_index: u64,
         /// `pending`, `blocked`, `complete`, `failed` or `canceled`. A complete evaluation may still have

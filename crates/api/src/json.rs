@@ -50,7 +50,21 @@ fn parse(body: &[u8]) -> Result<serde_json::Value, JsonError> {
 
 /// Reads a value that has been parsed already.
 pub fn from_value<T: DeserializeOwned>(value: &serde_json::Value) -> Result<T, JsonError> {
-    T::deserialize(lenient::Reader::root(value)).map_err(|error| JsonError::Shape(error.to_string()))
+    T::deserialize(lenient::Reader::root(value, None)).map_err(|error| JsonError::Shape(error.to_string()))
+}
+
+/// The keys of a user's file that `T` has no field for, each with its path and its value. One that is null does not
+/// count.
+///
+/// # Errors
+/// The value is no `T`.
+pub fn unknown_keys<T: DeserializeOwned>(
+    value: &serde_json::Value,
+) -> Result<Vec<(String, serde_json::Value)>, JsonError> {
+    let unknown = lenient::Unknown::default();
+    T::deserialize(lenient::Reader::root(value, Some(&unknown)))
+        .map_err(|error| JsonError::Shape(error.to_string()))?;
+    Ok(unknown.into_inner())
 }
 
 #[cfg(test)]

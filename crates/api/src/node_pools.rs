@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use model::codec::encode;
 use model::node_pool::IDENTITY_TTL_NS;
-use serde_json::Value;
 
 use crate::namespaces::hash;
 use crate::shape::shape;
@@ -24,7 +23,7 @@ shape! {
         /// How long the identities of its nodes are valid.
         "NodeIdentityTTL" node_identity_ttl: TextOrNs,
         /// Not supported. A pool that sets it is refused.
-        "SchedulerConfiguration" scheduler_configuration: Option<Value> as Option<PoolScheduler>,
+        "SchedulerConfiguration" scheduler_configuration: Option<PoolScheduler>,
     }
     /// Scheduler settings for one pool. Drover refuses them.
     PoolScheduler as "NodePoolScheduler" like crate::operator::SchedulerConfiguration {

@@ -30,9 +30,9 @@ shape! {
         "NodeClass" node_class: String,
         "NodePool" node_pool: String,
         /// With `resources=true`, what the node has.
-        "NodeResources" node_resources: Option<Value> as Option<NodeResources> = empty,
+        "NodeResources" node_resources: Option<NodeResources> = empty,
         /// With `resources=true`, what the node keeps from allocations.
-        "ReservedResources" reserved_resources: Option<Value> as Option<ReservedResources> = empty,
+        "ReservedResources" reserved_resources: Option<ReservedResources> = empty,
         "SchedulingEligibility" scheduling_eligibility: String,
         "Status" status: String,
         "StatusDescription" status_description: String,
@@ -107,9 +107,9 @@ shape! {
         /// The node pool that the node is in.
         "NodePool" node_pool: String,
         /// What the node has.
-        "NodeResources" node_resources: Value as NodeResources,
+        "NodeResources" node_resources: NodeResources,
         /// What the node keeps from allocations.
-        "ReservedResources" reserved_resources: Value as ReservedResources,
+        "ReservedResources" reserved_resources: ReservedResources,
         /// `eligible` if the node may get new allocations, and otherwise `ineligible`.
         "SchedulingEligibility" scheduling_eligibility: String,
         /// Always empty.
@@ -189,8 +189,8 @@ impl NodeStub {
         let name = || node.attributes.get("os.name").map(|name| ("os.name".to_owned(), name.clone()));
         NodeStub {
             attributes: os.then(|| name().into_iter().inserted()),
-            node_resources: resources.then(|| node_resources(node)),
-            reserved_resources: resources.then(|| reserved_resources(node)),
+            node_resources: resources.then(|| NodeResources::from(node)),
+            reserved_resources: resources.then(|| ReservedResources::from(node)),
             ..NodeStub::from(node)
         }
     }
@@ -238,8 +238,8 @@ impl From<&model::Node> for Node {
             http_addr: node.http_addr.clone(),
             tls_enabled: node.tls_enabled,
             attributes: node.attributes.clone(),
-            node_resources: node_resources(node),
-            reserved_resources: reserved_resources(node),
+            node_resources: NodeResources::from(node),
+            reserved_resources: ReservedResources::from(node),
             drain: node.drain.is_some(),
             drain_strategy: node.drain.as_ref().map(DrainStrategy::from),
             last_drain: node.last_drain.as_ref().map(LastDrain::from),
@@ -282,66 +282,4 @@ fn drivers(node: &model::Node) -> BTreeMap<String, Driver> {
         update_time: rfc3339(info.update_time_ns),
     };
     node.drivers.iter().map(|(name, info)| (name.clone(), driver(info))).inserted()
-}
-
-fn networks(node: &model::Node) -> Value {
-    let network = |network: &model::node::NodeNetwork| {
-        json!({
-            "Mode": network.mode, "Device": network.device, "CIDR": network.cidr, "IP": network.ip,
-            "MBits": network.mbits,
-        })
-    };
-    Value::Array(node.resources.networks.iter().map(network).collect())
-}
-
-fn node_resources(node: &model::Node) -> Value {
-    let resources = &node.resources;
-    let address = |network: &model::node::NodeNetwork| {
-        let alias = network.aliases.first().map_or("default", String::as_str);
-        let family = if network.ip.contains(':') { "ipv6" } else { "ipv4" };
-        json!({
-            "Mode": network.mode, "Device": network.device, "Speed": network.mbits, "MacAddress": "",
-            "Addresses": [{
-                "Alias": alias, "Address": network.ip, "Family": family, "Gateway": "", "ReservedPorts": "",
-            }],
-        })
-    };
-    json!({
-        "Cpu": {
-            "CpuShares": resources.cpu_shares, "TotalCpuCores": resources.cpu_cores,
-            "ReservableCpuCores": node.reservable_cores().collect::<Vec<_>>(),
-        },
-        "Memory": { "MemoryMB": resources.memory_mb },
-        "Disk": { "DiskMB": resources.disk_mb },
-        "Networks": networks(node),
-        "NodeNetworks": resources.networks.iter().map(address).collect::<Vec<_>>(),
-        "Devices": devices(node),
-        "MinDynamicPort": resources.min_dynamic_port,
-        "MaxDynamicPort": resources.max_dynamic_port,
-        "Processors": { "Topology": null },
-    })
-}
-
-fn devices(node: &model::Node) -> Option<Vec<Value>> {
-    let instance = |own: &model::node::DeviceInstance| json!({ "ID": own.id, "Healthy": own.healthy, "HealthDescription": "", "Locality": null });
-    let device = |device: &model::node::NodeDevice| {
-        let attributes = device.attributes.iter().map(|(name, text)| (name, json!({ "String": text })));
-        json!({
-            "Vendor": device.vendor, "Type": device.kind, "Name": device.name,
-            "Attributes": attributes.inserted::<BTreeMap<_, _>>(),
-            "Instances": device.instances.iter().map(instance).collect::<Vec<_>>(),
-        })
-    };
-    let devices = &node.resources.devices;
-    (!devices.is_empty()).then(|| devices.iter().map(device).collect())
-}
-
-fn reserved_resources(node: &model::Node) -> Value {
-    let ports: Vec<_> = node.reserved.ports.iter().map(u16::to_string).collect();
-    json!({
-        "Cpu": { "CpuShares": node.reserved.cpu_shares, "ReservedCpuCores": Some(&node.reserved.cores).filter(|cores| !cores.is_empty()) },
-        "Memory": { "MemoryMB": node.reserved.memory_mb },
-        "Disk": { "DiskMB": node.reserved.disk_mb },
-        "Networks": { "ReservedHostPorts": ports.join(",") },
-    })
 }

@@ -99,10 +99,8 @@ impl Overview {
                 }
             }
             let has = node.node_resources.clone().unwrap_or_default();
-            let (all_cpu, all_memory) = (
-                has["Cpu"]["CpuShares"].as_u64().unwrap_or(0),
-                has["Memory"]["MemoryMB"].as_u64().unwrap_or(0),
-            );
+            let (all_cpu, all_memory) =
+                (has.cpu.cpu_shares, u64::try_from(has.memory.memory_mb).unwrap_or(0));
             let eligibility = if node.drain { "draining" } else { &node.scheduling_eligibility };
             let size = |mib: u64| bytes(mib.saturating_mul(MIB));
             rows.push(row([

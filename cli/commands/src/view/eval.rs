@@ -49,14 +49,13 @@ pub fn related(eval: &Evaluation, verbose: bool) -> Option<String> {
     let heading = ["ID", "Priority", "Triggered By", "Node ID", "Status", "Description"];
     let mut rows = vec![heading.map(str::to_owned)];
     for related in all {
-        let text = |name: &str| related[name].as_str().unwrap_or_default();
         rows.push([
-            output::id(text("ID"), verbose).to_owned(),
-            related["Priority"].as_i64().unwrap_or(0).to_string(),
-            text("TriggeredBy").to_owned(),
-            output::id(text("NodeID"), verbose).to_owned(),
-            text("Status").to_owned(),
-            text("StatusDescription").to_owned(),
+            output::id(&related.id, verbose).to_owned(),
+            related.priority.to_string(),
+            related.triggered_by.clone(),
+            output::id(&related.node_id, verbose).to_owned(),
+            related.status.clone(),
+            related.status_description.clone(),
         ]);
     }
     Some(output::list(&rows))

@@ -4,7 +4,6 @@ use super::bytes;
 use crate::output;
 use api::allocations::Allocation;
 use api::nodes::{Node, NodeStub};
-use serde_json::Value;
 use sorting::SliceOrder;
 use std::collections::BTreeMap;
 
@@ -111,26 +110,27 @@ pub fn events(node: &Node) -> String {
 
 /// The table of the node's devices with the allocations that hold them; `None` if it has no device.
 pub fn devices(node: &Node, allocs: &[Allocation], verbose: bool) -> Option<String> {
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let name = |group: &Value| ["Vendor", "Type", "Name"].map(|key| text(&group[key])).join("/");
     let mut holders = BTreeMap::new();
     for alloc in allocs.iter().filter(|alloc| matches!(alloc.client_status.as_str(), "pending" | "running")) {
-        let resources = serde_json::to_value(&alloc.allocated_resources).unwrap_or_default();
-        let tasks = resources["Tasks"].as_object().into_iter().flatten();
-        for group in tasks.filter_map(|(_, task)| task["Devices"].as_array()).flatten() {
-            let ids = group["DeviceIDs"].as_array().into_iter().flatten();
-            holders.extend(ids.map(|id| ((name(group), text(id)), output::id(&alloc.id, verbose))));
+        for group in alloc.allocated_resources.tasks.values().flat_map(|task| task.devices.iter().flatten()) {
+            let name = [&group.vendor, &group.kind, &group.name].map(String::as_str);
+            holders.extend(group.device_ids.iter().map(|id| ((name, id), output::id(&alloc.id, verbose))));
         }
     }
     let mut rows = vec![["Device", "ID", "Healthy", "Alloc ID", "Attributes"].map(str::to_owned)];
-    for group in node.node_resources["Devices"].as_array()? {
-        let attributes = group["Attributes"].as_object().into_iter().flatten();
+    for group in node.node_resources.devices.as_ref()? {
+        let name = [&group.vendor, &group.kind, &group.name].map(String::as_str);
         let attributes: Vec<_> =
-            attributes.map(|(key, value)| format!("{key}={}", text(&value["String"]))).collect();
-        for own in group["Instances"].as_array().into_iter().flatten() {
-            let (device, id) = (name(group), text(&own["ID"]));
-            let holder = holders.get(&(device.clone(), id.clone())).copied().unwrap_or_default();
-            rows.push([device, id, own["Healthy"].to_string(), holder.to_owned(), attributes.join(", ")]);
+            group.attributes.iter().map(|(key, value)| format!("{key}={}", value.text)).collect();
+        for own in &group.instances {
+            let holder = holders.get(&(name, &own.id)).copied().unwrap_or_default();
+            rows.push([
+                name.join("/"),
+                own.id.clone(),
+                own.healthy.to_string(),
+                holder.to_owned(),
+                attributes.join(", "),
+            ]);
         }
     }
     Some(output::list(&rows))
@@ -138,10 +138,7 @@ pub fn devices(node: &Node, allocs: &[Allocation], verbose: bool) -> Option<Stri
 
 /// The resources of running allocations against the node's capacity.
 pub fn allocated(node: &Node, allocs: &[Allocation]) -> String {
-    let number = |root: &Value, path: &str| root.pointer(path).and_then(Value::as_u64).unwrap_or(0);
-    let offered = |path: &str| {
-        number(&node.node_resources, path).saturating_sub(number(&node.reserved_resources, path))
-    };
+    let (has, kept) = (&node.node_resources, &node.reserved_resources);
     let (mut cpu, mut memory, mut disk) = (0, 0, 0);
     let positive = |value: i64| u64::try_from(value).unwrap_or(0);
     for alloc in
@@ -153,13 +150,14 @@ pub fn allocated(node: &Node, allocs: &[Allocation]) -> String {
         }
         disk += positive(alloc.allocated_resources.shared.disk_mb);
     }
+    let offered = |has: i64, kept: i64| positive(has.saturating_sub(kept));
     let size = |mib: u64| bytes(mib.saturating_mul(MIB));
     output::list(&[
         ["CPU", "Memory", "Disk"].map(str::to_owned),
         [
-            format!("{cpu}/{} MHz", offered("/Cpu/CpuShares")),
-            format!("{}/{}", size(memory), size(offered("/Memory/MemoryMB"))),
-            format!("{}/{}", size(disk), size(offered("/Disk/DiskMB"))),
+            format!("{cpu}/{} MHz", offered(has.cpu.cpu_shares, kept.cpu.cpu_shares)),
+            format!("{}/{}", size(memory), size(offered(has.memory.memory_mb, kept.memory.memory_mb))),
+            format!("{}/{}", size(disk), size(offered(has.disk.disk_mb, kept.disk.disk_mb))),
         ],
     ])
 }

@@ -1,7 +1,7 @@
 //! Node pools.
 
 use crate::output;
-use api::node_pools::NodePool;
+use api::node_pools::{NodePool, PoolScheduler};
 use model::go_duration;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -27,13 +27,10 @@ pub fn details(pool: &NodePool, heading: impl Fn(&str) -> String) -> String {
     let scheduler = match &pool.scheduler_configuration {
         None => "No scheduler configuration".to_owned(),
         Some(config) => {
-            let oversubscription = match &config["MemoryOversubscriptionEnabled"] {
-                Value::Bool(on) => on.to_string(),
-                _ => String::new(),
-            };
-            let algorithm = config["SchedulerAlgorithm"].as_str().unwrap_or_default();
+            let oversubscription =
+                config.memory_oversubscription.map(|on| on.to_string()).unwrap_or_default();
             output::key_values(&[
-                ("Scheduler Algorithm", algorithm),
+                ("Scheduler Algorithm", config.algorithm.as_str()),
                 ("Memory Oversubscription Enabled", oversubscription.as_str()),
             ])
         }
@@ -54,7 +51,7 @@ struct Written<'a> {
     name: &'a str,
     description: &'a str,
     meta: &'a Option<BTreeMap<String, String>>,
-    scheduler_configuration: &'a Option<Value>,
+    scheduler_configuration: &'a Option<PoolScheduler>,
     create_index: u64,
     modify_index: u64,
 }

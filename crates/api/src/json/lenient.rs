@@ -1,10 +1,14 @@
 //! A deserializer over a parsed value that matches keys case-insensitively and tracks its path for errors.
 
+use std::cell::RefCell;
 use std::fmt;
 
 use serde::de::{self, DeserializeSeed, IntoDeserializer, Visitor};
 use serde::forward_to_deserialize_any;
 use serde_json::Value;
+
+/// The keys that no field has taken, with their values.
+pub(super) type Unknown = RefCell<Vec<(String, Value)>>;
 
 pub(super) struct Reader<'a> {
     value: &'a Value,
@@ -16,6 +20,7 @@ pub(super) struct Reader<'a> {
 struct Path<'a> {
     parent: Option<&'a Path<'a>>,
     name: &'a str,
+    unknown: Option<&'a Unknown>,
 }
 
 impl fmt::Display for Path<'_> {
@@ -46,8 +51,8 @@ impl de::Error for ShapeError {
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn root(value: &'a Value) -> Self {
-        Reader { value, path: Path { parent: None, name: "" } }
+    pub(super) fn root(value: &'a Value, unknown: Option<&'a Unknown>) -> Self {
+        Reader { value, path: Path { parent: None, name: "", unknown } }
     }
 
     fn kind(&self) -> String {
@@ -66,13 +71,16 @@ impl<'a> Reader<'a> {
         let Value::Object(map) = self.value else {
             return Err(self.mismatch(name));
         };
-        let root = Path { parent: None, name };
+        let root = Path { parent: None, name, ..self.path };
         let path = if self.path.parent.is_none() && self.path.name.is_empty() { root } else { self.path };
         let mut pairs: Vec<(&str, &Value)> = Vec::with_capacity(map.len());
         for (key, value) in map.iter().filter(|(_, value)| !value.is_null()) {
             let exact = fields.iter().find(|field| *field == key);
             let Some(field) = exact.or_else(|| fields.iter().find(|field| field.eq_ignore_ascii_case(key)))
             else {
+                if let Some(unknown) = path.unknown {
+                    unknown.borrow_mut().push((format!("{path}.{key}"), value.clone()));
+                }
                 continue;
             };
             match pairs.iter_mut().find(|(known, _)| known == field) {
@@ -261,7 +269,7 @@ impl<'de> de::MapAccess<'de> for Pairs<'_> {
 
     fn next_value_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<T::Value, ShapeError> {
         let (name, value) = self.next.take().expect("serde asks for a value only after its key");
-        let field = Path { parent: Some(&self.path), name };
+        let field = Path { parent: Some(&self.path), name, ..self.path };
         let path = if self.fields { field } else { self.path };
         seed.deserialize(Reader { value, path })
     }

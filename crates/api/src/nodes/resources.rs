@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use serde_json::Value;
+use sorting::Inserted;
+
 use crate::shape::shape;
 
 shape! {
@@ -48,7 +51,7 @@ shape! {
     /// The CPU topology, which Drover does not use.
     Processors as "NodeProcessors" {
         /// Always null.
-        "Topology" topology: Option<()>,
+        "Topology" topology: Option<Value> as Option<()>,
     }
     /// A network of a node, in the form that older clients read.
     Network as "LegacyNodeNetwork" like NodeNetwork {
@@ -114,7 +117,7 @@ shape! {
         /// The id of the device.
         "ID" id: String,
         /// Always null.
-        "Locality" locality: Option<()>,
+        "Locality" locality: Option<Value> as Option<()>,
     }
     /// Resources that are not available to allocations.
     ReservedResources {
@@ -160,5 +163,74 @@ shape! {
         "Path" path: String,
         /// True if tasks cannot write to it.
         "ReadOnly" read_only: bool,
+    }
+}
+
+impl From<&model::Node> for NodeResources {
+    fn from(node: &model::Node) -> Self {
+        let has = &node.resources;
+        NodeResources {
+            cpu: NodeCpu {
+                cpu_shares: has.cpu_shares,
+                reservable_cpu_cores: node.reservable_cores().collect(),
+                total_cpu_cores: has.cpu_cores,
+            },
+            devices: (!has.devices.is_empty()).then(|| has.devices.iter().map(device).collect()),
+            disk: Disk { disk_mb: has.disk_mb },
+            max_dynamic_port: has.max_dynamic_port,
+            memory: Memory { memory_mb: has.memory_mb },
+            min_dynamic_port: has.min_dynamic_port,
+            networks: has.networks.iter().map(legacy_network).collect(),
+            node_networks: has.networks.iter().map(network).collect(),
+            processors: Processors::default(),
+        }
+    }
+}
+
+impl From<&model::Node> for ReservedResources {
+    fn from(node: &model::Node) -> Self {
+        let kept = &node.reserved;
+        let ports: Vec<_> = kept.ports.iter().map(u16::to_string).collect();
+        ReservedResources {
+            cpu: ReservedCpu {
+                cpu_shares: kept.cpu_shares,
+                reserved_cpu_cores: (!kept.cores.is_empty()).then(|| kept.cores.iter().copied().collect()),
+            },
+            disk: Disk { disk_mb: kept.disk_mb },
+            memory: Memory { memory_mb: kept.memory_mb },
+            networks: ReservedNetworks { reserved_host_ports: ports.join(",") },
+        }
+    }
+}
+
+fn device(device: &model::node::NodeDevice) -> NodeDevice {
+    let model::node::NodeDevice { vendor, kind, name, attributes, instances } = device.clone();
+    let attributes = attributes.into_iter().map(|(name, text)| (name, DeviceAttribute { text }));
+    let instances = instances.into_iter().map(|own| DeviceInstance {
+        id: own.id,
+        healthy: own.healthy,
+        ..DeviceInstance::default()
+    });
+    NodeDevice { attributes: attributes.inserted(), instances: instances.collect(), name, kind, vendor }
+}
+
+fn legacy_network(network: &model::node::NodeNetwork) -> Network {
+    let model::node::NodeNetwork { mode, device, cidr, ip, mbits, .. } = network.clone();
+    Network { cidr, device, ip, mbits, mode }
+}
+
+fn network(network: &model::node::NodeNetwork) -> NodeNetwork {
+    let address = NodeAddress {
+        address: network.ip.clone(),
+        alias: network.aliases.first().map_or("default", String::as_str).to_owned(),
+        family: if network.ip.contains(':') { "ipv6" } else { "ipv4" }.to_owned(),
+        ..NodeAddress::default()
+    };
+    NodeNetwork {
+        addresses: vec![address],
+        device: network.device.clone(),
+        mac_address: String::new(),
+        mode: network.mode.clone(),
+        speed: network.mbits,
     }
 }

@@ -61,32 +61,30 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
 }
 
 /// The evaluations linked to this one as previous, next or blocked.
-fn related_to(state: &State, eval: &model::Evaluation) -> Vec<serde_json::Value> {
+fn related_to(state: &State, eval: &model::Evaluation) -> Vec<EvaluationStub> {
     let near = [eval.previous_eval, eval.next_eval, eval.blocked_eval];
     let linked = |other: &&Arc<model::Evaluation>| {
         other.id != eval.id && (near.contains(&other.id) || other.previous_eval == eval.id)
     };
-    let stub = |other: &Arc<model::Evaluation>| {
-        filter_types::json(EvaluationStub {
-            blocked_eval: other.blocked_eval.text(),
-            create_index: other.create_index,
-            create_time: other.create_time_ns,
-            deployment_id: other.deployment_id.text(),
-            id: other.id.text(),
-            job_id: other.job_id.clone(),
-            modify_index: other.modify_index,
-            modify_time: other.modify_time_ns,
-            namespace: other.namespace.clone(),
-            next_eval: other.next_eval.text(),
-            node_id: other.node_id.text(),
-            previous_eval: other.previous_eval.text(),
-            priority: other.priority,
-            status: other.status.as_str().to_owned(),
-            status_description: other.status_description.clone(),
-            triggered_by: other.triggered_by.as_str().to_owned(),
-            kind: other.kind.as_str().to_owned(),
-            wait_until: None,
-        })
+    let stub = |other: &Arc<model::Evaluation>| EvaluationStub {
+        blocked_eval: other.blocked_eval.text(),
+        create_index: other.create_index,
+        create_time: other.create_time_ns,
+        deployment_id: other.deployment_id.text(),
+        id: other.id.text(),
+        job_id: other.job_id.clone(),
+        modify_index: other.modify_index,
+        modify_time: other.modify_time_ns,
+        namespace: other.namespace.clone(),
+        next_eval: other.next_eval.text(),
+        node_id: other.node_id.text(),
+        previous_eval: other.previous_eval.text(),
+        priority: other.priority,
+        status: other.status.as_str().to_owned(),
+        status_description: other.status_description.clone(),
+        triggered_by: other.triggered_by.as_str().to_owned(),
+        kind: other.kind.as_str().to_owned(),
+        wait_until: None,
     };
     state.evals_of_job(&eval.job_key()).filter(linked).map(stub).collect()
 }
