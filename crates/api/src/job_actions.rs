@@ -82,7 +82,7 @@ shape! {
     /// The version to tag.
     TagRequest as "JobTagRequest" {
         "Description" description: String,
-        /// If true, the latest version is tagged, whatever `Version` says.
+        /// If true, the latest version is tagged. It is refused together with a `Version` above 0.
         "Latest" latest: bool,
         /// The version to tag. Without one, it is the latest.
         "Version" version: Option<u64>,

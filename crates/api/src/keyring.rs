@@ -23,6 +23,19 @@ shape! {
         /// The new key.
         "Key" key: Option<RootKey>,
     }
+    /// Tells others how to verify workload identities (OpenID Connect Discovery 1.0).
+    OpenIdConfiguration {
+        /// The algorithms of the signatures.
+        "id_token_signing_alg_values_supported" algorithms: Vec<String>,
+        /// The value of `server.oidc_issuer`, and of the claim `iss`.
+        "issuer" issuer: String,
+        /// The address of the public keys.
+        "jwks_uri" jwks_uri: String,
+        /// Always `code`.
+        "response_types_supported" response_types: Vec<String>,
+        /// Always `public`.
+        "subject_types_supported" subject_types: Vec<String>,
+    }
     /// The public signing keys.
     Jwks {
         /// One entry for each key.

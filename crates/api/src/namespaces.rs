@@ -26,12 +26,12 @@ shape! {
         "Name" name: String,
         /// Not supported. A namespace that sets it is refused.
         "NodePoolConfiguration" node_pool_configuration: Option<Value> as Option<Allowance>,
-        /// Not supported. A namespace that sets it is refused.
-        "OptionalExtraClaims" optional_extra_claims: Option<Vec<String>>,
+        /// Claims for the workload identities that name them in `extra_claims`.
+        "OptionalExtraClaims" optional_extra_claims: Option<BTreeMap<String, String>>,
         /// The quota that limits its jobs, if any.
         "Quota" quota: String,
-        /// Not supported. A namespace that sets it is refused.
-        "RequiredExtraClaims" required_extra_claims: Option<Vec<String>>,
+        /// Claims that every workload identity gets under `extra_claims`. Values may hold `${job.id}` and the like.
+        "RequiredExtraClaims" required_extra_claims: Option<BTreeMap<String, String>>,
         /// Not supported. A namespace that sets it is refused.
         "VaultConfiguration" vault_configuration: Option<Value> as Option<Allowance>,
     }
@@ -65,11 +65,14 @@ pub(crate) fn hash(content: &[u8]) -> String {
 impl From<&model::Namespace> for Namespace {
     fn from(namespace: &model::Namespace) -> Self {
         let plain = model::Namespace { create_index: 0, modify_index: 0, ..namespace.clone() };
+        let map = |map: &BTreeMap<String, String>| (!map.is_empty()).then(|| map.clone());
         Namespace {
             name: namespace.name.clone(),
             description: namespace.description.clone(),
             quota: namespace.quota.clone(),
-            meta: (!namespace.meta.is_empty()).then(|| namespace.meta.clone()),
+            meta: map(&namespace.meta),
+            required_extra_claims: map(&namespace.required_extra_claims),
+            optional_extra_claims: map(&namespace.optional_extra_claims),
             capabilities: namespace.capabilities.as_ref().map(Capabilities::from),
             hash: Some(hash(&encode(&plain))),
             create_index: namespace.create_index,
@@ -86,6 +89,8 @@ impl From<Namespace> for model::Namespace {
             description: namespace.description,
             quota: namespace.quota,
             meta: namespace.meta.unwrap_or_default(),
+            required_extra_claims: namespace.required_extra_claims.unwrap_or_default(),
+            optional_extra_claims: namespace.optional_extra_claims.unwrap_or_default(),
             capabilities: namespace.capabilities.map(model::namespace::Capabilities::from),
             ..model::Namespace::default()
         }

@@ -41,4 +41,40 @@ shape! {
     }
     /// The result of deleting a host volume.
     HostVolumeDeleted { "Index" index: u64 }
+    /// Binds an allocation and its replacements to a sticky host volume.
+    VolumeClaim as "HostVolumeClaim" {
+        /// The allocation that made the claim. Empty for a claim from before release 0.3.
+        "AllocID" alloc_id: String,
+        "CreateIndex" create_index: u64,
+        /// The id of the claim.
+        "ID" id: String,
+        /// The id of the job.
+        "JobID" job_id: String,
+        "ModifyIndex" modify_index: u64,
+        "Namespace" namespace: String,
+        /// The name of the task group.
+        "TaskGroupName" task_group_name: String,
+        /// The id of the volume.
+        "VolumeID" volume_id: String,
+        /// The name of the volume.
+        "VolumeName" volume_name: String,
+    }
+}
+
+impl VolumeClaim {
+    /// One of the node's claims.
+    pub fn new(node: &model::Node, claim: &model::node::VolumeClaim) -> Self {
+        let index = claim.create_index.max(claim.job_create_index);
+        VolumeClaim {
+            alloc_id: if claim.alloc_id.is_nil() { String::new() } else { claim.alloc_id.to_string() },
+            create_index: index,
+            id: claim.id(node.id),
+            job_id: claim.job_id.clone(),
+            modify_index: index,
+            namespace: claim.namespace.clone(),
+            task_group_name: claim.group().to_owned(),
+            volume_id: node.dynamic_volumes.get(&claim.volume).map(|own| own.id.clone()).unwrap_or_default(),
+            volume_name: claim.volume.clone(),
+        }
+    }
 }

@@ -122,6 +122,9 @@ pub struct Client {
     pub host_volumes_dir: String,
     /// Programs that make dynamic host volumes. Default `<data_dir>/host_volume_plugins`.
     pub host_volume_plugin_dir: String,
+    /// Its directory `secrets` has the programs that `secret` blocks name as providers. Default
+    /// `<data_dir>/common_plugins`.
+    pub common_plugin_dir: String,
     /// How artifacts are fetched.
     pub artifact: Artifacts,
     /// How files of tasks are made from templates.
@@ -178,6 +181,7 @@ impl Default for Client {
             cpu_disable_dmidecode: false,
             host_volumes_dir: String::new(),
             host_volume_plugin_dir: String::new(),
+            common_plugin_dir: String::new(),
             artifact: Artifacts::default(),
             template: Template::default(),
         }

@@ -26,6 +26,10 @@ pub struct Server {
     /// File with a key that seals the root keys in every snapshot, for clients that cannot send one. Nomad has no such key.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub snapshot_key_file: String,
+    /// The URL at which others reach this API to verify workload identities. It becomes their claim `iss`, and turns on
+    /// `/.well-known/openid-configuration`. Give every server the same.
+    #[serde(rename(serialize = "OIDCIssuer"))]
+    pub oidc_issuer: String,
     /// How to find the other servers.
     pub server_join: ServerJoin,
     /// Older form of `server_join.retry_join`; both are used.
@@ -175,6 +179,7 @@ impl Default for Server {
             data_dir: String::new(),
             authoritative_region: String::new(),
             snapshot_key_file: String::new(),
+            oidc_issuer: String::new(),
             server_join: ServerJoin::default(),
             retry_join: Vec::new(),
             start_join: Vec::new(),

@@ -152,6 +152,12 @@ impl Config {
         if server.min_heartbeat_ttl.is_zero() {
             range("server.min_heartbeat_ttl", "must be above 0".to_owned());
         }
+        if !server.oidc_issuer.is_empty() && !is_issuer(&server.oidc_issuer) {
+            range(
+                "server.oidc_issuer",
+                "must be an http or https URL without a query or a fragment".to_owned(),
+            );
+        }
         if server.job_tracked_versions == 0 {
             range("server.job_tracked_versions", "must be greater than 0".to_owned());
         }
@@ -242,6 +248,11 @@ impl Config {
         };
         word(one) == word(other)
     }
+}
+
+fn is_issuer(url: &str) -> bool {
+    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://")).unwrap_or_default();
+    rest.starts_with(|c| c != '/') && !rest.contains(|c: char| c.is_whitespace() || c == '?' || c == '#')
 }
 
 fn validate_join(join: &ServerJoin, key: &'static str, faults: &mut Vec<ValidateError>) {

@@ -108,7 +108,7 @@ pub struct AuthMethod {
     pub default: bool,
     /// The API's `Config` as JSON, with its secret redacted.
     pub config: String,
-    /// `OIDCClientSecret`.
+    /// `OIDCClientSecret`. If the configuration has a `PemKey`, it is a JSON list of the two.
     pub secret: Sealed,
     pub written: Written,
 }

@@ -7,6 +7,7 @@ pub mod constraint;
 pub mod defaults;
 pub mod device;
 pub mod disconnect;
+mod extra_claims;
 mod fill_defaults;
 pub mod gateway;
 pub mod group;
@@ -49,6 +50,7 @@ pub use connect::Connect;
 pub use constraint::{Constraint, Operand};
 pub use device::{Numa, RequestedDevice};
 pub use disconnect::Disconnect;
+pub use extra_claims::ExtraClaims;
 pub use group::{
     EphemeralDisk, MigrateStrategy, NetworkAsk, PortAsk, ReschedulePolicy, RestartMode, RestartPolicy,
     TaskGroup,

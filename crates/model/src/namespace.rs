@@ -8,6 +8,9 @@ use crate::id::DEFAULT_NAMESPACE;
 use crate::job::Job;
 use crate::name_rules::{check_description, check_name};
 
+/// The most bytes of the names and values of a namespace's claims. A token has to fit into a header.
+const CLAIM_BYTES_MAX: usize = 4 << 10;
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Namespace {
@@ -18,6 +21,10 @@ pub struct Namespace {
     pub meta: BTreeMap<String, String>,
     /// `None` allows everything.
     pub capabilities: Option<Capabilities>,
+    /// Claims that every workload identity gets. The values may hold `${job.id}` and the like.
+    pub required_extra_claims: BTreeMap<String, String>,
+    /// Claims for the identities that name them.
+    pub optional_extra_claims: BTreeMap<String, String>,
     pub create_index: u64,
     pub modify_index: u64,
 }
@@ -51,7 +58,30 @@ impl Namespace {
         if let Err(fault) = check_description(&self.description) {
             faults.push(fault.to_string());
         }
+        if self.extra_claims().any(|(name, _)| name.is_empty()) {
+            faults.push("an extra claim has no name".to_owned());
+        }
+        if self.extra_claims().map(|(name, value)| name.len() + value.len()).sum::<usize>() > CLAIM_BYTES_MAX
+        {
+            faults.push(format!("the extra claims have more than {CLAIM_BYTES_MAX} bytes"));
+        }
         faults
+    }
+
+    /// The optional and the required claims.
+    pub fn extra_claims(&self) -> impl Iterator<Item = (&String, &String)> {
+        self.optional_extra_claims.iter().chain(&self.required_extra_claims)
+    }
+
+    /// The error for the first claim that a job asks for and the namespace does not have.
+    pub fn missing_claim(&self, job: &Job) -> Option<String> {
+        let claim = job.extra_claims().find(|name| {
+            !self.optional_extra_claims.contains_key(name) && !self.required_extra_claims.contains_key(name)
+        })?;
+        Some(format!(
+            "extra claim {claim:?} is not among the optional_extra_claims of namespace {:?}",
+            self.name
+        ))
     }
 
     /// Errors for the drivers and network modes that a job uses but the namespace forbids.

@@ -4,6 +4,7 @@ pub mod class;
 pub mod drain;
 pub mod resources;
 pub mod target;
+pub mod version;
 pub mod volume;
 
 use std::collections::BTreeMap;

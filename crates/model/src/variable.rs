@@ -88,7 +88,7 @@ pub fn check_path(path: &str) -> Result<(), InvalidPath> {
     }
     let mut parts = path.splitn(3, '/');
     match (parts.next(), parts.next()) {
-        (Some("nomad"), Some("jobs" | "job-templates")) => Ok(()),
+        (Some("nomad"), Some("jobs" | "job-templates" | "sentinel")) => Ok(()),
         (Some("nomad"), _) => Err(InvalidPath::Reserved),
         _ => Ok(()),
     }

@@ -52,6 +52,8 @@ pub enum Refusal {
     StaleTenure,
     #[error("service registration not found")]
     UnknownService,
+    #[error("Task group volume claim does not exist")]
+    UnknownVolumeClaim,
     #[error("job not found")]
     UnknownJob,
     #[error("job \"{job}\" in namespace \"{namespace}\" at version {version} not found")]

@@ -80,6 +80,10 @@ pub enum Rule {
     SnapshotsHaveOwners,
     /// An allocation stores its address in its own network.
     NetworkAddressesAreStored,
+    /// A claim on a sticky volume stores which allocation made it, and when.
+    VolumeClaimsKnowTheirOrigin,
+    /// An upgraded node shows its own version of Nomad. Before, it showed that of release 0.2.
+    NodesShowTheirVersion,
     /// After a restore, the servers take over what the nodes run. Before, they went on from the backup alone.
     RestoresTakeOver,
 }
@@ -120,6 +124,8 @@ impl Rule {
             | ReleasesRememberSuccess
             | SnapshotsHaveOwners
             | VersionsKnowTheirOrigin
+            | VolumeClaimsKnowTheirOrigin
+            | NodesShowTheirVersion
             | RestoresTakeOver
             | NodesLimitTheirWork
             | NetworkAddressesAreStored => FeatureLevel::RELEASE_0_3,

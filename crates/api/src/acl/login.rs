@@ -5,6 +5,10 @@ use model::wire::{Dict, List};
 use crate::shape::shape;
 use crate::time::{GoDuration, OptionalDuration, rfc3339};
 
+/// Precedes a stored configuration with a `PemKey`, so that a region of release 0.2 cannot read it. That release would
+/// take the sealed key for the client secret, and send it to the provider.
+const WITH_KEY: &str = "key:";
+
 shape! {
     /// A provider whose users or tokens may log in.
     AuthMethod {
@@ -47,7 +51,7 @@ shape! {
         "BoundAudiences" bound_audiences: List<String>,
         /// A token must have one of these issuers.
         "BoundIssuer" bound_issuer: List<String>,
-        /// Claims, each with the name under which binding rules see it as `value.NAME`.
+        /// Claims, each with the name under which binding rules see it as `value.NAME`. A list becomes JSON text.
         "ClaimMappings" claim_mappings: Dict,
         /// How far the provider's clock may be off.
         "ClockSkewLeeway" clock_skew_leeway: OptionalDuration as GoDuration,
@@ -65,7 +69,7 @@ shape! {
         "ListClaimMappings" list_claim_mappings: Dict,
         /// How long before its start a token is already accepted.
         "NotBeforeLeeway" not_before_leeway: OptionalDuration as GoDuration,
-        /// Not supported. A method that sets it is refused.
+        /// If set, Drover identifies itself to the provider by a signed token, and does not send its client secret.
         "OIDCClientAssertion" oidc_client_assertion: Option<ClientAssertion>,
         /// Drover's client id at the provider.
         "OIDCClientID" oidc_client_id: String,
@@ -84,10 +88,35 @@ shape! {
         /// If true, the server logs the claims of each login.
         "VerboseLogging" verbose_logging: bool,
     }
-    /// Not supported: Drover identifies itself to a provider by its client secret.
+    /// How Drover signs the token by which it identifies itself to a provider (RFC 7523).
     ClientAssertion {
-        /// Where the key of the assertion would come from.
+        /// The audiences of the token. The default is `OIDCDiscoveryURL`.
+        "Audience" audience: List<String>,
+        /// Further fields for the token's header.
+        "ExtraHeaders" extra_headers: Dict,
+        /// `RS256`, `RS384` or `RS512` for a private key, and `HS256`, `HS384` or `HS512` for the client secret. The
+        /// first is the default. A root key signs with `RS256`.
+        "KeyAlgorithm" key_algorithm: String,
+        /// `nomad` for the cluster's root key, `private_key` or `client_secret`.
         "KeySource" key_source: String,
+        /// The key for the source `private_key`.
+        "PrivateKey" private_key: Option<ClientAssertionKey>,
+    }
+    /// An RSA key that signs client assertions. It needs one of `PemKey` and `PemKeyFile`, and one of `KeyID`, `PemCert`
+    /// and `PemCertFile`.
+    ClientAssertionKey {
+        /// The id by which the provider knows the key.
+        "KeyID" key_id: String,
+        /// The field of the header that names the key: `kid` with `KeyID`, and `x5t#S256` or `x5t` with a certificate.
+        "KeyIDHeader" key_id_header: String,
+        /// The key's certificate in PEM, whose thumbprint names the key.
+        "PemCert" pem_cert: String,
+        /// The absolute path of that certificate on every server.
+        "PemCertFile" pem_cert_file: String,
+        /// The key in PEM. Answers do not show it.
+        "PemKey" pem_key: String,
+        /// The absolute path of the key on every server.
+        "PemKeyFile" pem_key_file: String,
     }
     /// A rule that gives rights to the logins of an auth method.
     BindingRule {
@@ -155,6 +184,23 @@ shape! {
     }
 }
 
+impl AuthMethodConfig {
+    /// The client assertion, unless it is absent or empty.
+    pub fn assertion(&self) -> Option<&ClientAssertion> {
+        self.oidc_client_assertion.as_ref().filter(|own| **own != ClientAssertion::default())
+    }
+
+    pub fn has_pem_key(&self) -> bool {
+        self.assertion().and_then(|own| own.private_key.as_ref()).is_some_and(|key| !key.pem_key.is_empty())
+    }
+
+    /// The text for [`model::acl::AuthMethod::config`].
+    pub fn stored(&self) -> String {
+        let json = serde_json::to_string(self).expect("the keys of all its maps are texts");
+        if self.has_pem_key() { format!("{WITH_KEY}{json}") } else { json }
+    }
+}
+
 impl From<&model::acl::AuthMethod> for AuthMethod {
     fn from(method: &model::acl::AuthMethod) -> Self {
         AuthMethod {
@@ -164,7 +210,7 @@ impl From<&model::acl::AuthMethod> for AuthMethod {
             token_name_format: method.token_name_format.clone(),
             default: method.default,
             max_token_ttl: OptionalDuration(method.max_token_ttl_ns),
-            config: serde_json::from_str(&method.config).ok(),
+            config: serde_json::from_str(method.config.trim_start_matches(WITH_KEY)).ok(),
             create_time: rfc3339(method.written.create_time_ns),
             modify_time: rfc3339(method.written.modify_time_ns),
             hash: super::hash(&(&method.name, &method.max_token_ttl_ns, &method.default, &method.config)),

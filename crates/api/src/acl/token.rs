@@ -11,7 +11,7 @@ shape! {
     Token as "AclToken" {
         /// The public id, by which the token is read, changed and deleted.
         "AccessorID" accessor_id: String,
-        /// The secret that requests carry.
+        /// The secret that requests carry. A new client token may be given one, together with its `AccessorID`.
         "SecretID" secret_id: String,
         "CreateIndex" create_index: u64,
         /// When this object was created, in RFC 3339.

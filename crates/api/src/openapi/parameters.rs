@@ -68,6 +68,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
         "Wait until the data is newer than this index, which comes from the header `X-Nomad-Index`.",
     ),
     ("job", Text, "Select by the id of the job."),
+    ("job_id", Text, "Select by the id of the job."),
     ("limit", Number, "The most bytes to read."),
     ("lock-acquire", Text, "If present, acquire the variable's lock."),
     ("lock-release", Text, "If present, release the variable's lock."),
@@ -126,6 +127,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ),
     ("status", Text, "Select by status."),
     ("task", Text, "The name of a task."),
+    ("task_group", Text, "Select by the name of the task group."),
     ("task_states", Boolean, "If false, leave out the states of the tasks."),
     (
         "topic",
@@ -140,6 +142,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ),
     ("type", Text, "The type to select. The description of the endpoint has the values."),
     ("version", Number, "The version of the job. Required."),
+    ("volume_name", Text, "Select by the name of the volume."),
     (
         "wait",
         Text,
@@ -154,6 +157,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
 
 const PATH: &[(&str, &str)] = &[
     ("alloc", "The whole id of an allocation."),
+    ("claim", "The whole id of a claim on a sticky volume."),
     ("deployment", "The whole id of a deployment."),
     ("eval", "The whole id of an evaluation."),
     ("id", "The id of a registration."),

@@ -1,6 +1,6 @@
 //! Workload identities, and the `vault`, `consul` and `secret` blocks that rely on them.
 
-use super::{ChangeMode, SecretProvider};
+use super::{ChangeMode, ExtraClaims, SecretProvider};
 use crate::wire::{Dict, Free, List, Ns, wire};
 
 wire! {
@@ -14,8 +14,8 @@ wire! {
         "ChangeSignal" change_signal: String,
         /// If true, the task gets the token in `NOMAD_TOKEN`, or in `NOMAD_TOKEN_<name>` for a named identity.
         "Env" env: bool,
-        /// Not supported: a job cannot set the claims of its identity.
-        "ExtraClaims" extra_claims: Dict,
+        /// The names of optional claims of the job's namespace that the token gets.
+        "ExtraClaims" extra_claims: ExtraClaims,
         /// If true, the task gets the token in `secrets/nomad_token`, or in `secrets/nomad_<name>.jwt` for a named
         /// identity.
         "File" file: bool,
@@ -63,13 +63,13 @@ wire! {
     Secret {
         /// Options of the provider: `namespace` for `nomad`, and `engine` for `vault`.
         "Config" config: Free,
-        /// Environment variables for a provider's plugin. Such plugins are not supported.
+        /// Environment variables for a provider's plugin.
         "Env" env: Dict,
         /// The name by which the task refers to the secret.
         "Name" name: String,
-        /// The path of the variable, or of the secret in Vault.
+        /// The path of the variable, or of the secret in Vault or at a plugin.
         "Path" path: String,
-        /// `nomad` reads a variable, and `vault` a key-value secret.
+        /// `nomad` reads a variable, and `vault` a key-value secret. Any other name is a plugin on the node.
         "Provider" provider: SecretProvider,
     }
 }

@@ -162,10 +162,10 @@ impl Task {
             }
         }
         for identity in
-            self.identity.iter().chain(&self.identities).filter(|own| !own.extra_claims.is_empty())
+            self.identity.iter().chain(&self.identities).filter(|own| own.extra_claims.has_values())
         {
             warnings.add(format!(
-                "Identity[{}] extra_claims has no effect: only the servers' configuration can add claims",
+                "Identity[{}] extra_claims has no effect as a map: list optional claims of the namespace",
                 identity.name
             ));
         }

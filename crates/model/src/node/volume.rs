@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::Node;
 use crate::job::{Constraint, VolumeRequest};
 use crate::wire::{Dict, List, wire};
-use crate::{Allocation, TaskGroup};
+use crate::{AllocId, Allocation, NodeId, TaskGroup, codec};
 
 /// The plugin that every node has.
 pub const MKDIR: &str = "mkdir";
@@ -73,6 +73,26 @@ pub struct VolumeClaim {
     pub alloc_name: String,
     /// Name of the volume on the node.
     pub volume: String,
+    /// The allocation that made the claim. Nil for a claim from before release 0.3.
+    pub alloc_id: AllocId,
+    /// 0 for a claim from before release 0.3.
+    pub create_index: u64,
+}
+
+impl VolumeClaim {
+    /// The claim's id in the API. It is derived, so that the claims of earlier releases have one too.
+    pub fn id(&self, node: NodeId) -> String {
+        let VolumeClaim { namespace, job_create_index, alloc_name, volume, create_index, .. } = self;
+        let named = format!("{node} {job_create_index} {create_index} {namespace}\0{alloc_name}\0{volume}");
+        let digest = codec::digest(named.as_bytes());
+        uuid::Builder::from_random_bytes(std::array::from_fn(|at| digest[at])).into_uuid().to_string()
+    }
+
+    /// The name of the task group.
+    pub fn group(&self) -> &str {
+        let rest = self.alloc_name.get(self.job_id.len() + 1..).unwrap_or_default();
+        rest.rsplit_once('[').map_or(rest, |(group, _)| group)
+    }
 }
 
 impl DynamicVolume {

@@ -1,8 +1,10 @@
 //! Raises the feature level. It never falls, because rows of the higher level may exist.
 
-use model::FeatureLevel;
+use model::node::version;
+use model::{FeatureLevel, Trigger};
 
 use super::Tx;
+use super::node_evals::is_active;
 use crate::Rule;
 use crate::outcome::Outcome;
 
@@ -23,6 +25,28 @@ impl Tx<'_> {
         if self.has_rule(Rule::DeploymentsCountWhatRuns) {
             self.recount_deployments();
             self.absent.extend(self.state.nodes().map(|node| node.id));
+        }
+        if self.has_rule(Rule::NodesShowTheirVersion) {
+            self.show_versions();
+        }
+    }
+
+    /// Other jobs that wait for the new version have a blocked evaluation, which the change of a node wakes.
+    fn show_versions(&mut self) {
+        let all = self.state.nodes().map(|node| (**node).clone());
+        let changed: Vec<_> = all.filter_map(|mut node| node.show_version().then_some(node)).collect();
+        if changed.is_empty() {
+            return;
+        }
+        changed.into_iter().for_each(|node| self.put_node(node));
+        let jobs = self.state.jobs.on_every_node.iter().filter_map(|key| self.state.job(key).cloned());
+        let concerned = jobs.filter(|job| {
+            is_active(job)
+                && !self.has_finished(job)
+                && job.all_constraints().any(|own| own.l_target == version::TARGET)
+        });
+        for job in Vec::from_iter(concerned) {
+            self.evaluate(&job, Trigger::NodeUpdate);
         }
     }
 }

@@ -173,6 +173,9 @@ impl State {
     /// What older servers would drop is left out below its feature level.
     fn registered(&self, old: Option<&Node>, node: &Node) -> Node {
         let mut fresh = with_kept_fields(old, node);
+        if self.has_rule(Rule::NodesShowTheirVersion) {
+            fresh.show_version();
+        }
         if !self.has_rule(Rule::VolumesAreStored) {
             (fresh.csi_controllers, fresh.csi_nodes) = Default::default();
         }

@@ -16,15 +16,19 @@ mod variable;
 
 use super::Tx;
 use crate::command::operation::Operation;
-use crate::outcome::Outcome;
 use crate::outcome::answer::Answer;
+use crate::outcome::{Outcome, Refusal};
 
 impl Tx<'_> {
     pub(super) fn operate(&mut self, operation: &Operation) -> Outcome {
         if let Some(Err(refused)) = operation.tenure().map(|tenure| self.holds_tenure(tenure)) {
             return refused;
         }
-        let result = match operation {
+        self.try_operate(operation).map_or_else(Outcome::Refused, Outcome::Operated)
+    }
+
+    fn try_operate(&mut self, operation: &Operation) -> Result<Answer, Refusal> {
+        match operation {
             Operation::PutNamespace { namespace } => self.put_namespace(namespace),
             Operation::DeleteNamespace { name } => self.delete_namespace(name),
             Operation::PutQuota { quota } => Ok(self.put_quota(quota)),
@@ -86,14 +90,13 @@ impl Tx<'_> {
             Operation::TakeInventory { node_id, restored_index, part } => {
                 self.take_inventory(*node_id, *restored_index, part).map(|()| DONE)
             }
+            Operation::DeleteVolumeClaim { node_id, id, seed } => {
+                self.delete_volume_claim(*node_id, id, *seed)
+            }
             Operation::EndWaitForNodes { .. } => Ok(self.end_wait_for_nodes()),
             Operation::CompareAttachments { plugin_id, attached, .. } => {
                 Ok(self.compare_attachments(plugin_id, attached))
             }
-        };
-        match result {
-            Ok(answer) => Outcome::Operated(answer),
-            Err(refusal) => Outcome::Refused(refusal),
         }
     }
 }

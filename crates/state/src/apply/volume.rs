@@ -1,13 +1,15 @@
-//! Checks and claims dynamic host volumes for a plan.
+//! Checks and claims dynamic host volumes for a plan, and deletes claims.
 
 use std::collections::BTreeSet;
 
-use model::id::{AllocId, JobKey};
+use model::id::{AllocId, JobKey, NodeId, Seed};
 use model::node::VolumeClaim;
 use model::plan::{Placement, Plan};
-use model::{Allocation, JobType, Node};
+use model::{Allocation, JobStatus, JobType, Node};
 
 use super::Tx;
+use super::node_evals::is_active;
+use crate::{Answer, Refusal, Rule};
 
 impl Tx<'_> {
     /// True if another plan has taken a single-writer volume in the meantime.
@@ -35,15 +37,23 @@ impl Tx<'_> {
     /// Records a new allocation's sticky volume claims on its node. System jobs need none, because they never move.
     pub(super) fn claim_volumes(&mut self, alloc: &Allocation, sticky: impl Iterator<Item = String>) {
         for volume in sticky.filter(|_| !matches!(alloc.job.kind, JobType::System | JobType::Sysbatch)) {
-            let claim = VolumeClaim {
+            let mut claim = VolumeClaim {
                 namespace: alloc.namespace.clone(),
                 job_id: alloc.job_id.clone(),
                 job_create_index: alloc.job_create_index,
                 alloc_name: alloc.name.clone(),
                 volume,
+                ..VolumeClaim::default()
             };
             let Some(node) = self.state.node(alloc.node_id) else { return };
-            if node.dynamic_volumes.contains_key(&claim.volume) && !node.volume_claims.contains(&claim) {
+            let is_claimed = node.volume_claims.iter().any(|own| {
+                own.alloc_name == claim.alloc_name
+                    && VolumeClaim { alloc_id: claim.alloc_id, create_index: 0, ..own.clone() } == claim
+            });
+            if node.dynamic_volumes.contains_key(&claim.volume) && !is_claimed {
+                if self.has_rule(Rule::VolumeClaimsKnowTheirOrigin) {
+                    (claim.alloc_id, claim.create_index) = (alloc.id, self.index);
+                }
                 let mut node = (**node).clone();
                 node.volume_claims.retain(|claim| self.state.claim_holds(claim));
                 node.volume_claims.push(claim);
@@ -51,9 +61,32 @@ impl Tx<'_> {
             }
         }
     }
+
+    /// The job is evaluated, because a replacement may be waiting for the claim's node.
+    pub(super) fn delete_volume_claim(
+        &mut self,
+        node_id: NodeId,
+        id: &str,
+        seed: Seed,
+    ) -> Result<Answer, Refusal> {
+        let mut node = (**self.state.node(node_id).ok_or(Refusal::UnknownVolumeClaim)?).clone();
+        let at = node.volume_claims.iter().position(|claim| claim.id(node_id) == id);
+        let claim = node.volume_claims.remove(at.ok_or(Refusal::UnknownVolumeClaim)?);
+        self.put_node(node);
+        let key = JobKey::new(&claim.namespace, &claim.job_id);
+        let job = self.state.job(&key).filter(|job| is_active(job) && job.status != JobStatus::Dead).cloned();
+        self.evaluate_for_node(node_id, [(key, job)].into(), seed);
+        Ok(Answer::Done)
+    }
 }
 
 impl crate::State {
+    /// The claims on sticky volumes that hold, each with its node. It reads every node.
+    pub fn sticky_claims(&self) -> impl Iterator<Item = (&Node, &VolumeClaim)> {
+        let all = self.nodes().flat_map(|node| node.volume_claims.iter().map(move |claim| (&**node, claim)));
+        all.filter(|(_, claim)| self.claim_holds(claim))
+    }
+
     /// True until the job that made a claim is purged or collected.
     pub fn claim_holds(&self, claim: &VolumeClaim) -> bool {
         let job = self.job(&JobKey::new(&claim.namespace, &claim.job_id));

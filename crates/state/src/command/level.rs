@@ -58,10 +58,14 @@ impl Operation {
             Operation::TakeInventory { .. }
             | Operation::ChangeVolume { change: VolumeChange::SetSnapshotOwner { .. } }
             | Operation::EndWaitForNodes { .. }
+            | Operation::DeleteVolumeClaim { .. }
             | Operation::CompareAttachments { .. } => FeatureLevel::RELEASE_0_3,
             Operation::ChangeAttachments { changes, .. }
                 if changes.iter().any(|own| own.news == AttachmentNews::Suspected) =>
             {
+                FeatureLevel::RELEASE_0_3
+            }
+            Operation::PutNamespace { namespace } if namespace.extra_claims().next().is_some() => {
                 FeatureLevel::RELEASE_0_3
             }
             Operation::AskMoves { .. } | Operation::AdvanceMoves { .. } => FeatureLevel::PACING,

@@ -121,6 +121,8 @@ pub enum Operation {
     AdvanceMoves { tenure: u64, steps: MoveSteps },
     /// Takes over a part of what a node has, after the restore that began at `restored_index`.
     TakeInventory { node_id: NodeId, restored_index: u64, part: Box<Inventory> },
+    /// Deletes a claim on a sticky volume of this node.
+    DeleteVolumeClaim { node_id: NodeId, id: String, seed: Seed },
     /// Ends the wait for the nodes' inventories. Leader only.
     EndWaitForNodes { tenure: u64 },
     /// Records where a CSI plugin has its volumes attached after a restore. Leader only.

@@ -66,9 +66,8 @@ async fn put_named(app: &Arc<HttpApp>, request: &Request, path: Option<&str>) ->
     Ok(Response::written(written.index))
 }
 
-/// The rules that would have no effect. For the first three, these are the words of Nomad's Community Edition.
+/// The rules that would have no effect. These are the words of Nomad's Community Edition.
 fn not_built(body: &Namespace) -> Vec<String> {
-    let has = |claims: &Option<Vec<String>>| claims.as_ref().is_some_and(|claims| !claims.is_empty());
     let rules = [
         (
             body.node_pool_configuration.is_some(),
@@ -82,8 +81,6 @@ fn not_built(body: &Namespace) -> Vec<String> {
             body.consul_configuration.is_some(),
             "invalid consul configuration: Multi-Cluster Consul is unlicensed.",
         ),
-        (has(&body.required_extra_claims), "RequiredExtraClaims is not supported: a job cannot set claims"),
-        (has(&body.optional_extra_claims), "OptionalExtraClaims is not supported: a job cannot set claims"),
     ];
     rules.into_iter().filter(|(is_set, _)| *is_set).map(|(_, fault)| fault.to_owned()).collect()
 }

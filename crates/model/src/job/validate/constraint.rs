@@ -1,9 +1,12 @@
 //! Validates constraints: operands, targets, regular expressions and versions.
 
+use std::collections::BTreeSet;
+
 use gotext::version::{Constraints, Flavour};
+use sorting::Inserted;
 
 use super::Faults;
-use crate::job::{Constraint, Operand};
+use crate::job::{Constraint, Job, Operand};
 
 /// Where constraints are declared. Each level allows less than the one before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -12,6 +15,37 @@ pub(super) enum Place {
     Wide,
     Task,
     Device,
+}
+
+impl Job {
+    /// The constraints of the job, of its groups and of its tasks.
+    pub fn all_constraints(&self) -> impl Iterator<Item = &Constraint> {
+        let of_groups = self.task_groups.iter().flat_map(|group| {
+            group.constraints.iter().chain(group.tasks.iter().flat_map(|task| &task.constraints))
+        });
+        self.constraints.iter().chain(of_groups)
+    }
+
+    /// An error for each attribute such as `$attr.kernel.name`, which would be compared as plain text. Earlier releases
+    /// accepted those, so this is not part of [`Job::validate`], and what the `stored` version has already is no error.
+    pub fn missing_braces(&self, stored: Option<&Job>) -> Vec<String> {
+        let known = std::cell::LazyCell::new(|| stored.map(Job::without_braces).unwrap_or_default());
+        let new = self.without_braces().into_iter().filter(|target| !known.contains(target));
+        new.map(|target| format!("attribute \"{target}\" is missing an opening brace")).collect()
+    }
+
+    fn without_braces(&self) -> BTreeSet<&str> {
+        let affinities = self.task_groups.iter().flat_map(|group| {
+            group.affinities.iter().chain(group.tasks.iter().flat_map(|task| &task.affinities))
+        });
+        let spreads = self.task_groups.iter().flat_map(|group| &group.spreads);
+        self.all_constraints()
+            .map(|own| own.l_target.as_str())
+            .chain(affinities.chain(&self.affinities).map(|own| own.l_target.as_str()))
+            .chain(spreads.chain(&self.spreads).map(|own| own.attribute.as_str()))
+            .filter(|target| target.starts_with('$') && !target.starts_with("${"))
+            .inserted()
+    }
 }
 
 /// Adds one entry per invalid constraint.
