@@ -141,6 +141,8 @@ pub struct Options {
     pub artifact_variables: Vec<String>,
     /// Development mode: loopback addresses, and tasks end with the agent.
     pub dev: bool,
+    /// The directory of the programs that `secret` blocks name as providers.
+    pub secret_plugin_dir: PathBuf,
     /// Version that `${attr.nomad.version}` shows, a plain `x.y.z`.
     pub compat_version: String,
     /// Status updates are gathered for this long before they are sent, ms.
@@ -264,6 +266,7 @@ impl Default for Options {
             artifact_isolation: artifact::Isolation::default(),
             artifact_variables: Vec::new(),
             dev: false,
+            secret_plugin_dir: PathBuf::new(),
             compat_version: runtime::COMPAT_VERSION.to_owned(),
             status_gather_ms: 25,
             disk_scan_interval_ms: 30_000,

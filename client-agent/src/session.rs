@@ -225,7 +225,7 @@ impl Session {
                     }
                 }
                 Ok(()) = node.changed() => {
-                    let update = v1::NodeUpdate { node: encode(&**node.borrow_and_update()).into() };
+                    let update = v1::NodeUpdate { node: encode(&node.borrow_and_update().with_version_deferred()).into() };
                     if !send(&outgoing, message(AgentBody::Node(update))).await {
                         return "cannot send to the server";
                     }

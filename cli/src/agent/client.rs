@@ -50,6 +50,8 @@ pub(super) fn options(
         reservable_cores,
         host_volumes: host_volumes(client),
         volumes: volume_settings(config, data_dir),
+        secret_plugin_dir: dir_or(config, data_dir, &client.common_plugin_dir, "common_plugins")
+            .join("secrets"),
         devices: DeviceSettings::read(&config.plugin).map_err(|error| AgentError::Flag(error.to_string()))?,
         max_allocs: client.node_max_allocs,
         begins_ineligible: client.default_ineligible,
@@ -107,12 +109,17 @@ pub(super) fn options(
     })
 }
 
-fn volume_settings(config: &Config, data_dir: &DataDir) -> client_agent::VolumeSettings {
-    let dir = |set: &str, name: &str| match (set, config.data_dir.as_str()) {
+/// The directory that is `set`, or else the one with this name in the data directory.
+fn dir_or(config: &Config, data_dir: &DataDir, set: &str, name: &str) -> std::path::PathBuf {
+    match (set, config.data_dir.as_str()) {
         ("", "") => data_dir.client.with_file_name(name),
         ("", root) => std::path::Path::new(root).join(name),
         _ => set.into(),
-    };
+    }
+}
+
+fn volume_settings(config: &Config, data_dir: &DataDir) -> client_agent::VolumeSettings {
+    let dir = |set: &str, name: &str| dir_or(config, data_dir, set, name);
     client_agent::VolumeSettings {
         volumes_dir: dir(&config.client.host_volumes_dir, "host_volumes"),
         plugin_dir: dir(&config.client.host_volume_plugin_dir, "host_volume_plugins"),

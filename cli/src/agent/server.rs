@@ -47,6 +47,7 @@ pub(super) fn options(
             node_ns: ns(server.node_gc_threshold),
         },
         acl: config.acl.clone(),
+        oidc_issuer: server.oidc_issuer.clone(),
         authoritative_region: config.server.authoritative_region.clone(),
         consul_url: config.consul.url(),
         vault: config.vault.clone(),

@@ -80,7 +80,7 @@ pub(super) async fn greet(
     let hello = v1::Hello {
         node_id: node.id.to_string(),
         secret: secret.to_owned(),
-        node: encode(node).into(),
+        node: encode(&node.with_version_deferred()).into(),
         cluster_id: cluster_id.to_owned(),
         tokens,
         region: region.to_owned(),

@@ -9,7 +9,6 @@
 
 mod body;
 mod canonical;
-mod claims;
 mod decode;
 mod diagnostic;
 mod eval;
@@ -29,7 +28,6 @@ mod value;
 mod variables;
 
 pub use canonical::canonicalize;
-pub use claims::{OwnClaims, refuse_claims};
 pub use diagnostic::{Diagnostic, Diagnostics, Severity, Subject};
 pub use gotext::budget::Cancel;
 pub use layout::layout;

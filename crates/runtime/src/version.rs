@@ -7,7 +7,7 @@
 pub const DROVER_VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The version of Nomad's API that this program speaks.
-pub const COMPAT_VERSION: &str = "1.10.5";
+pub const COMPAT_VERSION: &str = "2.0.5";
 
 #[cfg(test)]
 mod tests {

@@ -143,6 +143,10 @@ impl Jobs<'_> {
         name: &str,
         request: TagRequest,
     ) -> Result<JobWriteResult, ApiError> {
+        // Go's client sends a 0 for a version that is not set.
+        if request.latest && request.version > Some(0) {
+            return Err(ApiError::BadRequest("Latest and Version cannot be given together".to_owned()));
+        }
         let version = request.version.filter(|_| !request.latest);
         let (name, description) = (name.to_owned(), request.description);
         self.operate_job(JobOperation::Tag { job, name, version, description }).await

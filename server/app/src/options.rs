@@ -29,6 +29,8 @@ pub struct Options {
     pub acl: config::Acl,
     /// The region that holds the shared objects while ACLs are on; empty for this one.
     pub authoritative_region: String,
+    /// The claim `iss` of workload identities; empty for none.
+    pub oidc_issuer: String,
     /// Where client agents register services; empty without a real Consul.
     pub consul_url: String,
     pub vault: config::Vault,

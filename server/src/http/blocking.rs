@@ -209,6 +209,7 @@ mod tests {
             vault: Default::default(),
             acl: Default::default(),
             authoritative_region: String::new(),
+            oidc_issuer: String::new(),
             token_gc_ns: 0,
             serf_port: 0,
             snapshot_key_file: None,

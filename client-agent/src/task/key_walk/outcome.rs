@@ -47,7 +47,6 @@ fn admitted(file: &str) -> Result<Job, String> {
     let options =
         jobspec::Options { given: Vec::new(), undeclared_is_error: true, files: None, mint: &|| [0; 16] };
     let parsed = jobspec::parse("job.hcl", file, &options).map_err(|error| error.to_string())?;
-    jobspec::refuse_claims(&parsed).map_err(|error| error.to_string())?;
     let job: api::job::Job = api::json::from_value(&parsed).map_err(|error| error.to_string())?;
     let job = job.into_model().map_err(|faults| faults.to_string())?;
     let faults = job.validate().err().unwrap_or_default();

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use api::acl::{Introduction, IntroductionRequest};
-use api::keyring::{Jwk, Jwks, RootKey, Rotated};
+use api::keyring::{Jwk, Jwks, OpenIdConfiguration, RootKey, Rotated};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use state::{Operation, Table};
@@ -100,7 +100,17 @@ pub(crate) async fn introduction(app: &Arc<HttpApp>, request: &Request) -> Resul
     Ok(Response::json(&Introduction { jwt }, request.params.pretty()))
 }
 
-/// OIDC discovery needs an issuer, which cannot be configured.
-pub(crate) async fn discovery(_: &Arc<HttpApp>, _: &Request) -> Result<Response, ApiError> {
-    Err(ApiError::NotFound("OIDC Discovery endpoint disabled".into()))
+pub(crate) async fn discovery(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
+    let issuer = &app.options.oidc_issuer;
+    if issuer.is_empty() {
+        return Err(ApiError::NotFound("OIDC Discovery endpoint disabled".into()));
+    }
+    let document = OpenIdConfiguration {
+        algorithms: vec!["RS256".to_owned()],
+        issuer: issuer.clone(),
+        jwks_uri: format!("{}/.well-known/jwks.json", issuer.trim_end_matches('/')),
+        response_types: vec!["code".to_owned()],
+        subject_types: vec!["public".to_owned()],
+    };
+    Ok(Response::json(&document, request.params.pretty()))
 }

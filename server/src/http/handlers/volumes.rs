@@ -2,6 +2,7 @@
 //! and list them.
 
 mod change;
+mod claims;
 mod definition;
 
 use std::sync::Arc;
@@ -22,6 +23,7 @@ use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 pub(crate) use change::{create, delete, register};
+pub(crate) use claims::{delete_claim, list_claims};
 
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (namespace, rights) = (namespace_or_default(request.namespace()), &request.caller.rights);

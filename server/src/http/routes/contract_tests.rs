@@ -10,8 +10,6 @@ const NOT_SERVED: &[(&str, &str)] = &[
     ("GET /v1/agent/keyring/", "answers 501"),
     ("PUT /v1/agent/keyring/", "answers 501"),
     ("GET /v1/operator/upgrade-check/", "answers 501"),
-    ("GET /v1/volumes/claims", "the claims on sticky host volumes are not listed"),
-    ("DELETE /v1/volumes/claim/", "such a claim ends with its job or its volume"),
 ];
 
 /// Rows that the contract does not have, with the reason.

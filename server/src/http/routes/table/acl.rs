@@ -84,6 +84,8 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read").answers(&[Json(Token::schema)]);
     /// Change a token
     ///
+    /// With an unknown accessor id and a `SecretID`, it creates a client token that has both.
+    ///
     /// - 400: The token is invalid, or its accessor id differs from the path.
     Put "/v1/acl/token/:token" Write [Management] => tokens::put(token),
         no_query().takes(Token::schema).answers(&[Json(Token::schema)]);

@@ -1,7 +1,7 @@
 //! Routes for operators: raft, cluster settings, snapshots, garbage collection and the keyring.
 
 use api::agent::{RaftConfiguration, Transferred};
-use api::keyring::{Jwks, RootKey, Rotated};
+use api::keyring::{Jwks, OpenIdConfiguration, RootKey, Rotated};
 use api::openapi::Content::{Bytes, Json};
 use api::openapi::{no_query, query};
 use api::operator::{Autopilot, AutopilotHealth, SchedulerAnswer, SchedulerConfiguration, SchedulerUpdated};
@@ -140,9 +140,13 @@ pub(super) const ROWS: &[Row] = rows! {
     /// The request waits until the first leader has made a key.
     Get "/.well-known/jwks.json" Read [Public] => keyring::jwks(),
         query("@read").answers(&[Json(Jwks::schema)]);
-    /// Answers 404, because an issuer cannot be configured.
+    /// Read how others verify identities
+    ///
+    /// This is the discovery document of OpenID Connect.
+    ///
+    /// - 404: `server.oidc_issuer` is not set.
     Get "/.well-known/openid-configuration" Any [Public] => keyring::discovery(),
-        no_query().always_fails();
+        no_query().answers(&[Json(OpenIdConfiguration::schema)]);
     /// List the root keys
     Get "/v1/operator/keyring/keys" Read [Cluster(Scope::Operator, KeyringRead)] => keyring::list(),
         query("@read").answers(&[Json(Vec::<RootKey>::schema)]);

@@ -77,6 +77,7 @@ pub(in crate::http::routes) const ROWS: &[(&str, &[Verb])] = &[
     ("/v1/volume/csi/:volume/create", &[Put]),
     ("/v1/volume/csi/:volume/delete", &[Delete]),
     ("/v1/volume/csi/:volume/detach", &[Delete]),
+    ("/v1/volumes/claim/:claim", &[Delete]),
     ("/v1/volumes/external", &[Get]),
     ("/v1/volumes/snapshot", &[Get, Put]),
     ("/v1/acl/roles", &[Get]),

@@ -3,7 +3,7 @@
 use api::csi::{VolumeStub, VolumesRequest, VolumesWritten};
 use api::openapi::Content::Json;
 use api::openapi::query;
-use api::volumes::{HostVolume, HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten};
+use api::volumes::{HostVolume, HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten, VolumeClaim};
 use model::node::DynamicVolume;
 use model::openapi_schema::{Described, SchemaRegistry};
 use serde_json::{Value, json};
@@ -57,6 +57,16 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 500: The volume is unknown, or allocations use it.
     Delete "/v1/volume/host/:volume" Write [Namespace(&[HostVolumeDelete])] => volumes::delete(volume),
         query("namespace").answers(&[Json(HostVolumeDeleted::schema)]);
+    /// List the claims on sticky host volumes
+    Get "/v1/volumes/claims" Read [Namespace(&[HostVolumeRead])] => volumes::list_claims(),
+        query("@read @page job_id task_group volume_name").answers(&[Json(Vec::<VolumeClaim>::schema)]);
+    /// Delete a claim on a sticky host volume
+    ///
+    /// A running allocation keeps its volume. Its replacement may take any volume of that name, and claims it.
+    ///
+    /// - 500: The claim is unknown.
+    Delete "/v1/volumes/claim/:claim" Write [Namespace(&[HostVolumeDelete])] => volumes::delete_claim(claim),
+        query("namespace");
 };
 
 fn volumes_of_either_type(registry: &mut SchemaRegistry) -> Value {

@@ -19,5 +19,4 @@ pub(in crate::http::routes) const ROWS: &[Row] = rows! {
     Other "/v1/agent/keyring/*rest" Local [AGENT_WRITE] => unsupported::no_gossip_key();
     Delete "/v1/volume/host/:volume/delete" Write [Namespace(&[HostVolumeDelete])]
         => volumes::delete(volume), no_query();
-    Get "/v1/volumes/claims" Any [Namespace(&[HostVolumeRead])] => unsupported::volumes(), no_query();
 };

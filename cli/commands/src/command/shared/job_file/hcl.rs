@@ -26,9 +26,7 @@ pub(super) fn parse(text: &str, name: &str, source: &Source) -> Result<Value, St
         files: Some(files),
         mint: &|| runtime::Mint::random().uuid().into_bytes(),
     };
-    let job = jobspec::parse(name, text, &options).map_err(|diagnostics| diagnostics.to_string())?;
-    jobspec::refuse_claims(&job).map_err(|error| error.to_string())?;
-    Ok(job)
+    jobspec::parse(name, text, &options).map_err(|diagnostics| diagnostics.to_string())
 }
 
 fn given(source: &Source) -> Result<Vec<Given>, String> {

@@ -1,0 +1,52 @@
+//! Handlers for the claims on sticky host volumes.
+
+use std::sync::Arc;
+
+use api::volumes::VolumeClaim;
+use state::{Operation, Refusal, Table};
+
+use crate::http::HttpApp;
+use crate::http::blocking;
+use crate::http::filter_types::{self, FilterView};
+use crate::http::page::{self, Page, Token};
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
+
+/// A claim is stored with its node, and ends with its job.
+const TABLES: [Table; 2] = [Table::Nodes, Table::Jobs];
+
+pub(crate) async fn list_claims(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
+    let namespace = namespace_or_default(request.namespace());
+    let selects = |name: &str, value: &str| ["", value].contains(&request.param(name));
+    blocking::read(app, request, &TABLES, |state, options| {
+        let wanted =
+            state.sticky_claims().map(|(node, claim)| VolumeClaim::new(node, claim)).filter(|claim| {
+                request.lists(namespace, &claim.namespace)
+                    && claim.id.starts_with(&options.prefix)
+                    && selects("job_id", &claim.job_id)
+                    && selects("task_group", &claim.task_group_name)
+                    && selects("volume_name", &claim.volume_name)
+            });
+        let token = |claim: &VolumeClaim| Token::Text(claim.id.clone());
+        let all = page::in_order(wanted.collect(), options.reverse, token);
+        let view = FilterView::new("*TaskGroupHostVolumeClaim", |claim| filter_types::json(claim));
+        let index = TABLES.iter().map(|table| state.table_index(*table)).fold(1, u64::max);
+        Page::found(page::take(all.into_iter(), options, token, view), index, |claim| claim)
+    })
+    .await
+}
+
+pub(crate) async fn delete_claim(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
+    let (state, namespace) = (app.state(), namespace_or_default(request.namespace()));
+    let found = state
+        .sticky_claims()
+        .find(|(node, claim)| request.lists(namespace, &claim.namespace) && claim.id(node.id) == id);
+    let node_id = found.ok_or(Refusal::UnknownVolumeClaim)?.0.id;
+    let operation = Operation::DeleteVolumeClaim { node_id, id: id.to_owned(), seed: app.seed() };
+    Ok(Response::written(app.operate(operation).await?.index))
+}
