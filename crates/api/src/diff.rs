@@ -1,10 +1,12 @@
 //! Structural diffs between two job versions, in Nomad's order and wording.
 //!
 //! The JSON of two canonical jobs is compared according to the tables in `diff/block.rs`. They list each block's fields
-//! and nested objects, and how list elements are matched.
+//! and nested objects, and how list elements are matched. A change that the tables do not show is added by
+//! `diff/rest.rs`, so a new field needs no entry there.
 
 mod block;
 mod list;
+mod rest;
 mod text;
 
 use serde_json::Value;
@@ -19,6 +21,7 @@ pub const NONE: &str = "None";
 pub const ADDED: &str = "Added";
 pub const DELETED: &str = "Deleted";
 pub const EDITED: &str = "Edited";
+const RESTART: &str = "RestartPolicy";
 
 shape! {
     /// How two versions of a job differ.
@@ -85,7 +88,10 @@ pub fn job(old: Option<&Job>, new: &Job) -> JobDiff {
     let (old, new) = (old_json.as_ref(), Some(&new_json));
     let groups = list::by_name(old, new, "TaskGroups");
     let groups: Vec<_> = groups.into_iter().map(|(name, old, new)| group(name, old, new)).collect();
-    let (fields, objects) = parts(&JOB, old, new, false);
+    let (fields, mut objects) = parts(&JOB, old, new, false);
+    if groups.iter().any(|group| group.objects.iter().flatten().any(|object| object.name == "Update")) {
+        objects.retain(|object| object.name != "Update");
+    }
     let same = fields.is_empty() && objects.is_empty();
     let same = same && groups.iter().all(|group| group.kind == NONE);
     JobDiff {
@@ -99,14 +105,19 @@ pub fn job(old: Option<&Job>, new: &Job) -> JobDiff {
 
 fn group(name: String, old: Option<&Value>, new: Option<&Value>) -> GroupDiff {
     let tasks = list::by_name(old, new, "Tasks");
-    let tasks: Vec<_> = tasks.into_iter().map(|(name, old, new)| task(name, old, new)).collect();
+    let tasks = tasks.into_iter().map(|(name, old_task, new_task)| {
+        let inherits =
+            |task: Option<&Value>, group| task.is_none() || part(task, RESTART) == part(group, RESTART);
+        task(name, old_task, new_task, inherits(old_task, old) && inherits(new_task, new))
+    });
+    let tasks: Vec<_> = tasks.collect();
     let (mut fields, objects) = parts(&GROUP, old, new, false);
     // Nomad shows this delay only for a group that both versions have.
     fields.retain(|field| field.name != "ShutdownDelay" || old.and(new).is_some());
     let same = fields.is_empty() && objects.is_empty() && tasks.iter().all(|task| task.kind == NONE);
     GroupDiff {
         name,
-        kind: kind(old, new, same && unlisted_equal(&GROUP, old, new)),
+        kind: kind(old, new, same),
         fields: some(fields),
         objects: some(objects),
         tasks: some(tasks),
@@ -114,21 +125,18 @@ fn group(name: String, old: Option<&Value>, new: Option<&Value>) -> GroupDiff {
     }
 }
 
-fn task(name: String, old: Option<&Value>, new: Option<&Value>) -> TaskDiff {
-    let (fields, objects) = parts(&TASK, old, new, false);
+/// A restart policy that the task only inherits is shown once, in its group.
+fn task(name: String, old: Option<&Value>, new: Option<&Value>, inherits_restart: bool) -> TaskDiff {
+    let (fields, mut objects) = parts(&TASK, old, new, false);
     let same = fields.is_empty() && objects.is_empty();
+    objects.retain(|object| !inherits_restart || object.name != RESTART);
     TaskDiff {
         name,
-        kind: kind(old, new, same && unlisted_equal(&TASK, old, new)),
+        kind: kind(old, new, same),
         fields: some(fields),
         objects: some(objects),
         annotations: None,
     }
-}
-
-/// Compares the members that mark a block as edited but are not shown.
-fn unlisted_equal(block: &Block, old: Option<&Value>, new: Option<&Value>) -> bool {
-    block.silent.iter().all(|member| part(old, member) == part(new, member))
 }
 
 /// Diffs the fields and nested objects of a block. `context` includes unchanged fields.
@@ -138,9 +146,10 @@ fn parts(
     new: Option<&Value>,
     context: bool,
 ) -> (Vec<FieldDiff>, Vec<ObjectDiff>) {
-    let fields = fields(&Texts::of(block, old), &Texts::of(block, new), context);
+    let mut fields = fields(&Texts::of(block, old), &Texts::of(block, new), context);
     let mut objects = Vec::new();
     for child in block.objects {
+        let first = objects.len();
         let (old, new) = (part(old, child.member), part(new, child.member));
         match child.comparison {
             Comparison::One(block) => objects.extend(object(child.name, block, old, new, true)),
@@ -148,6 +157,10 @@ fn parts(
             Comparison::Filled(block) => {
                 let found = object(child.name, block, old, new, false);
                 objects.extend(found.filter(|found| found.fields.is_some() || found.objects.is_some()));
+            }
+            Comparison::Policies(block) => {
+                let found = list::keyed(child.name, block, "Type", old, new);
+                objects.extend(found.into_iter().filter(rest::names_a_change));
             }
             Comparison::Free => objects.extend(free(child.name, old, new, child.name != "Policy")),
             Comparison::FreeWithin(member) => {
@@ -170,7 +183,16 @@ fn parts(
             Comparison::Paired(block, key) => objects.extend(list::paired(child.name, block, key, old, new)),
             Comparison::Named(block) => objects.extend(list::named(child.name, block, old, new)),
         }
+        // Such as a new order of arguments, which are compared as a set.
+        if old != new
+            && !objects[first..].iter().any(rest::names_a_change)
+            && !matches!(child.comparison, Comparison::Filled(_) | Comparison::Policies(_))
+            && let Some(plain) = rest::object(child.name, old, new)
+        {
+            objects.splice(first.., [plain]);
+        }
     }
+    rest::add_unlisted(block, old, new, &mut fields, &mut objects);
     (fields, objects)
 }
 
@@ -233,11 +255,16 @@ fn fields(old: &Texts, new: &Texts, context: bool) -> Vec<FieldDiff> {
     let mut names: Vec<&String> = old.0.keys().chain(new.0.keys()).collect();
     names.order();
     names.dedup();
-    names.into_iter().filter_map(|name| field(name, old.get(name), new.get(name), context)).collect()
+    names.into_iter().filter_map(|name| field(name, old, new, context)).collect()
 }
 
-fn field(name: &str, old: &str, new: &str, context: bool) -> Option<FieldDiff> {
+fn field(name: &str, olds: &Texts, news: &Texts, context: bool) -> Option<FieldDiff> {
+    let (old, new) = (olds.get(name), news.get(name));
+    // A key with an empty value has come or gone.
+    let lacks = |texts: &Texts| !texts.0.is_empty() && !texts.0.contains_key(name);
     let kind = match (old, new) {
+        _ if lacks(olds) => ADDED,
+        _ if lacks(news) => DELETED,
         (old, new) if old == new => NONE,
         ("", _) => ADDED,
         (_, "") => DELETED,

@@ -96,7 +96,10 @@ fn forces(group: &str, task: &TaskDiff) -> Option<&'static str> {
         return Some(FORCES_DESTROY);
     }
     let fields = task.fields.iter().flatten().any(|field| field.name != "KillTimeout");
-    let plain = ["Constraint", "Service"];
-    let objects = task.objects.iter().flatten().any(|object| !plain.contains(&object.name.as_str()));
+    let objects = task.objects.iter().flatten().any(|object| match object.name.as_str() {
+        "Constraint" | "Scaling" | "Service" => false,
+        "RestartPolicy" => object.fields.iter().flatten().any(|field| field.name == "RenderTemplates"),
+        _ => true,
+    });
     Some(if fields || objects { FORCES_REPLACEMENT } else { FORCES_IN_PLACE })
 }

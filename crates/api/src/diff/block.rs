@@ -12,12 +12,23 @@ pub(super) struct Block {
     pub(super) maps: &'static [&'static str],
     /// Objects, in the order in which they are shown.
     pub(super) objects: &'static [Child],
-    /// Members that mark the block as edited but are not shown.
-    pub(super) silent: &'static [&'static str],
+    /// Members that are never shown here, because the servers fill them in or they have a diff of their own.
+    pub(super) hidden: &'static [&'static str],
+    /// Members with a default, which are shown when they change but not when the whole block comes or goes.
+    pub(super) implied: &'static [&'static str],
     /// Report the block as added if fields were only added, even though both sides have the block.
     pub(super) typed_by_fields: bool,
     /// In a list, show added elements first.
     pub(super) added_first: bool,
+}
+
+impl Block {
+    /// True if the table says how this member is shown.
+    pub(super) fn lists(&self, member: &str) -> bool {
+        self.fields.iter().chain(self.pointers).any(|(own, _)| *own == member)
+            || self.objects.iter().any(|child| child.member == member)
+            || [self.optional, self.maps, self.hidden].iter().any(|list| list.contains(&member))
+    }
 }
 
 /// A nested object or list of objects.
@@ -35,6 +46,8 @@ pub(super) enum Comparison {
     Changes(&'static Block),
     /// Like `Changes`, but ignores hidden members, which the servers fill in.
     Filled(&'static Block),
+    /// Like `Filled` for a list of scaling policies, which are matched by their type.
+    Policies(&'static Block),
     /// One free-form object.
     Free,
     /// A free-form object in the named member.
@@ -63,7 +76,8 @@ const EMPTY: Block = Block {
     optional: &[],
     maps: &[],
     objects: &[],
-    silent: &[],
+    hidden: &[],
+    implied: &[],
     typed_by_fields: false,
     added_first: false,
 };
@@ -108,6 +122,24 @@ pub(super) static JOB: Block = Block {
         "Multiregion" as "Multiregion": Comparison::One(&MULTIREGION),
         "UI" as "UI": Comparison::One(&UI),
     ],
+    hidden: &[
+        "CreateIndex",
+        "DispatchIdempotencyToken",
+        "ID",
+        "JobModifyIndex",
+        "ModifyIndex",
+        "NomadTokenID",
+        "Payload",
+        "QueuePosition",
+        "Stable",
+        "Status",
+        "StatusDescription",
+        "SubmitTime",
+        "TaskGroups",
+        "Version",
+        "VersionTag",
+    ],
+    implied: &["Update"],
     ..EMPTY
 };
 
@@ -130,7 +162,7 @@ pub(super) static GROUP: Block = Block {
         "Services" as "Service": Comparison::Paired(&SERVICE, "Name"),
         "Volumes" as "Volume": Comparison::Named(&VOLUME),
     ],
-    silent: &["MaxRunDuration", "Spreads"],
+    hidden: &["Name", "Tasks"],
     ..EMPTY
 };
 
@@ -154,8 +186,9 @@ pub(super) static TASK: Block = Block {
         "Actions" as "Action": Comparison::Keyed(&ACTION, "Name"),
         "VolumeMounts" as "VolumeMount": Comparison::Paired(&MOUNT, "Volume"),
         "Secrets" as "Secret": Comparison::Keyed(&SECRET, "Name"),
+        "ScalingPolicies" as "Scaling": Comparison::Policies(&SCALING),
     ],
-    silent: &["Lifecycle", "RestartPolicy", "ScalingPolicies", "CSIPluginConfig", "Schedule"],
+    hidden: &["Name"],
     ..EMPTY
 };
 
@@ -219,6 +252,7 @@ static UPDATE: Block = Block {
         "MinHealthyTime",
         "ProgressDeadline",
     ],
+    implied: &["Stagger"],
     ..EMPTY
 };
 static DISCONNECT: Block = Block {
@@ -230,6 +264,8 @@ static CONSUL: Block = Block { fields: same!["Cluster", "Namespace", "Partition"
 static SCALING: Block = Block {
     fields: same!["Enabled", "Max", "Min"],
     objects: child!["Policy" as "Policy": Comparison::Free],
+    hidden: &["CreateIndex", "ID", "ModifyIndex", "Namespace", "Target"],
+    implied: &["Type"],
     ..EMPTY
 };
 static NETWORK: Block = Block {
@@ -348,7 +384,7 @@ static SERVICE: Block = Block {
         "Connect" as "ConsulConnect": Comparison::One(&mesh::CONNECT),
         "Weights" as "Weights": Comparison::One(&WEIGHTS),
     ],
-    silent: &["Identity"],
+    implied: &["Identity"],
     ..EMPTY
 };
 static WEIGHTS: Block = Block { fields: same!["Passing", "Warning"], ..EMPTY };

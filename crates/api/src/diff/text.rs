@@ -11,6 +11,9 @@ use super::block::Block;
 pub(super) struct Texts(pub(super) BTreeMap<String, String>);
 
 impl Texts {
+    /// The text of a missing value.
+    const NULL: &str = "nil";
+
     /// Formats the fields of a block. A missing block has none.
     pub(super) fn of(block: &Block, value: Option<&Value>) -> Self {
         let mut texts = Texts::default();
@@ -20,9 +23,10 @@ impl Texts {
         }
         for (member, name) in block.pointers {
             let text = value.get(member).filter(|value| !value.is_null());
-            texts
-                .0
-                .insert((*name).to_owned(), text.map_or_else(|| "nil".to_owned(), |text| plain(Some(text))));
+            texts.0.insert(
+                (*name).to_owned(),
+                text.map_or_else(|| Texts::NULL.to_owned(), |text| plain(Some(text))),
+            );
         }
         for member in block.optional.iter().filter(|member| !value[**member].is_null()) {
             texts.0.insert((*member).to_owned(), plain(value.get(member)));
@@ -40,7 +44,21 @@ impl Texts {
     pub(super) fn free(value: Option<&Value>) -> Self {
         let mut texts = Texts::default();
         for (key, value) in value.and_then(Value::as_object).into_iter().flatten() {
-            texts.flatten(key.clone(), value);
+            texts.flatten(key.clone(), value, &|value| Some(free_text(value)));
+        }
+        texts
+    }
+
+    /// Flattens a part of a job. An object's members get their own names, and all else begins with `name`.
+    pub(super) fn named(name: &str, value: Option<&Value>) -> Self {
+        let mut texts = Texts::default();
+        let text = |value: &Value| (!value.is_null()).then(|| plain(Some(value)));
+        match value {
+            Some(Value::Object(map)) => {
+                map.iter().for_each(|(key, value)| texts.flatten(key.clone(), value, &text))
+            }
+            Some(value) => texts.flatten(name.to_owned(), value, &text),
+            None => {}
         }
         texts
     }
@@ -49,24 +67,19 @@ impl Texts {
         self.0.get(name).map_or("", String::as_str)
     }
 
-    fn flatten(&mut self, name: String, value: &Value) {
+    fn flatten(&mut self, name: String, value: &Value, text: &dyn Fn(&Value) -> Option<String>) {
         match value {
             Value::Object(map) => {
                 for (key, value) in map {
-                    self.flatten(format!("{name}[{key}]"), value);
+                    self.flatten(format!("{name}[{key}]"), value, text);
                 }
             }
             Value::Array(items) => {
                 for (number, value) in items.iter().enumerate() {
-                    self.flatten(format!("{name}[{number}]"), value);
+                    self.flatten(format!("{name}[{number}]"), value, text);
                 }
             }
-            Value::Null => {
-                self.0.insert(name, "nil".to_owned());
-            }
-            value => {
-                self.0.insert(name, free_text(value));
-            }
+            value => self.0.extend(text(value).map(|text| (name, text))),
         }
     }
 }
@@ -82,5 +95,8 @@ fn plain(value: Option<&Value>) -> String {
 
 /// Nomad holds numbers in free-form objects as floats.
 fn free_text(value: &Value) -> String {
+    if value.is_null() {
+        return Texts::NULL.to_owned();
+    }
     value.as_f64().map_or_else(|| plain(Some(value)), gotext::number::shown)
 }
