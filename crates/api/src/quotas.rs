@@ -80,13 +80,10 @@ shape! {
 
 impl From<&Quota> for QuotaSpec {
     fn from(quota: &Quota) -> Self {
-        let abroad: Vec<_> = quota.elsewhere.keys().map(|region| quota.in_region(region)).collect();
-        let mut limits: Vec<_> = abroad
-            .iter()
-            .chain([quota])
-            .filter_map(|quota| shown(quota, |_, own| limits::as_written(own)))
-            .collect();
-        limits.order_by(|one, other| one.region.cmp(&other.region));
+        let mut limits = serde_json::from_str(&quota.as_written).unwrap_or_else(|_| rebuilt(quota));
+        for limit in &mut limits {
+            limit.hash = Some(hash_of(&quota.in_region(&limit.region)));
+        }
         QuotaSpec {
             create_index: quota.create_index,
             description: quota.description.clone(),
@@ -112,11 +109,24 @@ impl QuotaUsage {
     }
 }
 
+/// The limits of a quota that an earlier release has stored, by region.
+fn rebuilt(quota: &Quota) -> Vec<QuotaLimit> {
+    let abroad: Vec<_> = quota.elsewhere.keys().map(|region| quota.in_region(region)).collect();
+    let in_regions = abroad.iter().chain([quota]);
+    let mut limits: Vec<_> =
+        in_regions.filter_map(|quota| shown(quota, |_, own| limits::as_written(own))).collect();
+    limits.order_by(|one, other| one.region.cmp(&other.region));
+    limits
+}
+
+fn hash_of(quota: &Quota) -> String {
+    hash(&encode(&Quota { create_index: 0, modify_index: 0, as_written: String::new(), ..quota.clone() }))
+}
+
 /// The quota's entry for its region, with the numbers that `amounts` gives for a pool and its limits.
 fn shown(quota: &Quota, amounts: impl Fn(Option<&str>, &Amounts) -> Amounts) -> Option<QuotaLimit> {
     let pools = quota.pool_limits.iter().map(|(pool, limits)| QuotaResources {
         node_pool: pool.clone(),
-        storage: None,
         ..QuotaResources::from(&amounts(Some(pool), limits))
     });
     let whole = QuotaResources {
@@ -124,9 +134,9 @@ fn shown(quota: &Quota, amounts: impl Fn(Option<&str>, &Amounts) -> Amounts) -> 
         ..QuotaResources::from(&amounts(None, &quota.limits))
     };
     (!quota.region.is_empty()).then(|| QuotaLimit {
-        hash: Some(hash(&encode(&Quota { create_index: 0, modify_index: 0, ..quota.clone() }))),
+        hash: Some(hash_of(quota)),
         region: quota.region.clone(),
-        variables_limit: whole.storage.as_ref().and_then(|storage| storage.variables_mb),
+        variables_limit: Some(whole.variables_mb()),
         region_limit: Some(whole),
     })
 }

@@ -45,6 +45,10 @@ pub struct Quota {
     pub pool_limits: BTreeMap<String, Amounts>,
     /// The limits of other regions, by their names. Each region enforces its own.
     pub elsewhere: BTreeMap<String, RegionLimits>,
+    /// The JSON of all regions' limits with the order and the blocks that their author gave them, because Terraform
+    /// takes any other form for a change. Nothing is enforced from it. Empty in quotas of earlier releases.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub as_written: String,
     pub create_index: u64,
     pub modify_index: u64,
 }
@@ -82,12 +86,17 @@ impl Quota {
         name.err().into_iter().chain(description.err()).chain(pools).collect()
     }
 
-    /// Checks that `bytes` in all are within the limit of [`VARIABLES`] or [`HOST_VOLUMES`].
+    /// Checks that `bytes` in all are within the limit of [`VARIABLES`] or [`HOST_VOLUMES`], for a node pool or
+    /// for the whole region.
     ///
     /// # Errors
     /// A sentence that names the quota and its limit.
-    pub fn check_storage(&self, dimension: &str, bytes: u64) -> Result<(), String> {
-        match self.limits.get(dimension).and_then(|limit| exhausted(dimension, mebibytes(bytes), *limit)) {
+    pub fn check_storage(&self, pool: Option<&str>, dimension: &str, bytes: u64) -> Result<(), String> {
+        let limits = pool.map_or(Some(&self.limits), |pool| self.pool_limits.get(pool));
+        match limits
+            .and_then(|limits| limits.get(dimension))
+            .and_then(|limit| exhausted(dimension, mebibytes(bytes), *limit))
+        {
             Some(why) => Err(format!("quota \"{}\" exceeded: {why}", self.name)),
             None => Ok(()),
         }

@@ -18,7 +18,10 @@ impl QuotaSpec {
     pub fn into_model(self, region: &str, others: &[String]) -> Result<Quota, Vec<String>> {
         let mut quota = Quota { name: self.name, description: self.description, ..Quota::default() };
         let mut faults = Vec::new();
-        for limit in self.limits.into_iter().flatten() {
+        let mut written = self.limits.unwrap_or_default();
+        written.iter_mut().for_each(QuotaLimit::fill);
+        quota.as_written = serde_json::to_string(&written).map_err(|error| vec![error.to_string()])?;
+        for limit in written {
             let name = limit.region.clone();
             let limits = limit.into_model(&mut faults);
             if name != region && !others.contains(&name) {
@@ -37,17 +40,27 @@ impl QuotaSpec {
 }
 
 impl QuotaLimit {
+    /// Gives both names of the limit on variables one value, and each missing number a 0.
+    fn fill(&mut self) {
+        let whole = self.region_limit.get_or_insert_default();
+        if whole.variables_mb() == 0 && self.variables_limit.is_some_and(|limit| limit != 0) {
+            whole.storage.get_or_insert_default().variables_mb = self.variables_limit;
+        }
+        (self.hash, self.variables_limit) = (None, Some(whole.variables_mb()));
+        whole.fill();
+    }
+
     fn into_model(self, faults: &mut Vec<String>) -> RegionLimits {
-        let mut whole = self.region_limit.unwrap_or_default();
-        let storage = whole.storage.get_or_insert_default();
-        storage.variables_mb = storage.variables_mb.filter(|limit| *limit != 0).or(self.variables_limit);
+        let whole = self.region_limit.unwrap_or_default();
         let mut own = RegionLimits { limits: whole.limits(faults), ..RegionLimits::default() };
-        for pool in whole.node_pools.iter().flatten() {
-            let (name, limits) = (&pool.node_pool, pool.limits(faults));
-            if limits.contains_key(VARIABLES) || limits.contains_key(HOST_VOLUMES) {
-                faults.push(format!("node pool {name:?}: storage can only be limited for the whole region"));
+        for pool in whole.node_pools.iter().flatten().take(ENTRIES_MAX + 1) {
+            let name = &pool.node_pool;
+            if pool.node_pools.iter().flatten().next().is_some() {
+                faults.push(format!("node pool {name:?} cannot have node pools of its own"));
             }
-            own.pool_limits.insert(name.to_owned(), limits);
+            if own.pool_limits.insert(name.to_owned(), pool.limits(faults)).is_some() {
+                faults.push(format!("more than one limit for node pool {name:?}"));
+            }
         }
         if own.pool_limits.len() > ENTRIES_MAX {
             faults.push(format!("limits for more than {ENTRIES_MAX} node pools"));
@@ -57,6 +70,21 @@ impl QuotaLimit {
 }
 
 impl QuotaResources {
+    pub(super) fn variables_mb(&self) -> i64 {
+        self.storage.as_ref().and_then(|storage| storage.variables_mb).unwrap_or(0)
+    }
+
+    fn fill(&mut self) {
+        let storage = self
+            .storage
+            .iter_mut()
+            .flat_map(|storage| [&mut storage.variables_mb, &mut storage.host_volumes_mb]);
+        let numbers =
+            [&mut self.count, &mut self.cpu, &mut self.cores, &mut self.memory_mb, &mut self.memory_max_mb];
+        numbers.into_iter().chain(storage).for_each(|number| *number = number.or(Some(0)));
+        self.node_pools.iter_mut().flatten().for_each(QuotaResources::fill);
+    }
+
     fn limits(&self, faults: &mut Vec<String>) -> Amounts {
         let storage = self.storage.clone().unwrap_or_default();
         let fields = [
@@ -77,7 +105,11 @@ impl QuotaResources {
         }
         for QuotaDevice { name, count } in devices.iter().take(ENTRIES_MAX) {
             match count.filter(|_| !name.is_empty()) {
-                Some(count) => limits.extend([(format!("{DEVICE}{name}"), count.max(0))]),
+                Some(count) => {
+                    if limits.insert(format!("{DEVICE}{name}"), count.max(0)).is_some() {
+                        faults.push(format!("more than one limit for device {name:?}"));
+                    }
+                }
                 None => faults.push(format!("device {name:?} needs a name and a count")),
             }
         }
@@ -105,7 +137,8 @@ impl From<&Amounts> for QuotaResources {
             memory_mb: of(MEMORY),
             memory_max_mb: of(MEMORY_MAX),
             devices: Some(devices.collect::<Vec<_>>()).filter(|devices| !devices.is_empty()),
-            storage: Some(QuotaStorage { host_volumes_mb: of(HOST_VOLUMES), variables_mb: of(VARIABLES) }),
+            storage: (amounts.contains_key(HOST_VOLUMES) || amounts.contains_key(VARIABLES))
+                .then(|| QuotaStorage { host_volumes_mb: of(HOST_VOLUMES), variables_mb: of(VARIABLES) }),
             ..QuotaResources::default()
         }
     }

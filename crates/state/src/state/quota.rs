@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::node::DynamicVolume;
-use model::quota::{Budget, Quota, Usage};
+use model::quota::{Budget, HOST_VOLUMES, Quota, Usage, VARIABLES, mebibytes};
 use model::{AllocId, Allocation};
 
 use super::State;
@@ -55,13 +54,21 @@ impl State {
         self.namespaces_of_quota(quota).map(|namespace| self.variables.bytes_in(namespace)).sum()
     }
 
-    /// Bytes of the dynamic host volumes under a quota, without the one with the id `except`.
-    pub fn host_volume_bytes(&self, quota: &str, except: &str) -> u64 {
-        let counts = |volume: &&DynamicVolume| {
-            volume.id != except && self.quota_of(&volume.namespace).is_some_and(|own| own.name == quota)
-        };
-        let volumes = self.dynamic_volumes().map(|(_, volume)| volume).filter(counts);
-        volumes.map(DynamicVolume::charged_bytes).fold(0, u64::saturating_add)
+    /// Bytes of the dynamic host volumes under a quota in a node pool or in all, without the one with the id `except`.
+    pub fn host_volume_bytes(&self, quota: &str, pool: Option<&str>, except: &str) -> u64 {
+        let volumes = self.dynamic_volumes().filter(|(node, volume)| {
+            volume.id != except
+                && pool.is_none_or(|pool| pool == node.node_pool)
+                && self.quota_of(&volume.namespace).is_some_and(|own| own.name == quota)
+        });
+        volumes.map(|(_, volume)| volume.charged_bytes()).fold(0, u64::saturating_add)
+    }
+
+    /// MiB of storage under a quota in a node pool or in all, by dimension. Variables are in no pool.
+    pub fn quota_storage(&self, quota: &str, pool: Option<&str>) -> [(String, i64); 2] {
+        let variables = if pool.is_none() { self.variable_bytes(quota) } else { 0 };
+        [(VARIABLES, variables), (HOST_VOLUMES, self.host_volume_bytes(quota, pool, ""))]
+            .map(|(dimension, bytes)| (dimension.to_owned(), mebibytes(bytes)))
     }
 
     /// Updates the usage after an allocation was written or removed.

@@ -1,6 +1,6 @@
 //! How full the queues and the quotas are, and how long versions have waited for other jobs.
 
-use model::quota::{HOST_VOLUMES, VARIABLES, mebibytes};
+use model::quota::{HOST_VOLUMES, VARIABLES};
 use runtime::metrics::{Scrape, job_labels};
 use state::State;
 
@@ -33,13 +33,12 @@ pub(super) fn quotas(state: &State, scrape: &mut Scrape) {
         let (name, usage) = (quota.name.as_str(), state.quota_usage(&quota.name));
         let pools = quota.pool_limits.iter().map(|(pool, limits)| (Some(pool.as_str()), limits));
         for (pool, limits) in pools.chain([(None, &quota.limits)]) {
-            let allocated = usage.total(pool);
+            let mut amounts = usage.total(pool);
+            if limits.contains_key(VARIABLES) || limits.contains_key(HOST_VOLUMES) {
+                amounts.extend(state.quota_storage(name, pool));
+            }
             for (dimension, limit) in limits {
-                let used = match dimension.as_str() {
-                    VARIABLES => mebibytes(state.variable_bytes(name)),
-                    HOST_VOLUMES => mebibytes(state.host_volume_bytes(name, "")),
-                    _ => allocated.get(dimension).copied().unwrap_or(0),
-                };
+                let used = amounts.get(dimension).copied().unwrap_or(0);
                 let labels = [("quota", name), ("dimension", dimension)].into_iter();
                 let labels = scrape.labels(labels.chain(pool.map(|pool| ("node_pool", pool))));
                 scrape.gauge("nomad.quota.used", &labels, used as f64);

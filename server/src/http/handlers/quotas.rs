@@ -6,7 +6,6 @@ use acl::{Capability, Right, Scope};
 use api::quotas::{QuotaSpec, QuotaUsage};
 use model::Quota;
 use model::job::validate::Faults;
-use model::quota::{HOST_VOLUMES, VARIABLES, mebibytes};
 use serde::Serialize;
 use state::{Operation, State, Table};
 
@@ -69,7 +68,7 @@ async fn all<T: Serialize>(
 ) -> Result<Response, ApiError> {
     blocking::read(app, request, tables, |state, options| {
         let visible = state.quotas(&options.prefix).filter(|quota| may_read(request, state, &quota.name));
-        Found::new(visible.map(|quota| show(state, quota)).collect::<Vec<_>>(), state.last_index(tables))
+        Found::new(visible.map(|quota| show(state, quota)).collect::<Vec<_>>())
     })
     .await
 }
@@ -86,7 +85,7 @@ async fn one<T: Serialize>(
         let value = require(may_read(request, state, name), Right::Cluster(Scope::Quota, Capability::Read))
             .and(found)
             .map(|quota| show(state, quota));
-        Found { value, index: state.last_index(tables), next_token: None }
+        Found::of(value)
     })
     .await
 }
@@ -100,13 +99,9 @@ fn may_read(request: &Request, state: &State, quota: &str) -> bool {
 
 fn usage(state: &State, quota: &Quota) -> QuotaUsage {
     let of_allocs = state.quota_usage(&quota.name);
-    let stored = [
-        (VARIABLES, state.variable_bytes(&quota.name)),
-        (HOST_VOLUMES, state.host_volume_bytes(&quota.name, "")),
-    ];
     QuotaUsage::new(quota, state.last_index(USAGE_TABLES), |pool| {
         let mut used = of_allocs.total(pool);
-        used.extend(stored.map(|(dimension, bytes)| (dimension.to_owned(), mebibytes(bytes))));
+        used.extend(state.quota_storage(&quota.name, pool));
         used
     })
 }

@@ -6,6 +6,7 @@ use model::quota::VARIABLES;
 use model::{AllocatedResources, Plan, Quota, Variable};
 
 use super::DONE;
+use crate::Rule;
 use crate::apply::Tx;
 use crate::outcome::Refusal;
 use crate::outcome::answer::Answer;
@@ -15,7 +16,10 @@ use crate::table::Table;
 impl Tx<'_> {
     pub(super) fn put_quota(&mut self, quota: &Quota) -> Answer {
         let create_index = self.state.quota(&quota.name).map_or(self.index, |old| old.create_index);
-        let fresh = Quota { create_index, modify_index: self.index, ..quota.clone() };
+        let mut fresh = Quota { create_index, modify_index: self.index, ..quota.clone() };
+        if !self.has_rule(Rule::QuotasKeepTheirForm) {
+            fresh.as_written.clear();
+        }
         self.state.cluster.quotas.put(&quota.name, Arc::new(fresh));
         self.quota_written(&quota.name)
     }
@@ -54,6 +58,6 @@ impl Tx<'_> {
         let growth = new.data.len().saturating_sub(old.map_or(0, |old| old.data.len())) as u64;
         let Some(quota) = self.state.quota_of(&new.namespace).filter(|_| growth > 0) else { return Ok(()) };
         let bytes = self.state.variable_bytes(&quota.name) + growth;
-        quota.check_storage(VARIABLES, bytes).map_err(|why| Refusal::QuotaExceeded { why })
+        quota.check_storage(None, VARIABLES, bytes).map_err(|why| Refusal::QuotaExceeded { why })
     }
 }
