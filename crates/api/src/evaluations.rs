@@ -18,7 +18,7 @@ shape! {
         /// The evaluation that waits for room for what this one could not place.
         "BlockedEval" blocked_eval: String,
         /// For a blocked evaluation, whether each computed class of nodes can run the job.
-        "ClassEligibility" class_eligibility: Option<BTreeMap<String, bool>>,
+        "ClassEligibility" class_eligibility: Option<BTreeMap<String, bool>> = empty,
         "CreateIndex" create_index: u64,
         "CreateTime" create_time: i64,
         /// The deployment that the evaluation belongs to, if any.
@@ -26,7 +26,7 @@ shape! {
         /// True if the job's constraints tell nodes of one computed class apart.
         "EscapedComputedClass" escaped_computed_class: bool,
         /// Why allocations found no node, by the name of the group.
-        "FailedTGAllocs" failed_tg_allocs: Option<BTreeMap<String, Metric>>,
+        "FailedTGAllocs" failed_tg_allocs: Option<BTreeMap<String, Metric>> = empty,
         /// The id of the evaluation.
         "ID" id: String,
         "JobID" job_id: String,
@@ -42,17 +42,17 @@ shape! {
         /// The index of that change.
         "NodeModifyIndex" node_modify_index: u64,
         /// What the scheduler set out to do.
-        "PlanAnnotations" plan_annotations: Option<Annotations>,
+        "PlanAnnotations" plan_annotations: Option<Annotations> = empty,
         /// The evaluation that created this one, if any.
         "PreviousEval" previous_eval: String,
         /// Evaluations of higher priority are processed first.
         "Priority" priority: i64,
         /// How many allocations still wait for a node, by the name of the group.
-        "QueuedAllocations" queued_allocations: Option<BTreeMap<String, i64>>,
+        "QueuedAllocations" queued_allocations: Option<BTreeMap<String, i64>> = empty,
         /// The quota that holds back a placement, if any.
         "QuotaLimitReached" quota_limit_reached: String,
         /// With `related=true`, the evaluations before and after this one.
-        "RelatedEvals" related_evals: Option<Vec<EvaluationStub>>,
+        "RelatedEvals" related_evals: Option<Vec<EvaluationStub>> = empty,
         /// The index of the state that the scheduler saw.
         "SnapshotIndex" snapshot_index: u64,
         /// `pending`, `blocked`, `complete`, `failed` or `canceled`. A complete evaluation may still have
@@ -66,7 +66,7 @@ shape! {
         /// Always 0. See `WaitUntil`.
         "Wait" wait: i64,
         /// The evaluation is not processed before this time, in RFC 3339.
-        "WaitUntil" wait_until: Option<String>,
+        "WaitUntil" wait_until: Option<String> = empty,
     }
     /// A related evaluation.
     EvaluationStub like Evaluation {

@@ -5,6 +5,9 @@ use serde_json::{Value, json};
 
 use crate::shape::shape;
 
+/// A stream has this header if the server no longer holds all events from the `index` that was asked for.
+pub const GAP_HEADER: &str = "x-drover-events-lost";
+
 shape! {
     /// One line of the stream: all events of one index. An empty object is a heartbeat.
     Batch as "EventBatch" {
@@ -37,31 +40,26 @@ pub struct Payload;
 
 impl Described for Payload {
     fn schema(registry: &mut SchemaRegistry) -> Value {
-        // For a purged job, only its name is left.
-        let gone = json!({
-            "type": "object",
-            "properties": {
-                "ID": { "type": "string", "description": "The id of the purged job." },
-                "Namespace": { "type": "string", "description": "The namespace that it was in." },
-                "Stop": { "const": true, "description": "Always true." },
-            },
-            "required": ["ID", "Namespace", "Stop"],
-        });
-        let job = json!({ "anyOf": [crate::job::Job::schema(registry), gone] });
         let nouns = [
             ("Allocation", crate::allocations::Allocation::schema(registry)),
             ("Deployment", crate::deployments::Deployment::schema(registry)),
             ("Evaluation", crate::evaluations::Evaluation::schema(registry)),
-            ("Job", job),
+            ("Job", crate::job::Job::schema(registry)),
+            ("Metadata", crate::variables::VariableDecrypted::schema(registry)),
             ("Node", crate::nodes::Node::schema(registry)),
             ("NodePool", crate::node_pools::NodePool::schema(registry)),
             ("Service", crate::services::ServiceRegistration::schema(registry)),
             ("Plugin", crate::csi::Plugin::schema(registry)),
-            ("Volume", crate::csi::Volume::schema(registry)),
+            (
+                "Volume",
+                json!({ "anyOf": [crate::csi::Volume::schema(registry), model::node::DynamicVolume::schema(registry)] }),
+            ),
         ];
         let one = |(noun, mut schema): (&str, Value)| {
-            schema["description"] = "The object after the change.".into();
-            json!({ "type": "object", "properties": { noun: schema }, "required": [noun] })
+            schema["description"] =
+                "The object after the change, or its last value if it was removed.".into();
+            let deleted = json!({ "type": "boolean", "description": "True if the object was removed." });
+            json!({ "type": "object", "properties": { noun: schema, "Deleted": deleted }, "required": [noun] })
         };
         json!({ "oneOf": nouns.into_iter().map(one).collect::<Vec<_>>() })
     }

@@ -121,9 +121,15 @@ impl Leader {
                     self.blocked.freed(class, alloc.node_id, index);
                 }
                 Event::Deployment(own) => self.deployments.note(own, written_ns(own), now.ticks_ns),
-                Event::Job { key, .. } | Event::Launched(key) => self.periodic.note(state, key, now.wall_ns),
+                Event::Job { key, .. } | Event::JobRemoved { key, .. } | Event::Launched(key) => {
+                    self.periodic.note(state, key, now.wall_ns)
+                }
                 Event::Alloc { .. }
                 | Event::AllocRemoved(_)
+                | Event::DeploymentRemoved(_)
+                | Event::Variable { .. }
+                | Event::HostVolume { .. }
+                | Event::Cause(_)
                 | Event::NodePool { .. }
                 | Event::Acl { .. }
                 | Event::Service { .. }

@@ -77,23 +77,6 @@ impl NodeEvent {
     pub const INELIGIBLE: &str = "Node marked as ineligible for scheduling";
     /// The subsystem of the events of a drain.
     pub const DRAIN: &str = "Drain";
-
-    pub fn kind(&self) -> NodeEventKind {
-        match (self.subsystem.as_str(), self.message.as_str()) {
-            (_, Self::REGISTERED) => NodeEventKind::Registration,
-            (Self::DRAIN, _) | (_, Self::ELIGIBLE | Self::INELIGIBLE) => NodeEventKind::Scheduling,
-            _ => NodeEventKind::Other,
-        }
-    }
-}
-
-/// What a [`NodeEvent`] is about.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NodeEventKind {
-    Registration,
-    /// A drain, or a change of eligibility.
-    Scheduling,
-    Other,
 }
 
 /// The attribute in which a client agent reports its feature level. A new field would be dropped by older servers, and

@@ -14,6 +14,7 @@ mod eval;
 mod feature_level;
 mod first_level;
 mod holds;
+mod host_volume_events;
 mod job;
 mod job_operation;
 mod node;
@@ -40,7 +41,7 @@ use model::{Allocation, ClientStatus, Deployment, Evaluation, Job, JobStatus, No
 
 use crate::Rule;
 use crate::command::{Command, Envelope};
-use crate::event::Event;
+use crate::event::{Cause, Event};
 use crate::outcome::{Outcome, Refusal};
 use crate::row::RowKey;
 use crate::state::State;
@@ -65,8 +66,13 @@ impl State {
     pub fn apply(&mut self, envelope: Envelope) -> Applied {
         let Envelope { trace, now_ns, command } = envelope;
         let mut tx = Tx::begin(self, now_ns, &trace);
+        let cause = Cause::of(&command);
         let outcome = tx.run(command);
-        tx.finish(outcome)
+        let mut applied = tx.finish(outcome);
+        if !applied.events.is_empty() {
+            applied.events.push(Event::Cause(cause));
+        }
+        applied
     }
 
     /// Registers a job on a private copy of the state, for `job plan`. Unlike a real registration, it allows forbidden
@@ -217,6 +223,13 @@ impl<'a> Tx<'a> {
         self.state.table_index[table.number()] = self.index;
     }
 
+    /// Like `touch_table`, for a change that older servers do not count.
+    fn touch_table_for_watchers(&mut self, table: Table) {
+        if self.has_rule(Rule::EveryChangeRaisesAnIndex) {
+            self.touch_table(table);
+        }
+    }
+
     // ----- writing rows -----
 
     /// Writes a job as the current version and to its version row.
@@ -228,7 +241,7 @@ impl<'a> Tx<'a> {
         self.dirty.push(RowKey::job_version(&version));
         self.state.jobs.put(&key, job.clone());
         self.touch_table(Table::Jobs);
-        self.events.push(Event::Job { key, job: Some(job) });
+        self.events.push(Event::Job { key, job });
     }
 
     /// Changes a job's summary; one that stays the same keeps its index.
@@ -291,6 +304,9 @@ impl<'a> Tx<'a> {
         self.state.jobs.note_eval(&old.job_key(), Some(&old), None);
         self.dirty.push(RowKey::eval(&old));
         self.touch_table(Table::Evals);
+        if self.state.allocs_of_eval(id).next().is_some() {
+            self.touch_table_for_watchers(Table::AllocRemovals);
+        }
     }
 
     /// Writes an allocation. `desired_changed` means that its node must be notified.
@@ -362,6 +378,7 @@ impl<'a> Tx<'a> {
         self.ensure_node_pool(&node.node_pool);
         let old = self.state.store_node(node.clone());
         self.follow_plugins(old.as_deref(), Some(&node));
+        self.tell_of_host_volumes(old.as_deref(), Some(&node));
         self.dirty.push(RowKey::node(node.id));
         self.touch_table(Table::Nodes);
         self.events.push(Event::Node(node));

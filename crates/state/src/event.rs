@@ -1,29 +1,34 @@
 //! The events that `apply` emits for controllers, agent sessions and the event stream.
 
+mod cause;
+
 use std::sync::Arc;
 
 use model::csi::Volume;
 use model::id::{JobKey, NodeId};
-use model::{Allocation, Deployment, Evaluation, Job, Node, NodePool, ServiceRegistration};
+use model::node::DynamicVolume;
+use model::{Allocation, Deployment, Evaluation, Job, Node, NodePool, ServiceRegistration, Variable};
 
-/// A change. Events carry the new object, so readers need no lookup.
+pub use cause::Cause;
+
+/// A change. An event carries the new object, or the last value of a removed one, so readers need no lookup.
 #[derive(Debug, Clone)]
 pub enum Event {
     /// A leader took over.
     Tenure(u64),
-    /// A job was registered, stopped or purged.
-    Job {
-        key: JobKey,
-        /// `None` if the job was purged.
-        job: Option<Arc<Job>>,
-    },
+    /// What kind of command has made the events before this one. It ends the events of each command that has any.
+    Cause(Cause),
+    /// A job was registered or changed.
+    Job { key: JobKey, job: Arc<Job> },
+    /// A job was purged or collected.
+    JobRemoved { key: JobKey, job: Arc<Job> },
     /// A periodic job's last launch time changed.
     Launched(JobKey),
     /// An evaluation was created or changed.
     Eval(Arc<Evaluation>),
     /// A node was registered or changed.
     Node(Arc<Node>),
-    /// A node was removed. Holds its last value.
+    /// A node was removed.
     NodeRemoved(Arc<Node>),
     /// A node pool was created, changed or removed.
     NodePool { pool: Arc<NodePool>, deleted: bool },
@@ -36,9 +41,15 @@ pub enum Event {
         freed: bool,
     },
     /// An allocation was removed; its node's desired set differs.
-    AllocRemoved(NodeId),
+    AllocRemoved(Arc<Allocation>),
     /// A deployment was created or changed.
     Deployment(Arc<Deployment>),
+    /// A deployment that had ended was removed.
+    DeploymentRemoved(Arc<Deployment>),
+    /// A variable was written or deleted, or its lock has changed.
+    Variable { variable: Arc<Variable>, deleted: bool },
+    /// A dynamic host volume has come, changed or gone.
+    HostVolume { volume: Box<DynamicVolume>, deleted: bool },
     /// An object of access control was written or deleted.
     Acl { object: model::acl::Object, deleted: bool },
     /// A service was registered, changed or deregistered.

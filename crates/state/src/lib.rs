@@ -22,7 +22,7 @@ pub use command::operation::{DeploymentAction, MoveSteps, Operation, TurnStep};
 pub use command::restore::{RestoreStep, RestoredRow};
 pub use command::urgency::Urgency;
 pub use command::{Collect, Command, Envelope, Seed};
-pub use event::Event;
+pub use event::{Cause, Event};
 pub use outcome::answer::Answer;
 pub use outcome::{Outcome, Refusal};
 pub use row::load::DecodedRow;

@@ -86,6 +86,9 @@ pub enum Refusal {
          deleted before it can be deleted"
     )]
     NamespaceHasVariables { name: String, path: String },
+    /// Terraform asks again as long as it reads `has non-terminal allocations`.
+    #[error("1 error occurred:\n\t* namespace \"{name}\" has {users}\n\n")]
+    NamespaceInUse { name: String, users: String },
     #[error("namespace \"{namespace}\" using non-existent quota \"{quota}\"")]
     NoSuchQuota { namespace: String, quota: String },
     #[error("quota not found")]

@@ -348,9 +348,11 @@ impl State {
     }
 
     fn meta(&self) -> Meta {
-        // Servers that know no volumes must write the same bytes.
-        let tables = if self.has_rule(Rule::VolumesAreStored) {
+        // Servers that know fewer tables must write the same bytes.
+        let tables = if self.has_rule(Rule::EveryChangeRaisesAnIndex) {
             crate::Table::ALL.len()
+        } else if self.has_rule(Rule::VolumesAreStored) {
+            crate::Table::AllocRemovals.number()
         } else {
             crate::Table::Volumes.number()
         };

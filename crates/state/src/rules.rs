@@ -70,6 +70,13 @@ pub enum Rule {
     FinishedWorkAwaitsNoTimer,
     /// A new version has no tag, and has a source only if that describes it. Before, it took over both.
     VersionsBorrowNothing,
+    /// A job's new source and the removal of an allocation raise an index of their readers. Before, those slept on.
+    EveryChangeRaisesAnIndex,
+    /// No variable is created in a missing namespace. Running tasks and host volumes keep a namespace from being
+    /// deleted, and its dead jobs go with it. Before, all these could be left without their namespace.
+    ObjectsNeedTheirNamespace,
+    /// A quota stores its limits also as they were written.
+    QuotasKeepTheirForm,
     /// A release stores that it has worked. Before, only a version whose own deployment succeeded did.
     ReleasesRememberSuccess,
     /// A version stores how it came about, and a revert waits for no other job. Before, only an automatic one did not.
@@ -121,6 +128,9 @@ impl Rule {
             | GroupsScaleTogether
             | FinishedWorkAwaitsNoTimer
             | VersionsBorrowNothing
+            | EveryChangeRaisesAnIndex
+            | ObjectsNeedTheirNamespace
+            | QuotasKeepTheirForm
             | ReleasesRememberSuccess
             | SnapshotsHaveOwners
             | VersionsKnowTheirOrigin

@@ -179,13 +179,8 @@ impl State {
 
     /// What keeps this region from deleting the object, in the plural, such as `nodes`.
     pub fn users_of(&self, SharedKey(kind, name): &SharedKey) -> Option<&'static str> {
-        const JOBS: &str = "non-terminal jobs";
-        let lives = |job: &model::Job| job.status != JobStatus::Dead;
         match kind {
-            SharedKind::Namespace if self.jobs_with_prefix(name, "").any(|(job, _)| lives(job)) => Some(JOBS),
-            SharedKind::Namespace if !self.variables_with_prefix(Some(name), "").is_empty() => {
-                Some("variables")
-            }
+            SharedKind::Namespace => self.users_of_namespace(name),
             SharedKind::NodePool if self.jobs().any(|(_, job, _)| job.node_pool == *name && lives(job)) => {
                 Some(JOBS)
             }
@@ -194,4 +189,23 @@ impl State {
             _ => None,
         }
     }
+
+    /// Like [`State::users_of`]. A new kind of object with a namespace belongs here, or is removed with the namespace.
+    pub(crate) fn users_of_namespace(&self, name: &str) -> Option<&'static str> {
+        let mut allocs = self.allocs.of_namespace(name);
+        let users = [
+            (JOBS, self.jobs_with_prefix(name, "").any(|(job, _)| lives(job))),
+            ("non-terminal allocations", allocs.any(|alloc| !alloc.client_status.terminal())),
+            ("variables", !self.variables_with_prefix(Some(name), "").is_empty()),
+            ("CSI volumes", self.csi_volumes(name, "").next().is_some()),
+            ("host volumes", self.dynamic_volumes().any(|(_, volume)| volume.namespace == name)),
+        ];
+        users.into_iter().find_map(|(users, exist)| exist.then_some(users))
+    }
+}
+
+const JOBS: &str = "non-terminal jobs";
+
+fn lives(job: &model::Job) -> bool {
+    job.status != JobStatus::Dead
 }

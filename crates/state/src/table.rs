@@ -37,11 +37,14 @@ pub enum Table {
     Acl,
     /// CSI volumes with their claims and attachments, and the plugins that nodes report.
     Volumes,
+    /// This has no rows. Its index rises when an allocation or the evaluation that placed one is removed, so that a
+    /// query for a few allocations need not wake for every change of the others.
+    AllocRemovals,
 }
 
 impl Table {
     /// Every table, in the order of its number.
-    pub const ALL: [Table; 14] = [
+    pub const ALL: [Table; 15] = [
         Table::Jobs,
         Table::JobSummaries,
         Table::Evals,
@@ -56,6 +59,7 @@ impl Table {
         Table::Services,
         Table::Acl,
         Table::Volumes,
+        Table::AllocRemovals,
     ];
 
     /// The table's position in per-table arrays.

@@ -6,8 +6,6 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use model::Job;
-use model::id::JobKey;
 use parking_lot::Mutex;
 use raft::Batch;
 use state::Event;
@@ -32,28 +30,37 @@ pub struct CommandEvents {
     further_groups: usize,
 }
 
-impl CommandEvents {
-    /// A job in these events as it was right after the command. `None` if it was purged.
-    pub fn job(&self, name: &JobKey) -> Option<&Job> {
-        self.events.iter().rev().find_map(|event| match event {
-            Event::Job { key, job } if key == name => Some(job.as_deref()),
-            _ => None,
-        })?
-    }
-}
-
 pub struct Events {
     kept: Mutex<VecDeque<Arc<CommandEvents>>>,
     newest: watch::Sender<u64>,
     /// Streams that wait for a lower sequence number are closed.
     first: AtomicU64,
+    /// The buffer has all events after this index.
+    complete_after: AtomicU64,
     /// Number of past commands replayed to a subscriber that gives no index.
     buffer: usize,
 }
 
 impl Events {
     pub fn new(buffer: usize) -> Self {
-        Events { kept: Mutex::default(), newest: watch::Sender::new(0), first: AtomicU64::new(0), buffer }
+        Events {
+            kept: Mutex::default(),
+            newest: watch::Sender::new(0),
+            first: AtomicU64::new(0),
+            complete_after: AtomicU64::new(0),
+            buffer,
+        }
+    }
+
+    /// Notes that the next batch follows on the state with this index, whose own events this server has not seen.
+    pub(crate) fn begin_after(&self, index: u64) {
+        self.complete_after.store(index, Ordering::Release);
+    }
+
+    /// True if events at or after `index` may have left the buffer, or were never in it.
+    pub fn has_lost(&self, index: u64) -> bool {
+        let _no_eviction = self.kept.lock();
+        index <= self.complete_after.load(Ordering::Acquire)
     }
 
     /// Appends the events of a batch of commands.
@@ -79,7 +86,9 @@ impl Events {
             groups <= FURTHER_GROUPS_MAX
         });
         let superfluous = kept.len().saturating_sub(commands.max(small.count()));
-        kept.drain(..superfluous);
+        if let Some(evicted) = kept.drain(..superfluous).next_back() {
+            self.complete_after.store(evicted.index, Ordering::Release);
+        }
     }
 
     fn push(&self, index: u64, events: Vec<Event>) {
@@ -134,9 +143,9 @@ impl Events {
 /// How many groups beyond the first the event's object describes.
 fn further_groups(event: &Event) -> usize {
     let groups = match event {
-        Event::Job { job: Some(job), .. } => job.task_groups.len(),
+        Event::Job { job, .. } | Event::JobRemoved { job, .. } => job.task_groups.len(),
         Event::Eval(eval) => eval.failed_tg_allocs.len() + eval.placed_metrics.len(),
-        Event::Deployment(deployment) => deployment.task_groups.len(),
+        Event::Deployment(deployment) | Event::DeploymentRemoved(deployment) => deployment.task_groups.len(),
         _ => 0,
     };
     groups.saturating_sub(1)
@@ -160,6 +169,7 @@ mod tests {
         // One batch that is larger than the buffer.
         events.keep(&batch(301..3_301));
         assert!(events.next(first).await.is_none());
+        assert!(events.has_lost(300) && !events.has_lost(301));
         assert_eq!(events.next(301).await.unwrap().index, 301);
         assert_eq!(events.next(3_300).await.unwrap().index, 3_300);
     }

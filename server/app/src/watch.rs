@@ -72,6 +72,7 @@ pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
             // The events of the missed batches are gone, and a stream must not go on as if it had them all.
             app.events.end();
         }
+        app.events.begin_after(batches.start().index());
         if batches.start().epoch() != epoch {
             // A snapshot was restored, so data already sent on sessions may have been rolled back.
             epoch = batches.start().epoch();
@@ -90,7 +91,7 @@ pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
             for (_, event) in &batch.events {
                 match event {
                     Event::Alloc { alloc, desired_changed: true, .. } => app.sessions.wake(alloc.node_id),
-                    Event::AllocRemoved(node) => app.sessions.wake(*node),
+                    Event::AllocRemoved(alloc) => app.sessions.wake(alloc.node_id),
                     Event::NodeRemoved(node) => app.sessions.wake(node.id),
                     _ => {}
                 }

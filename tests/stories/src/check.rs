@@ -153,7 +153,8 @@ impl Checker {
                     self.count_is_not_reverted(state, deployment);
                     self.claims_are_true(state, before.as_deref(), deployment, now_ns);
                 }
-                Event::Job { key, job } => self.note_job(key, job.as_deref()),
+                Event::Job { key, job } => self.note_job(key, Some(job)),
+                Event::JobRemoved { key, .. } => self.note_job(key, None),
                 _ => {}
             }
         }

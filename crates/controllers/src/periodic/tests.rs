@@ -29,7 +29,10 @@ impl Leader {
     fn apply(&mut self, command: Command) -> Outcome {
         let applied = self.state.apply(Envelope { trace: String::new(), now_ns: self.now_ns, command });
         for event in applied.events {
-            if let state::Event::Launched(key) | state::Event::Job { key, .. } = event {
+            if let state::Event::Launched(key)
+            | state::Event::Job { key, .. }
+            | state::Event::JobRemoved { key, .. } = event
+            {
                 self.clocks.note(&self.state, &key, self.now_ns);
             }
         }

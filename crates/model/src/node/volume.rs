@@ -96,6 +96,13 @@ impl VolumeClaim {
 }
 
 impl DynamicVolume {
+    /// The volume with the state and the pool that follow from its node.
+    pub fn on(&self, node: &Node) -> DynamicVolume {
+        let ready = !node.is_unreachable() && node.host_volumes.contains_key(&self.name);
+        let state = if ready { "ready" } else { "unavailable" }.to_owned();
+        DynamicVolume { state, node_pool: node.node_pool.clone(), ..self.clone() }
+    }
+
     /// The bytes that a quota counts: the most that the volume has or asked for.
     pub fn charged_bytes(&self) -> u64 {
         self.capacity_bytes.max(self.capacity_min_bytes).max(self.capacity_max_bytes).try_into().unwrap_or(0)

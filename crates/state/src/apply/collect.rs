@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use model::JobStatus;
-use model::id::{AllocId, JobKey};
+use model::id::{AllocId, DeploymentId, JobKey};
+use model::{Deployment, DeploymentStatus, EvalStatus, Evaluation, JobStatus};
 
 use super::Tx;
 use crate::Rule;
@@ -44,10 +44,8 @@ impl Tx<'_> {
                     false => !deployment.status.active(),
                 }
             });
-            if let Some(old) = ended.then(|| self.state.deployments.remove(id)).flatten() {
-                self.state.jobs.note_deployment(&old.job_key(), Some(&old), None);
-                self.dirty.push(RowKey::deployment(&old));
-                self.touch_table(Table::Deployments);
+            if ended {
+                self.remove_deployment(id);
             }
         }
         for key in &what.jobs {
@@ -67,6 +65,7 @@ impl Tx<'_> {
                 && self.state.allocs_of_node(id).next().is_none()
             {
                 if let Some(node) = self.state.drop_node(id) {
+                    self.tell_of_host_volumes(Some(&node), None);
                     self.events.push(Event::NodeRemoved(node));
                 }
                 self.dirty.push(RowKey::node(id));
@@ -81,6 +80,45 @@ impl Tx<'_> {
         if !self.state.job(key).is_some_and(|job| self.state.is_finished(job)) {
             return;
         }
+        self.remove_allocs_and_evals(key);
+    }
+
+    /// Removes the dead and the purged jobs of a namespace with all that belongs to them. A later namespace of that name
+    /// may be another team's.
+    pub(super) fn empty_namespace(&mut self, name: &str) {
+        let keys = self.state.jobs.records.range(JobKey::new(name, "")..).map(|(key, _)| key);
+        for key in keys.take_while(|key| key.namespace() == name).cloned().collect::<Vec<_>>() {
+            if let Some(incarnation) = self.state.job(&key).map(|job| job.create_index) {
+                self.purge_job(&key, incarnation);
+            }
+            // The leader forgets an evaluation or a deployment when it sees its end.
+            for eval in
+                self.state.evals_of_job(&key).filter(|eval| !eval.terminal()).cloned().collect::<Vec<_>>()
+            {
+                self.put_eval(Evaluation { status: EvalStatus::Canceled, ..(*eval).clone() });
+            }
+            for deployment in self.state.deployments_of_job(&key).cloned().collect::<Vec<_>>() {
+                if deployment.status.active() {
+                    self.put_deployment(Deployment {
+                        status: DeploymentStatus::Cancelled,
+                        ..(*deployment).clone()
+                    });
+                }
+                self.remove_deployment(deployment.id);
+            }
+            self.remove_allocs_and_evals(&key);
+        }
+    }
+
+    fn remove_deployment(&mut self, id: DeploymentId) {
+        let Some(old) = self.state.deployments.remove(id) else { return };
+        self.state.jobs.note_deployment(&old.job_key(), Some(&old), None);
+        self.dirty.push(RowKey::deployment(&old));
+        self.touch_table(Table::Deployments);
+        self.events.push(Event::DeploymentRemoved(old));
+    }
+
+    fn remove_allocs_and_evals(&mut self, key: &JobKey) {
         let allocs: Vec<AllocId> = self.state.allocs_of_job(key).map(|alloc| alloc.id).collect();
         self.collect_allocs(&allocs);
         let evals: Vec<_> = self.state.evals_of_job(key).map(|eval| eval.id).collect();
@@ -98,8 +136,9 @@ impl Tx<'_> {
             self.state.jobs.count_alloc(&alloc.job_key(), Some(&alloc), None);
             self.dirty.push(RowKey::alloc(&alloc));
             self.touch_table(Table::Allocs);
-            self.events.push(Event::AllocRemoved(alloc.node_id));
+            self.touch_table_for_watchers(Table::AllocRemovals);
             versions.insert((alloc.job_key(), alloc.job_create_index, alloc.job_version));
+            self.events.push(Event::AllocRemoved(alloc));
         }
         for (key, incarnation, version) in versions {
             match self.state.job(&key) {

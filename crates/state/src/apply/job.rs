@@ -227,6 +227,7 @@ impl Tx<'_> {
         if self.state.jobs.scaling_events.remove(key).is_some() {
             self.dirty.push(RowKey::scaling_events(key));
         }
+        let purged = self.state.job(key).cloned();
         self.state.jobs.remove(key);
         self.reset_schedule(key);
         self.dirty.push(RowKey::job(key, incarnation));
@@ -237,7 +238,7 @@ impl Tx<'_> {
         for version in versions {
             self.remove_unused_version(key, incarnation, version);
         }
-        self.events.push(Event::Job { key: key.clone(), job: None });
+        self.events.extend(purged.map(|job| Event::JobRemoved { key: key.clone(), job }));
     }
 
     fn cancel_waiting_evals(&mut self, key: &JobKey) {

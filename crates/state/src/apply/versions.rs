@@ -9,6 +9,7 @@ use model::{Deployment, DeploymentStatus, Job};
 use super::Tx;
 use crate::Rule;
 use crate::row::RowKey;
+use crate::table::Table;
 
 impl Tx<'_> {
     /// Stores the version that follows `before`, with its place among the releases. Every new version of a job that the
@@ -89,6 +90,7 @@ impl Tx<'_> {
         self.dirty.push(RowKey::job_version(&name));
         if self.state.jobs.submissions.remove(&name).is_some() {
             self.dirty.push(RowKey::submission(&name));
+            self.touch_table_for_watchers(Table::Jobs);
         }
     }
 
@@ -105,8 +107,11 @@ impl Tx<'_> {
             ..submission.clone()
         };
         let name = (key.clone(), job.create_index, job.version);
-        self.dirty.push(RowKey::submission(&name));
-        self.state.jobs.submissions.insert(name, kept.into());
+        if self.state.jobs.submissions.get(&name).is_none_or(|stored| **stored != kept) {
+            self.dirty.push(RowKey::submission(&name));
+            self.state.jobs.submissions.insert(name, kept.into());
+            self.touch_table_for_watchers(Table::Jobs);
+        }
     }
 
     fn inherited_submission(&self, key: &JobKey, job: &Job) -> Option<&JobSubmission> {

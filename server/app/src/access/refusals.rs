@@ -47,6 +47,6 @@ fn source_and_brief(refusal: Refusal) -> Option<(Source, &'static str)> {
         | UnknownRootKey | ActiveRootKey | AclBootstrapped { .. } | AclObjectDeleted { .. }
         | AclRoleExists { .. } | DefaultAuthMethodExists { .. } | RootKeyInUse | RestoreInterrupted
         | RestoreRefused { .. } | WrongNodeSecret | Forbidden { .. } | DeploymentHasStatus { .. }
-        | UnknownVolumeClaim | Volume { .. } => return None,
+        | UnknownVolumeClaim | NamespaceInUse { .. } | Volume { .. } => return None,
     })
 }

@@ -182,6 +182,7 @@ impl Tx<'_> {
         let eval_ids = self.evaluate_node(id, seed);
         if let Some(node) = self.state.drop_node(id) {
             self.follow_plugins(Some(&node), None);
+            self.tell_of_host_volumes(Some(&node), None);
             self.events.push(Event::NodeRemoved(node));
         }
         self.dirty.push(RowKey::node(id));

@@ -6,6 +6,7 @@ use model::id::DEFAULT_NAMESPACE;
 use model::{JobStatus, Namespace, NodePool};
 
 use super::DONE;
+use crate::Rule;
 use crate::apply::Tx;
 use crate::event::Event;
 use crate::outcome::Refusal;
@@ -54,6 +55,12 @@ impl Tx<'_> {
                 volume.id
             );
             return Err(Refusal::Volume { why });
+        }
+        if self.has_rule(Rule::ObjectsNeedTheirNamespace) {
+            if let Some(users) = self.state.users_of_namespace(name) {
+                return Err(Refusal::NamespaceInUse { name: name.to_owned(), users: users.to_owned() });
+            }
+            self.empty_namespace(name);
         }
         if let Some(old) = self.state.cluster.namespaces.remove(name) {
             self.state.recount_quota(&old.quota);

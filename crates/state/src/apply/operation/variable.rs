@@ -6,7 +6,9 @@ use model::Variable;
 use model::id::LockId;
 
 use super::DONE;
+use crate::Rule;
 use crate::apply::Tx;
+use crate::event::Event;
 use crate::outcome::Refusal;
 use crate::outcome::answer::Answer;
 use crate::row::RowKey;
@@ -20,6 +22,11 @@ impl Tx<'_> {
         acquire: bool,
     ) -> Result<Answer, Refusal> {
         let old = self.state.variable(&variable.namespace, &variable.path).cloned();
+        // A variable that an earlier release has stored without a namespace stays usable.
+        let is_misplaced = old.is_none() && !self.state.has_namespace(&variable.namespace);
+        if is_misplaced && self.has_rule(Rule::ObjectsNeedTheirNamespace) {
+            return Err(Refusal::UnknownNamespace);
+        }
         let given = variable.lock.as_ref().map(|lock| lock.id);
         if held_by_other(old.as_deref(), given) || (acquire && self.delayed(old.as_deref())) {
             return Ok(redacted_conflict(variable));
@@ -76,7 +83,8 @@ impl Tx<'_> {
             return Ok(old
                 .map_or_else(|| redacted_conflict(&none), |old| Answer::Conflict(Box::new((*old).clone()))));
         }
-        if old.is_some() {
+        if let Some(variable) = old {
+            self.events.push(Event::Variable { variable, deleted: true });
             self.state.variables.remove(namespace, path);
             self.dirty.push(RowKey::variable(&variables::name(namespace, path)));
             self.touch_table(Table::Variables);
@@ -125,7 +133,9 @@ impl Tx<'_> {
 
     fn write_variable(&mut self, variable: Variable) {
         self.dirty.push(RowKey::variable(&variables::name(&variable.namespace, &variable.path)));
-        self.state.variables.put(Arc::new(variable));
+        let variable = Arc::new(variable);
+        self.state.variables.put(variable.clone());
+        self.events.push(Event::Variable { variable, deleted: false });
         self.touch_table(Table::Variables);
     }
 }

@@ -119,11 +119,12 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().always_fails().other_responses(&[(200, Text)]);
     /// Follow the cluster's events
     ///
-    /// The answer stays open, and has one JSON object on each line. With `index`, it begins at that index, if the
-    /// server still holds its events.
+    /// The answer stays open, and has one JSON object on each line. With `index`, it begins at that index. If the
+    /// server no longer holds all events from there on, the answer has the header `X-Drover-Events-Lost`.
     ///
     /// Rights: The topics `Job`, `Allocation`, `Evaluation`, `Deployment` and `Service` need `read-job` in the
-    /// namespace. `Node` needs `read` in the `node` block, and all others a management token. A stream that is refused
+    /// namespace. `Node`, `HostVolume`, `CSIVolume` and `CSIPlugin` need the right to read those objects, `Variable`
+    /// shows the paths that the token may list, and all others need a management token. A stream that is refused
     /// has the status 200 and ends without a line.
     ///
     /// - 400: A topic or the index is malformed.

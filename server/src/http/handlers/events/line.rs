@@ -1,0 +1,121 @@
+//! An event as subscribers see it: the names by which they choose it, and the whole object.
+
+use acl::Rights;
+use serde_json::{Value, json};
+use state::{Event, State};
+
+use crate::csi_view;
+use crate::http::handlers::{acl as acl_objects, variables};
+
+/// The names of an event.
+pub(super) struct Line<'a> {
+    pub(super) topic: &'static str,
+    pub(super) key: String,
+    /// Empty for an object of the whole cluster.
+    pub(super) namespace: &'a str,
+    pub(super) filter_keys: Vec<String>,
+}
+
+impl<'a> Line<'a> {
+    /// `None` for an internal event.
+    pub(super) fn of(event: &'a Event) -> Option<Line<'a>> {
+        let line = |topic, key: &str, namespace: &'a str, filter_keys: &[&str]| {
+            let filter_keys =
+                filter_keys.iter().filter(|key| !key.is_empty()).map(|key| (*key).to_owned()).collect();
+            Some(Line { topic, key: key.to_owned(), namespace, filter_keys })
+        };
+        match event {
+            Event::Job { key, .. } | Event::JobRemoved { key, .. } => {
+                line("Job", key.id(), key.namespace(), &[])
+            }
+            Event::Eval(eval) => line(
+                "Evaluation",
+                &eval.id.text(),
+                &eval.namespace,
+                &[&eval.job_id, &eval.deployment_id.text()],
+            ),
+            Event::Alloc { alloc, .. } | Event::AllocRemoved(alloc) => line(
+                "Allocation",
+                &alloc.id.text(),
+                &alloc.namespace,
+                &[&alloc.job_id, &alloc.deployment_id.text()],
+            ),
+            Event::Deployment(deployment) | Event::DeploymentRemoved(deployment) => {
+                line("Deployment", &deployment.id.text(), &deployment.namespace, &[&deployment.job_id])
+            }
+            Event::Node(node) | Event::NodeRemoved(node) => line("Node", &node.id.text(), "", &[]),
+            Event::NodePool { pool, .. } => line("NodePool", &pool.name, "", &[]),
+            Event::Service { registration: service, .. } => {
+                line("Service", &service.id, &service.namespace, &[&service.job_id, &service.service_name])
+            }
+            Event::Variable { variable, .. } => line("Variable", &variable.path, &variable.namespace, &[]),
+            Event::Acl { object, .. } => line(acl_objects::event(object)?.0, object.key().1, "", &[]),
+            Event::HostVolume { volume, .. } => {
+                line("HostVolume", &volume.id, &volume.namespace, &[&volume.name, &volume.plugin_id])
+            }
+            Event::Volume { volume, .. } | Event::VolumeUse { volume, .. } => {
+                line("CSIVolume", &volume.id, &volume.namespace, &[&volume.name, &volume.plugin_id])
+            }
+            Event::Plugin { id, .. } => line("CSIPlugin", id, "", &[]),
+            Event::Cause(_) | Event::Launched(_) | Event::Tenure(_) => None,
+        }
+    }
+}
+
+/// The object under the name of its kind, and `Deleted` if it was removed. Claims and plugins are derived, so they are
+/// shown as they are in `state`.
+pub(super) fn payload(event: &Event, state: &State, rights: &Rights) -> Option<Value> {
+    let mut payload = match event {
+        Event::Job { job, .. } => json!({ "Job": api::job::Job::from(&**job) }),
+        Event::JobRemoved { job, .. } => {
+            json!({ "Job": api::job::Job { stop: Some(true), ..api::job::Job::from(&**job) } })
+        }
+        Event::Eval(eval) => json!({ "Evaluation": api::evaluations::Evaluation::from(&**eval) }),
+        Event::Alloc { alloc, .. } | Event::AllocRemoved(alloc) => {
+            json!({ "Allocation": api::allocations::Allocation::without_job(alloc) })
+        }
+        Event::Deployment(deployment) | Event::DeploymentRemoved(deployment) => {
+            json!({ "Deployment": api::deployments::Deployment::from(&**deployment) })
+        }
+        Event::Node(node) | Event::NodeRemoved(node) => json!({ "Node": api::nodes::Node::from(&**node) }),
+        Event::NodePool { pool, .. } => json!({ "NodePool": api::node_pools::NodePool::from(&**pool) }),
+        Event::Service { registration, .. } => {
+            json!({ "Service": api::services::ServiceRegistration::from(&**registration) })
+        }
+        Event::Variable { variable, .. } => {
+            let variable = variables::without_foreign_lock(rights, variable);
+            json!({ "Metadata": api::variables::VariableDecrypted::new(&variable, None) })
+        }
+        Event::Acl { object, .. } => match acl_objects::event(object)? {
+            ("ACLAuthMethod", shown) => json!({ "AuthMethod": shown }),
+            (topic, shown) => json!({ topic: shown }),
+        },
+        Event::HostVolume { volume, .. } => json!({ "Volume": volume }),
+        Event::Volume { volume, .. } | Event::VolumeUse { volume, .. } => {
+            let plugin = csi_view::plugin(state, &volume.plugin_id, |_| false);
+            json!({ "Volume": csi_view::volume_in_brief(state, volume, &plugin) })
+        }
+        Event::Plugin { id, .. } => json!({ "Plugin": csi_view::plugin(state, id, |_| false) }),
+        Event::Cause(_) | Event::Launched(_) | Event::Tenure(_) => return None,
+    };
+    if is_removal(event) {
+        payload["Deleted"] = true.into();
+    }
+    Some(payload)
+}
+
+fn is_removal(event: &Event) -> bool {
+    match event {
+        Event::JobRemoved { .. }
+        | Event::AllocRemoved(_)
+        | Event::DeploymentRemoved(_)
+        | Event::NodeRemoved(_) => true,
+        Event::NodePool { deleted, .. }
+        | Event::Service { deleted, .. }
+        | Event::Variable { deleted, .. }
+        | Event::Acl { deleted, .. }
+        | Event::HostVolume { deleted, .. }
+        | Event::Volume { deleted, .. } => *deleted,
+        _ => false,
+    }
+}
