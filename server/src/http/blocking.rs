@@ -1,4 +1,7 @@
 //! Blocking queries. A read is linearizable unless `stale` is set, and waits for data newer than `index` if given.
+//!
+//! Whenever an answer changes, its index rises. So the index is that of the tables which the read names, and a handler
+//! gives a lower one only for an answer that follows from single rows. `tests/suites/operations/watchers.rs` checks this.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -21,20 +24,48 @@ use app::message::{Request, Response};
 
 /// The result of a read.
 pub(super) struct Found<T> {
-    pub(super) value: Result<T, ApiError>,
-    /// Index of the data that was read.
-    pub(super) index: u64,
+    value: Result<T, ApiError>,
+    /// The index of the answer's last change, if that is known more exactly than from its tables.
+    index: Option<u64>,
     /// Where the next page begins.
-    pub(super) next_token: Option<String>,
+    next_token: Option<String>,
 }
 
 impl<T> Found<T> {
-    pub(super) fn new(value: T, index: u64) -> Self {
-        Found { value: Ok(value), index, next_token: None }
+    pub(super) fn new(value: T) -> Self {
+        Found::of(Ok(value))
     }
 
-    pub(super) fn missing(text: &str, index: u64) -> Self {
-        Found { value: Err(ApiError::NotFound(text.to_owned())), index, next_token: None }
+    pub(super) fn missing(text: &str) -> Self {
+        Found::of(Err(ApiError::NotFound(text.to_owned())))
+    }
+
+    pub(super) fn of(value: Result<T, ApiError>) -> Self {
+        Found { value, index: None, next_token: None }
+    }
+
+    pub(super) fn page(items: T, next_token: Option<String>) -> Self {
+        Found { next_token, ..Found::new(items) }
+    }
+
+    /// Says that the answer has not changed since `index`, also not by a removal. Other writes then wake no watcher.
+    pub(super) fn unchanged_since(self, index: u64) -> Self {
+        Found { index: Some(index), ..self }
+    }
+
+    pub(super) fn and_then<U>(self, change: impl FnOnce(T) -> Result<U, ApiError>) -> Found<U> {
+        Found { value: self.value.and_then(change), index: self.index, next_token: self.next_token }
+    }
+
+    pub(super) fn map<U>(self, change: impl FnOnce(T) -> U) -> Found<U> {
+        self.and_then(|value| Ok(change(value)))
+    }
+}
+
+impl<T> Found<Vec<T>> {
+    /// Converts each item of a list.
+    pub(super) fn each<U>(self, show: impl FnMut(T) -> U) -> Found<Vec<U>> {
+        self.map(|items| items.into_iter().map(show).collect())
     }
 }
 
@@ -82,13 +113,15 @@ async fn read_as<T>(
     // The state and the result are dropped before waiting: thousands of queries may wait for minutes.
     let run = |must_answer: bool| {
         let state = app.state();
-        let mut found = query(&state, &options);
+        let found = query(&state, &options);
         // Restored objects keep their old index, but count as changed for clients that saw the earlier state.
-        found.index = found.index.max(state.restored_index());
+        // A client that got 0 would send it back, and not wait.
+        let index =
+            found.index.unwrap_or_else(|| state.last_index(tables)).max(state.restored_index()).max(1);
         // A missing object may still appear, but an invalid request stays invalid.
         let refused = !matches!(found.value, Ok(_) | Err(ApiError::NotFound(_)));
-        if refused || options.index == 0 || found.index > options.index || must_answer {
-            return ControlFlow::Break(answer(app, found, options.stale, &show));
+        if refused || options.index == 0 || index > options.index || must_answer {
+            return ControlFlow::Break(indexed(app, answer(found, &show), index, options.stale));
         }
         // An object may be older than its tables, so wait for the tables to advance past this state.
         let tables_index = state.last_index(tables).max(options.index.min(state.index()));
@@ -160,7 +193,7 @@ pub(super) async fn leaderless(mut leadership: watch::Receiver<raft::Leadership>
     }
 }
 
-fn answer<T>(app: &HttpApp, found: Found<T>, stale: bool, show: impl Fn(T) -> Response) -> Response {
+fn answer<T>(found: Found<T>, show: impl Fn(T) -> Response) -> Response {
     let mut response = match found.value {
         Ok(value) => show(value),
         Err(error) => error.into_response(),
@@ -168,7 +201,7 @@ fn answer<T>(app: &HttpApp, found: Found<T>, stale: bool, show: impl Fn(T) -> Re
     if let Some(token) = found.next_token {
         response = response.with_header("x-nomad-nexttoken", token);
     }
-    indexed(app, response, found.index, stale)
+    response
 }
 
 /// Adds the headers of a read: the index, whether a leader is known, and the milliseconds since the last leader
@@ -249,9 +282,9 @@ mod tests {
         let target = format!("/v1/jobs?wait=1m&index={}", app.state().index());
         let request = Request::new(Method::GET, &target, HeaderMap::new(), Bytes::new(), 0);
         let queried = tokio::sync::Notify::new();
-        let waiting = read(&app, &request, &[Table::Jobs], |state, _| {
+        let waiting = read(&app, &request, &[Table::Jobs], |_, _| {
             queried.notify_one();
-            Found::new((), state.last_index(&[Table::Jobs]))
+            Found::new(())
         });
         let gone = async {
             queried.notified().await;

@@ -65,8 +65,14 @@ async fn read(
     find: impl Fn(&State) -> Option<Object>,
 ) -> Answered {
     blocking::read(app, request, &[Table::Acl], |state, _| match find(state) {
-        Some(mut object) => Found::new(shown(app, state, &object), object.written_mut().modify_index),
-        None => Found::missing(&format!("ACL {noun} not found"), index(state)),
+        // It shows the names of its roles.
+        Some(Object::Token(token)) if !token.role_ids.is_empty() => {
+            Found::new(shown(app, state, &Object::Token(token)))
+        }
+        Some(mut object) => {
+            Found::new(shown(app, state, &object)).unchanged_since(object.written_mut().modify_index)
+        }
+        None => Found::missing(&format!("ACL {noun} not found")),
     })
     .await
 }
@@ -77,10 +83,8 @@ async fn list<T: Serialize>(
     request: &Request,
     find: impl Fn(&State, &str) -> T,
 ) -> Answered {
-    blocking::read(app, request, &[Table::Acl], |state, options| {
-        Found::new(find(state, &options.prefix), index(state))
-    })
-    .await
+    blocking::read(app, request, &[Table::Acl], |state, options| Found::new(find(state, &options.prefix)))
+        .await
 }
 
 /// Answers with the object that was written.
@@ -95,11 +99,6 @@ fn written(app: &HttpApp, request: &Request, done: Operated) -> Answered {
 async fn delete(app: &HttpApp, kind: Kind, id: &str, unknown: ApiError) -> Answered {
     let (index, existed) = app.acls().delete_acl(kind, id).await?;
     if existed { Ok(Response::written(index)) } else { Err(unknown) }
-}
-
-/// At least 1, so that a client can block on empty tables.
-fn index(state: &State) -> u64 {
-    state.table_index(Table::Acl).max(1)
 }
 
 fn not_empty(id: &str, fault: &str) -> Result<(), ApiError> {

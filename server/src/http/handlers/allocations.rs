@@ -9,17 +9,19 @@ use model::id::{AllocId, DeploymentId, EvalId, NodeId};
 use state::{State, Table};
 
 use super::client;
-use super::jobs::key_of;
+use super::jobs::{key_of, last_change};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
-use crate::http::page::{self, Page, seek};
+use crate::http::page::{self, Token, seek};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Allocs];
+/// What [`whole`] reads.
+const WHOLE_TABLES: [Table; 4] = [Table::Allocs, Table::AllocRemovals, Table::Evals, Table::RootKeys];
 
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     lookup::prefix(request.param("prefix"), "alloc")?;
@@ -28,20 +30,20 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         let namespace = namespace_or_default(options.namespace.as_deref());
         let wanted = |alloc: &&Arc<model::Allocation>| request.lists(namespace, &alloc.namespace);
         let token =
-            |alloc: &Arc<model::Allocation>| page::created(options, alloc.create_index, alloc.id.text());
-        let allocs = seek::directed(state.seek_allocs(&seek::created(options)), options);
+            |alloc: &Arc<model::Allocation>| Token::created(options, alloc.create_index, alloc.id.text());
+        let allocs = state.seek_allocs(&seek::created(options));
         let page = page::take(allocs.filter(wanted).cloned(), options, token, filter_view(&options.filter));
-        Page::found(page, state.table_index(Table::Allocs), |alloc| AllocStub::new(&alloc, resources, states))
+        page.each(|alloc| AllocStub::new(&alloc, resources, states))
     })
     .await
 }
 
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = AllocId(lookup::id(id, "alloc")?);
-    blocking::read(app, request, &TABLES, |state, _| {
+    blocking::read(app, request, &WHOLE_TABLES, |state, _| {
         match state.alloc(id).filter(|alloc| request.allows(&alloc.namespace)) {
-            Some(alloc) => Found::new(whole(state, alloc), alloc.modify_index),
-            None => Found::missing("alloc not found", state.table_index(Table::Allocs)),
+            Some(alloc) => Found::new(whole(state, alloc)).unchanged_since(index_of_whole(state, alloc)),
+            None => Found::missing("alloc not found"),
         }
     })
     .await
@@ -60,6 +62,12 @@ fn whole(state: &State, alloc: &model::Allocation) -> Allocation {
             .unwrap_or_default(),
         ..Allocation::from(alloc)
     }
+}
+
+fn index_of_whole(state: &State, alloc: &model::Allocation) -> u64 {
+    let of_eval =
+        state.eval(alloc.eval_id).map_or(state.table_index(Table::AllocRemovals), |eval| eval.modify_index);
+    alloc.modify_index.max(of_eval).max(state.table_index(Table::RootKeys))
 }
 
 /// Stops an allocation; the scheduler places another one.
@@ -87,14 +95,14 @@ pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
     }
     // As in Nomad, an invalid boolean counts as false here.
     let all = request.params.flag("all").unwrap_or(false);
-    blocking::read(app, request, &TABLES, |state, options| {
+    blocking::read(app, request, &[Table::Allocs, Table::Jobs], |state, options| {
         let (key, incarnation) = key_of(state, options, id);
         let mine = |alloc: &&Arc<model::Allocation>| {
             all || incarnation.is_none_or(|incarnation| alloc.job_create_index == incarnation)
         };
         let stubs: Vec<_> =
             state.allocs_of_job(&key).filter(mine).map(|alloc| AllocStub::from(&**alloc)).collect();
-        Found::new(stubs, state.table_index(Table::Allocs))
+        Found::new(stubs).unchanged_since(last_change(state, Table::Allocs, incarnation))
     })
     .await
 }
@@ -107,7 +115,7 @@ pub(crate) async fn of_eval(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
             .filter(|alloc| request.allows(&alloc.namespace))
             .map(|alloc| AllocStub::from(&**alloc))
             .collect();
-        Found::new(stubs, state.table_index(Table::Allocs))
+        Found::new(stubs)
     })
     .await
 }
@@ -121,7 +129,7 @@ pub(crate) async fn of_deployment(
         return Err(ApiError::Refused("missing deployment ID".into()));
     }
     let id = DeploymentId(lookup::bare_id(id)?);
-    blocking::read(app, request, &TABLES, |state, _| {
+    blocking::read(app, request, &[Table::Allocs, Table::Deployments], |state, _| {
         let key = state
             .deployment(id)
             .filter(|found| request.allows(&found.namespace))
@@ -129,20 +137,19 @@ pub(crate) async fn of_deployment(
         let allocs =
             key.iter().flat_map(|key| state.allocs_of_job(key)).filter(|alloc| alloc.deployment_id == id);
         let stubs: Vec<_> = allocs.map(|alloc| AllocStub::from(&**alloc)).collect();
-        Found::new(stubs, state.table_index(Table::Allocs))
+        Found::new(stubs)
     })
     .await
 }
 
 pub(crate) async fn of_node(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id: NodeId = id.parse().unwrap_or(NodeId::NIL);
-    blocking::read(app, request, &TABLES, |state, options| {
+    blocking::read(app, request, &WHOLE_TABLES, |state, _| {
         let shown = || state.allocs_of_node(id).filter(|alloc| request.allows(&alloc.namespace));
-        // As in Nomad, only the node's own allocations wake the query, because clusters have a watcher for each node.
-        let table = state.table_index(Table::Allocs);
-        let without_any = if options.index == 0 { table } else { table.min(options.index) };
-        let index = shown().map(|alloc| alloc.modify_index).max().unwrap_or(without_any);
-        Found::new(shown().map(|alloc| whole(state, alloc)).collect::<Vec<_>>(), index)
+        // Changes on other nodes must not wake the query, because clusters have a watcher for each node.
+        let indexes = shown().map(|alloc| index_of_whole(state, alloc));
+        let index = indexes.fold(state.table_index(Table::AllocRemovals), u64::max);
+        Found::new(shown().map(|alloc| whole(state, alloc)).collect::<Vec<_>>()).unchanged_since(index)
     })
     .await
 }

@@ -17,7 +17,7 @@ use crate::csi_view;
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
-use crate::http::page::{self, Page, Token};
+use crate::http::page::{self, Token};
 pub(crate) use app::access::LIST_VOLUMES as LIST;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
@@ -25,11 +25,14 @@ use app::message::{Request, Response};
 pub(crate) use change::{create, delete, deregister, detach, register};
 pub(crate) use provider::{create_snapshots, delete_snapshot, external_volumes, snapshots};
 
+/// A plugin's counts and a volume's claims follow from these.
+const TABLES: &[Table] = &[Table::Volumes, Table::Jobs, Table::Allocs, Table::Nodes];
+
 /// `GET /v1/volumes?type=csi`
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (namespace, rights) = (namespace_or_default(request.namespace()), &request.caller.rights);
     request.caller.require(Right::In(namespace, LIST))?;
-    blocking::read(app, request, &[Table::Volumes], |state, options| {
+    blocking::read(app, request, TABLES, |state, options| {
         let on_node =
             Some(request.param("node_id")).filter(|id| !id.is_empty()).map(|id| volumes_of_node(state, id));
         let mut wanted: Vec<_> = state.csi_volumes(namespace, &options.prefix).collect();
@@ -38,8 +41,6 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
                 && ["", &volume.plugin_id].contains(&request.param("plugin_id"))
                 && on_node.as_ref().is_none_or(|keys| keys.contains(&volume.key()))
         });
-        let token = |namespace: &str, id: &str| Token::Text(format!("{namespace}.{id}"));
-        let wanted = page::in_order(wanted, options.reverse, |volume| token(&volume.namespace, &volume.id));
         let mut plugins = BTreeMap::new();
         let shown = wanted.into_iter().map(|volume| {
             let plugin = plugins.entry(&volume.plugin_id);
@@ -47,9 +48,12 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
             VolumeStub::from(csi_view::volume_in_brief(state, volume, plugin))
         });
         let view = FilterView::new("*CSIVolume", |volume| filter_types::json(volume));
-        let page =
-            page::take(shown, options, |volume: &VolumeStub| token(&volume.namespace, &volume.id), view);
-        Page::found(page, state.table_index(Table::Volumes), |volume| volume)
+        page::take(
+            shown,
+            options,
+            |volume: &VolumeStub| Token::in_namespace(&volume.namespace, &volume.id),
+            view,
+        )
     })
     .await
 }
@@ -63,12 +67,9 @@ fn volumes_of_node(state: &State, id: &str) -> BTreeSet<VolumeKey> {
 }
 
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
-    blocking::read(app, request, &[Table::Volumes], |state, _| {
-        let index = state.table_index(Table::Volumes);
-        match state.csi_volume(&key_of(request, id)) {
-            Some(volume) => Found::new(csi_view::volume(state, volume), index),
-            None => Found::missing("volume not found", index),
-        }
+    blocking::read(app, request, TABLES, |state, _| match state.csi_volume(&key_of(request, id)) {
+        Some(volume) => Found::new(csi_view::volume(state, volume)),
+        None => Found::missing("volume not found"),
     })
     .await
 }
@@ -77,33 +78,29 @@ fn key_of(request: &Request, id: &str) -> VolumeKey {
     VolumeKey::new(namespace_or_default(request.namespace()), id)
 }
 
-/// What a plugin's counts follow from.
-const PLUGIN_TABLES: &[Table] = &[Table::Volumes, Table::Jobs];
-
 pub(crate) async fn plugins(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     match request.param("type") {
         "csi" => {}
         "" => return Ok(Response::json(&[(); 0], request.params.pretty())),
         _ => return Ok(Response::empty(StatusCode::OK)),
     }
-    blocking::read(app, request, PLUGIN_TABLES, |state, options| {
+    blocking::read(app, request, TABLES, |state, options| {
         let ids = state.plugin_ids().into_iter().filter(|id| id.starts_with(&options.prefix));
-        let all = ids.map(|id| PluginStub::from(csi_view::plugin(state, id, |_| false))).collect();
-        let token = |plugin: &PluginStub| Token::Text(plugin.id.clone());
+        let all = ids.map(|id| PluginStub::from(csi_view::plugin(state, id, |_| false)));
+        let token = |plugin: &PluginStub| Token::name(&plugin.id);
         let view = FilterView::new("*CSIPlugin", |plugin| filter_types::json(plugin));
-        let page = page::take(page::in_order(all, options.reverse, token).into_iter(), options, token, view);
-        Page::found(page, state.last_index(PLUGIN_TABLES), |plugin| plugin)
+        page::sort_and_take(all, options, token, view)
     })
     .await
 }
 
 pub(crate) async fn plugin(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
-    blocking::read(app, request, PLUGIN_TABLES, |state, _| {
+    blocking::read(app, request, TABLES, |state, _| {
         if !state.plugin_ids().contains(id) {
-            return Found::missing("plugin not found", state.table_index(Table::Volumes));
+            return Found::missing("plugin not found");
         }
         let shows = |namespace: &str| request.caller.rights.namespace(namespace, &[Capability::ReadJob]);
-        Found::new(csi_view::plugin(state, id, shows), state.last_index(PLUGIN_TABLES))
+        Found::new(csi_view::plugin(state, id, shows))
     })
     .await
 }

@@ -6,17 +6,18 @@ use api::deployments::Deployment;
 use model::id::DeploymentId;
 use state::Table;
 
-use super::jobs::key_of;
+use super::jobs::{key_of, last_change};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
-use crate::http::page::{self, Page, seek};
+use crate::http::page::{self, Token, seek};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Deployments];
+const OF_JOB_TABLES: [Table; 2] = [Table::Deployments, Table::Jobs];
 
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     lookup::bare_prefix(request.params.get("prefix").unwrap_or_default())?;
@@ -24,11 +25,11 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         let namespace = namespace_or_default(options.namespace.as_deref());
         let wanted = |deployment: &&Arc<model::Deployment>| request.lists(namespace, &deployment.namespace);
         let token = |deployment: &Arc<model::Deployment>| {
-            page::created(options, deployment.create_index, deployment.id.text())
+            Token::created(options, deployment.create_index, deployment.id.text())
         };
-        let found = seek::directed(state.seek_deployments(&seek::created(options)), options);
+        let found = state.seek_deployments(&seek::created(options));
         let page = page::take(found.filter(wanted).cloned(), options, token, filter_view());
-        Page::found(page, state.table_index(Table::Deployments), |deployment| Deployment::from(&*deployment))
+        page.each(|deployment| Deployment::from(&*deployment))
     })
     .await
 }
@@ -40,8 +41,10 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
     let id = DeploymentId(lookup::id(id, "deployment")?);
     blocking::read(app, request, &TABLES, |state, _| {
         match state.deployment(id).filter(|found| request.allows(&found.namespace)) {
-            Some(deployment) => Found::new(Deployment::from(&**deployment), deployment.modify_index),
-            None => Found::missing("deployment not found", state.table_index(Table::Deployments)),
+            Some(deployment) => {
+                Found::new(Deployment::from(&**deployment)).unchanged_since(deployment.modify_index)
+            }
+            None => Found::missing("deployment not found"),
         }
     })
     .await
@@ -49,14 +52,14 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
 
 pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let all = request.params.flag("all").unwrap_or(false);
-    blocking::read(app, request, &TABLES, |state, options| {
+    blocking::read(app, request, &OF_JOB_TABLES, |state, options| {
         let (key, incarnation) = key_of(state, options, id);
         let mine = |deployment: &&Arc<model::Deployment>| {
             all || incarnation.is_none_or(|incarnation| deployment.job_create_index == incarnation)
         };
         let found = state.deployments_of_job(&key).filter(mine);
         let deployments: Vec<_> = found.map(|deployment| Deployment::from(&**deployment)).collect();
-        Found::new(deployments, state.table_index(Table::Deployments))
+        Found::new(deployments).unchanged_since(last_change(state, Table::Deployments, incarnation))
     })
     .await
 }
@@ -67,10 +70,10 @@ pub(crate) async fn latest_of_job(
     request: &Request,
     id: &str,
 ) -> Result<Response, ApiError> {
-    blocking::read(app, request, &TABLES, |state, options| {
-        let (key, _) = key_of(state, options, id);
+    blocking::read(app, request, &OF_JOB_TABLES, |state, options| {
+        let (key, incarnation) = key_of(state, options, id);
         let latest = state.latest_deployment(&key).map(|deployment| Deployment::from(&**deployment));
-        Found::new(latest, state.table_index(Table::Deployments))
+        Found::new(latest).unchanged_since(last_change(state, Table::Deployments, incarnation))
     })
     .await
 }

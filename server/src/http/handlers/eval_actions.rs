@@ -28,7 +28,7 @@ pub(crate) async fn count(app: &Arc<HttpApp>, request: &Request) -> Result<Respo
             known_leader: true,
             ..EvalCount::default()
         });
-        Found { value, index, next_token: None }
+        Found::of(value)
     })
     .await
 }

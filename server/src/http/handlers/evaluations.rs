@@ -11,7 +11,7 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
-use crate::http::page::{self, Page, seek};
+use crate::http::page::{self, Token, seek};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -34,10 +34,11 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
                 && (job.is_empty() || eval.job_id == job)
                 && (status.is_empty() || eval.status.as_str() == status)
         };
-        let token = |eval: &Arc<model::Evaluation>| page::created(options, eval.create_index, eval.id.text());
-        let evals = seek::directed(state.seek_evals(&seek::created(options)), options);
+        let token =
+            |eval: &Arc<model::Evaluation>| Token::created(options, eval.create_index, eval.id.text());
+        let evals = state.seek_evals(&seek::created(options));
         let page = page::take(evals.filter(wanted).cloned(), options, token, filter_view());
-        Page::found(page, state.table_index(Table::Evals), |eval| Evaluation::from(&*eval))
+        page.each(|eval| Evaluation::from(&*eval))
     })
     .await
 }
@@ -47,14 +48,12 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
     let related = request.params.flag("related").unwrap_or(false);
     blocking::read(app, request, &TABLES, |state, _| {
         match state.eval(id).filter(|eval| request.allows(&eval.namespace)) {
-            Some(eval) => {
-                let mut answer = Evaluation::from(&**eval);
-                if related {
-                    answer.related_evals = Some(related_to(state, eval));
-                }
-                Found::new(answer, eval.modify_index)
-            }
-            None => Found::missing("eval not found", state.table_index(Table::Evals)),
+            Some(eval) if related => Found::new(Evaluation {
+                related_evals: Some(related_to(state, eval)),
+                ..Evaluation::from(&**eval)
+            }),
+            Some(eval) => Found::new(Evaluation::from(&**eval)).unchanged_since(eval.modify_index),
+            None => Found::missing("eval not found"),
         }
     })
     .await
@@ -93,7 +92,7 @@ pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
     blocking::read(app, request, &TABLES, |state, options| {
         let (key, _) = key_of(state, options, id);
         let evals: Vec<_> = state.evals_of_job(&key).map(|eval| Evaluation::from(&**eval)).collect();
-        Found::new(evals, state.table_index(Table::Evals))
+        Found::new(evals)
     })
     .await
 }

@@ -22,16 +22,26 @@ use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 
-const TABLES: [Table; 5] = [Table::Jobs, Table::Allocs, Table::Evals, Table::Nodes, Table::Deployments];
+const TABLES: [Table; 9] = [
+    Table::Jobs,
+    Table::JobSummaries,
+    Table::Allocs,
+    Table::Evals,
+    Table::Nodes,
+    Table::Deployments,
+    Table::Volumes,
+    Table::Namespaces,
+    Table::Configurations,
+];
 
 pub(crate) async fn job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| match state.job(&key(options, id)) {
         Some(job) => {
             let mut explanation = job::explanation(state, job);
             explanation.waits.extend(app.autoscaler_status(state, job));
-            Found::new(explanation, state.last_index(&TABLES))
+            Found::new(explanation)
         }
-        None => Found::missing("job not found", state.table_index(Table::Jobs)),
+        None => Found::missing("job not found"),
     })
     .await
 }
@@ -44,10 +54,9 @@ pub(crate) async fn evaluation(
     let id = EvalId(lookup::id(id, "failed to lookup eval: eval")?);
     blocking::read(app, request, &TABLES, |state, _| {
         match state.eval(id).filter(|eval| request.allows(&eval.namespace)) {
-            Some(eval) => Found::new(of_eval(state, eval), state.last_index(&TABLES)),
+            Some(eval) => Found::new(of_eval(state, eval)),
             None => Found::missing(
                 "eval not found: of each job only the last evaluations are kept, and this one is gone",
-                state.table_index(Table::Evals),
             ),
         }
     })

@@ -30,7 +30,7 @@ pub(crate) async fn search(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
         return Err(ApiError::Refused(format!("{fault} {text_min} characters, got {}", body.text.len())));
     }
     let contexts = contexts(request, &body.context)?;
-    let tables: Vec<Table> = contexts.iter().filter_map(|(_, table)| *table).collect();
+    let tables: Vec<Table> = contexts.iter().map(|(_, table)| *table).collect();
     let text = body.text.to_lowercase();
     blocking::read(app, request, &tables, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
@@ -72,7 +72,7 @@ pub(crate) async fn search(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
         let index = state.last_index(&tables);
         let answer =
             FuzzyResponse { index, known_leader: true, matches, truncations, ..FuzzyResponse::default() };
-        Found::new(answer, index)
+        Found::new(answer)
     })
     .await
 }

@@ -44,9 +44,8 @@ pub(crate) async fn submission(
     let version = version.map_err(|_| bad("Unable to parse job submission version parameter"))?;
     blocking::read(app, request, &[Table::Jobs], |state, options| {
         match state.job_submission(&key(options, id), version) {
-            Some(submission) => Found::new(submission.clone(), submission.job_modify_index),
-            // Nomad reports index 0 here.
-            None => Found::missing("job source not found", 0),
+            Some(submission) => Found::new(submission.clone()),
+            None => Found::missing("job source not found"),
         }
     })
     .await
@@ -203,7 +202,7 @@ pub(crate) async fn actions(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
     blocking::read(app, request, &[Table::Jobs], |state, options| {
         let Some(job) = state.job(&key(options, id)) else {
             let unknown = ApiError::Refused(format!("Unknown job \"{id}\""));
-            return Found { value: Err(unknown), index: 0, next_token: None };
+            return Found::of(Err(unknown));
         };
         let mut found = Vec::new();
         for group in &job.task_groups {
@@ -217,8 +216,7 @@ pub(crate) async fn actions(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
                 }));
             }
         }
-        // Nomad reports no index for this list.
-        Found::new(found, 0)
+        Found::new(found).unchanged_since(job.job_modify_index)
     })
     .await
 }

@@ -13,7 +13,7 @@ use state::{State, Table};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
-use crate::http::page::{self, Page, Token, seek};
+use crate::http::page::{self, Token, seek};
 use crate::http::pipeline::destination;
 use crate::json_cache;
 use app::admission::check_eval_priority;
@@ -33,10 +33,8 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
                 ..JobStub::new(job, summary_of(job, summary), meta)
             }),
         };
-        let found = Page::found(listed(state, request, options), state.last_index(&tables), show);
-        let stubs = found.value.and_then(|stubs| stubs.into_iter().collect::<Result<Vec<_>, _>>());
-        let value = stubs.map(|stubs| json_cache::list(&stubs));
-        Found { value, index: found.index, next_token: found.next_token }
+        let stubs = listed(state, request, options).and_then(|jobs| jobs.into_iter().map(show).collect());
+        stubs.map(|stubs: Vec<_>| json_cache::list(&stubs))
     })
     .await
 }
@@ -47,13 +45,9 @@ fn place_of(state: &State, job: &model::Job) -> Option<u64> {
 }
 
 /// The requested page of jobs.
-fn listed<'a>(
-    state: &'a State,
-    request: &Request,
-    options: &'a ReadOptions,
-) -> Result<Page<Listed<'a>>, ApiError> {
+fn listed<'a>(state: &'a State, request: &Request, options: &'a ReadOptions) -> Found<Vec<Listed<'a>>> {
     let namespace = namespace_or_default(options.namespace.as_deref());
-    let jobs = seek::directed(state.seek_jobs(seek::jobs(namespace, options)), options);
+    let jobs = state.seek_jobs(seek::jobs(namespace, options));
     page::take(
         jobs.filter(|(job, _)| job.id.starts_with(&options.prefix) && request.allows(&job.namespace)),
         options,
@@ -67,7 +61,7 @@ pub(crate) type Listed<'a> = (&'a Arc<model::Job>, &'a Arc<state::JobSummary>);
 
 /// A job's pagination token.
 pub(super) fn token((job, _): &Listed<'_>) -> Token {
-    Token::Named(job.namespace.clone(), job.id.clone())
+    Token::in_namespace(&job.namespace, &job.id)
 }
 
 pub(super) fn filter_view<'a>() -> FilterView<Listed<'a>> {
@@ -196,14 +190,13 @@ pub(crate) async fn deregister(
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read_encoded(app, request, &[Table::Jobs], |state, options| {
         match state.job(&key(options, id)) {
-            Some(job) => {
-                let value = match place_of(state, job) {
-                    None => app.json_cache.job(job),
-                    queue_position => json_cache::encoded(&Job { queue_position, ..Job::from(&**job) }),
-                };
-                Found { value, index: job.modify_index, next_token: None }
-            }
-            None => Found::missing("job not found", state.table_index(Table::Jobs)),
+            Some(job) => match place_of(state, job) {
+                None => Found::of(app.json_cache.job(job)).unchanged_since(job.modify_index),
+                queue_position => {
+                    Found::of(json_cache::encoded(&Job { queue_position, ..Job::from(&**job) }))
+                }
+            },
+            None => Found::missing("job not found"),
         }
     })
     .await
@@ -213,8 +206,10 @@ pub(crate) async fn summary(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
     blocking::read(app, request, &[Table::JobSummaries], |state, options| {
         let key = key(options, id);
         match (state.job(&key), state.job_summary(&key)) {
-            (Some(job), Some(summary)) => Found::new(summary_of(job, summary), summary.modify_index),
-            _ => Found::missing("job not found", state.table_index(Table::JobSummaries)),
+            (Some(job), Some(summary)) => {
+                Found::new(summary_of(job, summary)).unchanged_since(summary.modify_index)
+            }
+            _ => Found::missing("job not found"),
         }
     })
     .await
@@ -227,22 +222,23 @@ pub(crate) async fn versions(app: &Arc<HttpApp>, request: &Request, id: &str) ->
         "" => None,
         text => Some(gotext::strconv::parse_uint(text).map_err(|why| ApiError::Refused(why.to_string()))?),
     };
-    blocking::read(app, request, &[Table::Jobs], |state, options| {
-        let found = state.job_versions(&key(options, id));
-        let Some(newest) = found.first() else {
-            return Found::missing("job versions not found", state.table_index(Table::Jobs));
-        };
-        let index = newest.modify_index;
+    // The scheduler's configuration says how many versions are shown.
+    let tables = [Table::Jobs, Table::Configurations];
+    blocking::read(app, request, &tables, |state, options| {
+        let (found, index) = (state.job_versions(&key(options, id)), state.last_index(&tables));
+        if found.is_empty() {
+            return Found::missing("job versions not found");
+        }
         let versions: Vec<Job> = found.iter().map(|job| Job::from(&**job)).collect();
         let diffs = match diffs.then(|| differences(&found, &versions, base, request.param("diff_tag"))) {
-            Some(Err(error)) => return Found { value: Err(error), index, next_token: None },
+            Some(Err(error)) => return Found::of(Err(error)),
             Some(Ok(diffs)) => Some(diffs).filter(|diffs| !diffs.is_empty()),
             None => None,
         };
         let origins = origins.then(|| found.iter().filter_map(|job| VersionOrigin::of(job)).collect());
         let answer =
             JobVersions { versions, origins, diffs, index, known_leader: true, ..JobVersions::default() };
-        Found::new(answer, index)
+        Found::new(answer)
     })
     .await
 }
@@ -279,4 +275,10 @@ pub(crate) fn key_of(state: &State, options: &api::query::ReadOptions, id: &str)
     let key = key(options, id);
     let incarnation = state.job(&key).map(|job| job.create_index);
     (key, incarnation)
+}
+
+/// The last change of a job's objects in `table`. Which of them are shown depends on the job's incarnation, so its
+/// registration and its purge count too, but no other change of a job.
+pub(super) fn last_change(state: &State, table: Table, incarnation: Option<u64>) -> u64 {
+    state.table_index(table).max(incarnation.unwrap_or_else(|| state.table_index(Table::Jobs)))
 }

@@ -19,7 +19,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     app.keys().await_root_key().await;
     blocking::read(app, request, &TABLES, |state, _| {
         let keys: Vec<RootKey> = state.root_keys().map(|key| shown(key)).collect();
-        Found::new(keys, state.table_index(Table::RootKeys))
+        Found::new(keys)
     })
     .await
 }
@@ -78,12 +78,11 @@ pub(crate) async fn jwks(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
             purpose: "sig".to_owned(),
         };
         let keys: Vec<Jwk> = state.root_keys().map(key).collect();
-        let index = state.table_index(Table::RootKeys);
         if keys.is_empty() {
             let value = Err(ApiError::Internal("no signing key yet".to_owned()));
-            return Found { value, index, next_token: None };
+            return Found::of(value);
         }
-        Found::new(Jwks { keys }, index)
+        Found::new(Jwks { keys })
     })
     .await
 }

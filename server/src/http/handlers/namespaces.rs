@@ -23,7 +23,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
             .filter(|one| request.caller.rights.anything_in(Scope::Namespace, &one.name))
             .map(|namespace| Namespace::from(&**namespace))
             .collect();
-        Found::new(namespaces, state.table_index(Table::Namespaces))
+        Found::new(namespaces)
     })
     .await
 }
@@ -32,8 +32,8 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> R
     named(name)?;
     request.caller.require(Right::AnyIn(name))?;
     blocking::read(app, request, &TABLES, |state, _| match state.namespace(name) {
-        Some(namespace) => Found::new(Namespace::from(&**namespace), namespace.modify_index),
-        None => Found::missing("Namespace not found", state.table_index(Table::Namespaces)),
+        Some(namespace) => Found::new(Namespace::from(&**namespace)).unchanged_since(namespace.modify_index),
+        None => Found::missing("Namespace not found"),
     })
     .await
 }

@@ -15,7 +15,7 @@ use super::nodes::{self, StubFields};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
-use crate::http::page::{self, Page, Token};
+use crate::http::page::{self, Token};
 use app::error::ApiError;
 use app::job_summary::summary_of;
 use app::jobs::namespace_or_default;
@@ -25,20 +25,17 @@ const TABLES: [Table; 1] = [Table::NodePools];
 
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
-        let mut pools: Vec<_> = state
+        let pools: Vec<_> = state
             .node_pools(&options.prefix)
             .filter(|pool| request.caller.rights.named(Scope::NodePool, &pool.name, Capability::Read))
             .cloned()
             .collect();
-        if options.reverse {
-            pools.reverse();
-        }
         let filter_view = FilterView::new("*NodePool", |pool: &Arc<model::NodePool>| {
             filter_types::json(NodePool::from(&**pool))
         });
-        let token = |pool: &Arc<model::NodePool>| Token::Text(pool.name.clone());
+        let token = |pool: &Arc<model::NodePool>| Token::name(&pool.name);
         let page = page::take(pools.into_iter(), options, token, filter_view);
-        Page::found(page, state.table_index(Table::NodePools), |pool| NodePool::from(&*pool))
+        page.each(|pool| NodePool::from(&*pool))
     })
     .await
 }
@@ -46,8 +43,8 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
     blocking::read(app, request, &TABLES, |state, _| match state.node_pool(name) {
-        Some(pool) => Found::new(NodePool::from(&**pool), pool.modify_index),
-        None => Found::missing("node pool not found", state.table_index(Table::NodePools)),
+        Some(pool) => Found::new(NodePool::from(&**pool)).unchanged_since(pool.modify_index),
+        None => Found::missing("node pool not found"),
     })
     .await
 }
@@ -93,43 +90,32 @@ pub(crate) async fn delete(app: &Arc<HttpApp>, _: &Request, name: &str) -> Resul
     Ok(Response::written(written.index))
 }
 
-/// Lists a pool's nodes. An unknown pool yields an empty list at index 0.
+/// Lists a pool's nodes. An unknown pool yields an empty list.
 pub(crate) async fn nodes(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let shown = StubFields::of(request)?;
-    blocking::read(app, request, &[Table::Nodes, Table::NodePools], |state, options| {
-        let index = match state.node_pool(name) {
-            Some(pool) => state.table_index(Table::Nodes).max(pool.create_index),
-            None => 0,
-        };
+    blocking::read(app, request, &[Table::Nodes], |state, options| {
         let inside = |node: &&Arc<model::Node>| name == node_pool::ALL || node.node_pool == name;
-        let mut found: Vec<_> = state.nodes().filter(inside).cloned().collect();
-        if options.reverse {
-            found.reverse();
-        }
-        let token = |node: &Arc<model::Node>| Token::Text(node.id.text());
+        let found: Vec<_> = state.nodes().filter(inside).cloned().collect();
+        let token = |node: &Arc<model::Node>| Token::name(node.id.text());
         let page = page::take(found.into_iter(), options, token, nodes::filter_view());
-        Page::found(page, index, |node| shown.stub(&node))
+        page.each(|node| shown.stub(&node))
     })
     .await
 }
 
-/// Lists a pool's jobs. An unknown pool yields an empty list at index 0.
+/// Lists a pool's jobs. An unknown pool yields an empty list.
 pub(crate) async fn jobs(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let meta = request.params.flag("meta")?;
     let tables = [Table::Jobs, Table::JobSummaries];
     blocking::read(app, request, &tables, |state, options| {
-        let index = if state.has_node_pool(name) { state.last_index(&tables) } else { 0 };
         let namespace = namespace_or_default(options.namespace.as_deref());
         let inside = |job: &model::Job| {
             request.lists(namespace, &job.namespace) && (name == node_pool::ALL || job.node_pool == name)
         };
         let found = state.jobs().filter(|(_, job, _)| inside(job)).map(|(_, job, summary)| (job, summary));
-        let mut found: Vec<_> = found.collect();
-        if options.reverse {
-            found.reverse();
-        }
+        let found: Vec<_> = found.collect();
         let page = page::take(found.into_iter(), options, jobs::token, jobs::filter_view());
-        Page::found(page, index, |(job, summary)| JobStub::new(job, summary_of(job, summary), meta))
+        page.each(|(job, summary)| JobStub::new(job, summary_of(job, summary), meta))
     })
     .await
 }

@@ -10,7 +10,7 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
-use crate::http::page::{self, Page, Token, seek};
+use crate::http::page::{self, Token, seek};
 use app::error::ApiError;
 use app::message::{Request, Response};
 
@@ -20,9 +20,9 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     let (shown, prefix) = (StubFields::of(request)?, request.params.get("prefix").unwrap_or_default());
     lookup::prefix(prefix, "node")?;
     blocking::read(app, request, &TABLES, |state, options| {
-        let nodes = seek::directed(state.seek_nodes(&seek::ids(options)), options);
-        let page = page::take(nodes.cloned(), options, |node| Token::Text(node.id.text()), filter_view());
-        Page::found(page, state.table_index(Table::Nodes), |node| shown.stub(&node))
+        let nodes = state.seek_nodes(&seek::ids(options));
+        let page = page::take(nodes.cloned(), options, |node| Token::name(node.id.text()), filter_view());
+        page.each(|node| shown.stub(&node))
     })
     .await
 }
@@ -30,8 +30,8 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = NodeId(lookup::id(id, "node")?);
     let response = blocking::read(app, request, &TABLES, |state, _| match state.node(id) {
-        Some(node) => Found::new(Node::from(&**node), node.modify_index),
-        None => Found::missing("node not found", state.table_index(Table::Nodes)),
+        Some(node) => Found::new(Node::from(&**node)).unchanged_since(node.modify_index),
+        None => Found::missing("node not found"),
     })
     .await?;
     Ok(match app.state().awaited_disks(id) {

@@ -21,7 +21,7 @@ pub(crate) async fn scheduler(app: &Arc<HttpApp>, request: &Request) -> Result<R
         let scheduler_config = SchedulerConfiguration::from(&*config);
         let answer =
             SchedulerAnswer { index, known_leader: true, scheduler_config, ..SchedulerAnswer::default() };
-        Found::new(answer, index)
+        Found::new(answer).unchanged_since(index)
     })
     .await
 }

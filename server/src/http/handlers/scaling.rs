@@ -18,8 +18,8 @@ const TABLES: [Table; 2] = [Table::Jobs, Table::Allocs];
 
 pub(crate) async fn status(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| match state.job(&key(options, id)) {
-        Some(job) => Found::new(status_of(state, job), state.last_index(&TABLES)),
-        None => Found::missing("job not found", state.table_index(Table::Jobs)),
+        Some(job) => Found::new(status_of(state, job)),
+        None => Found::missing("job not found"),
     })
     .await
 }
@@ -66,7 +66,7 @@ pub(crate) async fn policies(app: &Arc<HttpApp>, request: &Request) -> Result<Re
             found.extend(wanted.map(|policy| ScalingPolicyStub::new(of, policy)));
         }
         found.order_by(|a, b| a.id.cmp(&b.id));
-        Found::new(found, state.table_index(Table::Jobs).max(1))
+        Found::new(found)
     })
     .await
 }
@@ -79,11 +79,9 @@ pub(crate) async fn policy(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
             .flat_map(|job| job.scaling_policies().map(move |own| (job, own)));
         match all.find(|(_, policy)| policy.id == id && !id.is_empty()) {
             Some((job, policy)) => {
-                let answer = ScalingPolicyAnswer::new(job, policy);
-                let index = answer.modify_index;
-                Found::new(answer, index)
+                Found::new(ScalingPolicyAnswer::new(job, policy)).unchanged_since(job.modify_index)
             }
-            None => Found::missing("policy not found", state.table_index(Table::Jobs)),
+            None => Found::missing("policy not found"),
         }
     })
     .await

@@ -19,19 +19,19 @@ use app::message::{Request, Response};
 pub(crate) const MATCHES_MAX: usize = 20;
 
 /// The search contexts in the order in which errors list them, each with the table that provides its index.
-pub(crate) const CONTEXTS: [(&str, Option<Table>); 12] = [
-    ("allocs", Some(Table::Allocs)),
-    ("jobs", Some(Table::Jobs)),
-    ("nodes", Some(Table::Nodes)),
-    ("node_pools", Some(Table::NodePools)),
-    ("evals", Some(Table::Evals)),
-    ("deployment", Some(Table::Deployments)),
-    ("plugins", Some(Table::Volumes)),
-    ("volumes", Some(Table::Volumes)),
-    ("scaling_policy", None),
-    ("vars", Some(Table::Variables)),
-    ("namespaces", Some(Table::Namespaces)),
-    ("host_volumes", None),
+pub(crate) const CONTEXTS: [(&str, Table); 12] = [
+    ("allocs", Table::Allocs),
+    ("jobs", Table::Jobs),
+    ("nodes", Table::Nodes),
+    ("node_pools", Table::NodePools),
+    ("evals", Table::Evals),
+    ("deployment", Table::Deployments),
+    ("plugins", Table::Volumes),
+    ("volumes", Table::Volumes),
+    ("scaling_policy", Table::Jobs),
+    ("vars", Table::Variables),
+    ("namespaces", Table::Namespaces),
+    ("host_volumes", Table::Nodes),
 ];
 
 /// Contexts keyed by UUID. They are omitted from the response if the prefix cannot start a UUID.
@@ -40,7 +40,7 @@ const IDS: [&str; 4] = ["allocs", "nodes", "evals", "deployment"];
 pub(crate) async fn by_prefix(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: SearchRequest = api::json::from_slice(&request.body)?;
     let contexts = contexts(request, &body.context)?;
-    let tables: Vec<Table> = contexts.iter().filter_map(|(_, table)| *table).collect();
+    let tables: Vec<Table> = contexts.iter().map(|(_, table)| *table).collect();
     blocking::read(app, request, &tables, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
         let mut answer = SearchResponse { known_leader: true, ..SearchResponse::default() };
@@ -57,17 +57,13 @@ pub(crate) async fn by_prefix(app: &Arc<HttpApp>, request: &Request) -> Result<R
         }
         answer.index = state.last_index(&tables);
         (answer.matches, answer.truncations) = (matches, truncations);
-        let index = answer.index;
-        Found::new(answer, index)
+        Found::new(answer)
     })
     .await
 }
 
 /// The contexts that a request asks for and may search.
-pub(crate) fn contexts(
-    request: &Request,
-    asked: &str,
-) -> Result<Vec<(&'static str, Option<Table>)>, ApiError> {
+pub(crate) fn contexts(request: &Request, asked: &str) -> Result<Vec<(&'static str, Table)>, ApiError> {
     let mut chosen: Vec<_> =
         CONTEXTS.into_iter().filter(|(context, _)| asked == "all" || asked == *context).collect();
     if !chosen.is_empty() {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use api::sentinel::{Policy, PolicyStub};
-use state::{State, Table};
+use state::Table;
 
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
@@ -14,7 +14,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     require_acls(app)?;
     blocking::read(app, request, &[Table::Configurations], |state, options| {
         let policies = state.sentinel_policies(&options.prefix).map(|policy| PolicyStub::from(&**policy));
-        Found::new(policies.collect::<Vec<_>>(), index(state))
+        Found::new(policies.collect::<Vec<_>>())
     })
     .await
 }
@@ -22,8 +22,8 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     require_acls_and_name(app, name)?;
     blocking::read(app, request, &[Table::Configurations], |state, _| match state.sentinel_policy(name) {
-        Some(policy) => Found::new(Policy::from(&**policy), policy.modify_index),
-        None => Found::missing("Sentinel policy not found", index(state)),
+        Some(policy) => Found::new(Policy::from(&**policy)).unchanged_since(policy.modify_index),
+        None => Found::missing("Sentinel policy not found"),
     })
     .await
 }
@@ -62,9 +62,4 @@ fn require_acls(app: &HttpApp) -> Result<(), ApiError> {
 fn require_acls_and_name(app: &HttpApp, name: &str) -> Result<(), ApiError> {
     require_acls(app)?;
     if name.is_empty() { Err(ApiError::BadRequest("Missing Policy Name".to_owned())) } else { Ok(()) }
-}
-
-/// At least 1, so that a client can block before the first policy.
-fn index(state: &State) -> u64 {
-    state.table_index(Table::Configurations).max(1)
 }

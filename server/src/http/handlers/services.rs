@@ -8,14 +8,14 @@ use http::StatusCode;
 use model::id::AllocId;
 use sha2::{Digest, Sha256};
 use sorting::SliceOrder;
-use state::{Operation, State, Table};
+use state::{Operation, Table};
 
-use super::jobs::key_of;
+use super::jobs::{key_of, last_change};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
-use crate::http::page::{self, Page, Token};
+use crate::http::page::{self, Token};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -28,11 +28,6 @@ fn filter_view() -> FilterView<Registration> {
     FilterView::new("*ServiceRegistration", |registration| {
         filter_types::json(ServiceRegistration::from(&**registration))
     })
-}
-
-/// The index of the services table. It is at least 1, so that a client can block on an empty table.
-fn index(state: &State) -> u64 {
-    state.table_index(Table::Services).max(1)
 }
 
 fn shown(registration: &Registration) -> ServiceRegistration {
@@ -50,9 +45,9 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         };
         let mut by_namespace: BTreeMap<String, BTreeMap<String, BTreeSet<String>>> = BTreeMap::new();
         let whole = api::query::ReadOptions { filter: options.filter.clone(), ..Default::default() };
-        let registrations = state.services().filter(mine).cloned();
-        let page = page::take(registrations, &whole, |found| Token::Text(found.id.clone()), filter_view());
-        let found = Page::found(page, index(state), |registration| registration);
+        let registrations: Vec<_> = state.services().filter(mine).cloned().collect();
+        let found =
+            page::take(registrations.into_iter(), &whole, |found| Token::name(&found.id), filter_view());
         let group = |registrations: Vec<Registration>| {
             for registration in registrations {
                 let services = by_namespace.entry(registration.namespace.clone()).or_default();
@@ -69,7 +64,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
             });
             namespaces.collect::<Vec<_>>()
         };
-        Found { value: found.value.map(group), index: found.index, next_token: None }
+        found.map(group)
     })
     .await
 }
@@ -83,21 +78,18 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> R
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
         let registrations = state.services_named(namespace, name).cloned();
-        let token = |registration: &Registration| Token::Text(registration.id.clone());
-        let found = page::in_order(registrations.collect(), options.reverse, token);
-        let page = page::take(found.into_iter(), options, token, filter_view());
-        let mut found = Page::found(page, index(state), |registration| registration);
-        if let (Some((count, key)), Ok(registrations)) = (&choose, &mut found.value) {
-            // Rendezvous hashing: adding or removing an instance does not reorder the others.
+        let found =
+            page::sort_and_take(registrations, options, |found| Token::name(&found.id), filter_view());
+        let chosen = found.map(|mut registrations| {
+            if let Some((count, key)) = &choose {
+                // Rendezvous hashing: adding or removing an instance does not reorder the others.
+                registrations
+                    .order_by_cached_key(|found| Sha256::digest(format!("{key}\0{}", found.id)).to_vec());
+                registrations.truncate(*count);
+            }
             registrations
-                .order_by_cached_key(|found| Sha256::digest(format!("{key}\0{}", found.id)).to_vec());
-            registrations.truncate(*count);
-        }
-        Found {
-            value: found.value.map(|registrations| registrations.iter().map(shown).collect::<Vec<_>>()),
-            index: found.index,
-            next_token: found.next_token,
-        }
+        });
+        chosen.each(|registration| shown(&registration))
     })
     .await
 }
@@ -130,10 +122,11 @@ pub(crate) async fn delete(
 /// Lists an allocation's registrations.
 pub(crate) async fn of_alloc(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = AllocId(lookup::id(id, "alloc")?);
-    blocking::read(app, request, &TABLES, |state, _| {
+    blocking::read(app, request, &[Table::Services, Table::Allocs], |state, _| {
         match state.alloc(id).filter(|alloc| request.allows(&alloc.namespace)) {
-            Some(_) => Found::new(state.services_of_alloc(id).map(shown).collect::<Vec<_>>(), index(state)),
-            None => Found::missing("allocation not found", 0),
+            Some(alloc) => Found::new(state.services_of_alloc(id).map(shown).collect::<Vec<_>>())
+                .unchanged_since(state.table_index(Table::Services).max(alloc.create_index)),
+            None => Found::missing("allocation not found"),
         }
     })
     .await
@@ -141,17 +134,16 @@ pub(crate) async fn of_alloc(app: &Arc<HttpApp>, request: &Request, id: &str) ->
 
 /// Registrations of a job's allocations.
 pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
-    blocking::read(app, request, &TABLES, |state, options| {
-        let (key, _) = key_of(state, options, id);
-        if state.job(&key).is_none() {
-            // Index 0 tells the client that there is nothing to block on.
-            return Found::missing("job not found", 0);
+    blocking::read(app, request, &[Table::Services, Table::Jobs], |state, options| {
+        let (key, incarnation) = key_of(state, options, id);
+        if incarnation.is_none() {
+            return Found::missing("job not found");
         }
         let allocs = state.allocs_of_job(&key);
         let mut services: Vec<_> =
             allocs.flat_map(|alloc| state.services_of_alloc(alloc.id)).map(shown).collect();
         services.order_by(|a, b| a.id.cmp(&b.id));
-        Found::new(services, index(state))
+        Found::new(services).unchanged_since(last_change(state, Table::Services, incarnation))
     })
     .await
 }

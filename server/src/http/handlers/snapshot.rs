@@ -69,10 +69,7 @@ pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request) -> Result<Res
 
 pub(crate) async fn status(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     const TABLES: [Table; 2] = [Table::Nodes, Table::Jobs];
-    read(app, request, &TABLES, |state, _| {
-        Found::new(app::restore::status(state), state.last_index(&TABLES).max(1))
-    })
-    .await
+    read(app, request, &TABLES, |state, _| Found::new(app::restore::status(state))).await
 }
 
 fn uploaded(request: &Request) -> Result<Arc<File>, ApiError> {

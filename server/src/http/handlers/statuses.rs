@@ -1,5 +1,6 @@
 //! Handlers for `/v1/jobs/statuses`: jobs with their allocations, as Nomad's web UI lists them.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::json::JsonError;
@@ -7,17 +8,18 @@ use api::query::ReadOptions;
 use api::statuses::{AllocStatus, JobStatus, JobStatusesRequest, LatestDeployment};
 use model::Job;
 use model::id::JobKey;
+use sorting::Inserted;
 use state::{State, Table};
 
 use crate::http::HttpApp;
 use crate::http::blocking;
 use crate::http::filter_types::{self, FilterView};
-use crate::http::page::{self, Page, Token, seek};
+use crate::http::page::{self, Token, seek};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 
-const TABLES: [Table; 4] = [Table::Jobs, Table::JobSummaries, Table::Allocs, Table::Deployments];
+const TABLES: [Table; 3] = [Table::Jobs, Table::Allocs, Table::Deployments];
 
 /// Lists all jobs, most recently modified first.
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
@@ -28,7 +30,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
             ApiError::BadRequest(format!("{head}: {fault}"))
         })?,
     };
-    answer(app, request, |state, options| {
+    blocking::read(app, request, &TABLES, |state, options| {
         let options = &ReadOptions { reverse: !options.reverse, ..options.clone() };
         let namespace = namespace_or_default(options.namespace.as_deref());
         let wanted = |job: &Job| {
@@ -36,13 +38,15 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
                 && job.id.starts_with(&options.prefix)
                 && (children || job.parent_id.is_empty())
         };
-        let jobs = seek::directed(state.seek_jobs_by_change(&seek::indexes(options)), options);
-        take(jobs.filter(|job| wanted(job)).cloned(), options)
+        let jobs = state.seek_jobs_by_change(&seek::indexes(options));
+        let token = |job: &Arc<Job>| Token::in_namespace(&job.namespace, &job.id).at(job.modify_index);
+        page::take(jobs.filter(|job| wanted(job)).cloned(), options, token, filter_view())
+            .each(|job| status(state, &job))
     })
     .await
 }
 
-/// The jobs that the body names.
+/// The jobs that the body names, in that order.
 pub(crate) async fn some(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let decoding = |error: JsonError| ApiError::BadRequest(format!("error decoding request: {error}"));
     let body: JobStatusesRequest = api::json::from_slice(&request.body).map_err(decoding)?;
@@ -50,44 +54,19 @@ pub(crate) async fn some(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     if named.is_empty() {
         return Err(ApiError::BadRequest("no jobs in request".into()));
     }
-    answer(app, request, |state, options| {
+    blocking::read(app, request, &TABLES, |state, options| {
         let default = namespace_or_default(options.namespace.as_deref());
         let key = |name: &api::statuses::JobName| {
             let namespace = if name.namespace.is_empty() { default } else { &name.namespace };
             JobKey::new(namespace, &name.id)
         };
-        take(
-            named.iter().filter_map(|name| {
-                state.job(&key(name)).filter(|job| request.allows(&job.namespace)).cloned()
-            }),
-            options,
-        )
+        let places: BTreeMap<JobKey, u64> = named.iter().map(key).zip(0..).inserted();
+        let jobs =
+            places.keys().filter_map(|key| state.job(key).filter(|job| request.allows(&job.namespace)));
+        let token = |job: &Arc<Job>| Token::name(&job.id).at(places[&job.key()]);
+        page::sort_and_take(jobs.cloned(), options, token, filter_view()).each(|job| status(state, &job))
     })
     .await
-}
-
-async fn answer(
-    app: &Arc<HttpApp>,
-    request: &Request,
-    choose: impl Fn(&State, &ReadOptions) -> Result<Page<Arc<Job>>, ApiError>,
-) -> Result<Response, ApiError> {
-    blocking::read(app, request, &TABLES, |state, options| {
-        let page = choose(state, options);
-        // The index for blocking queries is that of the newest object in the response.
-        let mut index = 0;
-        let mut found = Page::found(page, 0, |job| {
-            let (status, newest) = status(state, &job);
-            index = index.max(newest);
-            status
-        });
-        found.index = index;
-        found
-    })
-    .await
-}
-
-fn take(jobs: impl Iterator<Item = Arc<Job>>, options: &ReadOptions) -> Result<Page<Arc<Job>>, ApiError> {
-    page::take(jobs, options, |job| Token::Number(job.modify_index), filter_view())
 }
 
 /// A job as the filter expressions of job lists see it.
@@ -96,38 +75,24 @@ pub(super) fn filter_view() -> FilterView<Arc<Job>> {
     view.with_fields(|job, name| filter_types::job_field(job, name))
 }
 
-fn status(state: &State, job: &Job) -> (JobStatus, u64) {
+fn status(state: &State, job: &Job) -> JobStatus {
     let key = job.key();
-    let mut newest = job.modify_index;
-    let mut see = |index: u64| newest = newest.max(index);
     let current = state.allocs_of_job(&key).filter(|alloc| alloc.job_create_index == job.create_index);
-    let allocs: Vec<AllocStatus> = current
-        .map(|alloc| {
-            see(alloc.modify_index);
-            AllocStatus::from(&**alloc)
-        })
-        .collect();
-    let latest_deployment = state.latest_deployment(&key).map(|deployment| {
-        see(deployment.modify_index);
-        LatestDeployment::from(&**deployment)
-    });
+    let allocs: Vec<AllocStatus> = current.map(|alloc| AllocStatus::from(&**alloc)).collect();
     let parent = job.periodic.is_some() || (job.parameterized_job.is_some() && !job.dispatched);
     let child_statuses = parent.then(|| {
         let below = format!("{}/", job.id);
         let children = state.jobs_with_prefix(&job.namespace, &below);
         let mine = children.filter(|(child, _)| child.parent_id == job.id);
-        let statuses = mine.map(|(child, _)| {
-            see(child.modify_index);
-            child.status.as_str().to_owned()
-        });
-        statuses.collect()
+        mine.map(|(child, _)| child.status.as_str().to_owned()).collect()
     });
-    let status = JobStatus {
+    JobStatus {
         allocs: (!allocs.is_empty()).then_some(allocs),
         child_statuses,
-        latest_deployment,
+        latest_deployment: state
+            .latest_deployment(&key)
+            .map(|deployment| LatestDeployment::from(&**deployment)),
         parent_id: job.parent_id.clone(),
         ..JobStatus::from(job)
-    };
-    (status, newest)
+    }
 }

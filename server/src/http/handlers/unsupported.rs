@@ -8,7 +8,6 @@ use http::StatusCode;
 use serde_json::json;
 
 use crate::http::HttpApp;
-use crate::http::blocking;
 use app::error::ApiError;
 use app::message::{Request, Response};
 
@@ -45,23 +44,21 @@ pub(crate) async fn acl(app: &Arc<HttpApp>, _: &Request) -> HandlerResult {
 }
 
 /// The placeholder token that Nomad returns while access control is disabled.
-pub(crate) async fn acl_token_self(app: &Arc<HttpApp>, request: &Request) -> HandlerResult {
-    let token = Token {
+pub(crate) fn token_without_acls() -> Token {
+    Token {
         accessor_id: "acls-disabled".to_owned(),
         create_time: api::time::ZERO_TIME.to_owned(),
         name: "ACLs disabled token".to_owned(),
         kind: "client".to_owned(),
         ..Token::default()
-    };
-    Ok(indexed(app, Response::json(&token, request.params.pretty()), 0))
+    }
 }
 
 /// A list of a kind of volume that has no list: empty without a `type`, as in Nomad.
-pub(crate) async fn volumes(app: &Arc<HttpApp>, request: &Request) -> HandlerResult {
+pub(crate) async fn volumes(_: &Arc<HttpApp>, request: &Request) -> HandlerResult {
     let none = Response::json(&json!([]), request.params.pretty());
     match request.params.get("type").unwrap_or_default() {
         "" => Ok(none),
-        "csi" => Ok(indexed(app, none, 0)),
         _ => Err(ApiError::NotFound("resource not found".into())),
     }
 }
@@ -89,8 +86,4 @@ pub(crate) async fn silent_wrong_method(_: &Arc<HttpApp>, _: &Request) -> Handle
 /// Profiles and host data require debug mode, which cannot be enabled.
 pub(crate) async fn profiling(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Ok(Response::text(StatusCode::FORBIDDEN, "Permission denied"))
-}
-
-fn indexed(app: &HttpApp, response: Response, index: u64) -> Response {
-    blocking::indexed(app, response, index, false)
 }

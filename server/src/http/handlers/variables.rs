@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use acl::{Capability, Right};
+use acl::{Capability, Right, Rights};
 use api::variables::VariableDecrypted;
 use http::StatusCode;
 use model::Variable;
@@ -15,7 +15,7 @@ use state::{Answer, Operation, Table};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::FilterView;
-use crate::http::page::{self, Page, Token};
+use crate::http::page::{self, Token};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -27,20 +27,13 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
         let namespace = (namespace != "*").then_some(namespace);
-        let mut found = state.variables_with_prefix(namespace, &options.prefix);
-        found.retain(|variable| may(request, variable, Capability::List));
-        let found: Vec<_> =
-            found.into_iter().map(|variable| without_foreign_lock(request, variable)).collect();
-        let mut found: Vec<_> = found.iter().collect();
-        if options.reverse {
-            found.reverse();
-        }
-        let token =
-            |variable: &&Arc<Variable>| Token::Text(format!("{}.{}", variable.namespace, variable.path));
-        let filter_view = FilterView::new("*VariableEncrypted", |variable: &&Arc<Variable>| json(variable));
-        let page = page::take(found.into_iter(), options, token, filter_view);
-        let show = |variable: &Arc<Variable>| VariableDecrypted::new(variable, None);
-        Page::found(page, state.table_index(Table::Variables).max(1), show)
+        let found = state.variables_with_prefix(namespace, &options.prefix).into_iter();
+        let listed = found.filter(|variable| may(request, variable, Capability::List));
+        let listed = listed.map(|variable| without_foreign_lock(&request.caller.rights, variable));
+        let token = |variable: &Arc<Variable>| Token::in_namespace(&variable.namespace, &variable.path);
+        let filter_view = FilterView::new("*VariableEncrypted", |variable: &Arc<Variable>| json(variable));
+        page::take(listed, options, token, filter_view)
+            .each(|variable| VariableDecrypted::new(&variable, None))
     })
     .await
 }
@@ -56,11 +49,14 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
         match state.variable(namespace, path) {
             Some(variable) => {
                 let value = app.variables().open(variable).map(|items| {
-                    VariableDecrypted::new(&without_foreign_lock(request, variable), Some(items))
+                    VariableDecrypted::new(
+                        &without_foreign_lock(&request.caller.rights, variable),
+                        Some(items),
+                    )
                 });
-                Found { value, index: variable.modify_index, next_token: None }
+                Found::of(value).unchanged_since(variable.modify_index)
             }
-            None => Found::missing("variable not found", state.table_index(Table::Variables)),
+            None => Found::missing("variable not found"),
         }
     })
     .await
@@ -106,6 +102,10 @@ async fn write(
     let items = body.items.unwrap_or_default();
     if variable.namespace == "*" {
         return Ok(invalid("can not target wildcard (\"*\")namespace"));
+    }
+    let Variable { namespace, path, .. } = &variable;
+    if !app.state().has_namespace(namespace) && app.state().variable(namespace, path).is_none() {
+        return Ok(invalid(&format!("variable {path:?} is in nonexistent namespace {namespace:?}")));
     }
     if let Err(fault) = check_path(&variable.path) {
         return Ok(invalid(&fault.to_string()));
@@ -238,8 +238,8 @@ fn may(request: &Request, variable: &Variable, capability: Capability) -> bool {
 }
 
 /// A lock's id releases the lock, so only a management token sees the id of a lock that it did not take.
-fn without_foreign_lock(request: &Request, variable: &Arc<Variable>) -> Arc<Variable> {
-    let hidden = variable.lock.is_some() && !request.caller.rights.is_management();
+pub(super) fn without_foreign_lock(rights: &Rights, variable: &Arc<Variable>) -> Arc<Variable> {
+    let hidden = variable.lock.is_some() && !rights.is_management();
     if hidden { Arc::new(Variable { lock: None, ..(**variable).clone() }) } else { variable.clone() }
 }
 

@@ -18,7 +18,7 @@ use super::{csi, unsupported};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
-use crate::http::page::{self, Page, Token};
+use crate::http::page::{self, Token};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -42,35 +42,25 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
                 && ["", &node.node_pool].contains(&request.param("node_pool"))
                 && (volume.id.starts_with(&options.prefix) || volume.name.starts_with(&options.prefix))
         });
-        let token = |volume: &DynamicVolume| Token::Text(format!("{}.{}", volume.namespace, volume.id));
-        let all = page::in_order(
-            wanted.map(|(node, volume)| shown(node, volume)).collect(),
-            options.reverse,
-            token,
-        );
-        let page = page::take(
-            all.into_iter(),
-            options,
-            token,
-            FilterView::new("*HostVolume", |volume| filter_types::json(volume)),
-        );
-        Page::found(page, state.table_index(Table::Nodes).max(1), |volume| volume)
+        let token = |volume: &DynamicVolume| Token::in_namespace(&volume.namespace, &volume.id);
+        let view = FilterView::new("*HostVolume", |volume| filter_types::json(volume));
+        page::sort_and_take(wanted.map(|(node, volume)| volume.on(node)), options, token, view)
     })
     .await
 }
 
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
-    blocking::read(app, request, &[Table::Nodes], |state, _| {
+    blocking::read(app, request, &[Table::Nodes, Table::Allocs], |state, _| {
         let Some((node, volume)) = find(state, namespace_or_default(request.namespace()), id)
             .filter(|(_, volume)| request.allows(&volume.namespace))
         else {
-            return Found::missing("volume not found", state.table_index(Table::Nodes).max(1));
+            return Found::missing("volume not found");
         };
         let allocations = users(state, node, volume)
             .filter(|alloc| request.allows(&alloc.namespace))
             .map(|alloc| AllocStub::new(alloc, false, false))
             .collect();
-        Found::new(HostVolume { allocations, volume: shown(node, volume) }, node.modify_index)
+        Found::new(HostVolume { allocations, volume: volume.on(node) })
     })
     .await
 }
@@ -88,11 +78,4 @@ fn users<'a>(
     volume: &'a DynamicVolume,
 ) -> impl Iterator<Item = &'a Arc<Allocation>> + use<'a> {
     state.allocs_of_node(node.id).filter(|alloc| alloc.occupies() && alloc.mounts(&volume.name))
-}
-
-/// A volume with its current state, taken from its node.
-fn shown(node: &Node, volume: &DynamicVolume) -> DynamicVolume {
-    let ready = !node.is_unreachable() && node.host_volumes.contains_key(&volume.name);
-    let state = if ready { "ready" } else { "unavailable" }.to_owned();
-    DynamicVolume { state, node_pool: node.node_pool.clone(), ..volume.clone() }
 }

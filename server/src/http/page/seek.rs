@@ -3,22 +3,14 @@
 
 use std::ops::RangeInclusive;
 
-use api::query::ReadOptions;
+use api::query::{ReadOptions, percent_decode};
 use model::id::JobKey;
 use state::Seek;
 use uuid::Uuid;
 
 use crate::http::lookup;
 
-/// Iterates forwards, or backwards if `reverse` is set.
-pub(in crate::http) fn directed<T>(
-    mut items: impl DoubleEndedIterator<Item = T>,
-    options: &ReadOptions,
-) -> impl Iterator<Item = T> {
-    std::iter::from_fn(move || if options.reverse { items.next_back() } else { items.next() })
-}
-
-/// The range for a list ordered by [`super::created`].
+/// The range for a list ordered by [`super::Token::created`].
 pub(in crate::http) fn created(options: &ReadOptions) -> Seek {
     if options.prefix.is_empty() { Seek::Created(indexes(options)) } else { Seek::Ids(ids(options)) }
 }
@@ -46,7 +38,10 @@ pub(in crate::http) fn jobs(namespace: &str, options: &ReadOptions) -> RangeIncl
     };
     from_token(
         all,
-        options.next_token.split_once('.').map(|(namespace, id)| JobKey::new(namespace, id)),
+        options
+            .next_token
+            .split_once('.')
+            .map(|(namespace, id)| JobKey::new(namespace, &percent_decode(id, false))),
         options,
     )
 }

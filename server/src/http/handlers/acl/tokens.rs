@@ -5,19 +5,21 @@ use std::sync::Arc;
 use api::acl::{BootstrapRequest, ExchangeRequest, Token, TokenStub};
 use api::json::JsonError;
 use model::acl::Kind;
-use state::Table;
+use state::{State, Table};
 
 use super::{Answered, not_empty, written};
 use crate::http::HttpApp;
+use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::handlers::unsupported;
-use crate::http::page::{self, Page, seek};
-use crate::http::{blocking, lookup};
+use crate::http::lookup;
+use crate::http::page::{self, seek};
 use app::access::{Identity, require};
 use app::acl::tokens::without_secret;
 use app::error::ApiError;
 use app::message::{Request, Response};
 
+const UNKNOWN: &str = "ACL token not found";
 const NO_ACCESSOR: &str = "Missing Token Accessor";
 const LOOKUP_FOR_WRITE: &str = "token lookup failed: acl token";
 
@@ -40,16 +42,11 @@ pub(in crate::http) async fn list(app: &Arc<HttpApp>, request: &Request) -> Answ
                 "" => Box::new(state.acl().tokens_created(seek::indexes(options))),
                 prefix => Box::new(Vec::from_iter(state.acl().tokens.starting_with(prefix)).into_iter()),
             };
-        let wanted = seek::directed(tokens, options).filter(|token| token.global || !only_global);
+        let wanted = tokens.filter(|token| token.global || !only_global);
         let stubs = wanted.map(|token| TokenStub::from(without_secret(state, token)));
-        let position = |stub: &TokenStub| page::created(options, stub.create_index, stub.accessor_id.clone());
-        let page = page::take(
-            stubs,
-            options,
-            position,
-            FilterView::new("*ACLToken", |stub| filter_types::json(stub)),
-        );
-        Page::found(page, super::index(state), |stub| stub)
+        let position =
+            |stub: &TokenStub| page::Token::created(options, stub.create_index, stub.accessor_id.clone());
+        page::take(stubs, options, position, FilterView::new("*ACLToken", |stub| filter_types::json(stub)))
     })
     .await
 }
@@ -67,22 +64,35 @@ pub(in crate::http) async fn read(app: &Arc<HttpApp>, request: &Request, id: &st
 
 pub(in crate::http) async fn own(app: &Arc<HttpApp>, request: &Request) -> Answered {
     let caller = &request.caller;
-    let token = match &caller.identity {
-        Identity::Unchecked => return unsupported::acl_token_self(app, request).await,
-        Identity::Token(token) => {
-            Token { secret_id: request.secret().to_ascii_lowercase(), ..without_secret(&app.state(), token) }
-        }
-        Identity::Anonymous => Token {
-            accessor_id: caller.accessor_id().to_owned(),
-            name: caller.name(),
-            kind: "client".to_owned(),
-            policies: vec![caller.accessor_id().to_owned()].into(),
-            create_time: api::time::ZERO_TIME.to_owned(),
-            ..Token::default()
-        },
-        _ => return Err(ApiError::NotFound("ACL token not found".to_owned())),
+    let anonymous = || Token {
+        accessor_id: caller.accessor_id().to_owned(),
+        name: caller.name(),
+        kind: "client".to_owned(),
+        policies: vec![caller.accessor_id().to_owned()].into(),
+        create_time: api::time::ZERO_TIME.to_owned(),
+        ..Token::default()
     };
-    Ok(blocking::indexed(app, Response::json(&token, request.params.pretty()), token.modify_index, false))
+    let secret_id = request.secret().to_ascii_lowercase();
+    let find = |state: &State| match &caller.identity {
+        Identity::Unchecked => Some(unsupported::token_without_acls()),
+        Identity::Token(token) => {
+            let token = state.acl().tokens.get(&token.accessor_id)?;
+            Some(Token { secret_id: secret_id.clone(), ..without_secret(state, token) })
+        }
+        Identity::Anonymous => Some(anonymous()),
+        _ => None,
+    };
+    // A caller must be able to check its token while there is no leader, so only a watcher waits for one.
+    if !request.param("index").is_empty() {
+        return blocking::read(app, request, &[Table::Acl], |state, _| {
+            find(state).map_or(Found::missing(UNKNOWN), Found::new)
+        })
+        .await;
+    }
+    let state = app.state();
+    let token = find(&state).ok_or_else(|| ApiError::NotFound(UNKNOWN.to_owned()))?;
+    let index = state.table_index(Table::Acl).max(1);
+    Ok(blocking::indexed(app, Response::json(&token, request.params.pretty()), index, false))
 }
 
 /// `id` is empty on the route that has none.

@@ -12,7 +12,7 @@ use model::node::volume::MKDIR;
 use state::{State, Table};
 use tokio::time::Instant;
 
-use super::{definition, find, shown, users};
+use super::{definition, find, users};
 use crate::http::HttpApp;
 use crate::http::handlers::client;
 use app::error::ApiError;
@@ -84,12 +84,12 @@ async fn put(
 ) -> Result<Response, ApiError> {
     let mut volume = definition::complete(&app.state(), volume).map_err(ApiError::Refused)?;
     if let Some(quota) = app.state().quota_of(&volume.namespace) {
-        // A volume that asks for no size still needs a quota that allows any.
-        let bytes = app
-            .state()
-            .host_volume_bytes(&quota.name, &volume.id)
-            .saturating_add(volume.charged_bytes().max(1));
-        quota.check_storage(model::quota::HOST_VOLUMES, bytes).map_err(ApiError::Refused)?;
+        for pool in [None, Some(volume.node_pool.as_str())] {
+            // A volume that asks for no size still needs a quota that allows any.
+            let used = app.state().host_volume_bytes(&quota.name, pool, &volume.id);
+            let bytes = used.saturating_add(volume.charged_bytes().max(1));
+            quota.check_storage(pool, model::quota::HOST_VOLUMES, bytes).map_err(ApiError::Refused)?;
+        }
     }
     let warnings =
         warnings_text(&app.policies().judge_volume(&request.caller, &volume, policy_override).await?);
@@ -105,7 +105,7 @@ async fn put(
     }
     let volume = registered(app, |state| {
         let (node, found) = find(state, "*", &volume.id)?;
-        (found.modify_index >= index).then(|| shown(node, found))
+        (found.modify_index >= index).then(|| found.on(node))
     })
     .await?;
     let answer = HostVolumeWritten { index, volume, warnings };

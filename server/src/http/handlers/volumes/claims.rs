@@ -8,7 +8,7 @@ use state::{Operation, Refusal, Table};
 use crate::http::HttpApp;
 use crate::http::blocking;
 use crate::http::filter_types::{self, FilterView};
-use crate::http::page::{self, Page, Token};
+use crate::http::page::{self, Token};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -28,11 +28,11 @@ pub(crate) async fn list_claims(app: &Arc<HttpApp>, request: &Request) -> Result
                     && selects("task_group", &claim.task_group_name)
                     && selects("volume_name", &claim.volume_name)
             });
-        let token = |claim: &VolumeClaim| Token::Text(claim.id.clone());
+        let token = |claim: &VolumeClaim| Token::name(&claim.id);
         let all = page::in_order(wanted.collect(), options.reverse, token);
         let view = FilterView::new("*TaskGroupHostVolumeClaim", |claim| filter_types::json(claim));
         let index = TABLES.iter().map(|table| state.table_index(*table)).fold(1, u64::max);
-        Page::found(page::take(all.into_iter(), options, token, view), index, |claim| claim)
+        page::take(all.into_iter(), options, token, view)
     })
     .await
 }
