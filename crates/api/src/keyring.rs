@@ -12,9 +12,9 @@ shape! {
         /// The id of the key.
         "KeyID" key_id: String,
         "ModifyIndex" modify_index: u64,
-        /// Always 0.
+        /// When a prepublished key becomes active, in ns since 1970; 0 for a key that was active at once.
         "PublishTime" publish_time: i64,
-        /// `active` for the key in use, and `inactive` for an earlier one.
+        /// `active` for the key in use, `prepublished` for the next one, and `inactive` for an earlier one.
         "State" state: String,
     }
     /// The response to a key rotation.

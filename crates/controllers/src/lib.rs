@@ -20,5 +20,6 @@ pub mod periodic;
 pub mod plan_check;
 mod redelivery;
 pub mod replica;
+pub mod root_keys;
 pub mod turns;
 pub mod volumes;

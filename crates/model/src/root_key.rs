@@ -18,6 +18,17 @@ pub struct RootKey {
     /// The key that new signatures and variables use.
     pub active: bool,
     pub create_time_ns: i64,
+    /// When a prepublished key is to become active, ns since 1970; 0 for a key that was active at once.
+    pub publish_time_ns: i64,
+    /// When another key took its place, ns since 1970; 0 before that, and if an earlier release has retired it.
+    pub retire_time_ns: i64,
     pub create_index: u64,
     pub modify_index: u64,
+}
+
+impl RootKey {
+    /// True for a key that verifiers can fetch already, and that waits to become active.
+    pub fn is_prepublished(&self) -> bool {
+        !self.active && self.publish_time_ns != 0 && self.retire_time_ns == 0
+    }
 }

@@ -93,6 +93,8 @@ pub enum Rule {
     NodesShowTheirVersion,
     /// After a restore, the servers take over what the nodes run. Before, they went on from the backup alone.
     RestoresTakeOver,
+    /// A root key can be prepublished, stores when it was retired, and stays while a task may hold an identity of it.
+    RootKeysRotate,
 }
 
 impl Rule {
@@ -137,6 +139,7 @@ impl Rule {
             | VolumeClaimsKnowTheirOrigin
             | NodesShowTheirVersion
             | RestoresTakeOver
+            | RootKeysRotate
             | NodesLimitTheirWork
             | NetworkAddressesAreStored => FeatureLevel::RELEASE_0_3,
         }

@@ -12,6 +12,7 @@ pub(crate) mod progress;
 mod quota;
 mod releases;
 mod retention;
+mod root_keys;
 pub(crate) mod seek;
 pub(crate) mod standing;
 mod takeover;

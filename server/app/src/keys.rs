@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use model::{FeatureLevel, RootKey};
 use proto::v1::{RootKeyMaterial, RootKeyRequest};
 use state::{Command, Table};
 use tokio_util::sync::CancellationToken;
@@ -99,15 +100,19 @@ impl Keys<'_> {
         }
     }
 
-    /// Generates a key, stores it on a majority of servers and activates it. Fails on a follower.
-    pub async fn rotate_key(self) -> Result<(u64, String), ApiError> {
+    /// Generates a key and stores it on a majority of servers. It is active at once, or from `publish_time_ns` (since
+    /// 1970) on. Returns the index and the key's id. Fails on a follower.
+    pub async fn rotate_key(self, publish_time_ns: Option<i64>) -> Result<(u64, String), ApiError> {
+        if publish_time_ns.is_some() {
+            self.app.require_level(FeatureLevel::RELEASE_0_3, "a prepublished root key").await?;
+        }
         let (keystore, mint) = (Arc::clone(&self.app.keystore), self.app.mint.clone());
         let made = runtime::task::spawn_blocking(move || keystore.make(&mint)).await;
         let made = made.map_err(|error| ApiError::Internal(error.to_string()))?;
         let secrets = made
             .map_err(|error| ApiError::Internal(format!("{}: {error}", self.app.keystore.dir().display())))?;
         self.share_key(&secrets).await?;
-        let key = secrets.public();
+        let key = RootKey { publish_time_ns: publish_time_ns.unwrap_or(0), ..secrets.public() };
         let id = key.id.clone();
         let committed = self.app.propose(Command::PutRootKey { key }).await?;
         Ok((committed.index, id))

@@ -1,4 +1,4 @@
-//! The parts of [`App`]. Each is a handle with the use cases of one subject, as in `app.keys().rotate_key()`, and its
+//! The parts of [`App`]. Each is a handle with the use cases of one subject, as in `app.keys().active_key()`, and its
 //! methods are in the module of its name.
 
 use super::App;

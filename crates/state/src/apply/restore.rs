@@ -112,14 +112,14 @@ impl Tx<'_> {
     fn keep_root_keys(&mut self, own: Vec<Arc<RootKey>>) {
         if own.iter().any(|key| key.active) {
             let saved: Vec<Arc<RootKey>> = self.state.root_keys().cloned().collect();
-            for key in saved.iter().filter(|key| key.active) {
-                let retired = RootKey { active: false, ..(**key).clone() };
+            for key in &saved {
+                let retired = self.retired(key);
                 self.state.root_keys.by_id.insert(key.id.clone(), Arc::new(retired));
             }
         }
         for key in own {
             let known = self.state.root_keys.by_id.contains_key(&key.id);
-            if !known || key.active {
+            if !known || key.active || key.is_prepublished() {
                 self.state.root_keys.by_id.insert(key.id.clone(), key);
             }
         }

@@ -17,6 +17,7 @@ impl Command {
             Command::RegisterJob { job, .. } if job.is_paced() => FeatureLevel::PACING,
             Command::RegisterJob { job, .. } if job.runs_csi_plugin() => FeatureLevel::STORAGE,
             Command::RegisterJob { job, .. } if job.multiregion.is_some() => FeatureLevel::REGIONS,
+            Command::PutRootKey { key } if key.publish_time_ns != 0 => FeatureLevel::RELEASE_0_3,
             // The state cannot have the level yet. The leader asks the members instead.
             Command::RaiseFeatureLevel { .. }
             | Command::BeginTenure { .. }

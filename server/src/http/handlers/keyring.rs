@@ -24,16 +24,16 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     .await
 }
 
-/// Creates a new active key. With `full`, all variables are re-encrypted in the background.
+/// Creates a new key. With `full`, all variables are re-encrypted in the background.
 pub(crate) async fn rotate(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let full = request.params.flag("full")?;
-    for parameter in ["prepublish", "publish_time"] {
-        let value = request.params.get(parameter).unwrap_or_default();
-        if !["", "false", "0"].contains(&value) {
-            return Err(ApiError::NotImplemented(format!("the {parameter} parameter")));
-        }
+    let publish_time_ns = publish_time_ns(request)?;
+    if full && publish_time_ns.is_some() {
+        return Err(ApiError::BadRequest(
+            "full cannot be used with publish_time: a prepublished key encrypts nothing yet".into(),
+        ));
     }
-    let (index, id) = app.keys().rotate_key().await?;
+    let (index, id) = app.keys().rotate_key(publish_time_ns).await?;
     if full {
         let (app, id) = (Arc::clone(app), id.clone());
         runtime::task::spawn(async move { app.variables().reencrypt_all(id).await });
@@ -42,6 +42,15 @@ pub(crate) async fn rotate(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     let key = state.root_keys().find(|key| key.id == id).map(|key| shown(key));
     let answer = Rotated { index, key };
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", index))
+}
+
+fn publish_time_ns(request: &Request) -> Result<Option<i64>, ApiError> {
+    match request.param("publish_time") {
+        "" | "false" | "0" if ["", "false", "0"].contains(&request.param("prepublish")) => Ok(None),
+        text => text.parse().ok().filter(|ns| *ns > 0).map(Some).ok_or_else(|| {
+            ApiError::BadRequest(format!("publish_time must be a time in ns since 1970, got {text:?}"))
+        }),
+    }
 }
 
 pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
@@ -60,8 +69,15 @@ fn shown(key: &model::RootKey) -> RootKey {
         create_time: key.create_time_ns,
         key_id: key.id.clone(),
         modify_index: key.modify_index,
-        publish_time: 0,
-        state: if key.active { "active" } else { "inactive" }.to_owned(),
+        publish_time: key.publish_time_ns,
+        state: if key.active {
+            "active"
+        } else if key.is_prepublished() {
+            "prepublished"
+        } else {
+            "inactive"
+        }
+        .to_owned(),
     }
 }
 

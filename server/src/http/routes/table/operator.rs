@@ -152,11 +152,12 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read").answers(&[Json(Vec::<RootKey>::schema)]);
     /// Make a new root key
     ///
-    /// The new key becomes the active one. Earlier keys still decrypt and verify.
+    /// The new key becomes the active one, at once or at `publish_time`. It replaces a key that is prepublished.
+    /// Earlier keys still decrypt and verify.
     ///
-    /// - 501: The request has `prepublish` or `publish_time`.
+    /// - 400: `publish_time` is malformed, or comes with `full`.
     Put "/v1/operator/keyring/rotate" Write [Cluster(Scope::Operator, KeyringRotate)] => keyring::rotate(),
-        query("full").answers(&[Json(Rotated::schema)]);
+        query("full publish_time").answers(&[Json(Rotated::schema)]);
     /// Delete a root key
     ///
     /// - 500: The key is unknown, active or still in use.

@@ -16,7 +16,7 @@ flags! {
         full: bool,
         /// Activate the key immediately. This is the default
         now: bool,
-        /// Not supported: a new key is active at once
+        /// Publish the key now, and activate it after this time
         prepublish: Option<String> = value("duration"),
         /// Display full information
         verbose: bool,
