@@ -44,7 +44,7 @@ pub struct Settings {
 impl Default for Settings {
     fn default() -> Self {
         Settings {
-            plugins: vec!["/opt/cni/bin".into(), "/usr/lib/cni".into()],
+            plugins: vec!["/opt/cni/bin".into(), "/usr/lib/cni".into(), "/usr/libexec/cni".into()],
             configurations: "/opt/cni/config".into(),
             bridge: "nomad".to_owned(),
             subnet: "172.26.64.0/20".to_owned(),

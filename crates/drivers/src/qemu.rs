@@ -19,7 +19,7 @@ use plugin_config::Settings;
 
 const NAME: &str = "qemu";
 const EMULATOR: &str = "qemu-system-x86_64";
-/// Required prefix of emulator names, so that this driver cannot replace `raw_exec` for arbitrary programs.
+/// The prefix of every emulator's name, so that this driver cannot replace `raw_exec` for arbitrary programs.
 const EMULATORS: &str = "qemu-system-";
 const OPTIONS: &[&str] = &[
     "image_path",
@@ -30,6 +30,7 @@ const OPTIONS: &[&str] = &[
     "port_map",
     "args",
     "emulator",
+    "machine_type",
 ];
 /// Allowed memory of a virtual machine.
 const MEMORY_MB: std::ops::RangeInclusive<i64> = 128..=4_000_000;
@@ -45,6 +46,7 @@ pub struct Qemu {
 
 pub(crate) struct Config {
     emulator: String,
+    machine_type: String,
     image: String,
     interface: String,
     accelerator: String,
@@ -60,11 +62,17 @@ pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigErr
         Ok(Some(reader.text(option)?).filter(|text| !text.is_empty()).unwrap_or_else(|| usual.to_owned()))
     };
     let emulator = or("emulator", EMULATOR)?;
-    if !emulator.starts_with(EMULATORS) || emulator.contains('/') {
+    if emulator.contains('/') {
         return Err(reader.invalid("emulator", format!("{emulator:?} is not an emulator such as {EMULATOR}")));
     }
+    let machine_type = or("machine_type", "pc")?;
+    // A comma would begin a further option, which `args_allowlist` does not see.
+    if machine_type.contains(',') {
+        return Err(reader.invalid("machine_type", format!("{machine_type:?} is not a machine such as q35")));
+    }
     Ok(Config {
-        emulator,
+        emulator: format!("{EMULATORS}{}", emulator.strip_prefix(EMULATORS).unwrap_or(&emulator)),
+        machine_type,
         image: reader.required_text("image_path")?,
         interface: or("drive_interface", "ide")?,
         accelerator: or("accelerator", "tcg")?,
@@ -88,7 +96,7 @@ impl Config {
         let drive = format!("file={},if={}", self.image.replace(',', ",,"), self.interface);
         let mut line = vec![
             "-machine".to_owned(),
-            format!("type=pc,accel={}", self.accelerator),
+            format!("type={},accel={}", self.machine_type, self.accelerator),
             "-name".to_owned(),
             name.replace(',', ",,"),
             "-m".to_owned(),
@@ -243,6 +251,10 @@ mod tests {
         assert_eq!(error(usb, 256), "\"-usb\" is not in args_allowlist");
         let other = json!({"image_path": "x.img", "emulator": "qemu-system-arm"});
         assert_eq!(error(other, 256), "\"arm\" is not in emulators_allowlist");
+        assert!(error(json!({"image_path": "x", "emulator": "arm"}), 256).contains("emulators_allowlist"));
+        assert!(
+            error(json!({"image_path": "x", "machine_type": "pc,usb=on"}), 256).contains("not a machine")
+        );
         assert!(error(json!({"image_path": "x.img"}), 64).contains("128 to 4000000 MB"));
         assert!(error(json!({"image_path": "x", "emulator": "/bin/sh"}), 256).contains("is not an emulator"));
         assert!(error(json!({"image_path": "x", "port_map": {"no": 22}}), 256).contains("no port \"no\""));
