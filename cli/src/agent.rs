@@ -41,6 +41,7 @@ use runtime::{Metrics, Shutdown, shutdown, trace};
 use sockets::Sockets;
 use std::sync::Arc;
 use through_consul::ThroughConsul;
+use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use transport::Transport;
 
@@ -71,17 +72,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     }
     let transport = Transport::default();
     let tls_warnings = tls::load(config, &transport)?;
-    let trace = trace::init(&trace::Options {
-        level: config.log_level.clone(),
-        json: config.log_json,
-        log_file: (!config.log_file.is_empty()).then(|| config.log_file.clone().into()),
-        rotation: trace::Rotation {
-            bytes: config.log_rotate_bytes,
-            age: config.log_rotate_duration,
-            max_files: config.log_rotate_max_files,
-        },
-        instance: config.node_name(),
-    })?;
+    let trace = trace::init(&telemetry::logs(config))?;
     runtime::task::log_panics();
     let process = Arc::new(runtime::metrics::Process::started());
     Metrics::global().configure(telemetry::settings(config));
@@ -92,7 +83,8 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     // Before the start, or a reload that comes during it would end the process.
     let signals =
         [shutdown::reloads().map_err(AgentError::Signals)?, shutdown::dumps().map_err(AgentError::Signals)?];
-    let running = Running::start(&settings, transport).await;
+    let (reloads, asked) = mpsc::channel(1);
+    let running = Running::start(&settings, transport, reloads).await;
     let running = match running {
         Ok(running) => running,
         Err(error) => {
@@ -119,7 +111,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         client,
     };
     let listening =
-        runtime::task::spawn(vital("signals", on_signals(signals, reloader, trace, shutdown.clone())));
+        runtime::task::spawn(vital("signals", on_signals(signals, asked, reloader, trace, shutdown.clone())));
     let reason = shutdown.triggered().await;
     systemd::tell(systemd::STOPPING);
     tracing::info!(?reason, "agent is shutting down");
@@ -161,17 +153,21 @@ struct Running {
 }
 
 impl Running {
-    async fn start(settings: &settings::Settings, transport: Transport) -> Result<Running, AgentError> {
+    async fn start(
+        settings: &settings::Settings,
+        transport: Transport,
+        reloads: mpsc::Sender<::server::ReloadRequest>,
+    ) -> Result<Running, AgentError> {
         let config = &settings.config;
-        let consul = ThroughConsul::of(config).map_err(AgentError::Flag)?;
         let sockets = Sockets::bind(config)?;
         let addresses = sockets.addresses.clone();
+        let consul = ThroughConsul::of(config, &addresses, &transport).map_err(AgentError::Flag)?;
         let data_dir = DataDir::open(config)?;
         let local = Arc::new(Local::new(config));
         let front = tokio_util::task::TaskTracker::new();
         // Not a child of the process's token: client agent and server must stop in order, not both at the signal.
         let components = CancellationToken::new();
-        let http = listeners::http(config, &data_dir, &transport)?;
+        let http = listeners::http(config, &data_dir, &transport, reloads)?;
         let (server, client_only_listeners) = if config.server.enabled {
             let options = server::options(config, &data_dir, &addresses, &http.transport, local.clone());
             let listeners = ::server::Listeners { http: sockets.http, rpc: sockets.rpc };
@@ -222,12 +218,11 @@ impl Running {
                 seeds::watch(config.clone(), app.clone(), cancel.clone())
             }));
             let app = server.app().clone();
-            if let Some(consul) = consul {
-                let announcing =
-                    consul.run(addresses.rpc_advertise.clone(), app.clone(), components.child_token());
-                front.spawn(vital("servers-in-consul", announcing));
-            }
             until_stop(restarting("memory", move || memory::watch(app.clone())));
+        }
+        if let Some(consul) = consul {
+            let app = server.as_ref().map(|server| server.app().clone());
+            front.spawn(vital("servers-in-consul", consul.run(app, components.child_token())));
         }
         if config.dev_mode
             && let Ok(engines) = client::engines(config)
@@ -255,10 +250,11 @@ impl Running {
     }
 }
 
-/// Handles signals until the agent stops: SIGHUP reloads a part of the configuration, SIGUSR1 dumps the
-/// metrics to standard error. Returns the trace, which is shut down last.
+/// Handles signals until the agent stops: SIGHUP or a request reloads a part of the configuration, SIGUSR1
+/// dumps the metrics to standard error. Returns the trace, which is shut down last.
 async fn on_signals(
     [mut reloads, mut dumps]: [shutdown::Occurrences; 2],
+    mut asked: mpsc::Receiver<::server::ReloadRequest>,
     mut reloader: Reloader,
     trace: trace::Trace,
     end: Shutdown,
@@ -267,11 +263,9 @@ async fn on_signals(
     loop {
         tokio::select! {
             _reason = end.triggered() => return trace,
-            Some(()) = reloads.next() => {
-                systemd::tell(&systemd::reloading());
-                reloader.reload(&trace);
-                systemd::tell(systemd::READY);
-            }
+            // The log has the outcome, also if the caller has gone.
+            Some(()) = reloads.next() => drop(reloader.reload(&trace)),
+            Some(caller) = asked.recv() => drop(caller.send(reloader.reload(&trace))),
             Some(()) = dumps.next() => {
                 Console::plain().error(Metrics::global().to_prometheus());
             }

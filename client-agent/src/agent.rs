@@ -62,6 +62,11 @@ pub struct Reloaded {
     pub meta: BTreeMap<String, String>,
     pub host_volumes: BTreeMap<String, HostVolume>,
     pub servers: Vec<String>,
+    pub cpu_total_compute: Option<i64>,
+    pub memory_total_mb: Option<i64>,
+    pub network_interface: Option<String>,
+    pub network_mbits: Option<i64>,
+    pub prefers_ipv6: bool,
 }
 
 /// A running client agent. Dropping it does not stop it; see [`ClientAgent::shutdown`].
@@ -70,10 +75,8 @@ pub struct ClientAgent {
 }
 
 struct Inner {
-    /// Development mode: tasks end with the agent.
-    kill_tasks: bool,
-    /// Where a reload looks for CNI networks and plugins.
-    cni: drivers::cni::Settings,
+    /// As they were at the start.
+    options: Options,
     allocs: Arc<AllocContext>,
     responder: Arc<Responder>,
     /// Keeps the metrics collector registered.
@@ -98,19 +101,23 @@ pub fn start(
 }
 
 impl ClientAgent {
-    /// Takes over the settings that can change while the agent runs, and looks for CNI networks again. Running tasks
+    /// Takes over the settings that can change while the agent runs, and measures the machine again. Running tasks
     /// keep the volumes and networks that they have, and the session with a server goes on.
-    pub fn reload(&self, Reloaded { tls_enabled, meta, host_volumes, servers }: Reloaded) {
-        self.inner.servers.send_replace(servers);
+    pub fn reload(&self, new: Reloaded) {
+        let options = Options {
+            cpu_total_compute: new.cpu_total_compute,
+            memory_total_mb: new.memory_total_mb,
+            network_interface: new.network_interface,
+            network_mbits: new.network_mbits,
+            prefers_ipv6: new.prefers_ipv6,
+            ..self.inner.options.clone()
+        };
+        self.inner.servers.send_replace(new.servers);
         self.inner.responder.node.change(|node| {
-            (node.tls_enabled, node.meta) = (tls_enabled, meta);
-            crate::node::fingerprint::cni::fingerprint(
-                &self.inner.cni,
-                &mut node.attributes,
-                &mut node.resources,
-            );
+            (node.tls_enabled, node.meta) = (new.tls_enabled, new.meta);
+            crate::node::fingerprint::measure(&options, node);
             node.host_volumes.retain(|name, _| node.dynamic_volumes.contains_key(name));
-            for (name, volume) in host_volumes {
+            for (name, volume) in new.host_volumes {
                 if node.dynamic_volumes.contains_key(&name) {
                     tracing::error!(
                         volume = name,
@@ -194,7 +201,7 @@ impl Inner {
 
     async fn end(&self) {
         let (done, ended) = oneshot::channel();
-        let kill = self.kill_tasks;
+        let kill = self.options.dev;
         if self.allocations.send(allocations::Message::Shutdown { kill, done }).await.is_ok() {
             // A closed channel also means that the allocation loop has finished.
             let _ = ended.await;

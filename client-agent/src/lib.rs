@@ -142,7 +142,7 @@ pub use options::{
     BridgeNetwork, DEFAULT_SERVER_PORT, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options,
     QemuOptions, QemuSettings, RawExecSettings, UserRules, VolumeSettings,
 };
-pub use peers::consul::servers::ServerDirectory;
+pub use peers::consul::servers::{AgentEntry, ServerDirectory};
 pub use supervisor::{Rlimits, raise_open_files, supervisor_main};
 pub use task::unsupported_blocks::refusal as task_refusal;
 pub use workdir::mounts::detach_below;

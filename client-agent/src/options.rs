@@ -58,6 +58,8 @@ pub struct Options {
     pub http_advertise: String,
     /// Opens the connections to the servers and to that HTTP server.
     pub transport: transport::Transport,
+    /// A new node takes the machine's UUID as its id.
+    pub id_from_host: bool,
     /// CPU of the node, MHz, instead of what is measured.
     pub cpu_total_compute: Option<i64>,
     /// Memory of the node, MiB, instead of what is measured.
@@ -219,6 +221,7 @@ impl Default for Options {
             http_advertise: "127.0.0.1:4646".to_owned(),
             intro_token: String::new(),
             transport: transport::Transport::default(),
+            id_from_host: false,
             cpu_total_compute: None,
             memory_total_mb: None,
             disk_total_mb: None,

@@ -24,13 +24,14 @@ pub use crate::audit::AuditLog;
 pub use crate::http::handlers::consul::port::serve_consul_port;
 pub use crate::http::pipeline::throttle::Throttle;
 pub use crate::http::proxy::{Proxied, Proxy, serve_client_only};
-pub use crate::options::{HttpOptions, Listeners, StartError};
+pub use crate::options::{HttpOptions, Listeners, ReloadRequest, StartError};
 pub use app::App;
 pub use app::keystore::snapshot_key::SnapshotKey;
 pub use app::options::{LocalAgent, Options};
 pub use app::{Limits, SearchLimits};
 pub use controllers::gc::Thresholds;
 pub use controllers::heartbeat::HeartbeatTimes;
+pub use controllers::root_keys::KeyTimes;
 pub use raft::{
     Options as RaftOptions, SnapshotArchive, SnapshotError, SnapshotInfo, TableInfo as SnapshotTable,
 };

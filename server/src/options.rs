@@ -4,6 +4,10 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use tokio::net::TcpListener;
+use tokio::sync::{mpsc, oneshot};
+
+/// Asks the process to reload its configuration, and takes the outcome. The error is a sentence for the caller.
+pub type ReloadRequest = oneshot::Sender<Result<(), String>>;
 
 /// The options of an HTTP listener, of a server or a client-only agent.
 #[derive(Clone, Default)]
@@ -12,6 +16,10 @@ pub struct HttpOptions {
     pub limits: config::Limits,
     pub throttle: Arc<crate::Throttle>,
     pub audit: Option<Arc<crate::AuditLog>>,
+    /// `enable_debug`.
+    pub debug: bool,
+    /// `None` in a process that cannot reload.
+    pub reloads: Option<mpsc::Sender<ReloadRequest>>,
 }
 
 /// Sockets that are bound already, so that a port in use is an error before anything else starts.

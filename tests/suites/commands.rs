@@ -22,6 +22,8 @@ mod mistakes;
 mod operators;
 mod quotas;
 mod reload;
+mod root_keys;
+mod settings;
 mod task_start;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -17,6 +17,7 @@ pub(super) fn limits(own: &Artifacts) -> Result<ArtifactLimits, AgentError> {
         unpacked_bytes: or_unlimited(size("decompression_size_limit", &own.decompression_size_limit)?),
         unpacked_files: or_unlimited(own.decompression_file_count_limit),
         http_ms: ms(own.http_read_timeout),
+        s3_ms: own.s3_timeout.filter(|set| !set.is_zero()).map(ms),
         git_ms: ms(own.git_timeout),
     })
 }

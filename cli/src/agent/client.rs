@@ -39,6 +39,7 @@ pub(super) fn options(
         region: config.region.clone(),
         node_class: client.node_class.clone(),
         node_pool: client.node_pool.clone(),
+        id_from_host: !client.no_host_uuid,
         intro_token: client.intro_token.clone(),
         meta: client.meta.clone(),
         http_advertise: addresses.http_advertise.clone(),
@@ -96,7 +97,7 @@ pub(super) fn options(
         artifact_isolation: artifacts::isolation(&client.artifact, own_paths)?,
         artifact_variables: names(&client.artifact.set_environment_variables),
         mock_driver_enabled: mock_enabled(config),
-        templates: client.template.clone(),
+        templates: templates(&client.template),
         dns: super::discovery::address(config, config.discovery.dns_port, "dns_port"),
         consul: config.consul.clone(),
         vault: config.vault.clone(),
@@ -124,6 +125,28 @@ fn volume_settings(config: &Config, data_dir: &DataDir) -> client_agent::VolumeS
         volumes_dir: dir(&config.client.host_volumes_dir, "host_volumes"),
         plugin_dir: dir(&config.client.host_volume_plugin_dir, "host_volume_plugins"),
     }
+}
+
+/// The options that a running agent can take over.
+pub(super) fn reloaded(config: &Config, addresses: &Addresses) -> client_agent::Reloaded {
+    let client = &config.client;
+    client_agent::Reloaded {
+        tls_enabled: config.tls.http,
+        meta: client.meta.clone(),
+        host_volumes: host_volumes(client),
+        servers: servers(config, addresses),
+        cpu_total_compute: set(i64::from(client.cpu_total_compute)),
+        memory_total_mb: set(i64::try_from(client.memory_total_mb).unwrap_or(i64::MAX)),
+        network_interface: Some(log_errors(networks(client)).0).filter(|name| !name.is_empty()),
+        network_mbits: set(i64::from(client.network_speed)),
+        prefers_ipv6: client.preferred_address_family == "ipv6",
+    }
+}
+
+fn templates(block: &config::Template) -> config::Template {
+    let mut settings = block.clone();
+    settings.function_denylist.append(&mut settings.function_blacklist);
+    settings
 }
 
 /// RPC addresses of the servers, the local server first.
@@ -260,7 +283,7 @@ fn is_on(option: Option<&String>) -> bool {
     option.is_some_and(|text| gotext::strconv::parse_bool(text) == Ok(true))
 }
 
-pub(super) fn host_volumes(client: &Client) -> BTreeMap<String, HostVolume> {
+fn host_volumes(client: &Client) -> BTreeMap<String, HostVolume> {
     let volume = |(name, own): (&String, &config::HostVolume)| {
         let volume = HostVolume { name: name.clone(), path: own.path.clone(), read_only: own.read_only };
         (name.clone(), volume)

@@ -3,7 +3,7 @@
 use super::data_dir::DataDir;
 use super::error::AgentError;
 use config::Config;
-use server::{AuditLog, HttpOptions};
+use server::{AuditLog, HttpOptions, ReloadRequest};
 use std::sync::Arc;
 use transport::{ConnectionLimits, Transport};
 
@@ -12,6 +12,7 @@ pub(super) fn http(
     config: &Config,
     data_dir: &DataDir,
     transport: &Transport,
+    reloads: tokio::sync::mpsc::Sender<ReloadRequest>,
 ) -> Result<HttpOptions, AgentError> {
     let root = match config.data_dir.as_str() {
         "" if config.server.enabled => data_dir.server.clone(),
@@ -24,6 +25,8 @@ pub(super) fn http(
         limits: config.limits.clone(),
         throttle: Arc::default(),
         audit: audit.transpose().map_err(AgentError::Audit)?,
+        debug: config.enable_debug,
+        reloads: Some(reloads),
     })
 }
 

@@ -1,8 +1,8 @@
-//! What SIGHUP reloads: the files of log and audit log, and the keys of [`RELOADED`].
+//! What SIGHUP and `/v1/agent/reload` reload: the files of log and audit log, and the keys of [`RELOADED`].
 
 use super::error::AgentError;
 use super::sockets::Addresses;
-use super::{client, settings, tls};
+use super::{client, settings, systemd, tls};
 use crate::command::agent::AgentArgs;
 use client_agent::ClientAgent;
 use config::Config;
@@ -12,9 +12,14 @@ use server::HttpOptions;
 use std::sync::Arc;
 
 /// Keys and blocks that take effect without a restart.
-const RELOADED: [&str; 7] = [
+const RELOADED: [&str; 12] = [
     "log_level",
     "tls",
+    "client.cpu_total_compute",
+    "client.memory_total_mb",
+    "client.network_interface",
+    "client.network_speed",
+    "client.preferred_address_family",
     "client.meta",
     "client.host_volume",
     "client.servers",
@@ -35,14 +40,19 @@ pub(super) struct Reloader {
 }
 
 impl Reloader {
-    pub(super) fn reload(&mut self, trace: &Trace) {
+    /// Logs the outcome. The error says what is wrong with the configuration.
+    pub(super) fn reload(&mut self, trace: &Trace) -> Result<(), String> {
+        systemd::tell(&systemd::reloading());
         trace.reopen_log();
         if let Some(audit) = &self.http.audit {
             audit.reopen();
         }
-        if let Err(error) = self.apply(trace) {
+        let outcome = self.apply(trace).map_err(|error| error.to_string());
+        if let Err(error) = &outcome {
             tracing::error!(%error, "reload failed; the configuration is unchanged");
         }
+        systemd::tell(systemd::READY);
+        outcome
     }
 
     fn apply(&mut self, trace: &Trace) -> Result<(), AgentError> {
@@ -53,12 +63,7 @@ impl Reloader {
         }
         self.warn_of_lost_names(&config.tls.cert_file);
         if let Some(agent) = &self.client {
-            agent.reload(client_agent::Reloaded {
-                tls_enabled: config.tls.http,
-                meta: new.client.meta.clone(),
-                host_volumes: client::host_volumes(&new.client),
-                servers: client::servers(&new, &self.addresses),
-            });
+            agent.reload(client::reloaded(&new, &self.addresses));
         }
         let level = trace.set_level(&new.log_level);
         for key in self.written_at_start.changed(&written).into_iter().filter(|key| !is_reloaded(key)) {

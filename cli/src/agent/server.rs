@@ -5,10 +5,10 @@ use super::proxy::Local;
 use super::sockets::Addresses;
 use config::Config;
 use config::{Server, bytes};
-use model::SchedulerConfiguration;
 use model::operator::{PreemptionConfig, SchedulerAlgorithm};
+use model::{AutopilotConfiguration, SchedulerConfiguration};
 use runtime::COMPAT_VERSION;
-use server::{HeartbeatTimes, Limits, Options, RaftOptions, SearchLimits, Thresholds};
+use server::{HeartbeatTimes, KeyTimes, Limits, Options, RaftOptions, SearchLimits, Thresholds};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -33,6 +33,8 @@ pub(super) fn options(
         autoscaling: server.autoscaling.clone(),
         limits: limits(server),
         scheduler: scheduler(server),
+        autopilot: autopilot(&config.autopilot),
+        root_keys: root_keys(server),
         keystore_dir: data_dir.server.join("keystore"),
         heartbeats: HeartbeatTimes {
             ttl_ms: ms(server.min_heartbeat_ttl),
@@ -97,6 +99,27 @@ fn limits(server: &Server) -> Limits {
                 .filter(|max| *max > 0)
                 .map_or(usual.search.matches_max, |max| max as usize),
         },
+    }
+}
+
+fn autopilot(block: &config::Autopilot) -> AutopilotConfiguration {
+    let initial = AutopilotConfiguration::initial();
+    AutopilotConfiguration {
+        cleanup_dead_servers: block.cleanup_dead_servers.unwrap_or(initial.cleanup_dead_servers),
+        last_contact_threshold_ns: ns(block.last_contact_threshold),
+        max_trailing_logs: block.max_trailing_logs,
+        min_quorum: block.min_quorum,
+        server_stabilization_time_ns: ns(block.server_stabilization_time),
+        ..initial
+    }
+}
+
+fn root_keys(server: &Server) -> KeyTimes {
+    let or = |set: Duration, usual| if set.is_zero() { usual } else { set };
+    KeyTimes {
+        rotation_ns: ns(or(server.root_key_rotation_threshold, Duration::from_hours(720))),
+        gc_ns: ns(or(server.root_key_gc_threshold, Duration::from_hours(1))),
+        gc_interval_ms: ms(or(server.root_key_gc_interval, Duration::from_mins(10))),
     }
 }
 

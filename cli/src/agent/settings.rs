@@ -37,7 +37,7 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
                 .to_owned(),
         );
     }
-    warnings.extend(args.encrypt.as_ref().map(|_| format!("-encrypt {}", config::NO_GOSSIP)));
+    warnings.extend(args.encrypt.as_ref().map(|_| format!("-encrypt has no effect: {}", config::NO_GOSSIP)));
     let joined = [&config.server.join(), &config.client.server_join];
     if joined.iter().any(|join| !join.start_join.is_empty()) {
         warnings.push(

@@ -1,15 +1,18 @@
-//! Keeps a server registered in Consul, and introduces it to the servers that Consul lists while it knows no leader.
+//! Keeps an agent registered in Consul, and introduces a server to those that Consul lists while it knows no leader.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use client_agent::ServerDirectory;
+use client_agent::{AgentEntry, ServerDirectory};
 use config::Config;
 use runtime::Backoff;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
+use transport::{Port, Transport};
 
-/// Consul's agent forgets its entries if it loses its data, so the server looks for its own at this interval.
+use super::sockets::Addresses;
+
+/// Consul's agent forgets its entries if it loses its data, so this agent looks for its own at this interval.
 const REPAIR_INTERVAL: Duration = Duration::from_secs(10);
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 /// A stop does not wait longer for a Consul that is away.
@@ -17,42 +20,98 @@ const DEREGISTER_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) struct ThroughConsul {
     directory: ServerDirectory,
-    registers: bool,
-    joins: bool,
+    config: Config,
+    addresses: Addresses,
+    transport: Transport,
 }
 
 impl ThroughConsul {
-    /// `None` if this agent is no server, or neither registers nor looks.
-    pub(super) fn of(config: &Config) -> Result<Option<Self>, String> {
-        let (registers, joins) = (config.server_registers_in_consul(), config.server_joins_through_consul());
-        let link = |directory| ThroughConsul { directory, registers, joins };
-        (registers || joins)
-            .then(|| ServerDirectory::new(&config.consul, &config.region).map(link))
-            .transpose()
-    }
-
-    /// `own` is the RPC address that the server advertises.
-    pub(super) async fn run(self, own: String, server: Arc<server::App>, cancel: CancellationToken) {
-        cancel.run_until_cancelled(self.watch(&own, &server)).await;
-        if self.registers {
-            // An entry that stays fails its check, and Consul removes it later.
-            let _ = tokio::time::timeout(DEREGISTER_TIMEOUT, self.directory.deregister(&own)).await;
+    /// `None` if this agent neither registers nor is a server that looks for its peers.
+    pub(super) fn of(
+        config: &Config,
+        addresses: &Addresses,
+        transport: &Transport,
+    ) -> Result<Option<Self>, String> {
+        if !config.registers_in_consul() && !config.server_joins_through_consul() {
+            return Ok(None);
         }
+        let directory = ServerDirectory::new(&config.consul, &config.region)?;
+        let (config, addresses, transport) = (config.clone(), addresses.clone(), transport.clone());
+        Ok(Some(ThroughConsul { directory, config, addresses, transport }))
     }
 
-    async fn watch(&self, own: &str, server: &server::App) {
+    pub(super) async fn run(self, server: Option<Arc<server::App>>, cancel: CancellationToken) {
+        cancel.run_until_cancelled(self.watch(server.as_deref())).await;
+        let entries = self.entries();
+        let removals =
+            futures::future::join_all(entries.iter().map(|entry| self.directory.deregister(entry)));
+        // An entry that stays fails its check, and Consul removes it later.
+        let _ = tokio::time::timeout(DEREGISTER_TIMEOUT, removals).await;
+    }
+
+    async fn watch(&self, server: Option<&server::App>) {
         let (mut backoff, mut last_error) = (Backoff::new(FIRST_PAUSE, REPAIR_INTERVAL), None);
         loop {
-            let looks = self.joins && !server.knows_leader();
-            let registered = if self.registers { self.directory.register(own).await } else { Ok(()) };
-            let joined = if looks { self.join(own, server).await } else { Ok(()) };
-            let error = registered.and(joined).err();
-            if let Some(error) = error.as_ref().filter(|_| error != last_error) {
-                tracing::warn!(error, "servers cannot find each other through Consul; retrying");
+            let mut error = None;
+            for entry in self.entries() {
+                error = error.or(self.directory.register(&entry).await.err());
             }
-            sleep(if looks || error.is_some() { backoff.next_delay() } else { REPAIR_INTERVAL }).await;
+            let looking =
+                server.filter(|own| self.config.server_joins_through_consul() && !own.knows_leader());
+            if let Some(server) = looking {
+                error = error.or(self.join(&self.addresses.rpc_advertise, server).await.err());
+            }
+            match error.as_ref().filter(|_| error != last_error) {
+                Some(error) if server.is_some() => {
+                    tracing::warn!(error, "servers cannot find each other through Consul; retrying");
+                }
+                Some(error) => tracing::warn!(error, "cannot register this agent in Consul; retrying"),
+                None => {}
+            }
+            sleep(if looking.is_some() || error.is_some() { backoff.next_delay() } else { REPAIR_INTERVAL })
+                .await;
             last_error = error;
         }
+    }
+
+    /// What Consul should list now. A reload may turn TLS on or off.
+    fn entries(&self) -> Vec<AgentEntry> {
+        let Config { consul, tls, server, client, .. } = &self.config;
+        let (http, secure) = (&self.addresses.http_advertise, self.transport.has_tls(Port::Http));
+        // Consul has no certificate that the agent would accept.
+        let health = |part: &str| {
+            let scheme = if secure { "https" } else { "http" };
+            (!(secure && tls.verify_https_client))
+                .then(|| format!("{scheme}://{http}/v1/agent/health?type={part}"))
+        };
+        let rpc = || AgentEntry {
+            role: "server",
+            service: consul.server_service_name.clone(),
+            is_rpc: true,
+            address: self.addresses.rpc_advertise.clone(),
+            check_name: consul.server_rpc_check_name.clone(),
+            check_url: None,
+            failures: [consul.server_failures_before_warning, consul.server_failures_before_critical],
+        };
+        let of_server = AgentEntry {
+            is_rpc: false,
+            address: http.clone(),
+            check_name: consul.server_http_check_name.clone(),
+            check_url: health("server"),
+            ..rpc()
+        };
+        let of_client = AgentEntry {
+            role: "client",
+            service: consul.client_service_name.clone(),
+            is_rpc: false,
+            address: http.clone(),
+            check_name: consul.client_http_check_name.clone(),
+            check_url: health("client"),
+            failures: [consul.client_failures_before_warning, consul.client_failures_before_critical],
+        };
+        let all = [(server.enabled, rpc()), (server.enabled, of_server), (client.enabled, of_client)];
+        let wanted = all.into_iter().filter(|(runs, _)| *runs && self.config.registers_in_consul());
+        wanted.map(|(_, entry)| entry).collect()
     }
 
     async fn join(&self, own: &str, server: &server::App) -> Result<(), String> {

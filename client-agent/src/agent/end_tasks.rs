@@ -34,7 +34,7 @@ pub async fn end_tasks(
         return Ok(());
     }
     let _lock = take_lock(state_dir).await?;
-    let node = Identity::load(state_dir).map_err(StartError::Identity)?;
+    let node = Identity::load(state_dir, None).map_err(StartError::Identity)?;
     for (_, root) in AllocDir::all(alloc_dir) {
         supervised::end_all(&root).await;
     }

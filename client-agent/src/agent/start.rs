@@ -29,7 +29,7 @@ use crate::node::csi::Csi;
 use crate::node::devices::DeviceFinder;
 use crate::node::disk_watch;
 use crate::node::fingerprint;
-use crate::node::identity::Identity;
+use crate::node::identity::{Identity, host_id};
 use crate::node::live::{DynamicMeta, LiveNode};
 use crate::node::store::Store;
 use crate::node::store::rows::Restored;
@@ -55,7 +55,7 @@ pub(super) async fn begin(
     super::signals::handle_ignored();
     make_directories(&mut options)?;
     let lock = take_lock(&options.state_dir).await?;
-    let identity = Identity::load(&options.state_dir)?;
+    let identity = Identity::load(&options.state_dir, options.id_from_host.then(host_id).flatten())?;
     let (store, mut restored) = open_store(&options).await?;
     distrust_lost_tasks(&options, &mut restored);
     let (node, drivers) = find_node(&options, identity.id, std::mem::take(&mut restored.dynamic_meta)).await;
@@ -86,8 +86,6 @@ pub(super) async fn begin(
     tracker.spawn(vital("session", session.run(servers.subscribe(), directory)));
 
     let inner = Arc::new(Inner {
-        kill_tasks: options.dev,
-        cni: options.cni.clone(),
         _metrics: ClientMetrics::register(
             &responder,
             &allocs.tasks.http_address,
@@ -101,6 +99,7 @@ pub(super) async fn begin(
         allocations,
         lock: Mutex::new(Some(lock)),
         ended: OnceCell::new(),
+        options,
     });
     runtime::task::spawn(end_on_cancel(Arc::clone(&inner), cancel));
     Ok(ClientAgent { inner })
@@ -184,7 +183,11 @@ fn task_context(
         disk: disk_watch::probe_of([options.alloc_dir.clone(), options.state_dir.clone()]),
         access: Arc::new(Access::load(&options.state_dir)),
         tallies: Arc::default(),
-        remotes: Arc::new(RemoteSources::new(Arc::clone(consul), secrets_from_variables)),
+        remotes: Arc::new(RemoteSources::new(
+            Arc::clone(consul),
+            secrets_from_variables,
+            options.templates.clone(),
+        )),
         answers: Arc::default(),
         signing: Arc::default(),
         templates: Arc::new(options.templates.clone()),

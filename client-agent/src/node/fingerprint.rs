@@ -1,11 +1,11 @@
-//! Detects the host's attributes and resources, at startup. A reload looks for CNI networks again.
+//! Detects the host's attributes and resources, at startup. A reload reads CPU, memory and networks again.
 //!
 //! Attribute keys are those of `${attr.KEY}` in job files.
 
 #![expect(clippy::disallowed_methods, reason = "these are the machine's own files")]
 
 mod cgroup;
-pub(crate) mod cni;
+mod cni;
 mod cpu;
 pub(crate) mod driver;
 mod kernel;
@@ -39,7 +39,6 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
         meta: options.meta.clone(),
         http_addr: options.http_advertise.clone(),
         tls_enabled: options.transport.has_tls(transport::Port::Http),
-        reserved: options.reserved.clone(),
         host_volumes: options.host_volumes.clone(),
         max_allocs: options.max_allocs,
         host_networks: options.host_networks.clone(),
@@ -50,14 +49,10 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
     };
     node.resources.min_dynamic_port = options.min_dynamic_port;
     node.resources.max_dynamic_port = options.max_dynamic_port;
+    measure(options, &mut node);
     let attributes = &mut node.attributes;
     let hostname = kernel::fingerprint(attributes);
-    cpu::fingerprint(options, attributes, &mut node.resources);
-    cpu::reserve(options, attributes, &node.resources, &mut node.reserved);
-    memory::fingerprint(options, attributes, &mut node.resources);
     storage::fingerprint(options, attributes, &mut node.resources);
-    network::fingerprint(options, attributes, &mut node.resources);
-    cni::fingerprint(&options.cni, attributes, &mut node.resources);
     cgroup::fingerprint(attributes);
     node.cgroup_parent = options.cgroup_parent.clone();
     put(attributes, "nomad.version", &options.compat_version);
@@ -70,6 +65,17 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
     put(attributes, "nomad.advertise.address", &options.http_advertise);
     node.name = if options.name.is_empty() { hostname } else { options.name.clone() };
     node
+}
+
+/// Sets the node's CPU, memory and networks, in place of what an earlier call has found.
+pub(crate) fn measure(options: &Options, node: &mut Node) {
+    let Node { attributes, resources, reserved, .. } = node;
+    reserved.clone_from(&options.reserved);
+    cpu::fingerprint(options, attributes, resources);
+    cpu::reserve(options, attributes, resources, reserved);
+    memory::fingerprint(options, attributes, resources);
+    network::fingerprint(options, attributes, resources);
+    cni::fingerprint(&options.cni, attributes, resources);
 }
 
 /// Adds the drivers' fingerprints.

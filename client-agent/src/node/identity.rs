@@ -13,6 +13,8 @@ use workdir::durable_file;
 
 pub(crate) const ID_FILE: &str = "client-id";
 pub(crate) const SECRET_FILE: &str = "secret-id";
+/// Only root can read the first, and not every machine has it.
+const HOST_ID_FILES: [&str; 2] = ["/sys/class/dmi/id/product_uuid", "/etc/machine-id"];
 
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
@@ -31,15 +33,25 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
-    /// Reads the identity, or makes one the first time.
-    pub(crate) fn load(state_dir: &Path) -> Result<Self, IdentityError> {
-        let id = read_or_mint(&state_dir.join(ID_FILE))?;
-        let secret = read_or_mint(&state_dir.join(SECRET_FILE))?;
+    /// Reads the identity, or makes one the first time, with `first_id` or a random id.
+    pub(crate) fn load(state_dir: &Path, first_id: Option<Uuid>) -> Result<Self, IdentityError> {
+        let id = read_or_mint(&state_dir.join(ID_FILE), first_id)?;
+        let secret = read_or_mint(&state_dir.join(SECRET_FILE), None)?;
         Ok(Identity { id: NodeId(id), secret: secret.to_string() })
     }
 }
 
-fn read_or_mint(path: &Path) -> Result<Uuid, IdentityError> {
+/// The machine's own UUID; `None`, with a warning, if it has none.
+pub(crate) fn host_id() -> Option<Uuid> {
+    let read = |path| Uuid::parse_str(fs::read_to_string(path).ok()?.trim()).ok().filter(|id| !id.is_nil());
+    let id = HOST_ID_FILES.into_iter().find_map(read);
+    if id.is_none() {
+        tracing::warn!("client.no_host_uuid is false, but this machine has no UUID");
+    }
+    id
+}
+
+fn read_or_mint(path: &Path, first: Option<Uuid>) -> Result<Uuid, IdentityError> {
     let io = |source| IdentityError::Io { path: path.to_owned(), source };
     match fs::read_to_string(path) {
         Ok(text) => {
@@ -47,7 +59,7 @@ fn read_or_mint(path: &Path) -> Result<Uuid, IdentityError> {
             parsed.ok_or_else(|| IdentityError::Invalid { path: path.to_owned() })
         }
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            let minted = runtime::Mint::random().uuid();
+            let minted = first.unwrap_or_else(|| runtime::Mint::random().uuid());
             durable_file::write(path, minted.to_string().as_bytes(), 0o600).map_err(io)?;
             Ok(minted)
         }
@@ -63,8 +75,9 @@ mod tests {
     #[test]
     fn an_identity_stays_and_its_secret_is_private() {
         let dir = tempfile::tempdir().unwrap();
-        let first = Identity::load(dir.path()).unwrap();
-        let second = Identity::load(dir.path()).unwrap();
+        let first = Identity::load(dir.path(), Some(Uuid::max())).unwrap();
+        assert_eq!(first.id, NodeId(Uuid::max()));
+        let second = Identity::load(dir.path(), None).unwrap();
         assert_eq!((first.id, &first.secret), (second.id, &second.secret));
         let mode = fs::metadata(dir.path().join(SECRET_FILE)).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
@@ -74,6 +87,6 @@ mod tests {
     fn a_mangled_identity_is_refused() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join(ID_FILE), "nonsense").unwrap();
-        assert!(matches!(Identity::load(dir.path()), Err(IdentityError::Invalid { .. })));
+        assert!(matches!(Identity::load(dir.path(), None), Err(IdentityError::Invalid { .. })));
     }
 }

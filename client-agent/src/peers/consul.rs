@@ -12,6 +12,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use config::Consul as Settings;
 use model::AllocId;
 use parking_lot::{Mutex, MutexGuard};
@@ -107,22 +109,41 @@ pub(crate) struct Api {
     url: String,
     client: JsonClient,
     token: String,
+    /// The header `Authorization`; empty for none.
+    authorization: String,
+    /// `consul.timeout`.
+    timeout: Option<Duration>,
 }
 
 impl Api {
     fn new(url: String, settings: &Settings) -> Result<Self, String> {
         let (reached_at, tls) = environment::connection(&url, settings, |name| std::env::var(name).ok());
         let client = JsonClient::new(&reached_at, tls)?;
-        let token = Some(settings.token.clone()).filter(|token| !token.is_empty());
-        Ok(Api {
-            url,
-            client,
-            token: token.or_else(|| std::env::var("CONSUL_HTTP_TOKEN").ok()).unwrap_or_default(),
-        })
+        let or = |own: &str, name| {
+            if own.is_empty() { std::env::var(name).unwrap_or_default() } else { own.to_owned() }
+        };
+        let authorization = match or(&settings.auth, "CONSUL_HTTP_AUTH") {
+            none if none.is_empty() => none,
+            both if both.contains(':') => format!("Basic {}", STANDARD.encode(both)),
+            user => format!("Basic {}", STANDARD.encode(user + ":")),
+        };
+        let timeout = settings.timeout.filter(|set| !set.is_zero());
+        Ok(Api { url, client, token: or(&settings.token, "CONSUL_HTTP_TOKEN"), authorization, timeout })
     }
 
-    async fn send(&self, path: &str, body: Option<&Value>, limit: Duration) -> Result<JsonResponse, Failure> {
-        self.client.send(path, &[("x-consul-token", &self.token)], body, limit).await
+    /// Sends a request that does not block. `usual` is its time limit unless the operator has set one.
+    async fn send(&self, path: &str, body: Option<&Value>, usual: Duration) -> Result<JsonResponse, Failure> {
+        self.send_within(path, body, self.timeout.unwrap_or(usual)).await
+    }
+
+    async fn send_within(
+        &self,
+        path: &str,
+        body: Option<&Value>,
+        limit: Duration,
+    ) -> Result<JsonResponse, Failure> {
+        let headers = [("x-consul-token", self.token.as_str()), ("authorization", &self.authorization)];
+        self.client.send(path, &headers, body, limit).await
     }
 }
 

@@ -47,6 +47,8 @@ const MISSING_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long templates wait for the allocation's own services to be registered.
 const SERVICES_TIMEOUT: Duration = Duration::from_secs(2);
 
+const NO_ANSWER: &str = "Template failed: the servers gave no answer within client.template.nomad_retry";
+
 /// The file with what was last rendered for each template. It outlasts restarts of the task and of the agent.
 const DIGESTS: &str = "template_digests.json";
 
@@ -158,6 +160,8 @@ impl Templates {
         let mut told = BTreeSet::new();
         let mut timeout = Instant::now() + MISSING_TIMEOUT;
         let registered = Instant::now() + SERVICES_TIMEOUT;
+        let patience = self.remotes.patience_with_servers().map(|set| set.max(MISSING_TIMEOUT));
+        let mut give_up = None;
         loop {
             let (mut missing, mut waiting) = (BTreeSet::new(), Vec::new());
             let expects = Instant::now() < registered;
@@ -172,8 +176,14 @@ impl Templates {
                 self.remotes.forget_unused();
                 return Ok(Prepared::Rendered);
             }
+            give_up =
+                patience.filter(|_| self.awaits_servers()).map(|set| give_up.unwrap_or(Instant::now() + set));
             loop {
                 tokio::select! {
+                    () = sleep_until(give_up.unwrap_or(timeout)), if give_up.is_some() => {
+                        let reuses = may_reuse && self.can_reuse(&waiting).await;
+                        return reuses.then_some(Prepared::Reused).ok_or(Fault::Permanent(NO_ANSWER.to_owned()));
+                    }
                     () = self.subscription.changed() => break,
                     () = self.remotes.changed() => break,
                     () = sleep_until(registered), if expects => break,
@@ -191,6 +201,12 @@ impl Templates {
                 }
             }
         }
+    }
+
+    /// True if a query has no answer. That a variable does not exist is an answer.
+    fn awaits_servers(&self) -> bool {
+        let told = self.subscription.told();
+        self.queries.iter().flat_map(|(queries, _)| queries).any(|query| !told.contains_key(query))
     }
 
     /// True if each of these templates has its file, and waits for a source that does not answer.

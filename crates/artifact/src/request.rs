@@ -61,8 +61,10 @@ pub struct Limits {
     pub download_bytes: u64,
     pub unpacked_bytes: u64,
     pub unpacked_files: u64,
-    /// Timeout for HTTP and S3.
+    /// Timeout for HTTP.
     pub http_ms: u64,
+    /// Timeout for S3; `None` for that of HTTP.
+    pub s3_ms: Option<u64>,
     /// Timeout for git.
     pub git_ms: u64,
 }
@@ -74,6 +76,7 @@ impl Default for Limits {
             unpacked_bytes: 100 << 30,
             unpacked_files: 4096,
             http_ms: 30 * 60 * 1000,
+            s3_ms: None,
             git_ms: 30 * 60 * 1000,
         }
     }

@@ -39,6 +39,7 @@ pub(crate) fn download(
         location.credentials = role::credentials(role_address)?;
     }
     let mut request = request.clone();
+    request.limits.http_ms = request.limits.s3_ms.unwrap_or(request.limits.http_ms);
     // S3 refuses a request that proves its sender in two ways.
     request
         .headers

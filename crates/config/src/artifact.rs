@@ -10,7 +10,7 @@ use super::duration;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Artifacts {
-    /// Time limit of one download over HTTP or from S3.
+    /// Time limit of one download over HTTP.
     #[serde(rename(serialize = "HTTPReadTimeout"), with = "duration")]
     pub http_read_timeout: Duration,
     /// Largest download.
@@ -25,9 +25,9 @@ pub struct Artifacts {
     /// Has no effect: Mercurial is not built.
     #[serde(with = "duration")]
     pub hg_timeout: Duration,
-    /// Has no effect: `http_read_timeout` holds for S3, too.
-    #[serde(rename(serialize = "S3Timeout"), with = "duration")]
-    pub s3_timeout: Duration,
+    /// Time limit of one download from S3. Default: `http_read_timeout`.
+    #[serde(rename(serialize = "S3Timeout"), with = "duration::option")]
+    pub s3_timeout: Option<Duration>,
     /// Most files in one archive.
     pub decompression_file_count_limit: u64,
     /// Largest unpacked size of one archive.
@@ -63,7 +63,7 @@ impl Default for Artifacts {
             gcs_timeout: half_an_hour,
             git_timeout: half_an_hour,
             hg_timeout: half_an_hour,
-            s3_timeout: half_an_hour,
+            s3_timeout: None,
             decompression_file_count_limit: 4096,
             decompression_size_limit: "100GB".to_owned(),
             disable_artifact_inspection: false,

@@ -27,6 +27,10 @@ pub struct Client {
     pub server_join: ServerJoin,
     /// The value of `${node.class}` in constraints.
     pub node_class: String,
+    /// A new node gets a random id. With `false` it gets the machine's UUID; if it then loses its `state_dir`, purge it
+    /// so that it can register again.
+    #[serde(rename(serialize = "NoHostUUID"))]
+    pub no_host_uuid: bool,
     /// The node pool.
     pub node_pool: String,
     /// The token from `node intro create`. Default: the file `intro_token.jwt` in `state_dir`.
@@ -95,7 +99,7 @@ pub struct Client {
     /// The machine's paths that isolated tasks see, mapped to their paths in the task. Default: programs, libraries and
     /// settings.
     pub chroot_env: BTreeMap<String, String>,
-    /// Directories with CNI plugins. Default: `/opt/cni/bin`, `/usr/lib/cni`.
+    /// Directories with CNI plugins. Default: `/opt/cni/bin`, `/usr/lib/cni`, `/usr/libexec/cni`.
     pub cni_path: String,
     /// Directory with CNI configurations. Default: `/opt/cni/config`.
     pub cni_config_dir: String,
@@ -141,6 +145,7 @@ impl Default for Client {
             servers: Vec::new(),
             server_join: ServerJoin::default(),
             node_class: String::new(),
+            no_host_uuid: true,
             node_pool: "default".to_owned(),
             intro_token: String::new(),
             meta: BTreeMap::new(),

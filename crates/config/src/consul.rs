@@ -1,8 +1,10 @@
 //! The `consul` block: a real Consul agent.
 
+use std::time::Duration;
+
 use serde::Deserialize;
 
-use super::Config;
+use super::{Config, duration};
 
 /// `consul { address token }`. The API does not show it, because of the token.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -12,6 +14,11 @@ pub struct Consul {
     pub address: String,
     /// The token with which a client agent registers services and its templates read. Default: `CONSUL_HTTP_TOKEN`.
     pub token: String,
+    /// `user:password` for a proxy in front of Consul. Default: `CONSUL_HTTP_AUTH`.
+    pub auth: String,
+    /// Time limit of a request that does not block. Default: 30s for the services of tasks, 5s for those of agents.
+    #[serde(with = "duration::option")]
+    pub timeout: Option<Duration>,
     /// Use HTTPS for an address without a scheme.
     pub ssl: bool,
     /// Check Consul's certificate.
@@ -22,11 +29,27 @@ pub struct Consul {
     pub cert_file: String,
     /// Its private key.
     pub key_file: String,
-    /// A server registers its RPC address, except in development mode.
+    /// The agent [registers its own addresses](services.md#finding-the-servers), except in development mode.
     pub auto_advertise: bool,
-    /// The name of that service.
+    /// The service of a server.
     pub server_service_name: String,
-    /// Its tags, beside `drover`.
+    /// The name of the check of its RPC port.
+    pub server_rpc_check_name: String,
+    /// The name of the check of its HTTP API.
+    pub server_http_check_name: String,
+    /// Failures in a row after which these checks warn.
+    pub server_failures_before_warning: u32,
+    /// Failures in a row after which they are critical.
+    pub server_failures_before_critical: u32,
+    /// The service of a client agent.
+    pub client_service_name: String,
+    /// The name of the check of its HTTP API.
+    pub client_http_check_name: String,
+    /// Failures in a row after which that check warns.
+    pub client_failures_before_warning: u32,
+    /// Failures in a row after which it is critical.
+    pub client_failures_before_critical: u32,
+    /// Further tags of both services.
     pub tags: Vec<String>,
     /// A server without addresses to join [looks for its peers there](services.md#finding-the-servers).
     pub server_auto_join: bool,
@@ -47,6 +70,8 @@ impl Default for Consul {
         Consul {
             address,
             token,
+            auth: String::new(),
+            timeout: None,
             ssl: false,
             verify_ssl: true,
             ca_file,
@@ -54,6 +79,14 @@ impl Default for Consul {
             key_file,
             auto_advertise: true,
             server_service_name: "nomad".to_owned(),
+            server_rpc_check_name: "Drover server RPC".to_owned(),
+            server_http_check_name: "Drover server HTTP".to_owned(),
+            server_failures_before_warning: 0,
+            server_failures_before_critical: 0,
+            client_service_name: "nomad-client".to_owned(),
+            client_http_check_name: "Drover client HTTP".to_owned(),
+            client_failures_before_warning: 0,
+            client_failures_before_critical: 0,
             tags: Vec::new(),
             server_auto_join: true,
             client_auto_join: true,
@@ -73,9 +106,9 @@ impl Consul {
 }
 
 impl Config {
-    /// True for a server that other agents can find through Consul.
-    pub fn server_registers_in_consul(&self) -> bool {
-        self.server.enabled && !self.dev_mode && self.consul.is_written && self.consul.auto_advertise
+    /// True for an agent that others can find through Consul.
+    pub fn registers_in_consul(&self) -> bool {
+        !self.dev_mode && self.consul.is_written && self.consul.auto_advertise
     }
 
     /// True for a server that needs peers and has only Consul to find them. Addresses in the configuration come first,

@@ -9,15 +9,35 @@ use std::path::Path;
 
 /// The most errors reported for one file.
 const ERRORS_MAX: usize = 100;
-/// Keys that earlier releases took with any value.
-const TOLERATED: [&str; 7] = [
+/// The beginnings of the keys and blocks that earlier releases took with any content.
+const TOLERATED: &[&str] = &[
+    "autopilot",
+    "client.no_host_uuid",
+    "client.template.block_query_wait",
+    "client.template.consul_retry",
+    "client.template.function_blacklist",
+    "client.template.max_stale",
+    "client.template.nomad_retry",
+    "client.template.vault_retry",
+    "consul.auth",
+    "consul.client_failures_",
+    "consul.server_failures_",
+    "consul.timeout",
+    "enable_syslog",
+    "log_include_location",
     "log_rotate_bytes",
     "log_rotate_duration",
     "log_rotate_max_files",
+    "server.root_key_",
+    "syslog_facility",
+    "telemetry.allowed_metadata_keys_in_metrics",
     "telemetry.disable_dispatched_job_summary_metrics",
+    "telemetry.disable_quota_utilization_metrics",
     "telemetry.filter_default",
+    "telemetry.include_alloc_metadata_in_metrics",
     "telemetry.prefix_filter",
     "telemetry.use_node_name",
+    "ui.content_security_policy",
 ];
 
 /// What loading has found so far; see [`load::Loaded`].
@@ -45,7 +65,8 @@ impl Findings {
             match load::located(error, file) {
                 // Generated files write `""` for every key that their user has not set, whatever its type.
                 ConfigError::Invalid { .. } if removed && is_blank => {}
-                ref error @ ConfigError::Invalid { ref key, .. }
+                ref error @ (ConfigError::Invalid { ref key, .. }
+                | ConfigError::UnknownKey { block: ref key, .. })
                     if removed && TOLERATED.iter().any(|own| key.starts_with(own)) =>
                 {
                     self.tolerated.push(error.to_string());

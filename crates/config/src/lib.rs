@@ -7,6 +7,7 @@ mod acl;
 mod address;
 mod artifact;
 mod audit;
+mod autopilot;
 mod autoscaling;
 mod client;
 mod consul;
@@ -40,6 +41,7 @@ pub use acl::Acl;
 pub use address::{Addresses, Advertise, Ports};
 pub use artifact::{Artifacts, bytes};
 pub use audit::{Audit, AuditFilter, AuditSink};
+pub use autopilot::Autopilot;
 pub use autoscaling::Autoscaling;
 pub use client::{Client, END_TASKS_WITH_AGENT, HostNetwork, HostVolume, Reserved};
 pub use consul::Consul;
@@ -54,10 +56,10 @@ pub use plugin::Plugin;
 pub use server::{PreemptionConfig, RaftTiming, SchedulerConfig, Search, Server};
 pub use snapshot_schedule::SnapshotSchedule;
 pub use telemetry::Telemetry;
-pub use template::{Template, Wait};
+pub use template::{Retry, Template, Wait};
 pub use tls::Tls;
-pub use ui::{Ui, UiLabel, UiLink};
-pub use unsupported::NO_GOSSIP;
+pub use ui::{ContentSecurityPolicy, Ui, UiLabel, UiLink};
+pub use unsupported::{NO_GOSSIP, WITHOUT_EFFECT, WithoutEffect};
 pub use validate::ValidateError;
 pub use vault::{Vault, VaultIdentity};
 pub use written::Written;
@@ -98,13 +100,23 @@ pub struct Config {
     pub log_rotate_duration: Duration,
     /// Rotated files that are kept; 0 for all, -1 for none.
     pub log_rotate_max_files: i64,
+    /// Each log line names the place in Drover's source that has written it.
+    pub log_include_location: bool,
+    /// Also send log lines to syslog, with the tag `drover`. Lines that it does not take are lost to it.
+    pub enable_syslog: bool,
+    /// Their facility, such as `DAEMON` or `LOCAL3`.
+    #[serde(deserialize_with = "facility")]
+    pub syslog_facility: String,
+    /// The Unix socket at which syslog takes datagrams. Nomad has no such key.
+    #[serde(skip_serializing)]
+    pub syslog_socket: String,
     /// On SIGINT, a server leaves the cluster until its next start. A client agent follows `client.drain_on_shutdown`.
     #[serde(rename(serialize = "LeaveOnInt"))]
     pub leave_on_interrupt: bool,
     /// The same on SIGTERM.
     #[serde(rename(serialize = "LeaveOnTerm"))]
     pub leave_on_terminate: bool,
-    /// Offer the profiling endpoints.
+    /// A server answers `/v1/agent/host` and `/v1/agent/pprof/cmdline` even without access control.
     pub enable_debug: bool,
     /// Headers added to every answer of the HTTP API.
     #[serde(rename(serialize = "HTTPAPIResponseHeaders"))]
@@ -118,6 +130,9 @@ pub struct Config {
     pub advertise: Advertise,
     /// The server's settings.
     pub server: Server,
+    /// The health of servers, and the removal of dead ones. The first leader with this block stores it, unless an
+    /// operator has stored other settings. After that, use `operator autopilot set-config`.
+    pub autopilot: Autopilot,
     /// The client agent's settings.
     pub client: Client,
     /// Settings of task drivers, by driver name.
@@ -164,6 +179,10 @@ impl Default for Config {
             log_rotate_bytes: 0,
             log_rotate_duration: Duration::ZERO,
             log_rotate_max_files: 0,
+            log_include_location: false,
+            enable_syslog: false,
+            syslog_facility: "LOCAL0".to_owned(),
+            syslog_socket: "/dev/log".to_owned(),
             leave_on_interrupt: false,
             leave_on_terminate: false,
             enable_debug: false,
@@ -172,6 +191,7 @@ impl Default for Config {
             addresses: Addresses::default(),
             advertise: Advertise::default(),
             server: Server::default(),
+            autopilot: Autopilot::default(),
             client: Client::default(),
             plugin: BTreeMap::new(),
             discovery: Discovery::default(),
@@ -290,6 +310,14 @@ pub fn host_name() -> String {
     match nix::unistd::gethostname() {
         Ok(name) if !name.is_empty() => name.to_string_lossy().into_owned(),
         _ => "localhost".to_owned(),
+    }
+}
+
+fn facility<'de, D: serde::Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+    let name = String::deserialize(from)?;
+    match runtime::trace::parse_facility(&name) {
+        Some(_) => Ok(name),
+        None => Err(serde::de::Error::custom(format!("{name:?} is not a facility such as LOCAL0"))),
     }
 }
 

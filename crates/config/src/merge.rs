@@ -12,7 +12,17 @@ const APPENDED: &[&str] =
     &["server.retry_join", "server.start_join", "server.enabled_schedulers", "client.servers"];
 
 /// Blocks in which an explicit 0 or `false` overrides.
-const EXPLICIT: &[&str] = &["limits", "plugin", "ports", "ui"];
+const EXPLICIT: &[&str] = &[
+    "autopilot",
+    "client.no_host_uuid",
+    "client.template.consul_retry",
+    "client.template.nomad_retry",
+    "client.template.vault_retry",
+    "limits",
+    "plugin",
+    "ports",
+    "ui",
+];
 
 /// Lay `later` over `base`.
 pub(crate) fn merge(base: &mut Node, later: Node) {

@@ -82,6 +82,27 @@ pub struct Server {
     /// Age at which a finished deployment is collected.
     #[serde(rename(serialize = "DeploymentGCThreshold"), with = "duration")]
     pub deployment_gc_threshold: Duration,
+    /// How long a [root key](operations.md#rotate-the-root-key) is active. Default: `"720h"`.
+    #[serde(
+        rename(serialize = "RootKeyRotationThreshold"),
+        serialize_with = "duration::as_text",
+        deserialize_with = "duration::deserialize"
+    )]
+    pub root_key_rotation_threshold: Duration,
+    /// A retired root key stays for at least the rotation threshold and this time. Default: `"1h"`.
+    #[serde(
+        rename(serialize = "RootKeyGCThreshold"),
+        serialize_with = "duration::as_text",
+        deserialize_with = "duration::deserialize"
+    )]
+    pub root_key_gc_threshold: Duration,
+    /// Pause between two collections of root keys. Default: `"10m"`.
+    #[serde(
+        rename(serialize = "RootKeyGCInterval"),
+        serialize_with = "duration::as_text",
+        deserialize_with = "duration::deserialize"
+    )]
+    pub root_key_gc_interval: Duration,
 
     /// Untagged versions of a job that are kept. As many releases are kept too, so changes of counts push none out.
     pub job_tracked_versions: u32,
@@ -197,6 +218,9 @@ impl Default for Server {
             acl_token_gc_threshold: Duration::ZERO,
             node_gc_threshold: 24 * HOUR,
             deployment_gc_threshold: HOUR,
+            root_key_rotation_threshold: Duration::ZERO,
+            root_key_gc_threshold: Duration::ZERO,
+            root_key_gc_interval: Duration::ZERO,
             job_tracked_versions: model::operator::DEFAULT_TRACKED_VERSIONS,
             job_max_priority: 100,
             job_default_priority: 50,

@@ -37,6 +37,13 @@ pub struct Telemetry {
     pub collection_interval: Duration,
     /// Whether allocations' use of resources is published.
     pub publish_allocation_metrics: bool,
+    /// The series of a task have its metadata as further labels, at most 32.
+    pub include_alloc_metadata_in_metrics: bool,
+    /// The keys of the metadata that become labels. Default: all.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub allowed_metadata_keys_in_metrics: Vec<String>,
+    /// Leave out the use and the limits of quotas.
+    pub disable_quota_utilization_metrics: bool,
     /// Whether the node's use of resources is published.
     pub publish_node_metrics: bool,
 }
@@ -56,6 +63,9 @@ impl Default for Telemetry {
             datadog_tags: Vec::new(),
             collection_interval: Duration::from_secs(1),
             publish_allocation_metrics: false,
+            include_alloc_metadata_in_metrics: false,
+            allowed_metadata_keys_in_metrics: Vec::new(),
+            disable_quota_utilization_metrics: false,
             publish_node_metrics: false,
         }
     }

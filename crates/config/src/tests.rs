@@ -105,13 +105,13 @@ fn mistakes_name_file_line_and_key() {
 #[test]
 fn blocks_without_effect_are_accepted_and_named() {
     let directory = tempfile::tempdir().unwrap();
-    let text = "ui { enabled = true }\nserver { raft_protocol = 3 }\nclient { template { max_stale = 1 } }
+    let text = "ui { enabled = true }\nserver { raft_protocol = 3 }\nclient { users { dynamic_user_min = 1 } }
         tls { http = false }\nvault { enabled = false odd = 1 }\naudit { enabled = false }
         acl { enabled = false }\nautopilot { }\ntelemetry { circonus_check_id = \"\" collection_interval = \"\" }";
     let path = write(directory.path(), "a.hcl", text);
     let loaded = load(std::slice::from_ref(&path), false).unwrap();
     let keys: Vec<&str> = loaded.warnings.iter().filter_map(|w| w.split(' ').nth(1)).collect();
-    assert_eq!(keys, ["client.template.max_stale", "server.raft_protocol"]);
+    assert_eq!(keys, ["client.users", "server.raft_protocol"]);
     assert_eq!(loaded.config, Config::default());
 }
 

@@ -17,6 +17,26 @@ pub struct Ui {
     pub consul: UiLink,
     /// A link to Vault in the menu.
     pub vault: UiLink,
+    /// What browsers allow other sites to do with this server's pages.
+    pub content_security_policy: ContentSecurityPolicy,
+}
+
+/// `content_security_policy { … }`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
+pub struct ContentSecurityPolicy {
+    /// The sites that may show the pages in a frame, such as `https://portal.example.com`. Default: none.
+    #[serde(deserialize_with = "sources", skip_serializing_if = "Vec::is_empty")]
+    pub frame_ancestors: Vec<String>,
+}
+
+/// Refuses what would end the directive, or make the whole header invalid.
+fn sources<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Vec<String>, D::Error> {
+    let sources = Vec::<String>::deserialize(from)?;
+    match sources.iter().find(|own| own.contains(|c: char| !c.is_ascii_graphic() || c == ';' || c == ',')) {
+        Some(wrong) => Err(serde::de::Error::custom(format!("{wrong:?} is not one site"))),
+        None => Ok(sources),
+    }
 }
 
 /// `label { … }`.
@@ -42,7 +62,7 @@ pub struct UiLink {
 
 impl Default for Ui {
     fn default() -> Self {
-        let (label, consul, vault) = Default::default();
-        Ui { enabled: true, show_cli_hints: true, label, consul, vault }
+        let (label, consul, vault, content_security_policy) = Default::default();
+        Ui { enabled: true, show_cli_hints: true, label, consul, vault, content_security_policy }
     }
 }

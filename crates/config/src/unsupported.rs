@@ -4,122 +4,13 @@
 //! error, because running without it unnoticed is worse than not running. A key that only tunes something is a warning.
 
 mod clusters;
+mod without_effect;
+
+pub use without_effect::{NO_GOSSIP, WITHOUT_EFFECT, WithoutEffect};
 
 use super::ConfigError;
 use super::node::{Node, Value};
 use std::path::Path;
-
-/// What the agent says about a gossip key, after the name of the key or the flag.
-pub const NO_GOSSIP: &str = "has no effect: servers do not gossip, and only tls.rpc protects their traffic";
-
-/// Accepted without effect, with a warning when set.
-const IGNORED: &[&str] = &[
-    "autopilot",
-    "consul.allow_unauthenticated",
-    "consul.auth",
-    "consul.checks_use_advertise",
-    "consul.client_failures_before_critical",
-    "consul.client_failures_before_warning",
-    "consul.client_http_check_name",
-    "consul.client_service_name",
-    "consul.enabled",
-    "consul.grpc_address",
-    "consul.grpc_ca_file",
-    "consul.namespace",
-    "consul.server_failures_before_critical",
-    "consul.server_failures_before_warning",
-    "consul.server_http_check_name",
-    "consul.server_rpc_check_name",
-    "consul.server_serf_check_name",
-    "consul.service_auth_method",
-    "consul.service_identity",
-    "consul.share_ssl",
-    "consul.task_auth_method",
-    "consul.task_identity",
-    "consul.timeout",
-    "vault.allow_unauthenticated",
-    "vault.task_token_ttl",
-    "vault.token",
-    "disable_anonymous_signature",
-    "disable_update_check",
-    "enable_syslog",
-    "eventlog",
-    "log_include_location",
-    "plugin_dir",
-    "reporting",
-    "rpc",
-    "syslog_facility",
-    "ui.content_security_policy",
-    "client.alloc_mounts_dir",
-    "client.bridge_network_subnet_ipv6",
-    "client.client_max_port",
-    "client.client_min_port",
-    "client.fingerprint",
-    "client.gc_volumes_on_node_gc",
-    "client.no_host_uuid",
-    "client.template.block_query_wait",
-    "client.template.consul_retry",
-    "client.template.function_blacklist",
-    "client.template.max_stale",
-    "client.template.nomad_retry",
-    "client.template.vault_retry",
-    "client.users",
-    "limits.rpc_default_write_burst",
-    "limits.rpc_default_write_rate",
-    "server.csi_plugin_gc_threshold",
-    "server.csi_volume_claim_gc_interval",
-    "server.csi_volume_claim_gc_threshold",
-    "server.deploy_query_rate_limit",
-    "server.deployment_query_rate_limit",
-    "server.encrypt",
-    "server.license_env",
-    "server.license_path",
-    "server.plan_rejection_tracker",
-    "server.protocol_version",
-    "server.raft_boltdb",
-    "server.raft_logstore",
-    "server.raft_protocol",
-    "server.raft_snapshot_interval",
-    "server.root_key_gc_interval",
-    "server.root_key_gc_threshold",
-    "server.root_key_rotation_threshold",
-    "server.start_timeout",
-    "telemetry.allowed_metadata_keys_in_metrics",
-    "telemetry.backwards_compatible_metrics",
-    "telemetry.circonus_api_app",
-    "telemetry.circonus_api_url",
-    "telemetry.circonus_broker_id",
-    "telemetry.circonus_broker_select_tag",
-    "telemetry.circonus_check_display_name",
-    "telemetry.circonus_check_force_metric_activation",
-    "telemetry.circonus_check_id",
-    "telemetry.circonus_check_instance_id",
-    "telemetry.circonus_check_search_tag",
-    "telemetry.circonus_check_tags",
-    "telemetry.circonus_submission_interval",
-    "telemetry.disable_allocation_hook_metrics",
-    "telemetry.disable_quota_utilization_metrics",
-    "telemetry.disable_rpc_rate_metrics_labels",
-    "telemetry.disable_tagged_metrics",
-    "telemetry.in_memory_collection_interval",
-    "telemetry.in_memory_retention_period",
-    "telemetry.include_alloc_metadata_in_metrics",
-    "telemetry.include_namespace_metrics",
-];
-
-/// Accepted and shown by the API, but nothing reads them: a warning when set. `tests/suites/arch` fails for a key that is
-/// neither here nor read.
-const UNREAD: &[&str] = &[
-    "enable_debug",
-    "client.artifact.disable_artifact_inspection",
-    "client.artifact.gcs_timeout",
-    "client.artifact.hg_timeout",
-    "client.artifact.s3_timeout",
-    // Only the leader schedules: a kind of job that it left out would never be placed.
-    "server.enabled_schedulers",
-    "server.max_heartbeats_per_second",
-    "server.rejoin_after_leave",
-];
 
 /// An error when the key has a value that means anything (not empty, `false` or 0).
 const REFUSED_WHEN_SET: &[&str] = &[
@@ -145,21 +36,13 @@ pub(crate) fn screen(tree: &mut Node, file: &Path) -> Result<Vec<String>, Config
             return refuse(&format!("{block} cluster {name:?}"));
         }
     }
-    let no_effect = |path: &str| match path {
-        "server.encrypt" => format!("{}: {path} {NO_GOSSIP}", file.display()),
-        _ => format!("{}: {path} is accepted but has no effect", file.display()),
-    };
     let mut warnings = Vec::new();
-    for path in UNREAD {
-        if find(tree, path).is_some_and(|node| is_set(node)) {
-            warnings.push(no_effect(path));
-        }
-    }
-    for path in IGNORED {
-        if let Some(node) = take(tree, path)
-            && is_set(&node)
-        {
-            warnings.push(no_effect(path));
+    for WithoutEffect { keys, reason, is_shown } in WITHOUT_EFFECT {
+        for path in *keys {
+            let node = if *is_shown { find(tree, path).cloned() } else { take(tree, path) };
+            if node.as_ref().is_some_and(is_set) {
+                warnings.push(format!("{}: {path} has no effect: {reason}", file.display()));
+            }
         }
     }
     clusters::drop_unreadable_vault(tree);

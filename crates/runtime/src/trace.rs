@@ -10,15 +10,18 @@ mod fields;
 mod file;
 mod log_file;
 mod monitor;
+mod syslog;
 
 pub use context::{current_traceparent, extract, inject, set_parent};
 pub use log_file::{LogFile, Rotation};
 pub use monitor::{Monitor, MonitorError};
+pub use syslog::{SyslogTarget, parse_facility};
 
 use opentelemetry_sdk::trace::SdkTracerProvider;
 use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::sync::Arc;
+use syslog::Syslog;
 use thiserror::Error;
 use tracing_subscriber::filter::{EnvFilter, FilterExt, LevelFilter, filter_fn};
 use tracing_subscriber::fmt::writer::BoxMakeWriter;
@@ -37,6 +40,10 @@ pub struct Options {
     pub log_file: Option<PathBuf>,
     /// When that file is rotated.
     pub rotation: Rotation,
+    /// Also send the lines to syslog.
+    pub syslog: Option<SyslogTarget>,
+    /// Each line names the file and the line of the source that has logged it.
+    pub with_location: bool,
     /// The node's name, which identifies this process in traces.
     pub instance: String,
 }
@@ -87,8 +94,13 @@ pub fn init(options: &Options) -> Result<Trace, InitError> {
         LogFile::open(path, options.rotation).map_err(|source| InitError::File { file: path.clone(), source })
     };
     let log_file = options.log_file.as_ref().map(open).transpose()?.map(Arc::new);
-    let lines = line_layer(options.json, log_file.clone()).with_filter(filter.and(events)).boxed();
     let mut warnings = Vec::new();
+    let syslog = options.syslog.as_ref().map(|target| {
+        Syslog::open(target, &mut warnings)
+            .map_err(|source| InitError::File { file: target.socket.clone(), source })
+    });
+    let lines =
+        line_layer(options, log_file.clone(), syslog.transpose()?).with_filter(filter.and(events)).boxed();
     let provider = export::provider(&options.instance, &mut warnings)?;
     let spans = provider.as_ref().map(export::span_layer);
     let subscriber = Registry::default().with(vec![lines, monitor::layer()]).with(spans);
@@ -158,14 +170,22 @@ fn filter(level: &str) -> Result<EnvFilter, InitError> {
     EnvFilter::try_new(&text).map_err(|e| InitError::RustLog(e.to_string()))
 }
 
-fn line_layer(json: bool, file: Option<Arc<LogFile>>) -> Box<dyn Layer<Registry> + Send + Sync> {
-    let ansi = file.is_none() && std::io::stderr().is_terminal();
-    let writer = match file {
-        None => BoxMakeWriter::new(std::io::stderr),
-        Some(file) => BoxMakeWriter::new(std::io::stderr.and(file)),
-    };
+fn line_layer(
+    options: &Options,
+    file: Option<Arc<LogFile>>,
+    syslog: Option<Syslog>,
+) -> Box<dyn Layer<Registry> + Send + Sync> {
+    let ansi = file.is_none() && syslog.is_none() && std::io::stderr().is_terminal();
+    let mut writer = BoxMakeWriter::new(std::io::stderr);
+    if let Some(file) = file {
+        writer = BoxMakeWriter::new(writer.and(file));
+    }
+    if let Some(syslog) = syslog {
+        writer = BoxMakeWriter::new(writer.and(syslog));
+    }
     let layer = tracing_subscriber::fmt::layer().with_writer(writer).with_ansi(ansi);
-    if json {
+    let layer = layer.with_file(options.with_location).with_line_number(options.with_location);
+    if options.json {
         layer.json().flatten_event(true).boxed()
     } else {
         layer.fmt_fields(fields::VisibleFields).boxed()

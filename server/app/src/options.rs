@@ -22,6 +22,9 @@ pub struct Options {
     pub limits: crate::Limits,
     /// The scheduler configuration until an operator changes it.
     pub scheduler: model::SchedulerConfiguration,
+    /// The same for the autopilot's configuration.
+    pub autopilot: model::AutopilotConfiguration,
+    pub root_keys: controllers::root_keys::KeyTimes,
     pub heartbeats: HeartbeatTimes,
     /// How long terminal objects are kept.
     pub gc: Thresholds,

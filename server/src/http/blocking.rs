@@ -258,6 +258,8 @@ mod tests {
             },
             gc: controllers::gc::Thresholds::now(),
             gc_interval_ms: 60_000,
+            autopilot: model::AutopilotConfiguration::initial(),
+            root_keys: crate::KeyTimes { rotation_ns: i64::MAX, gc_ns: 0, gc_interval_ms: 60_000 },
             workers: 1,
             rpc_connections: Default::default(),
             introduction: Default::default(),

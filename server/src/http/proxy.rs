@@ -18,6 +18,7 @@ use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
+use super::handlers::agent_actions::reload_this_agent;
 use super::handlers::client;
 use super::handlers::socket;
 use super::pipeline::catch_panic;
@@ -124,6 +125,16 @@ async fn ask(state: &ProxyState, request: Request) -> Result<Response, ApiError>
         "/v1/agent/monitor" if names_no_agent(&request) => Ok(own(state, request).await),
         "/v1/agent/monitor/export" if names_no_agent(&request) => {
             Err(super::handlers::monitor::NO_EXPORT_OF_CLIENTS)
+        }
+        "/v1/agent/reload" if matches!(request.method, http::Method::PUT | http::Method::POST) => {
+            match guarded::refusal(state, &request, "/v1/agent/reload?check_token=true").await? {
+                Some(refusal) => Ok(refusal),
+                None => reload_this_agent(&state.options, &request).await,
+            }
+        }
+        "/v1/agent/servers" if request.method == http::Method::GET => {
+            let refusal = guarded::refusal(state, &request, "/v1/agent/self").await?;
+            Ok(refusal.unwrap_or_else(|| Response::json(&state.proxy.servers(), request.params.pretty())))
         }
         // If forwarded, this would change the workers of an arbitrary server.
         "/v1/agent/schedulers/config" if request.method != http::Method::GET => {

@@ -39,19 +39,19 @@ fn every_key_is_read_or_named_at_the_start() {
         "server/src/http/handlers/ui.rs",
     ];
     // Checking or testing a key does not give it an effect.
-    let checkers = ["merge.rs", "validate.rs", "tests.rs", "unsupported.rs"];
+    let checkers =
+        ["merge.rs", "validate.rs", "tests.rs", "unsupported.rs", "without_effect.rs", "findings.rs"];
     let reads = |path: &PathBuf| {
         readers.iter().any(|dir| path.starts_with(root().join(dir)))
             && !checkers.iter().any(|name| path.ends_with(name))
     };
     let code: String =
         sources().into_iter().filter(reads).map(|path| fs::read_to_string(path).unwrap()).collect();
-    let listed = keys::listed("UNREAD");
-    let unread = keys.iter().filter(|key| !is_read(&key.name, &code)).map(keys::Key::path);
+    let unread =
+        keys.iter().filter(|key| key.has_effect() && !is_read(&key.name, &code)).map(keys::Key::path);
     // Commands read `ui.show_cli_hints` from `/v1/agent/self`.
-    let unread: Vec<_> =
-        unread.filter(|path| !listed.contains(path) && path != "ui.show_cli_hints").collect();
-    assert!(unread.is_empty(), "these keys are neither read nor listed in unsupported.rs: {unread:#?}");
+    let unread: Vec<_> = unread.filter(|path| path != "ui.show_cli_hints").collect();
+    assert!(unread.is_empty(), "these keys are neither read nor listed in without_effect.rs: {unread:#?}");
 }
 
 #[test]

@@ -4,6 +4,7 @@ mod bridge;
 mod consul;
 mod recorded;
 mod recorded_dns;
+mod retries;
 mod servers;
 mod vault;
 

@@ -1,6 +1,7 @@
-//! SIGHUP changes a client agent's servers, metadata and volumes, and names the keys that wait for a restart.
+//! A reload changes a client agent's servers, size, metadata and volumes, and names the keys that wait for a restart.
 
 use nix::sys::signal::Signal;
+use serde_json::Value;
 
 use crate::commands::agent::{Agent, FREE_PORTS, eventually};
 
@@ -57,4 +58,46 @@ fn a_client_agent_finds_new_cni_networks_and_forgets_removed_ones() {
             modes.eq([name]).then_some(())
         });
     }
+}
+
+#[test]
+fn a_request_with_the_right_reloads_the_agent_that_is_asked() {
+    let server = Agent::start(&["-dev", "-client=false"], "acl { enabled = true }");
+    let ask = |agent: &Agent, token: &str, method: &str, path: &str| {
+        let port = agent.address.rsplit(':').next().unwrap().parse().unwrap();
+        tests::agent::ask_with(port, &format!("X-Nomad-Token: {token}\r\n"), method, path, "").unwrap()
+    };
+    let json = |(_, body): (u16, String)| serde_json::from_str::<Value>(&body).unwrap_or_default();
+    let token = eventually("a token", || {
+        json(ask(&server, "", "PUT", "/v1/acl/bootstrap"))["SecretID"].as_str().map(str::to_owned)
+    });
+    let members = json(ask(&server, &token, "GET", "/v1/agent/members"));
+    let rpc = format!("127.0.0.1:{}", members["Members"][0]["Tags"]["port"].as_str().unwrap());
+    let config = |size: &str| {
+        let client = format!(
+            "enabled = true  servers = [{rpc:?}]  memory_total_mb = {size}  cpu_total_compute = {size}"
+        );
+        format!("data_dir = {:?}\nclient {{ {client} }}", server.dir.path().join("client"))
+    };
+    let client = Agent::start(&["-bind=127.0.0.1"], &config("1000"));
+    let has_size = |size: u32| {
+        let node = json(ask(&server, &token, "GET", "/v1/nodes?resources=true"));
+        let resources = &node[0]["NodeResources"];
+        resources["Memory"]["MemoryMB"] == size && resources["Cpu"]["CpuShares"] == size
+    };
+    eventually("the node", || has_size(1000));
+    for agent in [&server, &client] {
+        assert_eq!(ask(agent, "", "PUT", "/v1/agent/reload").0, 403);
+        assert_eq!(ask(agent, "", "GET", "/v1/agent/servers").0, 403);
+    }
+    assert_eq!(json(ask(&client, &token, "GET", "/v1/agent/servers"))[0], rpc);
+    let reload = |size: &str| {
+        client.file("agent.hcl", &format!("{FREE_PORTS}{}", config(size)));
+        ask(&client, &token, "PUT", "/v1/agent/reload")
+    };
+    let (status, why) = reload("true");
+    assert!(status == 500 && why.contains("client.cpu_total_compute"), "{why}");
+    assert_eq!(reload("2000").0, 200);
+    eventually("the new size", || has_size(2000));
+    assert!(!server.log().contains("configuration reloaded") && !client.log().contains("at the next start"));
 }

@@ -69,6 +69,7 @@ fn requests() -> Vec<(&'static str, Value)> {
         ("GET /v1/agent/schedulers/config", none()),
         ("PUT /v1/agent/join?address=127.0.0.1:1", none()),
         ("PUT /v1/agent/force-leave?node=unknown", none()),
+        ("PUT /v1/agent/reload", none()),
         ("GET /v1/metrics", none()),
         ("GET /v1/openapi.json", none()),
         ("GET /ui/", none()),

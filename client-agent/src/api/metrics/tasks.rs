@@ -2,15 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use model::AllocId;
 use model::resources::TaskResources;
+use model::{AllocId, Allocation};
 use runtime::metrics::{Labels, Scrape, job_labels};
 use serde_json::Value;
+use sorting::Inserted;
 
 use super::host::{Table, gauges};
 use crate::api::http::responder::Responder;
 
 const MIB: f64 = 1024.0 * 1024.0;
+/// The most labels that come from one task's metadata, and the most bytes of each.
+const META_LABELS_MAX: usize = 32;
+const META_BYTES_MAX: usize = 1024;
 const USAGE: Table = &[
     ("nomad.client.allocs.memory.rss", "/MemoryStats/RSS"),
     ("nomad.client.allocs.memory.cache", "/MemoryStats/Cache"),
@@ -32,7 +36,10 @@ pub(super) fn collect(responder: &Responder, usage: &BTreeMap<AllocId, Value>, s
         let (job, id_text) = (job_labels(&alloc.namespace, &alloc.job.name, &alloc.job.parent_id), id.text());
         for (task, state) in &update.task_states {
             let own = [("alloc_id", id_text.as_str()), ("task_group", &alloc.task_group), ("task", task)];
-            let labels = scrape.labels(job.iter().copied().chain(own));
+            let meta = scrape.settings().task_meta.as_ref().map(|keys| meta_labels(&alloc, task, keys));
+            // Later labels win, so metadata cannot make a series look like that of another job.
+            let meta = meta.iter().flatten().map(|(name, value)| (name.as_str(), *value));
+            let labels = scrape.labels(meta.chain(job.iter().copied()).chain(own));
             let tally = responder.tallies.of(id, task);
             for (name, count) in [
                 ("nomad.client.allocs.running", tally.starts),
@@ -52,6 +59,20 @@ pub(super) fn collect(responder: &Responder, usage: &BTreeMap<AllocId, Value>, s
             }
         }
     }
+}
+
+/// The metadata of job, group and task, under names that Prometheus takes. An empty `allowed` allows every key.
+fn meta_labels<'a>(alloc: &'a Allocation, task: &str, allowed: &[String]) -> Vec<(String, &'a str)> {
+    let Some(group) = alloc.group() else { return Vec::new() };
+    let of_task = group.tasks.iter().filter(|own| own.name == task).flat_map(|own| own.meta.iter());
+    let labels: BTreeMap<String, &str> = (alloc.job.meta.iter().chain(group.meta.iter()).chain(of_task))
+        .filter(|(key, _)| allowed.is_empty() || allowed.contains(key))
+        .filter(|(key, value)| {
+            key.starts_with(|c: char| c.is_ascii_alphabetic()) && key.len() + value.len() <= META_BYTES_MAX
+        })
+        .map(|(key, value)| (key.replace(|c: char| !c.is_ascii_alphanumeric(), "_"), value.as_str()))
+        .inserted();
+    labels.into_iter().take(META_LABELS_MAX).collect()
 }
 
 fn allocated(given: &TaskResources, labels: &Labels, scrape: &mut Scrape) {

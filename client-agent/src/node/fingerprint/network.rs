@@ -32,6 +32,7 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
     if let Some(mbits) = options.network_mbits {
         chosen.iter_mut().for_each(|network| network.mbits = mbits);
     }
+    chosen.extend(resources.networks.drain(..).filter(|network| network.mode != "host"));
     resources.networks = chosen;
 }
 

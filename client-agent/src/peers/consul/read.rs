@@ -3,29 +3,28 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use config::Template as Settings;
 use runtime::Backoff;
 use template::ConsulRead;
 use tokio::time::sleep;
 
 use super::{Api, segment};
+use crate::peers::json_client::{Failure, JsonResponse, REQUEST_TIMEOUT};
 use crate::peers::publisher::Publisher;
 
-/// Above Consul's default wait of five minutes and its random share.
-const QUERY_TIMEOUT: Duration = Duration::from_secs(330);
 /// Keeps data that changes all the time from causing requests without a pause.
 const QUERY_PAUSE: Duration = Duration::from_millis(100);
 
-/// Publishes each new answer. While Consul is away, templates keep the last one.
-pub(crate) async fn follow(api: Arc<Api>, read: ConsulRead, publisher: Publisher) {
+/// Publishes each new answer. While Consul is away, templates keep the last one. If there is none when
+/// `consul_retry` is used up, the failure is the answer until Consul gives a better one.
+pub(crate) async fn follow(api: Arc<Api>, read: ConsulRead, settings: Arc<Settings>, publisher: Publisher) {
     let path = format!("{}{}?dc={}", read.route, segment(&read.name), segment(&read.datacenter));
     let path = if read.recurse { format!("{path}&recurse") } else { path };
     let (mut index, mut backoff) = (0, Backoff::new(Duration::from_millis(250), Duration::from_secs(10)));
     loop {
-        match api.send(&format!("{path}&index={index}"), None, QUERY_TIMEOUT).await {
+        match query(&api, &path, index, &settings).await {
             Ok(answer) => {
-                let seen =
-                    answer.headers.get("x-consul-index").and_then(|index| index.to_str().ok()?.parse().ok());
-                index = seen.unwrap_or(0_u64).max(1);
+                index = number(&answer, "x-consul-index").max(1);
                 publisher.publish(Ok(answer.body));
                 backoff.reset();
                 sleep(QUERY_PAUSE).await;
@@ -34,8 +33,32 @@ pub(crate) async fn follow(api: Arc<Api>, read: ConsulRead, publisher: Publisher
                 tracing::warn!(%error, "cannot read from Consul for a template; retrying");
                 // A restarted Consul may count from the beginning.
                 index = 0;
-                sleep(backoff.next_delay()).await;
+                let (repeated, usual) = (backoff.attempts(), backoff.next_delay());
+                let retry = settings.consul_retry;
+                if retry.is_some_and(|retry| retry.is_used_up(repeated)) && publisher.0.borrow().is_none() {
+                    publisher.publish(Err(error.message));
+                }
+                sleep(retry.map_or(usual, |retry| retry.pause(repeated))).await;
             }
         }
     }
+}
+
+/// Waits for an answer after `index`. One that is staler than `max_stale` is replaced by that of Consul's leader.
+async fn query(api: &Api, path: &str, index: u64, settings: &Settings) -> Result<JsonResponse, Failure> {
+    let wait = settings.block_query_wait.clamp(Duration::from_secs(1), Duration::from_mins(10));
+    let stale = if settings.max_stale.is_zero() { "" } else { "&stale" };
+    let blocking = format!("{path}{stale}&wait={}s&index={index}", wait.as_secs());
+    // Consul adds up to a sixteenth at random.
+    let answer = api.send_within(&blocking, None, wait + wait / 16 + REQUEST_TIMEOUT).await?;
+    let age = Duration::from_millis(number(&answer, "x-consul-lastcontact"));
+    if stale.is_empty() || age <= settings.max_stale {
+        return Ok(answer);
+    }
+    api.send(path, None, REQUEST_TIMEOUT).await
+}
+
+/// 0 if the header is missing.
+fn number(answer: &JsonResponse, header: &str) -> u64 {
+    answer.headers.get(header).and_then(|value| value.to_str().ok()?.parse().ok()).unwrap_or(0)
 }

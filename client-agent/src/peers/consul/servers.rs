@@ -1,4 +1,4 @@
-//! The servers' own entries in Consul, through which agents without a list of addresses find them.
+//! The agents' own entries in Consul, through which monitors find them, and agents without addresses their servers.
 //!
 //! The service has Nomad's name, so that DNS names such as `nomad.service.consul` keep working, but a tag of its own.
 //! Nomad's agents look for the tags `rpc` and `serf`, so neither program takes the other's servers for its own.
@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use config::Consul as Settings;
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 use sorting::Inserted;
 
 use super::{Api, segment};
@@ -17,6 +18,22 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// The most datacenters of Consul that are asked, the nearest first.
 const DATACENTERS_MAX: usize = 8;
 const SERVERS_MAX: usize = 64;
+
+/// One port of this agent as a service in Consul.
+pub struct AgentEntry {
+    /// Tells the entries of one address apart.
+    pub role: &'static str,
+    pub service: String,
+    /// True for a server's RPC port, and false for an HTTP API.
+    pub is_rpc: bool,
+    /// The advertised `host:port`.
+    pub address: String,
+    pub check_name: String,
+    /// What the check requests; without it, the check only connects.
+    pub check_url: Option<String>,
+    /// Failures in a row before the check warns, and before it is critical.
+    pub failures: [u32; 2],
+}
 
 /// The servers of one region, as Consul lists them. Every error is a sentence for the log.
 pub struct ServerDirectory {
@@ -35,8 +52,8 @@ impl ServerDirectory {
             settings.address = of_machine.unwrap_or_else(|| "127.0.0.1:8500".to_owned());
         }
         let api = Api::new(settings.url(), &settings).map_err(|why| format!("consul: {why}"))?;
-        let own = settings.tags.into_iter().filter(|tag| tag != "rpc" && tag != "serf");
-        let tags = [TAG.to_owned()].into_iter().chain(own).collect();
+        let tags =
+            settings.tags.into_iter().filter(|tag| ![TAG, "rpc", "serf"].contains(&tag.as_str())).collect();
         Ok(ServerDirectory { api, service: settings.server_service_name, tags, region: region.to_owned() })
     }
 
@@ -71,29 +88,29 @@ impl ServerDirectory {
         Ok(ours.filter_map(address).take(SERVERS_MAX).inserted())
     }
 
-    /// Registers the server with this RPC address, unless Consul's agent has the same entry.
-    pub async fn register(&self, address: &str) -> Result<(), String> {
+    /// Registers an entry, unless Consul's agent has the same one.
+    pub async fn register(&self, entry: &AgentEntry) -> Result<(), String> {
+        let (id, address, check) = (entry.id(), &entry.address, entry.check());
         let split = address.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse::<u16>().ok()?)));
         let (host, port) = split.ok_or_else(|| format!("{address:?} has no port"))?;
-        let (id, meta) = (id(address), json!({"region": self.region}));
+        let first = if entry.is_rpc { TAG } else { "http" };
+        let tags: Value = [first].into_iter().chain(self.tags.iter().map(String::as_str)).collect();
+        // Consul does not list how a check is defined, so a digest shows that a definition has changed.
+        let digest = format!("{:.16x}", Sha256::digest(check.to_string()));
+        let meta = json!({"region": self.region, "drover-digest": digest});
         let known = self.send(&format!("agent/service/{id}"), None).await?;
-        if known["Service"] == self.service && known["Tags"] == json!(self.tags) && known["Meta"] == meta {
+        if known["Service"] == entry.service && known["Tags"] == tags && known["Meta"] == meta {
             return Ok(());
         }
-        // An entry of a server that died goes after a while. A living one registers again.
-        let check = json!({
-            "Name": "Drover server RPC", "TCP": address, "Interval": "10s", "Timeout": "3s", "Status": "passing",
-            "DeregisterCriticalServiceAfter": "1h",
-        });
-        let entry = json!({
-            "ID": id, "Name": self.service, "Tags": self.tags, "Meta": meta, "Check": check,
+        let body = json!({
+            "ID": id, "Name": entry.service, "Tags": tags, "Meta": meta, "Check": check,
             "Address": host.trim_matches(['[', ']']), "Port": port,
         });
-        self.send("agent/service/register", Some(&entry)).await.map(drop)
+        self.send("agent/service/register", Some(&body)).await.map(drop)
     }
 
-    pub async fn deregister(&self, address: &str) -> Result<(), String> {
-        self.send(&format!("agent/service/deregister/{}", id(address)), Some(&Value::Null)).await.map(drop)
+    pub async fn deregister(&self, entry: &AgentEntry) -> Result<(), String> {
+        self.send(&format!("agent/service/deregister/{}", entry.id()), Some(&Value::Null)).await.map(drop)
     }
 
     async fn send(&self, path: &str, body: Option<&Value>) -> Result<Value, String> {
@@ -101,6 +118,26 @@ impl ServerDirectory {
     }
 }
 
-fn id(address: &str) -> String {
-    format!("_drover-server-{}", address.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.', "-"))
+impl AgentEntry {
+    fn id(&self) -> String {
+        let address = self.address.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.', "-");
+        format!("_drover-{}-{address}", self.role)
+    }
+
+    fn check(&self) -> Value {
+        // The entry of an agent that died goes after a while. A living one registers again.
+        let mut check = json!({
+            "Name": self.check_name, "Interval": "10s", "Timeout": "3s", "Status": "passing",
+            "DeregisterCriticalServiceAfter": "1h",
+        });
+        match &self.check_url {
+            // Consul need not know the cluster's authority, and the check sends no secret.
+            Some(url) => (check["HTTP"], check["TLSSkipVerify"]) = (json!(url), json!(true)),
+            None => check["TCP"] = json!(self.address),
+        }
+        // An old Consul refuses fields that it does not know.
+        let limits = ["FailuresBeforeWarning", "FailuresBeforeCritical"].into_iter().zip(self.failures);
+        limits.filter(|(_, count)| *count > 0).for_each(|(name, count)| check[name] = json!(count));
+        check
+    }
 }

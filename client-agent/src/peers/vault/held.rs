@@ -37,20 +37,25 @@ impl Held {
         self.token.is_none_or(|own| own[..] == Sha256::digest(token)[..])
     }
 
-    /// Returns when the secret has to be replaced.
-    pub(super) async fn hold(&self, access: &Access, token: &mut watch::Receiver<String>) {
+    /// Returns when the secret has to be replaced. `unleased` is the configured age for one that names no end.
+    pub(super) async fn hold(
+        &self,
+        access: &Access,
+        token: &mut watch::Receiver<String>,
+        unleased: Option<Duration>,
+    ) {
         tokio::select! {
-            () = self.last(access) => {}
+            () = self.last(access, unleased) => {}
             Ok(_) = token.wait_for(|token| !self.outlasts_change_to(token)) => {}
         }
     }
 
-    async fn last(&self, access: &Access) {
+    async fn last(&self, access: &Access, unleased: Option<Duration>) {
         let mut age = Duration::from_nanos(now_ns().saturating_sub(self.since_ns).max(0).unsigned_abs());
         let leased = if self.secret["auth"].is_object() { &self.secret["auth"] } else { &self.secret };
         let full = lease(leased);
         if leased["renewable"] != true || full.is_zero() {
-            return sleep(self.lifetime().max(Duration::from_secs(1)).saturating_sub(age)).await;
+            return sleep(self.lifetime(unleased).max(Duration::from_secs(1)).saturating_sub(age)).await;
         }
         let mut left = full;
         while left > full / 5 {
@@ -73,7 +78,7 @@ impl Held {
     }
 
     /// The age at which a secret without a renewable lease is read again.
-    fn lifetime(&self) -> Duration {
+    fn lifetime(&self, unleased: Option<Duration>) -> Duration {
         let seconds = |count: i64| Duration::from_secs(count.clamp(0, u32::MAX.into()).unsigned_abs());
         let data = &self.secret["data"];
         if let Some(ttl) = data["ttl"].as_i64().filter(|_| data.get("last_vault_rotation").is_some()) {
@@ -83,7 +88,8 @@ impl Held {
             data["expiration"].as_i64().map(|end| seconds(end.saturating_sub(self.since_ns / 1_000_000_000)));
         let secret_id = seconds(data["secret_id_ttl"].as_i64().unwrap_or(0));
         let leased = [secret_id, lease(&self.secret), lease(&self.secret["auth"])];
-        certificate.or(leased.into_iter().find(|lease| !lease.is_zero())).unwrap_or(LIFETIME_DEFAULT) * 9 / 10
+        let named = certificate.or(leased.into_iter().find(|lease| !lease.is_zero()));
+        unleased.filter(|_| named.is_none()).unwrap_or(named.unwrap_or(LIFETIME_DEFAULT) * 9 / 10)
     }
 }
 
@@ -101,7 +107,7 @@ mod tests {
             (json!({"data": {"ttl": 4, "last_vault_rotation": ""}}), 5),
         ] {
             let held = Held { secret, since_ns: 1_000_000_000_000, token: None };
-            assert_eq!(held.lifetime().as_secs(), seconds, "{}", held.secret);
+            assert_eq!(held.lifetime(None).as_secs(), seconds, "{}", held.secret);
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use config::{Retry, Template as Settings};
 use serde_json::{Value, json};
 use template::VaultRead;
 use tokio::time::{Instant, sleep};
@@ -11,10 +12,10 @@ use super::held::Held;
 use crate::peers::json_client::Failure;
 use crate::peers::publisher::Publisher;
 
-/// How long a secret may stay forbidden or missing before a task that waits for it fails, as in Nomad.
+/// How long a secret may stay forbidden or missing before a task that waits for it fails, without `vault_retry`.
 const PATIENCE: Duration = Duration::from_secs(300);
-const RETRY_FIRST: Duration = Duration::from_millis(250);
-const RETRY_MAX: Duration = Duration::from_secs(5);
+const PAUSE_MIN: Duration = Duration::from_millis(250);
+const USUAL_RETRY: Retry = Retry { attempts: 0, backoff: PAUSE_MIN, max_backoff: Duration::from_secs(5) };
 
 /// Publishes each new value. Once there is one, failures leave the task running with it.
 ///
@@ -23,46 +24,50 @@ const RETRY_MAX: Duration = Duration::from_secs(5);
 pub(crate) async fn follow(
     access: Access,
     read: VaultRead,
+    settings: &Settings,
     publisher: Publisher,
     earlier: Option<Held>,
     keep: impl Fn(&Held),
 ) {
     let (mut token, mut place) = (access.token.clone(), None);
-    let (mut give_up, mut retry) = (Some(Instant::now() + PATIENCE), RETRY_FIRST);
+    let (began, mut has_value, mut repeated) = (Instant::now(), false, 0_u32);
+    let gives_up =
+        |repeated| settings.vault_retry.map_or(began.elapsed() > PATIENCE, |own| own.is_used_up(repeated));
+    let unleased = settings.vault_default_lease_duration.filter(|set| !set.is_zero());
     let current = token.borrow_and_update().clone();
     if let Some(held) = earlier.filter(|held| held.outlasts_change_to(&current)) {
-        give_up = None;
+        has_value = true;
         publisher.publish(Ok(held.secret.clone()));
-        held.hold(&access, &mut token).await;
+        held.hold(&access, &mut token, unleased).await;
     }
     loop {
         let current = token.borrow_and_update().clone();
         match fetch(&access, &read, &mut place).await {
             Ok(secret) => {
-                (give_up, retry) = (None, RETRY_FIRST);
+                (has_value, repeated) = (true, 0);
                 if place.as_ref().is_some_and(|place| place.key_value) && !read.writes() {
                     publisher.publish(Ok(secret));
                     tokio::select! {
-                        () = sleep(access.vault.settings.poll_interval.max(RETRY_FIRST)) => {}
+                        () = sleep(unleased.unwrap_or(access.vault.settings.poll_interval).max(PAUSE_MIN)) => {}
                         Ok(()) = token.changed() => {}
                     }
                 } else {
                     let held = Held::new(secret, &current);
                     keep(&held);
                     publisher.publish(Ok(held.secret.clone()));
-                    held.hold(&access, &mut token).await;
+                    held.hold(&access, &mut token, unleased).await;
                 }
             }
-            Err(error) if give_up.is_some_and(|at| at < Instant::now()) => {
+            Err(error) if !has_value && gives_up(repeated) => {
                 return publisher.publish(Err(error.message));
             }
             Err(error) => {
-                if retry == RETRY_FIRST {
+                if repeated == 0 {
                     tracing::warn!(path = read.path, %error, "cannot read a secret for a template; retrying");
                 }
                 place = None;
-                sleep(retry).await;
-                retry = (retry * 2).min(RETRY_MAX);
+                sleep(settings.vault_retry.unwrap_or(USUAL_RETRY).pause(repeated)).await;
+                repeated = repeated.saturating_add(1);
             }
         }
     }

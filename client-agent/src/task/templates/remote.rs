@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use ::template::{Backends, ConsulRead, Remote, Secrets, VaultRead};
 use futures::StreamExt;
@@ -43,17 +44,25 @@ pub(crate) struct RemoteSources {
     consul_readers: Mutex<BTreeMap<ConsulRead, Weak<Reader>>>,
     /// There is no Vault, and variables answer in its place.
     pub(crate) secrets_from_variables: bool,
+    settings: Arc<config::Template>,
 }
 
 impl RemoteSources {
-    pub(crate) fn new(consul: Arc<Consul>, secrets_from_variables: bool) -> Self {
-        RemoteSources { consul, consul_readers: Mutex::default(), secrets_from_variables }
+    pub(crate) fn new(consul: Arc<Consul>, secrets_from_variables: bool, settings: config::Template) -> Self {
+        RemoteSources {
+            consul,
+            consul_readers: Mutex::default(),
+            secrets_from_variables,
+            settings: Arc::new(settings),
+        }
     }
 
     fn consul_reader(&self, api: Arc<Api>, read: &ConsulRead) -> Arc<Reader> {
         let mut readers = self.consul_readers.lock();
         readers.get(read).and_then(Weak::upgrade).unwrap_or_else(|| {
-            let reader = Reader::start(|publisher| consul::read::follow(api, read.clone(), publisher));
+            let reader = Reader::start(|publisher| {
+                consul::read::follow(api, read.clone(), Arc::clone(&self.settings), publisher)
+            });
             readers.retain(|_, reader| reader.strong_count() > 0);
             readers.insert(read.clone(), Arc::downgrade(&reader));
             reader
@@ -77,7 +86,7 @@ pub(crate) struct Remotes {
     adopted: Option<Held>,
     /// Vault is asked even for what is held.
     anew: bool,
-    /// Vault is asked for as long as it takes, and its failures are no answers.
+    /// Consul and Vault are asked for as long as it takes, and their failures are no answers.
     patient: bool,
     readers: BTreeMap<Remote, (Arc<Reader>, watch::Receiver<Option<Fetched>>)>,
 }
@@ -110,9 +119,14 @@ impl Remotes {
         self.anew = true;
     }
 
-    /// For a task that runs with files from earlier, which no failure of Vault must end.
+    /// For a task that runs with files from earlier, which no failure of Consul or Vault must end.
     pub(super) fn be_patient(&mut self) {
         self.patient = true;
+    }
+
+    /// How long `nomad_retry` lets a starting task wait for the servers; `None` without a limit.
+    pub(super) fn patience_with_servers(&self) -> Option<Duration> {
+        self.sources.settings.nomad_retry?.total()
     }
 
     /// Removes the certificates and leases that only an earlier start has asked for.
@@ -143,13 +157,14 @@ impl Remotes {
         let mut earlier = held.as_ref().filter(|_| !self.anew).and_then(|held| {
             held.get(&read).or_else(|| adopted.inspect(|certificate| held.put(&read, certificate)))
         });
-        let patient = self.patient;
+        let (patient, settings) = (self.patient, Arc::clone(&self.sources.settings));
         Reader::start(|to| async move {
             let keep = |secret: &Held| held.iter().for_each(|held| held.put(&read, secret));
             loop {
                 let to = Publisher(to.0.clone());
                 // This returns only when it has given up.
-                vault::secret::follow(access.clone(), read.clone(), to, earlier.take(), &keep).await;
+                vault::secret::follow(access.clone(), read.clone(), &settings, to, earlier.take(), &keep)
+                    .await;
                 if !patient {
                     break;
                 }
@@ -192,9 +207,7 @@ impl Remotes {
             .readers
             .iter()
             .filter_map(|(remote, (_, latest))| Some((remote.clone(), latest.borrow().clone()?)))
-            .filter(|(remote, answer)| {
-                !(self.patient && matches!(remote, Remote::Vault(_)) && answer.is_err())
-            });
+            .filter(|(_, answer)| !(self.patient && answer.is_err()));
         RemoteData {
             backends: Backends { consul: self.sources.consul.api().is_some(), secrets },
             answers: answers.inserted(),

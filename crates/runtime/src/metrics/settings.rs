@@ -13,6 +13,8 @@ pub struct Settings {
     pub without_dispatched_jobs: bool,
     /// Publish the allocations' use of resources.
     pub allocation_usage: bool,
+    /// The keys of a task's metadata that become labels of its series; all of them if the list is empty.
+    pub task_meta: Option<Vec<String>>,
     /// Publish the node's use of resources.
     pub node_usage: bool,
 }

@@ -1,4 +1,4 @@
-//! Handlers for `/v1/agent/servers`, `/v1/agent/join` and `/v1/agent/force-leave`.
+//! Handlers for `/v1/agent/servers`, `/v1/agent/reload`, `/v1/agent/join` and `/v1/agent/force-leave`.
 
 use std::sync::Arc;
 
@@ -8,6 +8,7 @@ use model::region::Departure;
 use sorting::SliceOrder;
 
 use super::system;
+use crate::HttpOptions;
 use crate::http::HttpApp;
 use app::error::ApiError;
 use app::message::{Request, Response};
@@ -31,6 +32,27 @@ pub(crate) async fn set_servers(app: &Arc<HttpApp>, request: &Request) -> Result
         return Err(ApiError::BadRequest("missing server address".into()));
     }
     Err(ApiError::NotImplemented("setting the servers of a running client".to_owned()))
+}
+
+pub(crate) async fn reload(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
+    reload_this_agent(&app.http_options, request).await
+}
+
+/// Waits until the process has reloaded. The caller has checked the token.
+pub(crate) async fn reload_this_agent(
+    options: &HttpOptions,
+    request: &Request,
+) -> Result<Response, ApiError> {
+    if !request.params.flag("check_token")? {
+        let reloads =
+            options.reloads.as_ref().ok_or(ApiError::Unsupported("this agent has no files to reload"))?;
+        let (reply, outcome) = tokio::sync::oneshot::channel();
+        // A request that is not taken is dropped, which ends the wait below.
+        drop(reloads.send(reply).await);
+        let outcome = outcome.await.unwrap_or_else(|_| Err("the agent is shutting down".to_owned()));
+        outcome.map_err(|why| ApiError::Internal(format!("reload failed: {why}")))?;
+    }
+    Ok(Response::empty(StatusCode::OK))
 }
 
 /// Joins this server to others. The status is 200 even if joining fails.

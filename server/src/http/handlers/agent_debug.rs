@@ -1,4 +1,4 @@
-//! What a server tells about its host and process. Nomad opens these routes only with ACLs on.
+//! What a server tells about its host and process. As in Nomad, these routes need ACLs or `enable_debug`.
 
 use http::StatusCode;
 use serde_json::json;
@@ -9,6 +9,9 @@ use app::message::{Request, Response};
 
 /// Leaves out the environment, which often holds secrets.
 pub(crate) async fn host(app: &HttpApp, request: &Request) -> Result<Response, ApiError> {
+    if let Some(refusal) = closed(app) {
+        return Ok(refusal);
+    }
     only_this_server(request)?;
     let mut data = json!({});
     for (name, path) in [("OS", "/proc/version"), ("Hosts", "/etc/hosts"), ("ResolvConf", "/etc/resolv.conf")]
@@ -22,7 +25,10 @@ pub(crate) async fn host(app: &HttpApp, request: &Request) -> Result<Response, A
 }
 
 /// Of Go's profiles only the command line exists. It shows the flags without their values, which may be secrets.
-pub(crate) async fn profile(_: &HttpApp, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn profile(app: &HttpApp, request: &Request, name: &str) -> Result<Response, ApiError> {
+    if let Some(refusal) = closed(app) {
+        return Ok(refusal);
+    }
     only_this_server(request)?;
     if name != "cmdline" {
         return Err(ApiError::Unsupported("Drover is not written in Go and has no such profile"));
@@ -33,6 +39,11 @@ pub(crate) async fn profile(_: &HttpApp, request: &Request, name: &str) -> Resul
         StatusCode::OK,
         Vec::from_iter(shown.filter_map(|(_, word)| word.split('=').next())).join("\0"),
     ))
+}
+
+fn closed(app: &HttpApp) -> Option<Response> {
+    let is_open = app.acls_enabled() || app.http_options.debug;
+    (!is_open).then(|| Response::text(StatusCode::FORBIDDEN, "Permission denied"))
 }
 
 fn only_this_server(request: &Request) -> Result<(), ApiError> {

@@ -28,7 +28,7 @@ use viewer::Viewer;
 use visit::Visit;
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
-    connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; \
+    connect-src 'self'; form-action 'self'; base-uri 'none'; \
     require-trusted-types-for 'script'; trusted-types drover";
 /// How long a page waits for this server to apply the action that led to it.
 const CATCH_UP_LIMIT: Duration = Duration::from_secs(2);
@@ -64,8 +64,11 @@ pub(crate) async fn answer(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
         ["assets", version, name] => asset(version, name)?,
         _ => respond(app, request, url.clone()).await.with_header("cache-control", "no-store"),
     };
+    let framers = app.options.ui.content_security_policy.frame_ancestors.join(" ");
+    let policy =
+        format!("{POLICY}; frame-ancestors {}", if framers.is_empty() { "'none'" } else { &framers });
     let response =
-        response.with_header("content-security-policy", POLICY).with_header("referrer-policy", "same-origin");
+        response.with_header("content-security-policy", policy).with_header("referrer-policy", "same-origin");
     Ok(response.with_header("x-content-type-options", "nosniff"))
 }
 

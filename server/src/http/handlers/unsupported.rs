@@ -82,8 +82,3 @@ pub(crate) async fn wrong_method(_: &Arc<HttpApp>, _: &Request) -> HandlerResult
 pub(crate) async fn silent_wrong_method(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Ok(Response::empty(StatusCode::METHOD_NOT_ALLOWED))
 }
-
-/// Profiles and host data require debug mode, which cannot be enabled.
-pub(crate) async fn profiling(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
-    Ok(Response::text(StatusCode::FORBIDDEN, "Permission denied"))
-}

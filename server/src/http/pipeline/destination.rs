@@ -16,12 +16,13 @@ const CROSSINGS_MAX: u32 = 2;
 const JOB_ROUTES: [&str; 3] = ["/v1/jobs", "/v1/job/*job", "/v1/job/*job/plan"];
 /// The routes that are about the agent that is asked, whatever region a client adds to all its requests. The web
 /// interface passes its pages on by itself, because only this region can open the visitor's cookie.
-const OF_THIS_AGENT: [&str; 11] = [
+const OF_THIS_AGENT: [&str; 12] = [
     "/ui/*rest",
     "/v1/agent/force-leave",
     "/v1/agent/health",
     "/v1/agent/join",
     "/v1/agent/members",
+    "/v1/agent/reload",
     "/v1/agent/self",
     "/v1/agent/servers",
     "/v1/jobs/parse",

@@ -8,6 +8,7 @@ use futures::FutureExt;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use runtime::metrics::{Gauge, Metrics};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
@@ -33,6 +34,7 @@ pub(crate) async fn accept(
     };
     let acceptor = Acceptor::new(transport, Port::Http, connections);
     let (served, refused) = (tokio_util::task::TaskTracker::new(), tokio_util::task::TaskTracker::new());
+    let open = Metrics::global().gauge("nomad.agent.http.connections", &Metrics::global().host_label());
     while let Some(accepted) = cancel.run_until_cancelled(listener.accept()).await {
         let (tcp, from) = match accepted {
             Ok((tcp, from)) => (tcp, canonical(from)),
@@ -51,8 +53,10 @@ pub(crate) async fn accept(
         };
         let (acceptor, router, limits, cancel) =
             (acceptor.clone(), router.clone(), limits.clone(), cancel.clone());
+        let counted = Counted::on(open.clone());
         tracker.spawn(
             async move {
+                let _counted = counted;
                 let Some(Some(stream)) = cancel.run_until_cancelled(acceptor.accept(tcp, from.ip())).await
                 else {
                     return;
@@ -67,6 +71,22 @@ pub(crate) async fn accept(
     }
     served.close();
     served.wait().await;
+}
+
+/// Adds one to a gauge until it is dropped.
+struct Counted(Gauge);
+
+impl Counted {
+    fn on(gauge: Gauge) -> Self {
+        gauge.add(1.0);
+        Counted(gauge)
+    }
+}
+
+impl Drop for Counted {
+    fn drop(&mut self) {
+        self.0.add(-1.0);
+    }
 }
 
 /// A listener for both families names an IPv4 address as `::ffff:a.b.c.d`.

@@ -47,3 +47,19 @@ pub(super) async fn answer(state: &ProxyState, request: &Request) -> Result<Opti
     // A caller who may read the server's configuration may read this agent's.
     Ok(Some(answer).filter(|answer| !is_self || answer.status != StatusCode::OK))
 }
+
+/// For a request that only this agent can answer: a server's refusal, if the caller may not use `target` there.
+/// `target` needs the same right, and changes nothing.
+pub(super) async fn refusal(
+    state: &ProxyState,
+    request: &Request,
+    target: &str,
+) -> Result<Option<Response>, ApiError> {
+    if !acls_enabled(state).await {
+        return Ok(None);
+    }
+    let (path, query) = target.split_once('?').unwrap_or((target, ""));
+    let mut probe = request.clone();
+    (probe.path, probe.query) = (path.to_owned(), query.to_owned());
+    Ok(Some(from_server(state, &probe).await?).filter(|answer| answer.status != StatusCode::OK))
+}

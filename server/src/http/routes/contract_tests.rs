@@ -6,7 +6,6 @@ const CONTRACT: &str = include_str!("../../../../tests/contract/routes.txt");
 
 /// Prefixes of Nomad's routes that are not served yet, with the reason.
 const NOT_SERVED: &[(&str, &str)] = &[
-    ("PUT /v1/agent/reload", "answers 501"),
     ("GET /v1/agent/keyring/", "answers 501"),
     ("PUT /v1/agent/keyring/", "answers 501"),
     ("GET /v1/operator/upgrade-check/", "answers 501"),

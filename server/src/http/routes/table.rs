@@ -38,10 +38,8 @@ pub(super) const SECTIONS: &[(&str, &[Row])] = &[
 ];
 
 /// Paths of Nomad's that answer 501, unless a row has them, with what the reference says about them.
-pub(super) const NOT_IMPLEMENTED: &[(&str, &str)] = &[
-    ("/v1/agent/reload", "Answers 501. Send the agent SIGHUP instead."),
-    ("/v1/operator/upgrade-check/*rest", "Answers 501, because it is not built."),
-];
+pub(super) const NOT_IMPLEMENTED: &[(&str, &str)] =
+    &[("/v1/operator/upgrade-check/*rest", "Answers 501, because it is not built.")];
 
 /// Every row, in the order in which paths are matched.
 pub(super) fn all() -> impl Iterator<Item = &'static Row> {

@@ -18,6 +18,10 @@ pub(super) struct Key {
 }
 
 impl Key {
+    pub(super) fn has_effect(&self) -> bool {
+        !config::WITHOUT_EFFECT.iter().any(|group| group.keys.contains(&self.path().as_str()))
+    }
+
     pub(super) fn path(&self) -> String {
         format!("{}.{}", self.block, self.name).trim_start_matches('.').to_owned()
     }
@@ -26,13 +30,6 @@ impl Key {
 /// All keys in the order of their declaration, each block followed by its keys.
 pub(super) fn all() -> Vec<Key> {
     below(&structs(), "Config", "")
-}
-
-/// The texts of one of the lists in `unsupported.rs`.
-pub(super) fn listed(list: &str) -> Vec<String> {
-    let text = fs::read_to_string(root().join(CONFIG).join("unsupported.rs")).unwrap();
-    let items = text.split_once(&format!("const {list}:")).unwrap().1.split_once("];").unwrap().0;
-    items.split('"').skip(1).step_by(2).map(str::to_owned).collect()
 }
 
 fn below(structs: &BTreeMap<String, Vec<Key>>, name: &str, block: &str) -> Vec<Key> {

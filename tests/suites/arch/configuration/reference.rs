@@ -7,10 +7,9 @@ use config::Config;
 use super::keys::{self, Key};
 
 pub(super) fn markdown() -> String {
-    let (keys, defaults, unread) = (keys::all(), defaults(), keys::listed("UNREAD"));
+    let (keys, defaults) = (keys::all(), defaults());
     let table = |block: &str| {
-        let rows =
-            keys.iter().filter(|key| key.block == block && !key.is_block && !unread.contains(&key.path()));
+        let rows = keys.iter().filter(|key| key.block == block && !key.is_block && key.has_effect());
         let rows: String = rows.map(|key| row(key, defaults.get(&key.path()))).collect();
         format!("\n| key | default | effect |\n|---|---|---|\n{rows}")
     };
@@ -19,10 +18,12 @@ pub(super) fn markdown() -> String {
         let label = if block.rust_type.starts_with("BTreeMap") { " \"NAME\"" } else { "" };
         page += &format!("\n### {}{label}\n\n{}\n{}", block.path(), block.comment, table(&block.path()));
     }
-    let mut without_effect = [keys::listed("IGNORED"), unread].concat();
-    without_effect.sort();
-    page += "\n## Keys without effect\n\nThe agent accepts these keys of Nomad's and names each in a warning:\n\n";
-    page + &format!("`{}`.\n", without_effect.join("`, `"))
+    page += "\n## Keys without effect\n\nThe agent accepts these keys of Nomad's, and gives the reason in a warning.\n\n";
+    page += "| keys | why they have no effect |\n|---|---|\n";
+    for group in config::WITHOUT_EFFECT {
+        page += &format!("| `{}` | {} |\n", group.keys.join("`, `"), group.reason);
+    }
+    page
 }
 
 /// A comment that ends in "Default …" describes a default that is computed at run time.

@@ -49,9 +49,12 @@ fn servers_and_a_client_agent_meet_in_consul_and_pass_over_other_entries() {
 
     let entries =
         |tag: &str| get(port, &format!("/v1/health/service/nomad?tag={tag}")).body.as_array().unwrap().len();
-    eventually("both entries", || entries("blue") == 2);
+    eventually("the entries of both servers", || (entries("blue"), entries("http")) == (4, 2));
+    eventually("the client agent's entry", || {
+        get(port, "/v1/health/checks/nomad-client").body[0]["Name"] == "Drover client HTTP"
+    });
     second.end();
-    eventually("the removal of one entry", || (entries("blue"), entries("rpc")) == (1, 1));
+    eventually("the removal of one server's entries", || (entries("blue"), entries("rpc")) == (2, 1));
 }
 
 #[test]

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::rows;
 use crate::http::handlers::{
-    agent, agent_actions, events, monitor, openapi, operator, ui, unsupported, workers,
+    agent, agent_actions, agent_debug, events, monitor, openapi, operator, ui, unsupported, workers,
 };
 use crate::http::routes::{Access, Row, Verb};
 
@@ -54,11 +54,18 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 501: The agent runs no client.
     Get "/v1/agent/servers" Local [AGENT_READ] => agent_actions::servers(),
         no_query().answers(&[Json(Vec::<String>::schema)]);
-    /// Answers 501, or 400 without `address`. Change `client.servers` and restart the agent instead.
+    /// Answers 501, or 400 without `address`. Change `client.servers` and reload the agent instead.
     ///
     /// - 501: Always, unless `address` is missing.
     Put "/v1/agent/servers" Local [AGENT_WRITE] => agent_actions::set_servers(),
         query("address").always_fails();
+    /// Reload an agent's configuration
+    ///
+    /// The agent that is asked does what it does on SIGHUP, and answers when that is done.
+    ///
+    /// - 500: The configuration has an error, so the earlier one stays in force.
+    Put "/v1/agent/reload" Local [AGENT_WRITE] => agent_actions::reload(),
+        query("check_token");
     /// Join other servers
     ///
     /// A server of another region makes the two regions know each other. The status is 200 even if no server was
@@ -104,18 +111,18 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 501: The log of the selected agent cannot be followed from here.
     Get "/v1/agent/monitor" Local [AGENT_READ] => monitor::stream(),
         query("log_level log_json plain node_id server_id").answers(&[Lines(Frame::schema), Text]);
-    /// Refused while access control is off. With it on, a server answers with facts about its machine.
+    /// Refused without access control or `enable_debug`. With either, a server answers with facts about its machine.
     ///
-    /// - 200: Access control is on.
+    /// - 200: Access control or `enable_debug` is on.
     /// - 501: The request names another agent.
-    Get "/v1/agent/host" Local [AGENT_READ] => unsupported::profiling(),
+    Get "/v1/agent/host" Local [AGENT_READ] => agent_debug::host(),
         no_query().always_fails().other_responses(&[(200, Json(host_facts))]);
-    /// Refused, because Drover has no profiles of Go. With access control on, `cmdline` answers with the names of the
-    /// agent's flags.
+    /// Refused, because Drover has no profiles of Go. With access control or `enable_debug`, `cmdline` answers with
+    /// the names of the agent's flags.
     ///
-    /// - 200: Access control is on, and the profile is `cmdline`.
+    /// - 200: Access control or `enable_debug` is on, and the profile is `cmdline`.
     /// - 501: The request names another profile or agent.
-    Get "/v1/agent/pprof/*rest" Local [AGENT_READ] => unsupported::profiling(),
+    Get "/v1/agent/pprof/*rest" Local [AGENT_WRITE] => agent_debug::profile(rest),
         no_query().always_fails().other_responses(&[(200, Text)]);
     /// Follow the cluster's events
     ///
