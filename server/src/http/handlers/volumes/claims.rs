@@ -29,10 +29,8 @@ pub(crate) async fn list_claims(app: &Arc<HttpApp>, request: &Request) -> Result
                     && selects("volume_name", &claim.volume_name)
             });
         let token = |claim: &VolumeClaim| Token::name(&claim.id);
-        let all = page::in_order(wanted.collect(), options.reverse, token);
         let view = FilterView::new("*TaskGroupHostVolumeClaim", |claim| filter_types::json(claim));
-        let index = TABLES.iter().map(|table| state.table_index(*table)).fold(1, u64::max);
-        page::take(all.into_iter(), options, token, view)
+        page::sort_and_take(wanted, options, token, view)
     })
     .await
 }
