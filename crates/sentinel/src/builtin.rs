@@ -1,6 +1,7 @@
 //! The functions that every policy has, and the form in which they and those of the imports are declared.
 
 use std::borrow::Cow;
+use std::cmp::Ordering;
 use std::ops::RangeInclusive;
 
 use gotext::budget;
@@ -9,7 +10,7 @@ use crate::error::{Fault, Result, fail};
 use crate::heap::{Entry, Heap};
 use crate::limits::PRINTED_BYTES;
 use crate::machine::Machine;
-use crate::value::{Text, Value};
+use crate::value::{ListId, Text, Value};
 use crate::{number, operator, show};
 
 /// A function that is written in Rust.
@@ -25,9 +26,10 @@ pub(crate) struct Native {
 
 type Run = fn(&mut Machine<'_>, &[Value]) -> Result<Value>;
 
-static ALL: [Native; 12] = [
+static ALL: [Native; 13] = [
     Native::new("append", 2..=2, append).with_undefined(),
     Native::new("bool", 1..=1, boolean),
+    Native::new("compare", 2..=2, compare),
     Native::new("delete", 2..=2, delete).with_undefined(),
     Native::new("error", 0..=usize::MAX, error).with_undefined(),
     Native::new("float", 1..=1, float),
@@ -75,6 +77,10 @@ pub(crate) fn text_of(value: Value) -> Result<Text> {
     if let Value::Text(text) = value { Ok(text) } else { Err(wrong_type("a string", value)) }
 }
 
+pub(crate) fn list_of(value: Value) -> Result<ListId> {
+    if let Value::List(list) = value { Ok(list) } else { Err(wrong_type("a list", value)) }
+}
+
 pub(crate) fn integer_of(value: Value) -> Result<i64> {
     if let Value::Int(number) = value { Ok(number) } else { Err(wrong_type("an integer", value)) }
 }
@@ -87,8 +93,15 @@ pub(crate) fn characters(heap: &Heap, text: Text) -> Result<Cow<'_, str>> {
 }
 
 fn append(machine: &mut Machine<'_>, given: &[Value]) -> Result<Value> {
-    let Value::List(list) = given[0] else { return Err(wrong_type("a list", given[0])) };
-    machine.heap.append(list, given[1]).map(|()| Value::Undefined)
+    machine.heap.append(list_of(given[0])?, given[1]).map(|()| Value::Undefined)
+}
+
+fn compare(machine: &mut Machine<'_>, given: &[Value]) -> Result<Value> {
+    let is = |wanted| operator::ordered(machine.heap, given[0], given[1], wanted);
+    let Some((greater, less)) = is(Ordering::is_gt)?.zip(is(Ordering::is_lt)?) else {
+        fail!("the types {} and {} cannot be compared", given[0].kind(), given[1].kind())
+    };
+    Ok(Value::Int(i64::from(greater) - i64::from(less)))
 }
 
 fn delete(machine: &mut Machine<'_>, given: &[Value]) -> Result<Value> {

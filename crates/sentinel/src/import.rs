@@ -1,6 +1,10 @@
 //! The imports, and what their selectors give. `units` and `types` are small enough to be here.
 
+mod collection;
 mod json;
+mod lists;
+mod maps;
+pub(crate) mod nomad_var;
 mod strings;
 pub(crate) mod time;
 
@@ -11,15 +15,23 @@ use crate::value::Value;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Import {
+    Collection,
     Json,
+    Lists,
+    Maps,
+    NomadVar,
     Strings,
     Time,
     Types,
     Units,
 }
 
-pub(crate) const ALL: [(&str, Import); 5] = [
+pub(crate) const ALL: [(&str, Import); 9] = [
+    ("collection", Import::Collection),
+    ("collection/lists", Import::Lists),
+    ("collection/maps", Import::Maps),
     ("json", Import::Json),
+    ("nomad_var", Import::NomadVar),
     ("strings", Import::Strings),
     ("time", Import::Time),
     ("types", Import::Types),
@@ -50,6 +62,10 @@ impl Import {
         let (functions, constants): (&'static [Native], &[(&str, i64)]) = match self {
             Import::Time if name == b"now" => return time::now(machine),
             Import::Time => (&time::FUNCTIONS, &time::DURATIONS),
+            Import::Collection => (&collection::FUNCTIONS, &[]),
+            Import::Lists => (&lists::FUNCTIONS, &[]),
+            Import::Maps => (&maps::FUNCTIONS, &[]),
+            Import::NomadVar => (&nomad_var::FUNCTIONS, &[]),
             Import::Json => (&json::FUNCTIONS, &[]),
             Import::Strings => (&strings::FUNCTIONS, &[]),
             Import::Types => (&TYPES, &[]),

@@ -1,4 +1,4 @@
-//! The core of the Sentinel policy language, with the imports `strings`, `time`, `units`, `types` and `json`.
+//! The core of the Sentinel policy language, with the imports that need no other system.
 //!
 //! A [`Policy`] is parsed once and then judges any number of [`Subject`]s. This crate knows nothing of jobs or of
 //! enforcement levels, and the time is an argument. `docs/design/policies.md` gives the reasons for its design.
@@ -25,5 +25,6 @@ mod value;
 pub use budget::Budget;
 pub use error::{ConvertError, Position, SyntaxError};
 pub use failure::Failure;
+pub use import::nomad_var::Variables;
 pub use policy::Policy;
 pub use subject::Subject;

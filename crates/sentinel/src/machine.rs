@@ -14,6 +14,7 @@ use self::notes::{Note, Notes};
 use self::scope::{ScopeId, Scopes};
 use crate::error::{Fault, Result, fail};
 use crate::heap::{self, Heap};
+use crate::import::nomad_var::Reader;
 use crate::limits::DEPTH;
 use crate::patterns::Patterns;
 use crate::subject::Subject;
@@ -22,6 +23,7 @@ use crate::value::{Text, Value};
 
 pub(crate) struct Machine<'a> {
     pub(crate) heap: &'a mut Heap,
+    pub(crate) variables: &'a mut Reader,
     pub(crate) now_ns: i64,
     pub(crate) printed: String,
     program: &'a Program,
@@ -66,6 +68,7 @@ impl<'a> Machine<'a> {
         let literals = subject.heap.write(|all| all.extend_from_slice(&program.literals));
         Machine {
             heap: &mut subject.heap,
+            variables: &mut subject.variables,
             now_ns,
             printed: String::new(),
             program,

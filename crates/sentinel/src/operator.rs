@@ -243,7 +243,12 @@ pub(crate) fn search(text: &[u8], needle: &[u8]) -> Result<Option<usize>> {
     Ok((0..=text.len()).find(|at| text[*at..].starts_with(needle)))
 }
 
-fn ordered(heap: &Heap, left: Value, right: Value, wanted: fn(Ordering) -> bool) -> Result<Option<bool>> {
+pub(crate) fn ordered(
+    heap: &Heap,
+    left: Value,
+    right: Value,
+    wanted: fn(Ordering) -> bool,
+) -> Result<Option<bool>> {
     Ok(match (left, right) {
         (Value::Int(a), Value::Int(b)) => Some(wanted(a.cmp(&b))),
         (Value::Text(a), Value::Text(b)) => {
@@ -263,7 +268,7 @@ fn every<T: Copy>(a: &[T], b: &[T], same: impl Fn(T, T) -> Result<bool>) -> Resu
     Ok(true)
 }
 
-fn contains(heap: &Heap, collection: Value, wanted: Value) -> Result<bool> {
+pub(crate) fn contains(heap: &Heap, collection: Value, wanted: Value) -> Result<bool> {
     match (collection, wanted) {
         (Value::List(list), _) => {
             for item in heap.list(list) {

@@ -87,6 +87,7 @@ impl<'a> Parser<'a> {
             return Err(refuse(&format!("is not available; the imports are {}", Import::listed())));
         };
         self.next += 1;
+        let default_name = default_name.rsplit('/').next().unwrap_or(default_name);
         let name = if self.eat("as") { self.name()? } else { self.name_id(default_name) };
         if earlier
             .iter()

@@ -45,7 +45,19 @@ impl Policy {
 
     /// True if the policy imports `time`, under whatever name.
     pub fn reads_time(&self) -> bool {
-        self.program.statements.iter().any(|one| matches!(one.action, Action::Import(_, Import::Time)))
+        self.imports(&[Import::Time])
+    }
+
+    /// True if the policy has an import that release 0.2 lacks.
+    pub fn has_newer_imports(&self) -> bool {
+        self.imports(&[Import::Collection, Import::Lists, Import::Maps, Import::NomadVar])
+    }
+
+    fn imports(&self, any: &[Import]) -> bool {
+        self.program
+            .statements
+            .iter()
+            .any(|one| matches!(&one.action, Action::Import(_, own) if any.contains(own)))
     }
 
     /// An estimate of the memory that it holds. It grows as evaluations compile regular expressions.
@@ -79,6 +91,7 @@ impl Policy {
         now_ns: i64,
     ) -> Result<(), Failure> {
         subject.heap.keep();
+        subject.variables.asked.clear();
         match self.run(shared, subject, now_ns, false) {
             // Nearly all evaluations pass, so the reasons are collected only in a second one.
             Err(failure) if !failure.is_error() => Err(self

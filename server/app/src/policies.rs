@@ -4,6 +4,7 @@ mod cache;
 mod dry_run;
 mod judge;
 mod submission;
+mod variables;
 mod verdict;
 
 use model::FeatureLevel;
@@ -21,7 +22,7 @@ const COUNT_MAX: usize = 500;
 impl Policies<'_> {
     /// Creates or replaces a policy, and returns the index of the write.
     pub async fn put_policy(self, policy: api::sentinel::Policy) -> Result<u64, ApiError> {
-        let (policy, _) = checked(policy)?;
+        let (policy, program) = checked(policy)?;
         let others = self.app.state().sentinel_policies("").filter(|other| other.name != policy.name).count();
         if others >= COUNT_MAX {
             return Err(ApiError::BadRequest(format!(
@@ -29,6 +30,9 @@ impl Policies<'_> {
             )));
         }
         self.app.require_level(FeatureLevel::REGIONS, "a Sentinel policy").await?;
+        if program.has_newer_imports() {
+            self.app.require_level(FeatureLevel::RELEASE_0_3, "the import collection or nomad_var").await?;
+        }
         Ok(self.app.operate(Operation::PutSentinelPolicy { policy: Box::new(policy) }).await?.index)
     }
 

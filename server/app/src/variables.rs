@@ -8,6 +8,7 @@ use state::Operation;
 
 use super::Variables;
 use crate::error::ApiError;
+use crate::keystore::Keystore;
 
 /// Keys and values of a variable.
 pub type Items = BTreeMap<String, String>;
@@ -61,16 +62,20 @@ impl Variables<'_> {
 
     /// Decrypts a variable's items. The key must be in the local keystore: see [`Keys::fetch_missing_keys`].
     pub fn open(self, variable: &Variable) -> Result<Items, ApiError> {
-        if variable.data.is_empty() {
-            return Ok(Items::new());
-        }
-        let secrets = self.app.keystore.get(&variable.key_id);
-        let plain = secrets.and_then(|secrets| secrets.open(&variable.data, &context(variable)));
-        let items = plain.and_then(|plain| serde_json::from_slice(&plain).ok());
-        items.ok_or_else(|| {
-            ApiError::Internal(format!("root key {} of the variable is not on this server", variable.key_id))
-        })
+        decrypt(&self.app.keystore, variable)
     }
+}
+
+pub(crate) fn decrypt(keystore: &Keystore, variable: &Variable) -> Result<Items, ApiError> {
+    if variable.data.is_empty() {
+        return Ok(Items::new());
+    }
+    let secrets = keystore.get(&variable.key_id);
+    let plain = secrets.and_then(|secrets| secrets.open(&variable.data, &context(variable)));
+    let items = plain.and_then(|plain| serde_json::from_slice(&plain).ok());
+    items.ok_or_else(|| {
+        ApiError::Internal(format!("root key {} of the variable is not on this server", variable.key_id))
+    })
 }
 
 /// Associated data that binds the ciphertext to its namespace and path.

@@ -3,11 +3,15 @@
 use super::Machine;
 use super::scope::{Outer, ScopeId};
 use super::statement::Flow;
+use crate::builtin::wrong_type;
 use crate::error::{Fault, Result, fail};
 use crate::heap;
 use crate::import::time;
 use crate::syntax::{Expression, Function, NodeId};
 use crate::value::Value;
+
+/// A function of an import that calls back takes as much of the stack as this many expressions.
+const CALLBACK_DEPTH: usize = 4;
 
 impl<'a> Machine<'a> {
     pub(super) fn closure(&mut self, function: &'a Function) -> Result<Value> {
@@ -30,6 +34,21 @@ impl<'a> Machine<'a> {
             Value::Undefined if receiver.is_some() => Ok(Value::Undefined),
             _ => Err(self.not_callable(callee, function)),
         }
+    }
+
+    /// Calls a function that an import has got as an argument. It may leave out the last of `given`.
+    pub(crate) fn call_back(&mut self, function: Value, given: &[Value]) -> Result<Value> {
+        (0..CALLBACK_DEPTH).try_for_each(|_| self.descend())?;
+        let (mark, up_to) =
+            (self.notes.mark(), |count: usize| &given[..count.clamp(given.len() - 1, given.len())]);
+        let result = match function {
+            Value::Function(index) => self.invoke(index, up_to(self.closures[index].0.parameters.len())),
+            Value::Native(native) => native.call(self, up_to(*native.arguments.end())),
+            _ => Err(wrong_type("a function", function)),
+        };
+        self.notes.drop_since(mark);
+        self.depth -= CALLBACK_DEPTH;
+        result
     }
 
     /// The function, and the time whose method it is. A method of an undefined value is undefined.

@@ -139,7 +139,8 @@ fn a_syntax_error_has_its_line_and_column() {
         ("param a default 1 + 1", "1:17: the default of a parameter must be a literal"),
         (
             "\nimport \"http\"",
-            "2:8: import \"http\" is not available; the imports are json, strings, time, types, units",
+            "2:8: import \"http\" is not available; the imports are collection, collection/lists, collection/maps, \
+             json, nomad_var, strings, time, types, units",
         ),
     ] {
         for source in [source.to_owned(), format!("\u{feff}{}", source.replace('\n', "\r\n"))] {

@@ -23,6 +23,8 @@ pub(crate) enum Source {
     Namespace(String),
     Nodes,
     NodePool(String),
+    /// A namespace and a path.
+    Variable(String, String),
 }
 
 /// A text in two forms: in full for a caller who may read all its sources, and brief for any other.
@@ -73,6 +75,7 @@ impl Caller {
                 Source::Jobs(namespace) => Right::In(namespace, &[ReadJob]),
                 Source::CsiVolumes(namespace) => Right::In(namespace, READ_VOLUME),
                 Source::Namespace(name) => Right::AnyIn(name),
+                Source::Variable(namespace, path) => Right::Variable(namespace, path, Read),
                 Source::Nodes => Right::Cluster(Scope::Node, Read),
                 Source::NodePool(name) => Right::Named(Scope::NodePool, name, Read),
             })

@@ -10,7 +10,7 @@ use model::sentinel::Scope;
 use state::State;
 
 use super::cache::Parsed;
-use super::submission::Submission;
+use super::submission::{Shown, Submission};
 use crate::Policies;
 use crate::access::{Caller, require};
 use crate::error::ApiError;
@@ -28,7 +28,13 @@ impl Policies<'_> {
         let is_wanted = |name: &str| policy.program.as_ref().is_ok_and(|program| program.mentions(name));
         let (state, now_ns, began) = (self.app.state(), self.app.clock.now_ns(), Instant::now());
         let (submissions, to_read) = existing(&state, policy.stored.scope);
-        let mut tried = DryRun::default();
+        let (mut tried, variables) = (DryRun::default(), self.variables());
+        let require_rights = |shown: &Shown| {
+            require(
+                policy.program.as_ref().is_ok_and(|program| caller.may_read(&shown.sources_of(program))),
+                "the rights to read all that the policy looks at",
+            )
+        };
         for submission in submissions {
             // A policy can print all that it sees.
             let may_read = caller.rights.namespace(submission.namespace(), &[to_read]);
@@ -37,12 +43,12 @@ impl Policies<'_> {
                 continue;
             }
             tried.checked += 1;
-            let mut shown = submission.show(&state, caller, &is_wanted)?;
-            require(
-                policy.program.as_ref().is_ok_and(|program| caller.may_read(&shown.sources_of(program))),
-                "the rights to read all that the policy looks at",
-            )?;
-            if let Some(report) = policy.failure(&mut shown, &mut sentinel::Budget::default(), now_ns) {
+            let mut shown = submission.show(&state, &variables, caller, &is_wanted)?;
+            require_rights(&shown)?;
+            let failure = policy.failure(&mut shown, &mut sentinel::Budget::default(), now_ns);
+            // Only the evaluation shows which variables the policy reads.
+            require_rights(&shown)?;
+            if let Some(report) = failure {
                 let (id, namespace) = (submission.id().to_owned(), submission.namespace().to_owned());
                 tried.failed.push(Violation { id, message: caller.read(report), namespace });
             }

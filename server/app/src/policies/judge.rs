@@ -108,9 +108,18 @@ impl Policies<'_> {
         {
             return None;
         }
+        if self
+            .app
+            .state()
+            .sentinel_policies("")
+            .any(|own| own.scope == scope && own.policy.contains("nomad_var"))
+        {
+            self.app.keys().fetch_missing_keys().await;
+        }
         let turn = self.app.long_work.turn(caller).await;
         let (cache, state, now_ns) =
             (self.app.parsed_policies.clone(), self.app.state(), self.app.clock.now_ns());
-        Some((turn, Judging { cache, state, now_ns, scope, caller: caller.clone(), action, overrides }))
+        let (variables, caller) = (self.variables(), caller.clone());
+        Some((turn, Judging { cache, state, variables, now_ns, scope, caller, action, overrides }))
     }
 }

@@ -1,10 +1,11 @@
 //! What policies see of a job or a volume and of its submitter. `docs/policies.md` lists the names for users.
 
 use std::cmp::Ordering;
+use std::sync::Arc;
 
 use model::Job;
 use model::node::DynamicVolume;
-use sentinel::{ConvertError, Subject};
+use sentinel::{ConvertError, Subject, Variables};
 use serde::Serialize;
 use state::State;
 
@@ -74,11 +75,12 @@ impl<'a> Submission<'a> {
     pub(super) fn show(
         self,
         state: &State,
+        variables: &Arc<dyn Variables>,
         caller: &Caller,
         is_wanted: &dyn Fn(&str) -> bool,
     ) -> Result<Shown, ApiError> {
-        let mut builder =
-            Builder { shown: Shown { subject: Subject::default(), sources: Vec::new() }, is_wanted };
+        let subject = Subject::with_variables(variables.clone());
+        let mut builder = Builder { shown: Shown { subject, sources: Vec::new() }, is_wanted };
         let added = match self {
             Submission::Job(job) => builder.job(state, job, true),
             Submission::StoredJob(job) => builder.job(state, job, false),
@@ -95,12 +97,18 @@ impl<'a> Submission<'a> {
 }
 
 impl Shown {
-    /// The stored objects that a report of this policy may tell of.
+    /// The stored objects that a report of this policy may tell of. Its variables are known once it has been evaluated.
     pub(super) fn sources_of(&self, policy: &sentinel::Policy) -> Vec<Source> {
         self.sources
             .iter()
             .filter(|(name, _)| policy.mentions(name))
             .map(|(_, source)| source.clone())
+            .chain(
+                self.subject
+                    .variables_read()
+                    .cloned()
+                    .map(|(namespace, path)| Source::Variable(namespace, path)),
+            )
             .collect()
     }
 }

@@ -23,6 +23,7 @@ pub(super) type Warnings = Result<Vec<String>, ApiError>;
 pub(super) struct Judging {
     pub(super) cache: Arc<Cache>,
     pub(super) state: Arc<State>,
+    pub(super) variables: Arc<dyn sentinel::Variables>,
     pub(super) now_ns: i64,
     pub(super) scope: Scope,
     pub(super) caller: Caller,
@@ -51,7 +52,7 @@ impl Judging {
         let searched = RefCell::new(BTreeMap::new());
         let is_wanted =
             |name: &str| *searched.borrow_mut().entry(name.to_owned()).or_insert_with(|| search(name));
-        let show = |own: Submission<'_>| own.show(&self.state, &self.caller, &is_wanted);
+        let show = |own: Submission<'_>| own.show(&self.state, &self.variables, &self.caller, &is_wanted);
         let mut all = Vec::new();
         for &submission in submissions {
             let before = submission.lowers(&self.state).map(Submission::StoredJob).map(show).transpose()?;
