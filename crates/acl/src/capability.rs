@@ -76,6 +76,9 @@ capabilities! {
     KeyringRead "keyring-read",
     KeyringRotate "keyring-rotate",
     KeyringDelete "keyring-delete",
+    SentinelRead "sentinel-read",
+    SentinelSubmit "sentinel-submit",
+    SentinelDelete "sentinel-delete",
 }
 
 const _: () = assert!(Capability::ALL.len() <= u64::BITS as usize);

@@ -81,7 +81,7 @@ impl Written<'_> {
         let Block { scope, name, .. } = self.block;
         let text = match scope {
             Scope::NodePool => format!("Invalid node pool capability '{word}' for '{name}'"),
-            Scope::Operator => format!("Invalid operator capability '{word}'"),
+            Scope::Operator | Scope::Sentinel => format!("Invalid {} capability '{word}'", scope.key()),
             Scope::Variable => {
                 format!("Invalid variable capability '{word}' in namespace {}", self.namespace)
             }

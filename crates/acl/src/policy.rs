@@ -1,5 +1,6 @@
-//! Reads and checks the rules of a policy. As in Nomad, unknown keys inside a block are ignored.
+//! Reads and checks the rules of a policy. As in Nomad, unknown keys inside a block are no error.
 
+mod review;
 mod syntax;
 
 use hcl1::Position;
@@ -7,6 +8,7 @@ use model::name_rules::check_name;
 
 use crate::error::Written;
 use crate::{Capability, PolicyError, Scope};
+use review::Review;
 use syntax::Body;
 
 /// The valid rules of one policy.
@@ -36,6 +38,19 @@ impl Policy {
     /// # Errors
     /// The first mistake, with its place.
     pub fn parse(text: &str) -> Result<Policy, PolicyError> {
+        Policy::read(text, &mut Review::default())
+    }
+
+    /// Checks rules that are submitted, and returns a warning for each of the first parts that have no effect.
+    ///
+    /// # Errors
+    /// Those of [`Policy::parse`], and an unknown capability in `sentinel`.
+    pub fn review(text: &str) -> Result<Vec<String>, PolicyError> {
+        let mut review = Review { is_submitted: true, ..Review::default() };
+        Policy::read(text, &mut review).map(|_| review.warnings)
+    }
+
+    fn read(text: &str, review: &mut Review) -> Result<Policy, PolicyError> {
         let json = text.trim_start_matches('\u{feff}').trim_start().starts_with('{');
         let items = if json { hcl1::parse_json(text)? } else { hcl1::parse(text)? };
         let (mut blocks, mut extra, mut single) = (Vec::new(), Vec::new(), Vec::new());
@@ -47,7 +62,7 @@ impl Policy {
             };
             single.extend(Some(scope).filter(|scope| !scope.is_labelled()));
             for body in syntax::bodies(item, scope.is_labelled())? {
-                blocks.push(block(scope, &body, "")?);
+                blocks.push(block(scope, &body, "", review)?);
             }
         }
         let fault = if blocks.is_empty() && !text.is_empty() {
@@ -68,10 +83,19 @@ impl Policy {
     }
 }
 
-fn block(scope: Scope, body: &Body<'_>, namespace: &str) -> Result<Block, PolicyError> {
+fn block(scope: Scope, body: &Body<'_>, namespace: &str, review: &mut Review) -> Result<Block, PolicyError> {
     let level = if scope == Scope::Variable { None } else { body.text("policy")? };
     let (level_at, level) = level.unwrap_or((body.at, String::new()));
-    let words = if scope.capabilities().is_empty() { Vec::new() } else { body.texts("capabilities")? };
+    let words = match scope {
+        // Release 0.2 stored whatever stood here.
+        Scope::Sentinel if !review.is_submitted => {
+            let mut words = body.texts("capabilities").unwrap_or_default();
+            words.retain(|(_, word)| scope.capabilities().iter().any(|known| known.name() == word));
+            words
+        }
+        _ if scope.capabilities().is_empty() => Vec::new(),
+        _ => body.texts("capabilities")?,
+    };
     let block =
         Block { scope, name: body.label.to_owned(), level, capabilities: Vec::new(), paths: Vec::new() };
     let written = Written { block: &block, capabilities: &words, namespace };
@@ -86,7 +110,8 @@ fn block(scope: Scope, body: &Body<'_>, namespace: &str) -> Result<Block, Policy
     }
     capabilities.extend(of_level);
     scope.add_implied(&mut capabilities);
-    let paths = if scope == Scope::Namespace { paths(body)? } else { Vec::new() };
+    review.block(&block, body, &words);
+    let paths = if scope == Scope::Namespace { paths(body, review)? } else { Vec::new() };
     Ok(Block { capabilities, paths, ..block })
 }
 
@@ -97,11 +122,12 @@ fn is_valid_label(scope: Scope, label: &str) -> bool {
     }
 }
 
-fn paths(namespace: &Body<'_>) -> Result<Vec<Block>, PolicyError> {
+fn paths(namespace: &Body<'_>, review: &mut Review) -> Result<Vec<Block>, PolicyError> {
     let mut paths = Vec::new();
     for variables in namespace.blocks("variables", false)? {
+        review.keys("variables", &variables, &["path"]);
         for path in variables.blocks("path", true)? {
-            paths.push(block(Scope::Variable, &path, namespace.label)?);
+            paths.push(block(Scope::Variable, &path, namespace.label, review)?);
         }
         if paths.is_empty() {
             let text = format!("Invalid variable policy: no variable paths in namespace {}", namespace.label);

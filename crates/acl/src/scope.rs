@@ -82,7 +82,8 @@ impl Scope {
             Scope::HostVolume => &[Deny, MountReadonly, MountReadwrite],
             Scope::Operator => &[Deny, SnapshotSave, LicenseRead, KeyringRead, KeyringRotate, KeyringDelete],
             Scope::Variable => &[Deny, List, Read, Write, Destroy],
-            Scope::Node | Scope::Agent | Scope::Quota | Scope::Plugin | Scope::Sentinel => &[],
+            Scope::Sentinel => &[Deny, SentinelRead, SentinelSubmit, SentinelDelete],
+            Scope::Node | Scope::Agent | Scope::Quota | Scope::Plugin => &[],
         }
     }
 
@@ -95,7 +96,7 @@ impl Scope {
     pub(crate) fn level(self, level: &str) -> Option<Vec<Capability>> {
         Some(match (self, level) {
             (_, "deny") => vec![Deny],
-            (_, "") if !self.capabilities().is_empty() || self == Scope::Sentinel => vec![],
+            (_, "") if !self.capabilities().is_empty() => vec![],
             (Scope::Namespace, "read") => NAMESPACE_READ.to_vec(),
             (Scope::Namespace, "write") => [NAMESPACE_READ, NAMESPACE_WRITE].concat(),
             (Scope::Namespace, "scale") => vec![
@@ -113,6 +114,8 @@ impl Scope {
             (Scope::Operator, "write") => {
                 vec![Read, Write, SnapshotSave, LicenseRead, KeyringRotate, KeyringRead, KeyringDelete]
             }
+            (Scope::Sentinel, "read") => vec![SentinelRead],
+            (Scope::Sentinel, "write") => vec![SentinelRead, SentinelSubmit, SentinelDelete],
             (Scope::Plugin, "list") => vec![List],
             (Scope::Plugin, "read") => vec![List, Read],
             (Scope::Plugin, "scale") => return None,

@@ -56,7 +56,7 @@ impl<'a> Need<'a> {
             Need::NodeWrite => Right::Cluster(Scope::Node, Capability::Write),
             Need::AgentRead => Right::Cluster(Scope::Agent, Capability::Read),
             Need::OperatorRead => Right::Cluster(Scope::Operator, Capability::Read),
-            Need::SentinelRead => Right::Cluster(Scope::Sentinel, Capability::Read),
+            Need::SentinelRead => Right::Cluster(Scope::Sentinel, Capability::SentinelRead),
             Need::PluginList => Right::Cluster(Scope::Plugin, Capability::List),
             Need::PluginRead => Right::Cluster(Scope::Plugin, Capability::Read),
             Need::Management => Right::Management,

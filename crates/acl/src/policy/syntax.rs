@@ -63,6 +63,13 @@ impl<'a> Body<'a> {
         nodes.into_iter().map(text).collect()
     }
 
+    /// The items under any other key than these.
+    pub(super) fn others(&self, known: &[&str]) -> impl Iterator<Item = &'a Item> {
+        self.items.iter().filter(move |item| {
+            item.node.value != Value::Null && !known.iter().any(|key| item.key.eq_ignore_ascii_case(key))
+        })
+    }
+
     fn named(&self, key: &str) -> impl Iterator<Item = &'a Item> {
         self.items
             .iter()

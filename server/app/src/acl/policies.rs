@@ -16,7 +16,7 @@ impl Acls<'_> {
         let JobAcl { namespace, job_id, group, task } = job_acl.clone().unwrap_or_default();
         let faults = [
             name_fault(&name),
-            acl::Policy::parse(&rules).err().map(|error| format!("failed to parse rules: {error}")),
+            acl::Policy::review(&rules).err().map(|error| format!("failed to parse rules: {error}")),
             description_fault(&description),
             fault(!job_id.is_empty() && namespace.is_empty(), "namespace must be set to set job ID"),
             fault(!group.is_empty() && job_id.is_empty(), "job ID must be set to set group"),

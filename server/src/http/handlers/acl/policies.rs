@@ -45,15 +45,16 @@ pub(in crate::http) async fn put(app: &HttpApp, request: &Request, name: &str) -
     let body: Policy = api::json::from_slice(&request.body)?;
     super::same(name, &body.name, "policy name")?;
     crate::http::handlers::policy_text::check_line_ends(&body.rules)?;
-    let refusal = match app.acls().put_policy(body.clone()).await {
-        Ok(done) => return Ok(Response::written(done.index)),
-        Err(refusal) => refusal,
+    let written = app.acls().put_policy(body.clone()).await.map(|done| Response::written(done.index));
+    let (what, detail) = match acl::Policy::review(&body.rules) {
+        Ok(warnings) if warnings.is_empty() || written.is_err() => return written,
+        Ok(warnings) => ("a part of a policy has no effect", warnings.join("; ")),
+        Err(mistake) => ("refused a policy", mistake.detail),
     };
-    let Err(mistake) = acl::Policy::parse(&body.rules) else { return Err(refusal) };
     let printable = |letter: char| if letter.is_ascii_graphic() { letter } else { ' ' };
-    let detail: String = mistake.detail.chars().take(DETAIL_MAX).map(printable).collect();
-    tracing::warn!(policy = name, reason = detail, "refused a policy");
-    Ok(refusal.into_response().with_header(DETAIL_HEADER, detail))
+    let detail: String = detail.chars().take(DETAIL_MAX).map(printable).collect();
+    tracing::warn!(policy = name, reason = detail, "{what}");
+    Ok(written.unwrap_or_else(|refusal| refusal.into_response()).with_header(DETAIL_HEADER, detail))
 }
 
 /// Deleting an unknown policy is not an error.

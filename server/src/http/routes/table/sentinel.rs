@@ -13,13 +13,13 @@ pub(super) const ROWS: &[Row] = rows! {
     /// List Sentinel policies
     ///
     /// - 400: ACLs are off.
-    Get "/v1/sentinel/policies" Read [Cluster(Scope::Sentinel, Read)] => sentinel::list(),
+    Get "/v1/sentinel/policies" Read [Cluster(Scope::Sentinel, SentinelRead)] => sentinel::list(),
         query("@read prefix").answers(&[Json(Vec::<PolicyStub>::schema)]);
     /// Read a Sentinel policy
     ///
     /// - 400: ACLs are off.
     /// - 404: The policy is unknown.
-    Get "/v1/sentinel/policy/:policy" Read [Cluster(Scope::Sentinel, Read)] => sentinel::read(policy),
+    Get "/v1/sentinel/policy/:policy" Read [Cluster(Scope::Sentinel, SentinelRead)] => sentinel::read(policy),
         query("@read").answers(&[Json(Policy::schema)]);
     /// Create or replace a Sentinel policy
     ///
@@ -27,14 +27,14 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// - 400: ACLs are off, a field is invalid, the name differs from the path, or the program does not parse or has an
     ///   import that is not available. An error in the program has its line and column.
-    Put "/v1/sentinel/policy/:policy" Write [Cluster(Scope::Sentinel, Write)] => sentinel::put(policy),
+    Put "/v1/sentinel/policy/:policy" Write [Cluster(Scope::Sentinel, SentinelSubmit)] => sentinel::put(policy),
         no_query().takes(Policy::schema);
     /// Delete a Sentinel policy
     ///
     /// An unknown name is not an error.
     ///
     /// - 400: ACLs are off.
-    Delete "/v1/sentinel/policy/:policy" Write [Cluster(Scope::Sentinel, Write)] => sentinel::delete(policy),
+    Delete "/v1/sentinel/policy/:policy" Write [Cluster(Scope::Sentinel, SentinelDelete)] => sentinel::delete(policy),
         no_query();
     /// Try a Sentinel policy on what exists
     ///
@@ -45,6 +45,6 @@ pub(super) const ROWS: &[Row] = rows! {
     /// needs the right to read those.
     ///
     /// - 400: ACLs are off, or the policy could not be written as it is.
-    Put "/v1/sentinel/policy/:policy/dry-run" Write [Cluster(Scope::Sentinel, Write)] => sentinel::dry_run(policy),
+    Put "/v1/sentinel/policy/:policy/dry-run" Write [Cluster(Scope::Sentinel, SentinelSubmit)] => sentinel::dry_run(policy),
         no_query().takes(Policy::schema).answers(&[Json(DryRun::schema)]);
 };
