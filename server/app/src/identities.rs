@@ -1,5 +1,6 @@
 //! Workload identities: tokens that name a task and its job, signed with the cluster's active root key.
 
+mod extra_claims;
 mod vault;
 
 use std::sync::Arc;
@@ -92,8 +93,14 @@ impl Identities<'_> {
         if identity.ttl.0 > 0 {
             claim("exp", (now + identity.ttl.0 / 1_000_000_000).into());
         }
+        if !self.app.options.oidc_issuer.is_empty() {
+            claim("iss", self.app.options.oidc_issuer.clone().into());
+        }
+        if let Some(extra) = self.extra_claims(alloc, task, identity) {
+            claim("extra_claims", extra);
+        }
         if identity.name == VAULT_IDENTITY {
-            claims.extend(self.vault_claims(alloc, task));
+            claims.extend(vault::claims(task));
         }
         claims
     }

@@ -1,6 +1,8 @@
 //! Exchanges an identity provider's JSON web token for an ACL token.
 
+mod assertion;
 mod bind;
+pub(crate) mod credentials;
 mod oidc;
 mod provider;
 mod redeem;

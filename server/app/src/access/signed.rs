@@ -23,6 +23,7 @@ const CLOCK_SKEW: i64 = 60;
 /// The subjects of tokens that are not a task's. A job can add claims to its identities, but its subjects have colons.
 const AGENT: &str = "agent";
 const SERVER: &str = "server";
+const OTHER_AUDIENCE: Denial = Denial::Invalid("the identity was signed for another audience");
 const MALFORMED: Denial = Denial::Invalid(
     "failed to parse signed token: go-jose/go-jose: compact JWS format must have three parts",
 );
@@ -104,6 +105,8 @@ impl Access<'_> {
     pub(super) fn verify_signed(self, state: &State, secret: &str) -> Result<Identity, Denial> {
         let (signature, claims) = self.verify_claims(state, secret)?;
         match claims.text("sub") {
+            // The subject of a client assertion is whatever id its provider has chosen.
+            SERVER | AGENT if claims.0.get("aud").is_some() => Err(OTHER_AUDIENCE),
             SERVER => Ok(Identity::Server { signature }),
             AGENT => {
                 Ok(Identity::Agent { node: claims.text("node").parse().map_err(|_| MALFORMED)?, signature })
@@ -124,7 +127,7 @@ impl Access<'_> {
                     signature,
                 })
             }
-            _ => Err(Denial::Invalid("the identity was signed for another audience")),
+            _ => Err(OTHER_AUDIENCE),
         }
     }
 }

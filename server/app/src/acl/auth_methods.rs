@@ -1,16 +1,16 @@
 //! Writes auth methods and binding rules. As in Nomad, an update keeps most of the fields that it leaves out.
 
 use api::acl::AuthMethodConfig;
+use model::FeatureLevel;
 use model::acl::{AuthMethod, BindingRule, Object, Sealed};
 use model::go_duration::format as duration;
 
 use super::{cannot_find, check, description_fault, fault, name_fault};
 use crate::Acls;
 use crate::error::ApiError;
+use crate::login::credentials::Credentials;
 use crate::operations::Operated;
 
-/// Shown in place of a client secret. Writing it back keeps the secret.
-const REDACTED: &str = "redacted";
 const TOKEN_NAME_FORMAT: &str = "${auth_method_type}-${auth_method_name}";
 
 impl Acls<'_> {
@@ -35,17 +35,36 @@ impl Acls<'_> {
         let config = asked.config.or_else(|| api::acl::AuthMethod::from(&*old).config);
         self.check_auth_method(&method, config.as_ref())?;
         let mut config = config.unwrap_or_default();
-        method.secret = match std::mem::take(&mut config.oidc_client_secret).as_str() {
-            "" => Sealed::default(),
-            REDACTED => old.secret.clone(),
-            secret => self.seal_secret(&method.name, secret).await?,
-        };
-        if !method.secret.data.is_empty() {
-            REDACTED.clone_into(&mut config.oidc_client_secret);
-        }
-        method.config =
-            serde_json::to_string(&config).map_err(|error| ApiError::Internal(error.to_string()))?;
+        method.secret = self.seal_credentials(&method.name, &mut config, &old).await?;
+        method.config = config.stored();
         self.put_acl(Object::AuthMethod(method.into()), false).await
+    }
+
+    /// Takes the secrets out of `config`, and checks its client assertion with them.
+    async fn seal_credentials(
+        self,
+        name: &str,
+        config: &mut AuthMethodConfig,
+        old: &AuthMethod,
+    ) -> Result<Sealed, ApiError> {
+        self.app.keys().fetch_missing_keys().await;
+        let logins = self.app.logins();
+        let credentials = Credentials::take(config, logins.credentials(old).as_ref()).ok_or_else(|| {
+            ApiError::BadRequest(
+                "the root key of the method's secret is lost; write the secret again".to_owned(),
+            )
+        })?;
+        if config.assertion().is_some() {
+            self.app.require_level(FeatureLevel::RELEASE_0_3, "OIDCClientAssertion").await?;
+            let fault = logins.prepare_assertion(config, &credentials).await.err();
+            let fault =
+                fault.map(|error| format!("invalid config: invalid client assertion config: {error}"));
+            check("auth method 0 invalid", [fault])?;
+        }
+        match credentials.into_text().as_str() {
+            "" => Ok(Sealed::default()),
+            text => self.seal_secret(name, text).await,
+        }
     }
 
     fn check_auth_method(
@@ -130,9 +149,7 @@ fn config_fault(kind: &str, config: Option<&AuthMethodConfig>) -> Option<&'stati
     match kind {
         "OIDC" if no_discovery => Some("missing OIDCDiscoveryURL"),
         "OIDC" if config.oidc_client_id.is_empty() => Some("missing OIDCClientID"),
-        "OIDC" if config.oidc_client_assertion.iter().any(|assertion| !assertion.key_source.is_empty()) => {
-            Some("OIDCClientAssertion is not supported; use OIDCClientSecret")
-        }
+        "JWT" if config.assertion().is_some() => Some("OIDCClientAssertion is only for the type OIDC"),
         "JWT" if no_discovery && config.jwks_url.is_empty() && config.jwt_validation_pub_keys.is_empty() => {
             Some("JWT auth method requires either OIDCDiscoveryURL, or JWKS URL, or JWTValidationPubKeys set")
         }

@@ -11,6 +11,9 @@ use crate::Acls;
 use crate::error::ApiError;
 use crate::operations::Operated;
 
+/// Held from the check of a token's ids to its write, so that two requests cannot take the same secret.
+static CHOOSING_IDS: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+
 impl Acls<'_> {
     pub async fn import(self, asked: ImportRequest) -> Result<Operated, ApiError> {
         let state = self.app.state();
@@ -39,22 +42,15 @@ impl Acls<'_> {
     /// The limits on a token's lifetime do not apply, because the token has used up a part of it.
     async fn import_token(self, asked: api::acl::Token) -> Result<Operated, ApiError> {
         self.check_token_region(&asked)?;
-        let (state, secret_hash) = (self.app.state(), hash_of(&asked.secret_id));
+        let state = self.app.state();
         let expires_ns = expiration_time(&asked)?;
         let mut faults = own_faults(&asked);
         faults.extend([
-            id_fault("AccessorID", &asked.accessor_id),
-            fault(!is_uuid(&asked.secret_id), "SecretID must be a UUID"),
-            fault(state.acl().tokens.get(&asked.accessor_id).is_some(), "its AccessorID is taken"),
-            fault(state.acl().token_with_hash(&secret_hash).is_some(), "another token has its secret"),
-            fault(asked.accessor_id.eq_ignore_ascii_case(&asked.secret_id), "its secret is its AccessorID"),
             fault(expires_ns.is_some_and(|end_ns| end_ns <= self.app.clock.now_ns()), "it has expired"),
             fault(expires_ns.is_none() && asked.expiration_ttl.0 != 0, "ExpirationTTL needs ExpirationTime"),
         ]);
         check("token invalid", faults)?;
         let token = Token {
-            secret: self.seal_secret(&asked.accessor_id, &asked.secret_id).await?,
-            secret_hash,
             role_ids: role_ids(&state, &asked.roles)?,
             management: asked.kind == "management",
             global: asked.global,
@@ -67,8 +63,34 @@ impl Acls<'_> {
             accessor_id: asked.accessor_id,
             name: asked.name,
             policies: asked.policies.0,
+            ..Token::default()
         };
-        self.put_acl(Object::Token(token.into()), false).await
+        self.create_with_ids("token invalid", token, &asked.secret_id).await
+    }
+
+    /// Creates a token whose accessor id and secret the caller has chosen. `heading` precedes their faults.
+    pub(super) async fn create_with_ids(
+        self,
+        heading: &str,
+        token: Token,
+        secret: &str,
+    ) -> Result<Operated, ApiError> {
+        let _alone = CHOOSING_IDS.lock().await;
+        let (state, secret_hash) = (self.app.state(), hash_of(secret));
+        // Accessor ids are public.
+        let is_exposed = state.acl().tokens.get(&secret.to_ascii_lowercase()).is_some()
+            || state.acl().token_with_hash(&hash_of(&token.accessor_id)).is_some();
+        let faults = [
+            id_fault("AccessorID", &token.accessor_id),
+            fault(!is_uuid(secret), "SecretID must be a UUID"),
+            fault(state.acl().tokens.get(&token.accessor_id).is_some(), "its AccessorID is taken"),
+            fault(state.acl().token_with_hash(&secret_hash).is_some(), "another token has its secret"),
+            fault(token.accessor_id.eq_ignore_ascii_case(secret), "its secret is its AccessorID"),
+            fault(is_exposed, "the secret of one token would be the AccessorID of another"),
+        ];
+        check(heading, faults)?;
+        let secret = self.seal_secret(&token.accessor_id, secret).await?;
+        self.put_acl(Object::Token(Token { secret, secret_hash, ..token }.into()), false).await
     }
 }
 

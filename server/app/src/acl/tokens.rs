@@ -52,17 +52,21 @@ impl Acls<'_> {
         }
     }
 
-    /// Creates a token, or updates the one with the given accessor id.
+    /// Creates a token, or updates the one with the given accessor id. An unknown id with a secret uploads a token.
     pub async fn put_token(self, asked: api::acl::Token) -> Result<Operated, ApiError> {
         self.check_token_region(&asked)?;
         let (state, now_ns) = (self.app.state(), self.app.clock.now_ns());
-        let old = match asked.accessor_id.to_ascii_lowercase().as_str() {
+        let accessor_id = asked.accessor_id.to_ascii_lowercase();
+        let old = match accessor_id.as_str() {
             "" => None,
+            id if !asked.secret_id.is_empty() => state.acl().tokens.get(id),
             id => Some(state.acl().tokens.get(id).ok_or_else(|| cannot_find("token", id))?),
         };
         let (ttl_ns, date_ns) = (asked.expiration_ttl.0, expiration_time(&asked)?);
         let expires_ns = date_ns.or((ttl_ns != 0).then(|| now_ns.saturating_add(ttl_ns)));
+        let is_upload = old.is_none() && !accessor_id.is_empty();
         let mut faults = own_faults(&asked);
+        faults.push(fault(is_upload && asked.kind == "management", "a management token cannot be uploaded"));
         match (old, expires_ns) {
             (Some(old), _) => faults.extend([
                 fault(old.global != asked.global, "cannot toggle global mode"),
@@ -88,6 +92,11 @@ impl Acls<'_> {
             role_ids,
             ..old.map_or(new, |old| (**old).clone())
         };
+        if is_upload {
+            return self
+                .create_with_ids("token 0 invalid", Token { accessor_id, ..token }, &asked.secret_id)
+                .await;
+        }
         let token =
             if old.is_some() { token.into() } else { self.with_secret(token, &self.app.mint.id()).await? };
         self.put_acl(Object::Token(token), old.is_some()).await

@@ -1,9 +1,9 @@
 //! The identity with which a task signs in to Vault.
 
+use model::Job;
 use model::job::{Task, VAULT_IDENTITY, WorkloadIdentity};
 use model::wire::Ns;
-use model::{Allocation, Job};
-use serde_json::{Map, Value, json};
+use serde_json::Value;
 
 use crate::Identities;
 
@@ -29,47 +29,13 @@ impl Identities<'_> {
             ..WorkloadIdentity::default()
         })
     }
-
-    /// The claims that only this identity has.
-    pub(super) fn vault_claims(self, alloc: &Allocation, task: &Task) -> Map<String, Value> {
-        let (job, block) = (&alloc.job, task.vault.clone().unwrap_or_default());
-        let (node, namespace) = (
-            self.app.state().node(alloc.node_id).cloned().unwrap_or_default(),
-            block.namespace.unwrap_or_default(),
-        );
-        let known = [
-            ("job.region", &job.region),
-            ("job.namespace", &job.namespace),
-            ("job.id", if job.parent_id.is_empty() { &job.id } else { &job.parent_id }),
-            ("job.node_pool", &job.node_pool),
-            ("group.name", &alloc.task_group),
-            ("alloc.id", &alloc.id.text()),
-            ("task.name", &task.name),
-            ("node.id", &node.id.text()),
-            ("node.datacenter", &node.datacenter),
-            ("node.pool", &node.node_pool),
-            ("node.class", &node.node_class),
-            ("vault.cluster", &block.cluster),
-            ("vault.namespace", &namespace),
-            ("vault.role", &block.role),
-        ];
-        let configured = self.app.options.vault.default_identity.extra_claims.iter();
-        let extra: Value = configured.map(|(name, text)| (name, interpolate(text, &known))).collect();
-        let claims = [
-            ("vault_role", json!(block.role)),
-            ("vault_namespace", json!(namespace)),
-            ("extra_claims", extra),
-        ];
-        let set = claims.into_iter().filter(|(_, value)| *value != "" && *value != json!({}));
-        set.map(|(name, value)| (name.to_owned(), value)).collect()
-    }
 }
 
-/// Replaces `${name}` in one pass, so that a job's own names are never expanded.
-fn interpolate(text: &str, known: &[(&str, &String)]) -> String {
-    let expand = |part: &str| {
-        let (before, name) = part.strip_suffix('}')?.rsplit_once("${")?;
-        known.iter().find(|(own, _)| *own == name).map(|(_, value)| format!("{before}{value}"))
-    };
-    text.split_inclusive('}').map(|part| expand(part).unwrap_or_else(|| part.to_owned())).collect()
+/// The claims that only this identity has.
+pub(super) fn claims(task: &Task) -> impl Iterator<Item = (String, Value)> {
+    let block = task.vault.clone().unwrap_or_default();
+    let all = [("vault_role", block.role), ("vault_namespace", block.namespace.unwrap_or_default())];
+    all.into_iter()
+        .filter(|(_, value)| !value.is_empty())
+        .map(|(name, value)| (name.to_owned(), value.into()))
 }

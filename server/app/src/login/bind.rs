@@ -17,7 +17,10 @@ pub(super) fn token(
     Method { stored, config }: &Method,
     claims: &Value,
 ) -> Result<Token, String> {
-    let values = mapped(claims, &config.claim_mappings, text)?;
+    let values = mapped(claims, &config.claim_mappings, |claim| match claim {
+        Value::Array(_) => Some(claim.to_string()),
+        one => text(one),
+    })?;
     let lists = mapped(claims, &config.list_claim_mappings, |claim| match claim {
         Value::Null => Some(Vec::new()),
         Value::Array(several) => several.iter().map(text).collect(),

@@ -23,12 +23,14 @@ impl Logins<'_> {
         verifier: &str,
     ) -> Result<Value, ApiError> {
         let Method { stored, config } = method;
-        let secret = self.app.acls().open_secret(&stored.name, &stored.secret);
-        if secret.is_none() && !stored.secret.data.is_empty() {
-            return Err(
-                method.unavailable("the root key of OIDCClientSecret is lost; write the secret again")
-            );
-        }
+        let credentials = self.credentials(stored).ok_or_else(|| {
+            method.unavailable("the root key of OIDCClientSecret or PemKey is lost; write the secret again")
+        })?;
+        let assertion = self.assertion(config, &credentials).await;
+        let assertion = assertion.map_err(|error| method.unavailable(&error.to_string()))?;
+        // A client may use only one way to identify itself (RFC 6749, 2.3).
+        let secret =
+            Some(credentials.client_secret).filter(|secret| !secret.is_empty() && assertion.is_none());
         let form = |with_client: bool| {
             let mut form = Serializer::new(String::new());
             form.append_pair("grant_type", "authorization_code");
@@ -37,6 +39,13 @@ impl Logins<'_> {
             if with_client {
                 form.append_pair("client_id", &config.oidc_client_id);
                 form.extend_pairs(secret.as_ref().map(|secret| ("client_secret", secret)));
+            }
+            if let Some(assertion) = &assertion {
+                form.append_pair(
+                    "client_assertion_type",
+                    "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
+                );
+                form.append_pair("client_assertion", assertion);
             }
             form.finish()
         };

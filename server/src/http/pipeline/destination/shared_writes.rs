@@ -27,8 +27,16 @@ const ALWAYS: [&str; 10] = [
 struct Asked {
     #[serde(rename = "AccessorID")]
     accessor_id: String,
+    #[serde(rename = "SecretID")]
+    secret_id: String,
     global: bool,
     auth_method_name: String,
+}
+
+impl Asked {
+    fn uploads_local_token(&self) -> bool {
+        !self.global && !self.secret_id.is_empty()
+    }
 }
 
 pub(super) async fn is_one(app: &HttpApp, request: &Request, route: &Route) -> bool {
@@ -38,12 +46,15 @@ pub(super) async fn is_one(app: &HttpApp, request: &Request, route: &Route) -> b
         _ if !matches!(route.row.verb, Verb::Put | Verb::Delete) => false,
         // It writes nothing, and is about the jobs of the region that is asked.
         "/v1/sentinel/policy/:policy/dry-run" => false,
-        "/v1/acl/token/:token" => !is_local_token(app, route.args.last()).await,
+        "/v1/acl/token/:token" => match is_global(app, route.args.last()).await {
+            Some(global) => global,
+            None => !(may_decode(app, request).await && asked().uploads_local_token()),
+        },
         // Only the authoritative region can still know the caller, and it refuses one that it does not know.
         path if path.starts_with("/v1/acl/") && !may_decode(app, request).await => true,
         "/v1/acl/token" => match asked() {
             Asked { accessor_id, global, .. } if accessor_id.is_empty() => global,
-            Asked { accessor_id, .. } => !is_local_token(app, &accessor_id).await,
+            asked => is_global(app, &asked.accessor_id).await.unwrap_or(!asked.uploads_local_token()),
         },
         "/v1/acl/import" => {
             let asked = api::json::from_slice::<api::acl::ImportRequest>(&request.body).unwrap_or_default();
@@ -65,13 +76,13 @@ async fn may_decode(app: &HttpApp, request: &Request) -> bool {
         || strangers::may_decode(request, &app.access().requester(request.secret()).await)
 }
 
-/// A token that this region lacks may be a global one that has not arrived yet.
-async fn is_local_token(app: &HttpApp, accessor_id: &str) -> bool {
+/// `None` for a token that this region lacks, which may be a global one that has not arrived yet.
+async fn is_global(app: &HttpApp, accessor_id: &str) -> Option<bool> {
     let is_global =
         || app.state().acl().tokens.get(&accessor_id.to_ascii_lowercase()).map(|token| token.global);
     if is_global().is_none() {
         // Without a leader, no local token could be changed either.
         let _ = app.raft.read_barrier().await;
     }
-    is_global() == Some(false)
+    is_global()
 }
