@@ -113,6 +113,8 @@ impl ClientAgent {
             ..self.inner.options.clone()
         };
         self.inner.servers.send_replace(new.servers);
+        let tasks = Arc::clone(&self.inner.allocs.tasks);
+        runtime::task::spawn(async move { tasks.secret_plugins.find(&tasks.node).await });
         self.inner.responder.node.change(|node| {
             (node.tls_enabled, node.meta) = (new.tls_enabled, new.meta);
             crate::node::fingerprint::measure(&options, node);

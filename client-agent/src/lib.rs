@@ -36,6 +36,8 @@ mod node {
     pub(crate) mod fingerprint;
     pub(crate) mod identity;
     pub(crate) mod live;
+    mod plugin_program;
+    pub(crate) mod secret_plugins;
     pub(crate) mod signing;
     pub(crate) mod store;
     pub(crate) mod tokens;

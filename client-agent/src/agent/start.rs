@@ -31,6 +31,7 @@ use crate::node::disk_watch;
 use crate::node::fingerprint;
 use crate::node::identity::{Identity, host_id};
 use crate::node::live::{DynamicMeta, LiveNode};
+use crate::node::secret_plugins::SecretPlugins;
 use crate::node::store::Store;
 use crate::node::store::rows::Restored;
 use crate::node::store::task_row::Phase;
@@ -69,6 +70,7 @@ pub(super) async fn begin(
     let directory = directory.transpose().map_err(StartError::Settings)?;
     let contact = watch::Sender::new(Some(now_ns()));
     let allocs = Arc::new(alloc_context(&options, node, drivers, store, contact.subscribe())?);
+    allocs.tasks.secret_plugins.find(&allocs.tasks.node).await;
     disk_watch::look(&allocs.tasks.node, &allocs.tasks.store, &allocs.tasks.disk).await;
     let responder = Arc::new(responder(&options, &allocs).await);
 
@@ -190,6 +192,7 @@ fn task_context(
         )),
         answers: Arc::default(),
         signing: Arc::default(),
+        secret_plugins: SecretPlugins::new(options.secret_plugin_dir.clone()),
         templates: Arc::new(options.templates.clone()),
         store,
         drivers,

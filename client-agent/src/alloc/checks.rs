@@ -108,8 +108,10 @@ impl Results {
         if held.is_empty() {
             return Value::Null;
         }
+        // The catalog and Consul know a check by its short id. Under a new one, it would lose its state in an upgrade.
         held.iter()
-            .map(|(id, check)| (id.clone(), shown(id, check)))
+            .map(|(id, check)| (hex::encode(model::codec::digest(id.as_bytes())), check))
+            .map(|(id, check)| (id.clone(), shown(&id, check)))
             .collect::<serde_json::Map<_, _>>()
             .into()
     }

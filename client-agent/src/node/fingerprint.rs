@@ -19,6 +19,7 @@ use drivers::Drivers;
 use model::NodeId;
 use model::node::{Eligibility, Node, NodeStatus};
 
+use super::secret_plugins;
 use crate::clock::now_ns;
 use crate::options::Options;
 
@@ -57,8 +58,8 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
     node.cgroup_parent = options.cgroup_parent.clone();
     put(attributes, "nomad.version", &options.compat_version);
     put(attributes, model::node::FEATURE_LEVEL_ATTRIBUTE, model::FeatureLevel::KNOWN);
-    for provider in ["nomad", "vault"] {
-        put(attributes, &format!("plugins.secrets.{provider}.version"), "1.0.0");
+    for provider in secret_plugins::BUILT_IN {
+        put(attributes, &secret_plugins::attribute(provider), "1.0.0");
     }
     put(attributes, "consul.version", CONSUL_VERSION);
     put(attributes, "nomad.service_discovery", options.service_discovery);

@@ -13,6 +13,7 @@ use super::templates::remote::RemoteSources;
 use crate::node::access::Access;
 use crate::node::disk_watch::Probe;
 use crate::node::live::LiveNode;
+use crate::node::secret_plugins::SecretPlugins;
 use crate::node::signing::Signing;
 use crate::node::store::Store;
 use crate::task::hook::artifacts::ArtifactFetcher;
@@ -27,6 +28,7 @@ pub(crate) struct TaskContext {
     pub(crate) remotes: Arc<RemoteSources>,
     pub(crate) answers: Arc<TemplateData>,
     pub(crate) signing: Arc<Signing>,
+    pub(crate) secret_plugins: SecretPlugins,
     pub(crate) store: Store,
     pub(crate) disk: Probe,
     pub(crate) drivers: Drivers,

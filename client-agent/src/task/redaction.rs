@@ -17,7 +17,7 @@ impl Redaction {
         Redaction::new(secret_blocks::values(site).into_values().chain(tokens.map(|(_, token)| token)))
     }
 
-    fn new(values: impl Iterator<Item = String>) -> Self {
+    pub(super) fn new(values: impl Iterator<Item = String>) -> Self {
         Redaction(values.inserted())
     }
 

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::config::TaskSite;
 use super::interpolate::{Variables, named};
 use super::kept;
+use crate::node::secret_plugins;
 
 /// The file with the values, by `block.key`.
 const FILE: &str = "held/secret_blocks.json";
@@ -31,8 +32,10 @@ pub(super) fn refusal(task: &Task, block: &Secret) -> Option<String> {
             return Some("the provider vault needs a vault block".to_owned());
         }
         SecretProvider::Vault => "engine",
-        other => {
-            return Some(format!("the provider {:?} is not supported; nomad and vault are", other.as_str()));
+        _ if !block.config.is_empty() => return Some("a plugin takes env, and no config".to_owned()),
+        _ => {
+            let name = block.env.keys().find(|name| !secret_plugins::may_set(name))?;
+            return Some(format!("env cannot set {name:?}, because the plugin runs as the agent's user"));
         }
     };
     if !block.env.0.is_empty() {
@@ -62,19 +65,24 @@ pub(super) fn query(block: &Secret, variables: &Variables<'_>) -> Template {
     Template { embedded_tmpl, ..Template::default() }
 }
 
-/// Keeps the texts of the task's queries, in the order of its blocks, for [`values`].
-pub(super) fn keep(site: &TaskSite, answers: &[Vec<u8>]) -> Result<(), SecretError> {
-    let mut values = BTreeMap::new();
-    for (block, answer) in site.task.secrets.iter().zip(answers) {
-        let items: BTreeMap<String, Value> =
-            serde_json::from_slice(answer).map_err(|_| SecretError::NoKeys(block.name.clone()))?;
-        let text = |value: Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        values.extend(items.into_iter().map(|(key, value)| (format!("{}.{key}", block.name), text(value))));
-    }
-    if let Some(name) = unknown_key(&site.task, &values) {
+/// Adds the keys of a block's secret, which is a JSON object, to `values`.
+pub(super) fn add(
+    values: &mut BTreeMap<String, String>,
+    block: &Secret,
+    secret: Value,
+) -> Result<(), SecretError> {
+    let Value::Object(items) = secret else { return Err(SecretError::NoKeys(block.name.clone())) };
+    let text = |value: Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    values.extend(items.into_iter().map(|(key, value)| (format!("{}.{key}", block.name), text(value))));
+    Ok(())
+}
+
+/// Keeps the values of all the task's blocks for [`values`].
+pub(super) fn keep(site: &TaskSite, values: &BTreeMap<String, String>) -> Result<(), SecretError> {
+    if let Some(name) = unknown_key(&site.task, values) {
         return Err(SecretError::UnknownKey(name));
     }
-    Ok(kept::write(&site.dirs, FILE, &values)?)
+    Ok(kept::write(&site.dirs, FILE, values)?)
 }
 
 /// A reference that would reach the task as it is written, in the place of a password.

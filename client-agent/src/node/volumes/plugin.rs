@@ -1,12 +1,12 @@
 //! The operator's own volume plugins: programs that are called as Nomad calls them.
 
-use std::process::Stdio;
 use std::time::Duration;
 
 use model::node::DynamicVolume;
 use model::node::volume::{MKDIR, plugin_attribute};
 use serde_json::{Value, json};
 
+use crate::node::plugin_program::{self, Ended};
 use crate::options::VolumeSettings;
 
 const FINGERPRINT_LIMIT: Duration = Duration::from_secs(5);
@@ -16,8 +16,7 @@ impl VolumeSettings {
     /// The node's attributes for the plugins that answer.
     pub(super) async fn fingerprint(&self) -> Vec<(String, String)> {
         let mut attributes = vec![(plugin_attribute(MKDIR), "0.0.1".to_owned())];
-        for entry in std::fs::read_dir(&self.plugin_dir).into_iter().flatten().flatten() {
-            let name = entry.file_name().to_string_lossy().into_owned();
+        for name in plugin_program::names(&self.plugin_dir) {
             let answer = self.run(&name, "fingerprint", Vec::new(), FINGERPRINT_LIMIT).await;
             match answer.and_then(|answer| field(&name, &answer, "version")) {
                 Ok(version) => attributes.push((plugin_attribute(&name), version)),
@@ -63,31 +62,17 @@ impl VolumeSettings {
         &self,
         name: &str,
         operation: &str,
-        env: Vec<(&str, String)>,
+        mut env: Vec<(&str, String)>,
         limit: Duration,
     ) -> Result<Value, String> {
-        let path = self.plugin_dir.join(name);
-        if name.contains('/') || !path.is_file() {
-            return Err(format!("there is no plugin {name:?} in {}", self.plugin_dir.display()));
-        }
-        let mut command = tokio::process::Command::new(path);
-        command
-            .arg(operation)
-            .env("DHV_OPERATION", operation)
-            .envs(env)
-            .stdin(Stdio::null())
-            .kill_on_drop(true);
+        env.push(("DHV_OPERATION", operation.to_owned()));
         let failed = |why: &str| format!("plugin {name:?}: {operation}: {why}");
-        let ended = tokio::time::timeout(limit, command.output())
-            .await
-            .map_err(|_| failed(&format!("timed out after {limit:?}")))?;
-        let ended = ended.map_err(|error| failed(&error.to_string()))?;
-        let answer: Value = serde_json::from_slice(&ended.stdout).unwrap_or_default();
-        if ended.status.success() {
+        let ended = plugin_program::run(&self.plugin_dir, name, &[operation], env, limit).await;
+        let Ended { status, answer, stderr } = ended.map_err(|error| failed(&error.to_string()))?;
+        if status.success() {
             return Ok(answer);
         }
-        let said = String::from_utf8_lossy(&ended.stderr);
-        Err(failed(&format!("{}: {}", ended.status, answer["error"].as_str().unwrap_or(said.trim()))))
+        Err(failed(&format!("{status}: {}", answer["error"].as_str().unwrap_or(&stderr))))
     }
 }
 
