@@ -11,6 +11,7 @@ use model::job::validate::Faults;
 use model::job::warnings::warnings_text;
 use model::job::{Cause, JobSubmission, Origin, Preserved};
 use model::{Job, JobType};
+use scheduler::feasible::constraint::former_version_warning;
 
 use super::Jobs;
 use super::jobs::namespace_or_default;
@@ -68,7 +69,7 @@ impl Jobs<'_> {
         caller.accessor_id().clone_into(&mut job.nomad_token_id);
         job.origin = self.origin(caller, Cause::Run);
         job.forced_ns = self.forced_time(&job, request.force);
-        let own_warnings = job.warnings(self.oversubscribes());
+        let own_warnings = self.warnings(&job);
         let based_on = self.preserve(&preserved, &mut job)?;
         let has_stored_parts = based_on > Some(0) && (preserved.counts || preserved.resources);
         let failed = self
@@ -216,7 +217,10 @@ impl Jobs<'_> {
             return Err(ApiError::Refused(text));
         }
         let lines = self.faults(caller, &job);
-        Ok((Faults::from_lines(lines), job.warnings(self.oversubscribes())))
+        // The patterns of an invalid job may take any time to compile.
+        let warnings =
+            if lines.is_empty() { self.warnings(&job) } else { job.warnings(self.oversubscribes()) };
+        Ok((Faults::from_lines(lines), warnings))
     }
 
     /// Fills in defaults, scaled counts, and a multiregion job's values for this region. `namespace` overrides the
@@ -272,6 +276,9 @@ impl Jobs<'_> {
         let mut lines =
             if is_user || is_misspelt() { self.namespace_and_pool_faults(job) } else { Vec::new() };
         lines.extend(self.own_faults(job, is_user));
+        lines.extend(
+            job.missing_braces(self.app.state().job(&job.key()).filter(|_| is_user).map(|old| &**old)),
+        );
         // The cycle shows other jobs. `apply` refuses it for every caller.
         if caller.may_read(&[Source::Jobs(job.namespace.clone())]) {
             lines.extend(self.app.state().dependency_cycle(job));
@@ -298,6 +305,13 @@ impl Jobs<'_> {
         }
     }
 
+    /// The warnings that a valid job gets whoever submits it.
+    pub(super) fn warnings(self, job: &Job) -> Vec<String> {
+        let mut warnings = job.warnings(self.oversubscribes());
+        warnings.extend(former_version_warning(job, runtime::COMPAT_VERSION));
+        warnings
+    }
+
     /// True if memory oversubscription is enabled, which affects a job's warnings.
     pub(crate) fn oversubscribes(self) -> bool {
         self.app.state().scheduler_configuration().memory_oversubscription
@@ -308,7 +322,9 @@ impl Jobs<'_> {
         let state = self.app.state();
         let mut faults = Vec::new();
         match state.namespace(&job.namespace) {
-            Some(namespace) => faults.extend(namespace.forbidden(job)),
+            Some(namespace) => {
+                faults.extend(namespace.forbidden(job).into_iter().chain(namespace.missing_claim(job)))
+            }
             None if state.has_namespace(&job.namespace) => {}
             None => {
                 let (job, namespace) = (&job.id, &job.namespace);

@@ -65,7 +65,7 @@ impl Jobs<'_> {
         let failed = self.app.policies().judge_plan(caller, &job, request.policy_override).await?;
         let warnings = warnings_text(
             &[
-                job.warnings(self.oversubscribes()),
+                self.warnings(&job),
                 failed,
                 self.dependency_warnings(caller, &job),
                 self.region_warnings(&job),

@@ -5,9 +5,10 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 use gotext::regexp::{self, Regex};
-use model::Node;
 use model::job::{Constraint, Operand};
 use model::node::class::UNIQUE_PREFIX;
+use model::node::version;
+use model::{Job, Node};
 use sorting::Inserted;
 
 use super::target::resolve;
@@ -70,6 +71,14 @@ impl<'a> Condition<'a> {
             return true;
         }
         self.compare(resolve(self.l_target, node), resolve(self.r_target, node))
+            || self.l_target == version::TARGET && self.holds_as_before(node)
+    }
+
+    /// A node that reports 2.0 does all that it did when it reported [`version::FORMER`]. So it still meets what it met
+    /// then, and its upgrade stops no job.
+    fn holds_as_before(&self, node: &Node) -> bool {
+        node.attributes.get(version::ATTRIBUTE).is_some_and(|own| own.starts_with("2.0."))
+            && self.compare(Some(version::FORMER.into()), resolve(self.r_target, node))
     }
 
     fn compare(&self, left: Option<Cow<'_, str>>, right: Option<Cow<'_, str>>) -> bool {
@@ -94,6 +103,21 @@ impl<'a> Condition<'a> {
             _ => satisfies(&left, operand, &right),
         }
     }
+}
+
+/// The warning for a job with a constraint that the version of earlier releases meets, and `reported` does not.
+pub fn former_version_warning(job: &Job, reported: &str) -> Option<String> {
+    let on_version = job.all_constraints().filter(|own| own.l_target == version::TARGET);
+    let outdated = on_version.map(Condition::new).find(|own| {
+        let meets = |version: &str| own.compare(Some(version.into()), Some(own.r_target.into()));
+        meets(version::FORMER) && !meets(reported)
+    })?;
+    Some(format!(
+        "The constraint \"{}\" excludes {reported}, the version that nodes report. It still holds, because earlier \
+         releases reported {}. Change or remove it.",
+        outdated.text(),
+        version::FORMER
+    ))
 }
 
 /// True for a target that is unique to a node.

@@ -1,9 +1,10 @@
-//! Raises the feature level once every server knows it.
+//! Raises the feature level once every server knows it, and names the jobs that the upgrade concerns.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use state::{Command, Outcome};
+use scheduler::feasible::constraint::former_version_warning;
+use state::{Command, Outcome, State};
 
 use crate::{App, CommandError};
 
@@ -23,6 +24,22 @@ pub(super) async fn run(app: Arc<App>, tenure: u64) {
         tokio::time::sleep(EVERY).await;
         if let Err(error) = attempt(&app, tenure).await {
             tracing::debug!(%error, "failed to raise the feature level; will retry");
+        }
+    }
+    let state = app.state();
+    drop(runtime::task::spawn_blocking(move || warn_of_former_version(&state)).await);
+}
+
+/// The children of a job have its constraints, so they get no line of their own.
+fn warn_of_former_version(state: &State) {
+    for (_, job, _) in state.jobs().filter(|(_, job, _)| job.parent_id.is_empty()) {
+        if let Some(warning) = former_version_warning(job, runtime::COMPAT_VERSION) {
+            tracing::warn!(
+                namespace = job.namespace,
+                job = job.id,
+                warning,
+                "a job names the former version of Nomad"
+            );
         }
     }
 }

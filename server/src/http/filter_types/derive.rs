@@ -22,6 +22,7 @@ const ROOTS: &[(&str, Schema)] = &[
     ("Node", api::nodes::Node::schema),
     ("NodePool", api::node_pools::NodePool::schema),
     ("ServiceRegistration", api::services::ServiceRegistration::schema),
+    ("TaskGroupHostVolumeClaim", api::volumes::VolumeClaim::schema),
     ("VariableMetadata", api::variables::VariableDecrypted::schema),
 ];
 
