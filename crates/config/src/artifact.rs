@@ -26,7 +26,8 @@ pub struct Artifacts {
     #[serde(with = "duration")]
     pub hg_timeout: Duration,
     /// Time limit of one download from S3. Default: `http_read_timeout`.
-    #[serde(rename(serialize = "S3Timeout"), with = "duration::option")]
+    #[serde(rename(serialize = "S3Timeout"), serialize_with = "shown_or_usual")]
+    #[serde(deserialize_with = "duration::option::deserialize")]
     pub s3_timeout: Option<Duration>,
     /// Most files in one archive.
     pub decompression_file_count_limit: u64,
@@ -76,6 +77,11 @@ impl Default for Artifacts {
             set_environment_variables: String::new(),
         }
     }
+}
+
+/// The API shows Nomad's default for a time limit that is not set.
+fn shown_or_usual<S: serde::Serializer>(limit: &Option<Duration>, to: S) -> Result<S::Ok, S::Error> {
+    duration::serialize(&limit.unwrap_or(Artifacts::default().http_read_timeout), to)
 }
 
 /// Parses a size such as `100GB`, `1.5 GiB`, `10Gi` or `1,024` into whole bytes. A comma only separates thousands: Nomad

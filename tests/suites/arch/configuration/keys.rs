@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use crate::arch::files::{root, sources};
+use crate::arch::files::sources;
 
 const CONFIG: &str = "crates/config/src";
 
