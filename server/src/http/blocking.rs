@@ -1,7 +1,7 @@
 //! Blocking queries. A read is linearizable unless `stale` is set, and waits for data newer than `index` if given.
 //!
 //! Whenever an answer changes, its index rises. So the index is that of the tables which the read names, and a handler
-//! gives a lower one only for an answer that follows from single rows. `tests/suites/operations/watchers.rs` checks this.
+//! gives a lower one only for an answer that follows from single rows. `tests/api/watchers.py` checks this.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
