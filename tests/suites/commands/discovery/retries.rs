@@ -84,3 +84,23 @@ fn a_task_fails_when_its_retries_are_used_up() {
     let to_consul = heads.iter().find(|head| head.contains("kv/broken")).unwrap();
     assert!(to_consul.contains("&stale&wait=7s") && to_consul.contains("Basic YTpi"), "{to_consul}");
 }
+
+#[test]
+fn a_task_waits_for_a_forbidden_variable_as_long_as_nomad_retry_says() {
+    let agent = Agent::start(
+        &["-dev"],
+        "acl { enabled = true }\nclient { template { nomad_retry { attempts = 1 } } }",
+    );
+    let token = eventually("a token", || {
+        let answer: serde_json::Value =
+            serde_json::from_str(&agent.run(&["acl", "bootstrap", "-json"]).text()).ok()?;
+        answer["SecretID"].as_str().map(|secret| format!("-token={secret}"))
+    });
+    agent.file(
+        "policy.hcl",
+        r#"namespace "default" { capabilities = ["submit-job", "read-job", "list-jobs"] }"#,
+    );
+    agent.run(&["acl", "policy", "apply", &token, "anonymous", "policy.hcl"]).ok();
+    run_job(&agent, "outsider", "", &template(r#"{{ nomadVar "of/another" }}"#));
+    wait_for_event(&agent, "outsider", "client.template.nomad_retry");
+}
