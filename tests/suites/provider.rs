@@ -24,6 +24,8 @@ pub(crate) enum Habits {
     Usual,
     /// The secret comes in the form, although discovery does not say so, and the user info is signed.
     Rare,
+    /// An assertion comes in place of the secret. `/assertion` shows the last one, for the test to verify.
+    Asserted,
 }
 
 /// Serves until the test ends. Returns the issuer's address.
@@ -65,6 +67,10 @@ fn serve(mut stream: &TcpStream, issuer: &str, habits: Habits, logins: &mut BTre
             header("authorization: Basic ") == STANDARD.encode(format!("drover:{CLIENT_SECRET}"))
         }
         Habits::Rare => param("client_secret") == CLIENT_SECRET,
+        Habits::Asserted => {
+            param("client_assertion_type") == "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
+                && [param("client_secret"), header("authorization: ")] == ["", ""]
+        }
     };
     let body = match path {
         "/.well-known/openid-configuration" => Some(json!({
@@ -84,7 +90,9 @@ fn serve(mut stream: &TcpStream, issuer: &str, habits: Habits, logins: &mut BTre
             logins.insert(param("nonce").to_owned(), params.clone());
             Some(Value::Null)
         }
+        "/assertion" => logins.get("/token").map(|last| last.get("client_assertion").into()),
         "/token" if has_secret => {
+            logins.insert(path.to_owned(), params.clone());
             let challenge = URL_SAFE_NO_PAD.encode(Sha256::digest(param("code_verifier")));
             let login =
                 logins.remove(param("code")).filter(|login| login.get("code_challenge") == Some(&challenge));

@@ -2,11 +2,15 @@
 
 mod admission;
 mod answers;
+mod delegation;
+mod identities;
 mod limits;
 mod nomads_directories;
 mod own_files;
+mod secret_plugins;
 mod task_socket;
 mod text;
+mod versions;
 
 use serde_json::Value;
 

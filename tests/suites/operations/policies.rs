@@ -1,6 +1,7 @@
 //! Sentinel policies on a cluster with ACLs. The checks share it to save time, and their requests go through its
 //! client agent. The language has its own tests, in `crates/sentinel`.
 
+mod collections;
 mod jobs;
 mod managing;
 

@@ -118,4 +118,28 @@ async fn volumes_constrain_placement() {
     succeeds(&cluster, 0, &["system", "gc"]);
     succeeds(&cluster, 0, &["node", "drain", "-disable", "-yes", id]);
     assert_eq!(nodes(&cluster, "sticky", 1).await, home);
+    a_deleted_claim_frees_the_replacement(&cluster, id).await;
+}
+
+async fn a_deleted_claim_frees_the_replacement(cluster: &Cluster, home: &str) {
+    let claims = async |query: &str| -> Value {
+        cluster.get(0, &format!("/v1/volumes/claims?{query}")).await.unwrap()
+    };
+    let first = claims("job_id=sticky&task_group=&filter=VolumeName==state").await;
+    assert_eq!(first.as_array().unwrap().len(), 1);
+    for query in ["job_id=other", "task_group=other", "volume_name=other", "namespace=other"] {
+        assert_eq!(claims(query).await, json!([]));
+    }
+    succeeds(cluster, 0, &["node", "drain", "-enable", "-force", "-yes", "-detach", home]);
+    nodes(cluster, "sticky", 0).await;
+    let path = format!("/v1/volumes/claim/{}", first[0]["ID"].as_str().unwrap());
+    succeeds(cluster, 0, &["operator", "api", "-X", "DELETE", &path]);
+    assert_ne!(nodes(cluster, "sticky", 1).await[0], home);
+    let second = claims("").await;
+    assert!(
+        second.as_array().unwrap().len() == 1 && second[0]["VolumeID"] != first[0]["VolumeID"],
+        "{second}"
+    );
+    succeeds(cluster, 0, &["job", "stop", "-purge", "-detach", "sticky"]);
+    assert_eq!(claims("").await, json!([]));
 }

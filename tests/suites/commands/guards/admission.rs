@@ -1,7 +1,5 @@
 //! The operator's rules hold on every way to a job version or a child, and a job decides nothing that is theirs.
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
 
 use super::{accepted, job, refused};
@@ -72,43 +70,11 @@ fn a_failed_deployment_does_not_return_to_a_disabled_driver() {
 }
 
 #[test]
-fn a_job_cannot_set_the_claims_of_its_identity() {
-    let agent = Agent::with_node(&["-dev"], "");
-    let mut job = job("claims", "batch", "echo $NOMAD_TOKEN_own");
-    let claims = json!({ "nomad_service": "billing", "iss": "else" });
-    job["Job"]["TaskGroups"][0]["Tasks"][0]["Identities"] =
-        json!([{ "Name": "own", "Audience": ["a"], "Env": true, "ExtraClaims": claims }]);
-    assert!(accepted(&agent, "/v1/jobs", &job).contains("extra_claims has no effect"));
-    let token = agent.output("claims", 1);
-    let signed: Value =
-        serde_json::from_slice(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1).unwrap()).unwrap()).unwrap();
-    assert_eq!(
-        (&signed["nomad_job_id"], signed.get("nomad_service"), signed.get("iss")),
-        (&json!("claims"), None, None)
-    );
-}
-
-#[test]
-fn extra_claims_in_a_job_file_are_refused_by_name() {
-    let agent = Agent::start(&["-dev", "-client=false"], "");
-    let identity = |name: &str| format!("identity {{\n{name}\nextra_claims = [\"a\"]\n}}\n");
-    let service = format!("service {{\n{}}}\n", identity(""));
-    let task = |body: &str| format!("task \"t\" {{\n{body}}}\n");
-    for body in [task(&identity("")), task(&identity("name = \"a\"")), task(&service), service] {
-        agent.file("a.hcl", &format!("job \"a\" {{\ngroup \"g\" {{\n{body}}}\n}}\n"));
-        let errors = agent.run(&["job", "run", "a.hcl"]).failed(1);
-        assert!(errors.contains("group \"g\": extra_claims is not supported"), "{body}{errors}");
-    }
-}
-
-#[test]
 fn rules_of_a_namespace_that_are_not_built_are_refused() {
     let agent = Agent::start(&["-dev", "-client=false"], "");
     for (key, rule, why) in [
         ("VaultConfiguration", json!({ "Denied": ["a"] }), "invalid vault configuration"),
         ("ConsulConfiguration", json!({ "Denied": ["a"] }), "invalid consul configuration"),
-        ("RequiredExtraClaims", json!(["a"]), "RequiredExtraClaims is not supported"),
-        ("OptionalExtraClaims", json!(["a"]), "OptionalExtraClaims is not supported"),
     ] {
         refused(&agent, "/v1/namespace/a", &json!({ "Name": "a", key: rule }), why);
     }
