@@ -36,7 +36,7 @@ shape! {
         /// Stored and without effect, because Consul's namespaces are not supported.
         "ConsulNamespace" consul_namespace: Option<String>,
         /// Accepted from older clients and discarded.
-        "ConsulToken" consul_token: Option<String>,
+        "ConsulToken" consul_token: Option<String> = empty,
         "CreateIndex" create_index: Option<u64>,
         /// The datacenters whose nodes may run the job. `*` in a name matches any text.
         "Datacenters" datacenters: Option<Vec<String>>,
@@ -108,7 +108,7 @@ shape! {
         /// Stored and without effect, because Vault's namespaces are not supported.
         "VaultNamespace" vault_namespace: Option<String>,
         /// Accepted from older clients and discarded.
-        "VaultToken" vault_token: Option<String>,
+        "VaultToken" vault_token: Option<String> = empty,
         /// The version, from 0. Each change of the definition raises it.
         "Version" version: Option<u64>,
         /// The tag of this version, if it has one.

@@ -72,7 +72,7 @@ shape! {
         /// The job's allocations by group and status.
         "JobSummary" job_summary: JobSummary,
         /// The job's metadata, if the request has `meta=true`.
-        "Meta" meta: Option<BTreeMap<String, String>>,
+        "Meta" meta: Option<BTreeMap<String, String>> = empty,
         "ModifyIndex" modify_index: u64,
         "Multiregion" multiregion: Option<Multiregion>,
         "Name" name: String,

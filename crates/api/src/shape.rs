@@ -103,6 +103,12 @@ impl<T> Blank for Vec<T> {
     }
 }
 
+impl<T> Blank for model::wire::List<T> {
+    fn blank(&self) -> bool {
+        self.is_empty()
+    }
+}
+
 impl<K, V> Blank for BTreeMap<K, V> {
     fn blank(&self) -> bool {
         self.is_empty()

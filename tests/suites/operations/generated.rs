@@ -14,10 +14,7 @@ async fn check(name: &str) {
     }
     let setup = Setup { times: Times::USUAL, ..Setup::default() };
     let mut cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
-    cluster
-        .restart_with(0, "acl { enabled = true }\nlimits { http_max_conns_per_client = 0 }")
-        .await
-        .unwrap();
+    cluster.restart_with(0, "acl { enabled = true }").await.unwrap();
     let root = cluster.bootstrap_acls().await.unwrap();
     cluster.add_client("").unwrap();
     let storage = Storage::new(cluster.dir(), env!("CARGO_BIN_EXE_csi-plugin").as_ref()).unwrap();

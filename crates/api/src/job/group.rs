@@ -82,13 +82,13 @@ shape! {
         /// Has no effect.
         "CIDR" cidr: String,
         /// Arguments for the CNI plugins that make the network.
-        "CNI" cni: Option<Cni>,
+        "CNI" cni: Option<Cni> = empty,
         /// The resolver settings of the tasks.
-        "DNS" dns: Option<Dns>,
+        "DNS" dns: Option<Dns> = empty,
         /// Has no effect.
         "Device" device: String,
         /// Ports whose numbers the scheduler chooses.
-        "DynamicPorts" dynamic_ports: List<Port>,
+        "DynamicPorts" dynamic_ports: List<Port> = empty,
         /// The host name of the tasks in a `bridge` or `cni/NAME` network.
         "Hostname" hostname: String,
         /// Has no effect.
@@ -99,7 +99,7 @@ shape! {
         /// of the operator's, or `none`.
         "Mode" mode: String,
         /// Ports with fixed numbers.
-        "ReservedPorts" reserved_ports: List<Port>,
+        "ReservedPorts" reserved_ports: List<Port> = empty,
     }
     /// A port on the node. Tasks find its number in `NOMAD_PORT_<label>`.
     Port {

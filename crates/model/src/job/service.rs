@@ -16,7 +16,7 @@ wire! {
         /// Replaces `Tags` while the allocation is a canary.
         "CanaryTags" canary_tags: List<String>,
         /// When failing checks restart the task. It applies to every check of the service.
-        "CheckRestart" check_restart: Option<CheckRestart>,
+        "CheckRestart" check_restart: Option<CheckRestart> = empty,
         /// The checks that decide whether an instance is healthy.
         "Checks" checks: List<ServiceCheck>,
         /// The Consul cluster. Only `default` is supported.

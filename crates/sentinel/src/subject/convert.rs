@@ -204,6 +204,17 @@ impl ser::SerializeStruct for Map<'_> {
         Ok(())
     }
 
+    /// The API leaves these out of a job while they are empty, but policies read them without `else`.
+    fn skip_field(&mut self, name: &'static str) -> Converted<()> {
+        let empty = match name {
+            "DynamicPorts" | "ReservedPorts" => self.heap.new_list(Vec::new())?,
+            "CNI" | "CheckRestart" | "ConsulToken" | "DNS" | "VaultToken" => Value::Null,
+            _ => return Ok(()),
+        };
+        self.add_field(name, empty);
+        Ok(())
+    }
+
     fn end(self) -> Converted {
         ser::SerializeMap::end(self)
     }
