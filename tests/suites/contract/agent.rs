@@ -31,9 +31,10 @@ impl Agent {
         Agent::with_tap(agent::Agent::with_acls(tests::bin(), dev))
     }
 
-    /// Has ACLs and a log file, which examples of the reference need.
+    /// Has ACLs, a log file and an issuer, which examples of the reference need.
     pub(crate) fn for_examples() -> Self {
-        let config = "log_file = \"drover.log\"\nacl { enabled = true }\n";
+        let config = "log_file = \"drover.log\"\nacl { enabled = true }\n\
+                      server { oidc_issuer = \"https://drover.example.com\" }\n";
         Agent::with_tap(agent::Agent::dev_with(tests::bin(), config))
     }
 
