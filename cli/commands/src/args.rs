@@ -1,7 +1,7 @@
 //! The command line parser.
 //!
-//! Users' scripts are written for Go's flag package: `-address=x`, `-address x`, `--address`, `-i=false`, and flags only
-//! before the first argument. `go_flags.rs` reads argv by those rules, with the same error texts, against the table
+//! Users' scripts are written for Go's flag package: `-address=x`, `-address x`, `--address`, `-i=false`. Here flags may
+//! also follow arguments. `go_flags.rs` reads argv by those rules, with the same error texts, against the table
 //! that `flags!` makes of a command's struct. This module does no I/O: it returns help and errors as a `Refusal`.
 
 mod field;
@@ -111,19 +111,14 @@ fn missing_subcommand(root: &Command, group: &Found<'_>) -> Refusal {
 }
 
 fn parse_flags(found: &Found<'_>) -> Result<Line, Refusal> {
-    let line = go_flags::split(found);
-    if go_flags::own_words(found, line.as_ref().ok()).any(|word| is_help(word)) {
-        return Err(Refusal::help(help::text(found), 0));
-    }
-    let line = line?;
-    let order = go_flags::check_order(found, &line);
+    // A wish for help counts for more than a mistake before it, unless it may be meant for another program.
+    let asks_for_help = !found.command.runs_a_program
+        && found.rest.iter().take_while(|word| *word != "--").any(|word| is_help(word));
+    let line = go_flags::split(found)
+        .map_err(|refusal| if asks_for_help { Refusal::help(help::text(found), 0) } else { refusal })?;
     for rule in &found.command.arity {
-        // Nomad counts a late flag as an argument, and scripts get what Nomad prints.
-        let for_terminal = order.as_ref().err().map(|late| late.stderr.clone()).unwrap_or_default();
-        rule.check(&found.path.join(" "), line.arguments.len())
-            .map_err(|refusal| Refusal { for_terminal, ..refusal })?;
+        rule.check(&found.path.join(" "), line.arguments.len())?;
     }
-    order?;
     go_flags::check_values(found, &line)?;
     Ok(line)
 }

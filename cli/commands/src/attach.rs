@@ -10,17 +10,15 @@ mod run;
 
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 use crate::console::{Console, Failure};
-use crate::http::{ApiClient, HttpError};
+use crate::http::ApiClient;
 use readers::Readers;
 use run::{Run, Sight};
 
 /// The pause between two looks at the job doubles from the first of these to the second.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_millis(500));
-/// How long the servers may be away, as during an election, before the command gives up.
-const PATIENCE: Duration = Duration::from_secs(300);
 
 /// The parameter with which the servers start no job that the token could not follow.
 pub(crate) const CHECK_RIGHTS: (&str, &str) = ("attach", "true");
@@ -55,14 +53,17 @@ pub(crate) async fn follow(
     registered: Option<u64>,
     verbose: bool,
 ) -> Result<u8, Failure> {
-    let mut run = patiently(console, id, async || Run::begin(client, id).await).await?;
+    let patient = &client.patient(true);
+    let failed =
+        |error| Failure::because(&format!("Job {id:?} is registered, but cannot be followed"), &error);
+    let mut run = Run::begin(patient, id).await.map_err(failed)?;
     if run.launches_others {
         return Err(Refusal::Periodic.into());
     }
     let mut readers = Readers::new(client, console, run.has_one_task, verbose);
     let (mut pause, mut said) = (PAUSE.0, Vec::new());
     loop {
-        let sight = readers.during(patiently(console, id, async || Sight::of(client, id).await)).await?;
+        let sight = readers.during(Sight::of(patient, id)).await.map_err(failed)?;
         let waits = run.take(sight);
         waits.iter().filter(|wait| !said.contains(*wait)).for_each(|wait| console.error(wait));
         said = waits;
@@ -87,31 +88,5 @@ pub(crate) async fn follow(
         }
         readers.during(sleep(pause)).await;
         pause = (pause * 2).min(PAUSE.1);
-    }
-}
-
-/// Repeats a request while the servers do not answer.
-async fn patiently<T>(
-    console: Console,
-    id: &str,
-    ask: impl AsyncFn() -> Result<T, HttpError>,
-) -> Result<T, Failure> {
-    let mut since = None;
-    loop {
-        match ask().await {
-            Err(error)
-                if error.may_pass() && since.is_none_or(|since: Instant| since.elapsed() < PATIENCE) =>
-            {
-                if since.is_none() {
-                    console.error(format!("The servers do not answer; trying again: {error}"));
-                    since = Some(Instant::now());
-                }
-                sleep(PAUSE.1).await;
-            }
-            answer => {
-                let failed = format!("Job {id:?} is registered, but cannot be followed");
-                return answer.map_err(|error| Failure::because(&failed, &error));
-            }
-        }
     }
 }

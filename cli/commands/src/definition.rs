@@ -34,6 +34,7 @@ pub struct Command {
     pub(crate) error_status: Option<u8>,
     pub(crate) repeats_flag_errors: bool,
     pub(crate) multi_threaded: bool,
+    pub(crate) runs_a_program: bool,
 }
 
 #[derive(Default)]
@@ -49,11 +50,23 @@ pub enum Kind {
 pub enum Completion {
     /// IDs from these search contexts, for the first argument only.
     Ids(&'static [&'static str]),
+    /// The names or IDs of these objects, which no search finds, for the first argument only.
+    Acl(AclObject),
     /// Job files and directories.
     JobFiles,
     /// Any file or directory.
     Files,
     Nothing,
+}
+
+/// A kind of object of access control.
+#[derive(Debug, Clone, Copy)]
+pub enum AclObject {
+    AuthMethod,
+    BindingRule,
+    Policy,
+    Role,
+    Token,
 }
 
 /// A link to a page of the web UI.
@@ -161,6 +174,16 @@ impl Command {
     /// Prints each flag error twice, as Nomad's `status` does.
     pub fn repeats_flag_errors(self) -> Command {
         Command { repeats_flag_errors: true, ..self }
+    }
+
+    /// Gives the second argument and all words after it to another program, so that none of them is a flag.
+    pub fn runs_a_program(self) -> Command {
+        Command { runs_a_program: true, ..self }
+    }
+
+    /// True if no flag can follow this many arguments.
+    pub(crate) fn flags_end_after(&self, arguments: usize) -> bool {
+        self.runs_a_program && arguments >= 2
     }
 
     /// Runs the command on all cores instead of one thread.

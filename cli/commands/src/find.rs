@@ -13,11 +13,14 @@ use crate::console::Failure;
 use crate::http::{ApiClient, HttpError, path_segment};
 use crate::view;
 use api::allocations::AllocStub;
+use api::job::Job;
 use api::jobs::JobStub;
 use api::search::{SearchRequest, SearchResponse};
 
 /// Minimum prefix length. Shorter prefixes match too much.
 const PREFIX_MIN: usize = 2;
+/// How many matches of an ambiguous prefix are shown.
+const MATCHES_MAX: usize = 20;
 
 /// Finds the job with this prefix. An exact match wins. For a token that may not list jobs, the prefix is the whole ID,
 /// and the result has only ID, namespace and type.
@@ -31,7 +34,7 @@ pub async fn job(client: &ApiClient, prefix: &str) -> Result<JobStub, Failure> {
     }
     let exact = jobs[0].id == prefix && !(all_namespaces && jobs.get(1).is_some_and(|job| job.id == prefix));
     if jobs.len() > 1 && !exact {
-        let table = view::job::list(&jobs, all_namespaces);
+        let table = first_rows(&view::job::list(&jobs, all_namespaces));
         return Err(Failure::new(format!("Prefix {prefix:?} matched multiple jobs\n\n{table}")));
     }
     Ok(jobs.swap_remove(0))
@@ -50,8 +53,8 @@ pub async fn jobs(client: &ApiClient, prefix: &str) -> Result<Option<Vec<JobStub
 /// Takes `id` for a job's whole ID. If the token may not read the job either, the type stays empty, and the command's
 /// own request shows whether the job exists.
 pub async fn unlisted_job(client: &ApiClient, id: &str) -> Result<JobStub, Failure> {
-    let kind = match client.get::<serde_json::Value>(&format!("/v1/job/{}", path_segment(id)), &[]).await {
-        Ok((job, _)) => job["Type"].as_str().unwrap_or_default().to_owned(),
+    let kind = match client.get_typed::<Job>(&format!("/v1/job/{}", path_segment(id)), &[]).await {
+        Ok((job, _)) => job.kind.unwrap_or_default(),
         Err(error) if error.is_forbidden() => String::new(),
         Err(error) if error.is_not_found() => return Err(no_job(id)),
         Err(error) => return Err(Failure::because("Error querying job", &error)),
@@ -97,7 +100,7 @@ pub async fn alloc_with_advice(
         return Err(Failure::new(format!("No allocation(s) with prefix or id {prefix:?} found")));
     }
     if allocs.len() > 1 {
-        let table = view::alloc::list(&allocs, verbose, now_ns);
+        let table = first_rows(&view::alloc::list(&allocs, verbose, now_ns));
         return Err(Failure::new(format!("Prefix matched multiple allocations\n\n{table}")));
     }
     Ok(allocs.swap_remove(0))
@@ -108,11 +111,9 @@ pub async fn alloc_with_advice(
 pub async fn anything(client: &ApiClient, id: &str) -> Result<(String, String), Failure> {
     let body = SearchRequest { prefix: id.to_owned(), context: "all".to_owned() };
     let (answer, _) = client
-        .put::<_, serde_json::Value>("/v1/search", &[], &body)
+        .put::<_, SearchResponse>("/v1/search", &[], &body)
         .await
         .map_err(|e| Failure::because("Error querying search with id", &e))?;
-    let answer: SearchResponse = api::json::from_value(&answer)
-        .map_err(|e| Failure::new(format!("Error querying search with id: decoding the response: {e}")))?;
     let matches: Vec<(String, Vec<String>)> =
         answer.matches.into_iter().filter_map(|(kind, found)| Some((kind, found?))).collect();
     let generated = |kind: &str| ["allocs", "deployment", "evals", "nodes"].contains(&kind);
@@ -159,6 +160,27 @@ pub fn exact_or_only<T>(found: &[T], exact: impl Fn(&T) -> bool) -> Option<usize
     found.iter().position(exact).or(only)
 }
 
+/// The one of `ids` that begins with `given`. Without a match it is `given`, so that the servers say what is wrong.
+///
+/// # Errors
+/// Several match. `plural` names them.
+pub(crate) fn whole_id(given: &str, mut ids: Vec<String>, plural: &str) -> Result<String, Failure> {
+    ids.retain(|id| given.len() >= PREFIX_MIN && id.starts_with(given));
+    if ids.len() > 1 {
+        let table = first_rows(&format!("ID\n{}", ids.join("\n")));
+        return Err(Failure::new(format!("Prefix matched multiple {plural}\n\n{table}")));
+    }
+    Ok(ids.pop().unwrap_or_else(|| given.to_owned()))
+}
+
+/// Cuts a table of matches, which has one line of headings.
+pub(crate) fn first_rows(table: &str) -> String {
+    match table.match_indices('\n').nth(MATCHES_MAX) {
+        Some((end, _)) => format!("{}\n(results may be truncated)", &table[..end]),
+        None => table.to_owned(),
+    }
+}
+
 /// Whether the error may only mean that no ID can begin with the prefix. As in Nomad, the lists answer that with 500.
 fn may_reject_prefix(error: &HttpError) -> bool {
     matches!(error, HttpError::Status { code: 500, .. })
@@ -172,7 +194,7 @@ fn long_enough(prefix: &str) -> Result<(), Failure> {
 }
 
 /// Drops the last digit of an odd-length prefix, because the API matches whole bytes.
-fn even(prefix: &str) -> &str {
+pub(crate) fn even(prefix: &str) -> &str {
     let digits = prefix.bytes().filter(|byte| *byte != b'-').count();
     if digits % 2 == 0 || !prefix.is_ascii() {
         return prefix;

@@ -7,14 +7,18 @@ mod address;
 mod agents;
 mod error;
 mod escape;
+mod outage;
 mod raw;
 mod request;
 mod socket;
+mod whole;
 
 pub use error::HttpError;
 pub use escape::path_segment;
+pub(crate) use outage::Outage;
 pub use raw::{Answer, Request};
 pub use socket::Socket;
+pub use whole::Whole;
 
 use crate::args::Connection;
 use crate::frames::{Frame, Frames};
@@ -38,6 +42,7 @@ pub struct ApiClient {
     headers: Vec<(&'static str, String)>,
     agents: Agents,
     connection: Connection,
+    is_patient: bool,
 }
 
 /// Query metadata from the response headers.
@@ -66,6 +71,7 @@ impl ApiClient {
             headers: Vec::new(),
             agents: Agents::parse(&connection.address, &connection.tls)?,
             connection,
+            is_patient: false,
         })
     }
 
@@ -97,6 +103,11 @@ impl ApiClient {
         ApiClient { connection, ..self.clone() }
     }
 
+    /// The same client, which repeats a read while the servers are away or does not. No write is ever repeated.
+    pub fn patient(&self, is_patient: bool) -> ApiClient {
+        ApiClient { is_patient, ..self.clone() }
+    }
+
     /// Sends a GET and parses the JSON response. `path` starts with `/v1/`; escape its segments with `path_segment`.
     pub async fn get<T: DeserializeOwned>(
         &self,
@@ -112,9 +123,7 @@ impl ApiClient {
         path: &str,
         query: Query<'_>,
     ) -> Result<(T, Meta), HttpError> {
-        let (value, meta) = self.get::<serde_json::Value>(path, query).await?;
-        let shape = api::json::from_value(&value).map_err(|e| HttpError::Decode { reason: e.to_string() })?;
-        Ok((shape, meta))
+        typed(self.get(path, query).await?)
     }
 
     /// PUT with a JSON body.
@@ -124,7 +133,7 @@ impl ApiClient {
         query: Query<'_>,
         body: &B,
     ) -> Result<(T, Meta), HttpError> {
-        self.json(Method::PUT, path, query, Some(serde_json::to_vec(body))).await
+        typed(self.json(Method::PUT, path, query, Some(serde_json::to_vec(body))).await?)
     }
 
     pub async fn delete<T: DeserializeOwned>(
@@ -132,7 +141,7 @@ impl ApiClient {
         path: &str,
         query: Query<'_>,
     ) -> Result<(T, Meta), HttpError> {
-        self.json(Method::DELETE, path, query, None).await
+        typed(self.json(Method::DELETE, path, query, None).await?)
     }
 
     /// DELETE with a JSON body.
@@ -142,7 +151,7 @@ impl ApiClient {
         query: Query<'_>,
         body: &B,
     ) -> Result<(T, Meta), HttpError> {
-        self.json(Method::DELETE, path, query, Some(serde_json::to_vec(body))).await
+        typed(self.json(Method::DELETE, path, query, Some(serde_json::to_vec(body))).await?)
     }
 
     /// The same client with one more header in every request.
@@ -203,12 +212,21 @@ impl ApiClient {
         method: Method,
         path: &'a str,
         query: Query<'a>,
-        body: JsonBody,
+        mut body: JsonBody,
     ) -> BoxFuture<'a, Result<(Vec<u8>, Meta), HttpError>> {
         Box::pin(async move {
-            let (response, call) = self.send(method, path, query, body).await?;
-            let meta = meta(&response);
-            Ok((read(response, &call).await?, meta))
+            let mut outage = Outage::tolerated(self.is_patient && method == Method::GET);
+            loop {
+                let attempt = async {
+                    let (response, call) = self.send(method.clone(), path, query, body.take()).await?;
+                    let meta = meta(&response);
+                    Ok((read(response, &call).await?, meta))
+                };
+                match attempt.await {
+                    Err(error) => outage.wait(error).await?,
+                    answer => return answer,
+                }
+            }
         })
     }
 
@@ -282,6 +300,11 @@ impl Call {
     fn broken(&self, error: &(dyn std::error::Error + 'static)) -> HttpError {
         HttpError::Body { reason: error::innermost(error) }
     }
+}
+
+/// Null and missing fields get their defaults.
+fn typed<T: DeserializeOwned>((value, meta): (serde_json::Value, Meta)) -> Result<(T, Meta), HttpError> {
+    Ok((api::json::from_value(&value).map_err(|e| HttpError::Decode { reason: e.to_string() })?, meta))
 }
 
 fn meta(response: &Response) -> Meta {

@@ -3,8 +3,10 @@
 //! The monitor polls twice a second and prints only changes. Interrupting it has no effect on the servers.
 
 mod deployment;
+mod job;
 
 pub use deployment::watch as deployment;
+pub use job::watch as job;
 
 use crate::console::{Console, Failure};
 use crate::http::ApiClient;
@@ -28,6 +30,7 @@ pub async fn evaluation(
     id: &str,
     verbose: bool,
 ) -> Result<u8, Failure> {
+    let client = &client.patient(true);
     let mut id = id.to_owned();
     let mut watch = Watch::new(console, verbose);
     let eval = loop {

@@ -38,6 +38,7 @@ pub async fn notices(client: &ApiClient, job_id: &str, kind: &str) -> Vec<String
 }
 
 async fn explanation(client: &ApiClient, job_id: &str) -> JobExplanation {
-    let answer = client.get_typed(&format!("/v1/job/{}/explain", path_segment(job_id)), &[]).await;
+    let answer =
+        client.patient(false).get_typed(&format!("/v1/job/{}/explain", path_segment(job_id)), &[]).await;
     answer.map(|(job, _)| job).unwrap_or_default()
 }

@@ -44,8 +44,8 @@ pub struct SessionOptions {
 impl SessionOptions {
     /// Parses the flags. `terminal` says whether this program runs on a terminal.
     pub fn of(talk: &ExecFlags, terminal: bool) -> Result<SessionOptions, String> {
-        let stdin = talk.it || talk.i.unwrap_or(true);
-        let tty = talk.it || talk.t.unwrap_or(terminal && stdin);
+        let stdin = talk.it || talk.ti || talk.i.unwrap_or(true);
+        let tty = talk.it || talk.ti || talk.t.unwrap_or(terminal && stdin);
         if tty && !stdin {
             return Err("-i must be enabled if running with tty".to_owned());
         }

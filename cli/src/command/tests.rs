@@ -82,11 +82,9 @@ fn a_mistyped_command_gets_an_error_and_a_suggestion() {
         assert_eq!((refusal.stderr, refusal.exit), (error, exit));
         assert!(refusal.stdout.starts_with("Usage: drover"), "{line}");
     }
-    assert_eq!(
-        refused("job status two -verbose").for_terminal,
-        "Options come before the arguments: put \"-verbose\" before \"two\"\n"
-    );
-    assert!(refused("job status two -verbose --").for_terminal.starts_with("Options come before"));
+    let namespace = |line| parsed::<General>(line).namespace;
+    assert_eq!(namespace("job stop a -namespace dev b").as_deref(), Some("dev"));
+    assert_eq!(namespace("job stop a -- -namespace=dev"), None);
     assert_eq!(
         (refused("alloc exec -bogus 1234 psql -h db").exit, refused("alloc exec -task t -h").exit),
         (1, 0)
@@ -139,22 +137,17 @@ fn usage_errors_match_go_and_nomad() {
             "This command takes at least one argument: <job>\nFor additional help try 'drover job stop -help'\n",
         ),
         (
-            "node status a -json",
+            "node status a -json b",
             "This command takes either one or no arguments\nFor additional help try 'drover node status -help'\n",
         ),
         ("alloc logs", "An allocation ID is required\nFor additional help try 'drover alloc logs -help'\n"),
         (
-            "alloc logs -job a -task b",
+            "alloc logs -job a b c",
             "This command takes one or two arguments\nFor additional help try 'drover alloc logs -help'\n",
         ),
         (
             "server members x",
             "This command takes no arguments\nFor additional help try 'drover server members -help'\n",
-        ),
-        (
-            "volume claim list",
-            "drover volume claim is not supported yet; a claim on a sticky volume ends when its job is purged or the \
-             volume is deleted\n",
         ),
         ("operator raft info", "drover operator raft info is not supported yet\n"),
     ] {

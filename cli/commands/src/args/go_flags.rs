@@ -1,14 +1,13 @@
 //! Parses argv by the rules of Go's flag package, with its error texts.
 //!
-//! `-name` equals `--name`. A boolean takes a value only after `=`; other flags also take the next word. Flags end at
-//! the first non-flag, at `-` and at `--`. The last value of a repeated flag wins.
+//! `-name` equals `--name`. A boolean takes a value only after `=`; other flags also take the next word. The last
+//! value of a repeated flag wins. Unlike in Go, flags go on after an argument: they end at `--`, and at the name of a
+//! program that the command runs.
 
 use super::field::Reader;
 use super::table::{self, Flags, Shape};
 use super::{Found, Refusal, help, suggest};
-
-/// The commands whose later arguments are the command line of another program.
-const PASS_WORDS_ON: [&str; 2] = ["exec", "lock"];
+use crate::definition::Command;
 
 /// The words after a command's name.
 #[derive(Debug, Default, PartialEq)]
@@ -45,9 +44,12 @@ pub(super) fn split(found: &Found<'_>) -> Result<Line, Refusal> {
         if word == "--" {
             break;
         }
-        if !word.starts_with('-') || word == "-" {
+        if !is_flag(found.command, &word, line.arguments.len()) {
             line.arguments.push(word);
-            break;
+            if found.command.flags_end_after(line.arguments.len()) {
+                break;
+            }
+            continue;
         }
         let body = word.strip_prefix("--").or_else(|| word.strip_prefix('-')).unwrap_or_default();
         if body.is_empty() || body.starts_with(['-', '=']) {
@@ -79,38 +81,16 @@ pub(super) fn split(found: &Found<'_>) -> Result<Line, Refusal> {
     Ok(line)
 }
 
-/// The words that may ask for help: all before `--`, but of a `line` that could be split only the arguments, and none
-/// that follow the name of another program.
-pub(super) fn own_words<'a>(found: &'a Found<'_>, line: Option<&Line>) -> impl Iterator<Item = &'a String> {
-    let first = line.map_or(0, |line| found.rest.len() - line.arguments.len());
-    let count = match line {
-        _ if !passes_words_on(found) => usize::MAX,
-        // The command's own argument, and the word that names the program.
-        Some(_) => 2,
-        None => 0,
+/// After an argument, a word with a dash may be another one, such as `-1`. It is a flag if the command has one of that
+/// name or of a similar one, so that a misspelt flag is refused.
+fn is_flag(command: &Command, word: &str, arguments_before: usize) -> bool {
+    let name = word.trim_start_matches('-').split('=').next().unwrap_or_default();
+    let is_meant = || {
+        super::is_help(word)
+            || table::find(command.flags, name).is_some()
+            || name.len() > 3 && suggest::flag(command, name).is_some()
     };
-    found.rest.iter().take_while(|word| *word != "--").skip(first).take(count)
-}
-
-fn passes_words_on(found: &Found<'_>) -> bool {
-    found.path.last().is_some_and(|name| PASS_WORDS_ON.contains(name))
-}
-
-/// Refuses one of the command's flags after an argument, also a misspelt one. Go takes it for another argument, so that
-/// `job stop web -purge` would stop the job without purging it.
-pub(super) fn check_order(found: &Found<'_>, line: &Line) -> Result<(), Refusal> {
-    let is_flag = |word: &&String| {
-        let name = word.trim_start_matches('-').split('=').next().unwrap_or_default();
-        let is_misspelt = || name.len() > 3 && suggest::flag(found.command, name).is_some();
-        word.starts_with('-') && (table::find(found.command.flags, name).is_some() || is_misspelt())
-    };
-    match own_words(found, Some(line)).find(is_flag) {
-        Some(late) => Err(Refusal::error(format!(
-            "Options come before the arguments: put {late:?} before {:?}",
-            line.arguments[0]
-        ))),
-        None => Ok(()),
-    }
+    word.starts_with('-') && word != "-" && (arguments_before == 0 || is_meant())
 }
 
 /// Refuses a value that counts and is not of its flag's type.

@@ -176,6 +176,8 @@ flags! {
         pub t: Option<bool>,
         /// Both -i and -t
         pub it: bool,
+        /// The same as -it
+        pub ti: bool,
         /// Escape character for sessions with a terminal, or 'none'. At the start of a line and followed by '.', it
         /// closes the session. Default ~
         pub e: Option<String> = value("escape_char"),

@@ -8,16 +8,16 @@ pub(super) mod request;
 mod role;
 mod token;
 
-use crate::definition::Command;
+use crate::definition::{AclObject, Command, Completion};
 
 pub(super) fn command() -> Command {
     let subcommands = vec![
         bootstrap::command(),
-        policy::command(),
-        token::command(),
-        role::command(),
-        auth_method::command(),
-        binding_rule::command(),
+        policy::command().completes(Completion::Acl(AclObject::Policy)),
+        token::command().completes(Completion::Acl(AclObject::Token)),
+        role::command().completes(Completion::Acl(AclObject::Role)),
+        auth_method::command().completes(Completion::Acl(AclObject::AuthMethod)),
+        binding_rule::command().completes(Completion::Acl(AclObject::BindingRule)),
     ];
     Command::group("acl", "Interact with access control", subcommands)
 }

@@ -1,12 +1,11 @@
 //! `agent-info`: display status information about an agent.
 
 use crate::args::{Format, General};
-use crate::command::shared::{print_raw, raw};
+use crate::command::shared::{agent_self, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::view;
-use serde_json::Value;
 
 flags! {
     #[derive(Debug)]
@@ -24,14 +23,11 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &AgentInfo, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
-    let (agent, _) = client(&args.general)?
-        .get::<Value>("/v1/agent/self", &[])
-        .await
-        .map_err(|e| Failure::because("Error querying agent info", &e))?;
+    let agent = agent_self(&client(&args.general)?).await?;
     match &raw {
         Some(raw) => print_raw(console, raw, &agent),
         None => {
-            console.line(view::operator::agent(&agent["stats"]));
+            console.line(view::operator::agent(&agent.stats));
             Ok(0)
         }
     }

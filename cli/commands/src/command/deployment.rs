@@ -9,15 +9,15 @@ pub(super) mod status;
 mod unblock;
 
 use crate::args::{General, Watch};
-use crate::command::shared::{decode, monitor_or_detach};
+use crate::command::shared::monitor_or_detach;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Command, Completion};
 use crate::flags;
-use crate::http::ApiClient;
+use crate::http::{ApiClient, Whole};
 use crate::view;
-use api::actions::{DeploymentPauseRequest, DeploymentUnblockRequest};
+use api::actions::{DeploymentPauseRequest, DeploymentUnblockRequest, DeploymentUpdated};
 use api::deployments::Deployment;
-use serde_json::{Value, json};
+use serde_json::json;
 
 const FIND_ERROR: &str = "Error retrieving deployment";
 
@@ -53,21 +53,23 @@ enum Act {
     Unblock,
 }
 
-/// Finds the deployment with this prefix and returns its JSON.
-async fn find(client: &ApiClient, prefix: &str, verbose: bool) -> Result<Value, Failure> {
+/// Finds the deployment with this prefix.
+async fn find(client: &ApiClient, prefix: &str, verbose: bool) -> Result<Whole<Deployment>, Failure> {
     let failed = |e: &_| Failure::because(FIND_ERROR, e);
-    let (mut all, _) =
-        client.get::<Vec<Value>>("/v1/deployments", &[("prefix", prefix)]).await.map_err(|e| failed(&e))?;
+    let (mut all, _) = client
+        .get::<Vec<Whole<Deployment>>>("/v1/deployments", &[("prefix", prefix)])
+        .await
+        .map_err(|e| failed(&e))?;
     match all.len() {
         0 => {
             // Request the ID directly to get the server's error message.
             let path = format!("/v1/deployment/{}", crate::http::path_segment(prefix));
-            client.get::<Value>(&path, &[]).await.map(|(deployment, _)| deployment).map_err(|e| failed(&e))
+            client.get(&path, &[]).await.map(|(deployment, _)| deployment).map_err(|e| failed(&e))
         }
         1 => Ok(all.swap_remove(0)),
         _ => {
-            let all: Vec<Deployment> = decode(FIND_ERROR, &Value::Array(all))?;
-            let table = view::deployment::list(&all, verbose);
+            let all: Vec<Deployment> = all.iter().map(|one| Deployment::clone(one)).collect();
+            let table = crate::find::first_rows(&view::deployment::list(&all, verbose));
             Err(Failure::new(format!("{FIND_ERROR}: Prefix matched multiple deployments\n\n{table}")))
         }
     }
@@ -75,8 +77,7 @@ async fn find(client: &ApiClient, prefix: &str, verbose: bool) -> Result<Value, 
 
 async fn act(args: &DeploymentAct, act: Act, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
-    let answer = find(&client, &args.deployment, args.watch.verbose).await?;
-    let deployment: Deployment = decode(FIND_ERROR, &answer)?;
+    let deployment = find(&client, &args.deployment, args.watch.verbose).await?;
     let client = client.in_namespace(&deployment.namespace);
     let id = &deployment.id;
     let pause = |pause| json!(DeploymentPauseRequest { deployment_id: id.clone(), pause });
@@ -88,14 +89,14 @@ async fn act(args: &DeploymentAct, act: Act, console: Console) -> Result<u8, Fai
         Act::Unblock => ("unblocking", "unblock", unblock(), "unblocked"),
     };
     let (answer, _) = client
-        .put::<_, Value>(&format!("/v1/deployment/{path}/{id}"), &[], &body)
+        .put::<_, DeploymentUpdated>(&format!("/v1/deployment/{path}/{id}"), &[], &body)
         .await
         .map_err(|e| Failure::because(&format!("Error {verb} deployment"), &e))?;
     console.line(format!("Deployment {id:?} {done}"));
     if act == Act::Pause {
         return Ok(0);
     }
-    if let Some(version) = answer["RevertedJobVersion"].as_u64() {
+    if let Some(version) = answer.reverted_job_version {
         console.line(format!("Auto-reverted to job version {version}"));
         crate::reasons::notices(&client, &deployment.job_id, "revert")
             .await
@@ -105,5 +106,5 @@ async fn act(args: &DeploymentAct, act: Act, console: Console) -> Result<u8, Fai
     if !args.watch.detach {
         console.line("");
     }
-    monitor_or_detach(&client, console, &answer, args.watch, "").await
+    monitor_or_detach(&client, console, &answer.eval_id, "", args.watch, "").await
 }

@@ -78,7 +78,7 @@ async fn of_kind(
         1 => Ok(jobs.swap_remove(0)),
         _ if jobs[0].id == prefix => Ok(jobs.swap_remove(0)),
         _ => {
-            let table = crate::view::job::list(&jobs, false);
+            let table = crate::find::first_rows(&crate::view::job::list(&jobs, false));
             Err(Failure::new(format!("Prefix {prefix:?} matched multiple {kind} jobs\n\n{table}")))
         }
     }

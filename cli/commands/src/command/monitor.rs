@@ -7,6 +7,7 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
 use crate::flags;
+use crate::http::{HttpError, Outage};
 use futures::StreamExt;
 
 flags! {
@@ -40,15 +41,17 @@ async fn run(args: &Monitor, console: Console) -> Result<u8, Failure> {
         query.push(("log_json", "true"));
     }
     query.extend(args.server_id.as_deref().filter(|id| !id.is_empty()).map(|id| ("server_id", id)));
-    print(&args.general, console, "/v1/agent/monitor", &query, args.node_id.as_deref()).await
+    print(&args.general, console, "/v1/agent/monitor", &query, args.node_id.as_deref(), true).await
 }
 
+/// A stream that `is_endless` is opened again when its agent has ended it.
 async fn print(
     general: &General,
     console: Console,
     path: &str,
     query: &[(&str, &str)],
     node_prefix: Option<&str>,
+    is_endless: bool,
 ) -> Result<u8, Failure> {
     let error_prefix = "Error starting monitor";
     let client = client(general)?;
@@ -59,14 +62,31 @@ async fn print(
         query.push(("node_id", &node));
     }
     let mut stream = client.frames(path, &query).await.map_err(|e| Failure::because(error_prefix, &e))?;
-    loop {
-        tokio::select! {
-            // Ctrl-C is the normal way to stop monitoring.
-            _ = tokio::signal::ctrl_c() => return Ok(0),
-            piece = stream.next() => match piece {
-                Some(piece) => console.write(&piece.map_err(|e| Failure::because("Error monitoring logs", &e))?.data),
-                None => return Ok(0),
-            },
+    let printing = async {
+        loop {
+            let mut error = loop {
+                match stream.next().await {
+                    Some(Ok(frame)) => console.write(&frame.data),
+                    Some(Err(error)) => break error,
+                    None if is_endless => {
+                        break HttpError::Body { reason: "the agent has ended its log".to_owned() };
+                    }
+                    None => return Ok::<_, HttpError>(0),
+                }
+            };
+            let mut outage = Outage::tolerated(is_endless);
+            stream = loop {
+                outage.wait(error).await?;
+                match client.frames(path, &query).await {
+                    Ok(stream) => break stream,
+                    Err(next) => error = next,
+                }
+            };
         }
+    };
+    tokio::select! {
+        // Ctrl-C is the normal way to stop monitoring.
+        _ = tokio::signal::ctrl_c() => Ok(0),
+        ended = printing => ended.map_err(|e| Failure::because("Error monitoring logs", &e)),
     }
 }

@@ -9,11 +9,11 @@ mod meta;
 mod pool;
 pub(super) mod status;
 
+use crate::command::shared::agent_self;
 use crate::console::Failure;
 use crate::definition::{Command, Completion};
 use crate::find;
 use crate::http::ApiClient;
-use serde_json::Value;
 
 pub(super) fn command() -> Command {
     let subcommands = vec![
@@ -41,15 +41,8 @@ async fn target(
     command: &str,
 ) -> Result<String, Failure> {
     if own {
-        let (agent, _) = client
-            .get::<Value>("/v1/agent/self", &[])
-            .await
-            .map_err(|e| Failure::because("Error querying agent info", &e))?;
-        let id = agent["stats"]["client"]["node_id"].as_str().unwrap_or_default();
-        if id.is_empty() {
-            return Err(Failure::new("The queried agent is not a client"));
-        }
-        return Ok(id.to_owned());
+        let id = agent_self(client).await?.node_id().map(str::to_owned);
+        return id.ok_or_else(|| Failure::new("The queried agent is not a client"));
     }
     match prefix {
         // `drain` and `eligibility` word their errors differently from `node status`.

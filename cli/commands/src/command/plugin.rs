@@ -27,6 +27,9 @@ pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<String, Fai
         None if found.is_empty() => Err(Failure::new(format!(
             "Error querying CSI plugins: No plugins(s) with prefix or ID {prefix:?} found"
         ))),
-        None => Err(Failure::new(format!("Prefix matched multiple plugins\n\n{}", view::table(&found)))),
+        None => Err(Failure::new(format!(
+            "Prefix matched multiple plugins\n\n{}",
+            crate::find::first_rows(&view::table(&found))
+        ))),
     }
 }

@@ -40,7 +40,7 @@ pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<(QuotaSpec,
         None => {
             return Err(Failure::new(format!(
                 "Prefix matched multiple quotas\n\n{}",
-                view::quota::list(&all)
+                crate::find::first_rows(&view::quota::list(&all))
             )));
         }
     };

@@ -4,6 +4,7 @@ pub(super) mod alloc_target;
 pub(super) mod exec;
 pub(super) mod hint;
 pub mod job_file;
+pub(super) mod keys;
 pub(super) mod multiregion;
 pub(super) mod passthrough;
 pub mod spec;
@@ -11,8 +12,9 @@ pub(super) mod tail;
 
 use crate::args::{self, Format, General, Watch};
 use crate::console::{Console, Failure, client};
-use crate::http::{ApiClient, Meta};
+use crate::http::{ApiClient, Meta, Whole};
 use crate::{monitor, output};
+use api::agent::AgentSelf;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -44,12 +46,12 @@ pub(super) fn job_client(general: &General, job: &Value) -> Result<ApiClient, Fa
 pub(super) async fn monitor_or_detach(
     client: &ApiClient,
     console: Console,
-    answer: &Value,
+    id: &str,
+    warnings: &str,
     how: Watch,
     before: &str,
 ) -> Result<u8, Failure> {
-    job_warnings(answer).into_iter().for_each(|text| console.line(text));
-    let id = answer["EvalID"].as_str().unwrap_or_default();
+    job_warnings(warnings).into_iter().for_each(|text| console.line(text));
     if how.detach || id.is_empty() {
         console.text(before);
         if !id.is_empty() {
@@ -61,9 +63,14 @@ pub(super) async fn monitor_or_detach(
 }
 
 /// The warnings of an answer that has made a version of a job. They say so if the version waits.
-pub(super) fn job_warnings(answer: &Value) -> Option<String> {
-    let warnings = answer["Warnings"].as_str().filter(|text| !text.is_empty())?;
-    Some(format!("Job Warnings:\n{}\n", crate::output::listed(warnings)))
+pub(super) fn job_warnings(warnings: &str) -> Option<String> {
+    (!warnings.is_empty()).then(|| format!("Job Warnings:\n{}\n", crate::output::listed(warnings)))
+}
+
+/// What the agent that is asked says about itself.
+pub(super) async fn agent_self(client: &ApiClient) -> Result<Whole<AgentSelf>, Failure> {
+    let answer = client.get("/v1/agent/self", &[]).await;
+    answer.map(|(agent, _)| agent).map_err(|e| Failure::because("Error querying agent info", &e))
 }
 
 /// A machine-readable output format.

@@ -9,7 +9,7 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Command, Completion};
 use crate::find;
 use crate::flags;
-use serde_json::Value;
+use api::allocations::Allocation;
 
 flags! {
     #[derive(Debug)]
@@ -49,10 +49,10 @@ async fn run(args: &StatusArgs, console: Console) -> Result<u8, Failure> {
         }
         "allocs" => {
             let (alloc, _) = client
-                .get::<Value>(&format!("/v1/allocation/{id}"), &[])
+                .get_typed::<Allocation>(&format!("/v1/allocation/{id}"), &[])
                 .await
                 .map_err(|e| Failure::because("Error querying allocation", &e))?;
-            let client = client.in_namespace(alloc["Namespace"].as_str().unwrap_or_default());
+            let client = client.in_namespace(&alloc.namespace);
             alloc::status::print_one(&client, console, &id, alloc::status::Detail::Usual, verbose, raw).await
         }
         "nodes" => node::status::print_found(&client, console, &id, verbose, raw).await,

@@ -6,7 +6,8 @@ use crate::definition::{Arity, Command};
 use crate::find;
 use crate::flags;
 use crate::http::path_segment;
-use serde_json::Value;
+use api::acl::OneTimeTokenCreated;
+use api::deployments::Deployment;
 use std::process::Stdio;
 
 flags! {
@@ -43,11 +44,10 @@ async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
                 "nodes" => format!("clients/{id}"),
                 "deployment" => {
                     let (deployment, _) = client
-                        .get::<Value>(&format!("/v1/deployment/{id}"), &[])
+                        .get_typed::<Deployment>(&format!("/v1/deployment/{id}"), &[])
                         .await
                         .map_err(|e| Failure::because("Error retrieving deployment", &e))?;
-                    let job = deployment["JobID"].as_str().unwrap_or_default();
-                    format!("jobs/{}/deployments", path_segment(job))
+                    format!("jobs/{}/deployments", path_segment(&deployment.job_id))
                 }
                 "evals" => format!("evaluations?currentEval={id}"),
                 _ => return Err(Failure::new(format!("Unable to resolve ID: {id:?}"))),
@@ -59,10 +59,10 @@ async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
     if args.authenticate {
         // Unlike the token itself, a one-time token is worthless once it stands in the browser's history.
         let (answer, _) = client
-            .put::<_, Value>("/v1/acl/token/onetime", &[], &serde_json::json!({}))
+            .put::<_, OneTimeTokenCreated>("/v1/acl/token/onetime", &[], &serde_json::json!({}))
             .await
             .map_err(|e| Failure::because("Could not get one-time token", &e))?;
-        let secret = answer["OneTimeToken"]["OneTimeSecretID"].as_str().unwrap_or_default();
+        let secret = answer.one_time_token.one_time_secret_id;
         url = format!("{url}{}ott={secret}", if url.contains('?') { '&' } else { '?' });
     }
     if args.show_url {

@@ -13,7 +13,7 @@ use crate::console::Failure;
 use crate::definition::{Command, Completion};
 use crate::http::{ApiClient, HttpError, path_segment};
 use crate::{output, view};
-use serde_json::Value;
+use api::variables::VariableDecrypted;
 
 pub(super) fn command() -> Command {
     let subcommands = vec![
@@ -53,16 +53,17 @@ fn one_namespace(client: &ApiClient) -> Result<(), Failure> {
 
 /// Formats a failed write as a check-and-set conflict or as the server's error.
 fn conflict_or(error_prefix: &str, given: u64, error: &HttpError) -> Failure {
-    let conflict = error.body_with_status(409).and_then(|body| serde_json::from_str::<Value>(body).ok());
+    let conflict = error
+        .body_with_status(409)
+        .and_then(|body| api::json::from_slice::<VariableDecrypted>(body.as_bytes()).ok());
     match conflict {
         // Servers show a locked variable with the index 0. Where that is the index given, only the lock can conflict.
-        Some(stored) if given == 0 && stored["ModifyIndex"] == 0 => Failure::new(format!(
+        Some(stored) if given == 0 && stored.modify_index == 0 => Failure::new(format!(
             "{error_prefix}: the variable is locked; only the holder of the lock can change it until the lock is released or expires"
         )),
         Some(stored) => {
-            let number = |name: &str| stored[name].as_i64().unwrap_or(0);
-            let changed = output::absolute(number("ModifyTime"));
-            Failure::new(view::var::conflict(given, number("ModifyIndex"), &changed))
+            let changed = output::absolute(stored.modify_time);
+            Failure::new(view::var::conflict(given, stored.modify_index, &changed))
         }
         None => Failure::because(error_prefix, error),
     }

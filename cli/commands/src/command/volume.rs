@@ -1,5 +1,6 @@
 //! `volume`: interact with volumes.
 
+mod claim;
 mod create;
 mod csi;
 mod delete;
@@ -14,7 +15,7 @@ mod status;
 
 use crate::definition::Command;
 use crate::http::ApiClient;
-use serde_json::Value;
+use serde::de::DeserializeOwned;
 
 pub(super) fn command() -> Command {
     let subcommands = vec![
@@ -24,24 +25,23 @@ pub(super) fn command() -> Command {
         register::command(),
         delete::command(),
         init::command(),
-        Command::unsupported("claim")
-            .workaround("a claim on a sticky volume ends when its job is purged or the volume is deleted"),
+        claim::command(),
         detach::command(),
         snapshot::command(),
     ];
     Command::group("volume", "Interact with volumes", subcommands).usage("<subcommand> [options]")
 }
 
-async fn volumes(
+async fn volumes<T: DeserializeOwned>(
     client: &ApiClient,
     kind: &str,
     prefix: &str,
     more: &[(&str, String)],
-) -> Result<Vec<Value>, crate::http::HttpError> {
+) -> Result<Vec<T>, crate::http::HttpError> {
     let mut query = vec![("type", kind)];
     query.extend(more.iter().map(|(name, value)| (*name, value.as_str())));
     if !prefix.is_empty() {
         query.push(("prefix", prefix));
     }
-    client.get::<Vec<Value>>("/v1/volumes", &query).await.map(|(found, _)| found)
+    client.get_typed("/v1/volumes", &query).await.map(|(found, _)| found)
 }

@@ -53,11 +53,12 @@ pub(super) fn read<'a>(root: &'a Command, line: &str) -> PartialWord<'a> {
         Kind::Group | Kind::Unsupported => return PartialWord::Nothing,
         Kind::Runnable(_) => {}
     }
-    // Flags end at the first argument.
     let (open, arguments) = scan(found.command, &found.rest);
     match open {
         Some(flag) => PartialWord::Value { flag, words: found.rest, last },
-        None if arguments == 0 && last.starts_with('-') => flag_or_value(found.command, found.rest, last),
+        None if !found.command.flags_end_after(arguments) && last.starts_with('-') => {
+            flag_or_value(found.command, found.rest, last)
+        }
         None => PartialWord::Argument { found, first: arguments == 0, last },
     }
 }
@@ -72,18 +73,19 @@ fn flag_or_value(command: &Command, words: Vec<String>, last: String) -> Partial
 
 /// Returns the flag that still needs a value, if any, and the number of arguments.
 fn scan(command: &Command, words: &[String]) -> (Option<String>, usize) {
-    let mut words = words.iter();
-    while let Some(word) = words.next() {
+    let (mut words, mut arguments) = (words.iter(), 0);
+    while let Some(word) = words.next().filter(|_| !command.flags_end_after(arguments)) {
         let Some(name) = word.strip_prefix('-').filter(|name| !name.is_empty()) else {
-            return (None, words.len() + 1);
+            arguments += 1;
+            continue;
         };
         let name = name.strip_prefix('-').unwrap_or(name);
         let valued = args::table::find(command.flags, name).is_some_and(|flag| !flag.is_switch());
         if valued && words.next().is_none() {
-            return (Some(name.to_owned()), 0);
+            return (Some(name.to_owned()), arguments);
         }
     }
-    (None, 0)
+    (None, arguments)
 }
 
 pub(super) fn flags(command: &Command) -> Vec<String> {

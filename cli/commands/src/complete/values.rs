@@ -2,9 +2,11 @@
 
 use crate::args::General;
 use crate::console::client;
-use crate::definition::Completion;
+use crate::definition::{AclObject, Completion};
+use crate::http::ApiClient;
+use api::acl;
 use api::search::{SearchRequest, SearchResponse};
-use serde_json::Value;
+use serde::de::DeserializeOwned;
 use std::path::Path;
 use std::time::Duration;
 
@@ -27,7 +29,8 @@ pub(super) async fn of_argument(
             ids(&["jobs"], words, last).await
         }
         Completion::Ids(contexts) if first => ids(contexts, words, last).await,
-        Completion::Ids(_) | Completion::Nothing => Vec::new(),
+        Completion::Acl(kind) if first => acl_objects(kind, words, last).await,
+        Completion::Acl(_) | Completion::Ids(_) | Completion::Nothing => Vec::new(),
     }
 }
 
@@ -43,6 +46,9 @@ pub(super) async fn of_flag(flag: &str, words: &[String], last: &str) -> Vec<Str
         "job" => ids(&["jobs"], words, last).await,
         "alloc" => ids(&["allocs"], words, last).await,
         "node" | "node-id" | "drain" | "lost-node" | "like" => ids(&["nodes"], words, last).await,
+        "policy" => acl_objects(AclObject::Policy, words, last).await,
+        "role-id" => acl_objects(AclObject::Role, words, last).await,
+        "auth-method" | "method" => acl_objects(AclObject::AuthMethod, words, last).await,
         "node-pool" => ids(&["node_pools"], words, last).await,
         "var-file" | "ca-cert" | "ca-path" | "client-cert" | "client-key" | "config" => files(last, &[""]),
         _ => Vec::new(),
@@ -82,14 +88,34 @@ async fn ids(contexts: &[&str], words: &[String], prefix: &str) -> Vec<String> {
     let mut found = Vec::new();
     for context in contexts {
         let body = SearchRequest { prefix: prefix.to_owned(), context: (*context).to_owned() };
-        let asking = client.put::<_, Value>("/v1/search", &[], &body);
+        let asking = client.put::<_, SearchResponse>("/v1/search", &[], &body);
         let Ok(Ok((answer, _))) = tokio::time::timeout(TIMEOUT, asking).await else { return found };
-        let Ok(answer) = api::json::from_value::<SearchResponse>(&answer) else { return found };
         // The shell inserts what all offers begin with, so a list that was cut must not seem to have more in common.
         found.extend(answer.truncations.values().any(|is_cut| *is_cut).then(|| prefix.to_owned()));
         found.extend(answer.matches.into_values().flatten().flatten());
     }
     found
+}
+
+/// What the commands take to name the objects of this kind, as far as it has the prefix.
+async fn acl_objects(kind: AclObject, words: &[String], prefix: &str) -> Vec<String> {
+    let Ok(client) = &client(&general(words)) else { return Vec::new() };
+    let mut all = match kind {
+        AclObject::AuthMethod => listed(client, "auth-methods", |one: acl::AuthMethodStub| one.name).await,
+        AclObject::BindingRule => listed(client, "binding-rules", |one: acl::BindingRuleStub| one.id).await,
+        AclObject::Policy => listed(client, "policies", |one: acl::PolicyStub| one.name).await,
+        AclObject::Role => listed(client, "roles", |one: acl::Role| one.id).await,
+        AclObject::Token => listed(client, "tokens", |one: acl::TokenStub| one.accessor_id).await,
+    };
+    all.retain(|name| name.starts_with(prefix));
+    all
+}
+
+async fn listed<T: DeserializeOwned>(client: &ApiClient, list: &str, name: fn(T) -> String) -> Vec<String> {
+    match tokio::time::timeout(TIMEOUT, client.get_typed::<Vec<T>>(&format!("/v1/acl/{list}"), &[])).await {
+        Ok(Ok((all, _))) => all.into_iter().map(name).collect(),
+        _ => Vec::new(),
+    }
 }
 
 /// Directories, and files with one of these endings, that have this prefix.

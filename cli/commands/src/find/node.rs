@@ -95,7 +95,10 @@ fn failed(error: &HttpError) -> Failure {
 }
 
 fn several(heading: &str, nodes: &[NodeStub]) -> Failure {
-    Failure::new(format!("{heading}\n\n{}", list(&view::node::rows(nodes, view::node::Columns::default()))))
+    Failure::new(format!(
+        "{heading}\n\n{}",
+        super::first_rows(&list(&view::node::rows(nodes, view::node::Columns::default())))
+    ))
 }
 
 #[cfg(test)]

@@ -51,7 +51,9 @@ impl HttpError {
     pub fn may_pass(&self) -> bool {
         matches!(
             self,
-            HttpError::Request { .. } | HttpError::Body { .. } | HttpError::Status { code: 429 | 500.., .. }
+            HttpError::Request { .. }
+                | HttpError::Body { .. }
+                | HttpError::Status { code: 429 | 500 | 502.., .. }
         )
     }
 

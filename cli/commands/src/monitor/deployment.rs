@@ -22,6 +22,7 @@ const ROLLBACK_POLLS: usize = 10;
 
 /// Monitors a deployment and its rollback, if any. Returns whether the first deployment succeeded.
 pub async fn watch(client: &ApiClient, console: Console, id: &str, verbose: bool) -> Result<bool, Failure> {
+    let client = &client.patient(true);
     let ended = until_ended(client, console, id, verbose).await?;
     if ended.status == "failed"
         && let Some(Rollback::To(_)) = Rollback::of_description(&ended.status_description)

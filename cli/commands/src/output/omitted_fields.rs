@@ -18,10 +18,7 @@ const KINDS: [Kind; 6] = [
     Kind { marks: &["MaxFiles", "MaxFileSizeMB"], fields: || json!({ "Enabled": null }) },
     Kind { marks: &["AllocModifyIndex", "AllocatedResources"], fields: alloc },
     Kind { marks: &["DisplayMessage", "DriverError", "FailsTask"], fields: || json!({ "DiskSize": 0 }) },
-    Kind {
-        marks: &["TriggeredBy", "QuotaLimitReached"],
-        fields: || json!({ "MissingNonNodeResources": null }),
-    },
+    Kind { marks: &["TriggeredBy", "Priority"], fields: eval },
     Kind {
         marks: &["NodeResources", "ReservedResources", "Attributes", "Links"],
         fields: || json!({ "Reserved": null, "Resources": null }),
@@ -30,6 +27,16 @@ const KINDS: [Kind; 6] = [
 
 fn job() -> Value {
     json!({ "Migrate": null, "Reschedule": null })
+}
+
+fn eval() -> Value {
+    json!({
+        "AnnotatePlan": false, "BlockedEval": "", "ClassEligibility": null, "DeploymentID": "",
+        "EscapedComputedClass": false, "FailedTGAllocs": null, "JobModifyIndex": 0, "MissingNonNodeResources": null,
+        "NextEval": "", "NodeID": "", "NodeModifyIndex": 0, "PlanAnnotations": null, "PreviousEval": "",
+        "QueuedAllocations": null, "QuotaLimitReached": "", "RelatedEvals": null, "SnapshotIndex": 0,
+        "StatusDescription": "", "Wait": 0, "WaitUntil": null,
+    })
 }
 
 fn alloc() -> Value {
@@ -57,7 +64,11 @@ pub fn complete(value: &mut Value) {
                     add(fields, (kind.fields)());
                 }
             }
-            fields.values_mut().for_each(complete);
+            // Related evaluations are stubs, which have fewer fields.
+            fields
+                .iter_mut()
+                .filter(|(name, _)| *name != "RelatedEvals")
+                .for_each(|(_, value)| complete(value));
         }
         _ => {}
     }

@@ -1,33 +1,33 @@
 //! Check results, one block each.
 
 use crate::output;
+use api::client::CheckStatus;
 use serde_json::{Map, Value, json};
 use sorting::SliceOrder;
+use std::collections::BTreeMap;
 
 /// Heading and blocks, sorted by group, task, service and name.
-pub fn list(checks: &Map<String, Value>) -> String {
+pub fn list(checks: &BTreeMap<String, CheckStatus>) -> String {
     let mut text = format!("Status of {} Nomad Service Checks\n\n", checks.len());
-    let mut sorted: Vec<&Value> = checks.values().collect();
-    let word = |check: &Value, name: &str| check[name].as_str().unwrap_or_default().to_owned();
-    sorted.order_by_cached_key(|check| ["Group", "Task", "Service", "Check"].map(|name| word(check, name)));
+    let mut sorted: Vec<_> = checks.values().collect();
+    sorted.order_by_key(|&check| [&check.group, &check.task, &check.service, &check.check]);
     for check in sorted {
-        let task = word(check, "Task");
+        let task = check.task.clone();
         let mut pairs = vec![
-            ("ID", word(check, "ID")),
-            ("Name", word(check, "Check")),
-            ("Group", word(check, "Group")),
+            ("ID", check.id.clone()),
+            ("Name", check.check.clone()),
+            ("Group", check.group.clone()),
             ("Task", if task.is_empty() { "(group)".to_owned() } else { task }),
-            ("Service", word(check, "Service")),
-            ("Status", word(check, "Status")),
+            ("Service", check.service.clone()),
+            ("Status", check.status.clone()),
         ];
-        if let Some(code) = check["StatusCode"].as_u64().filter(|code| *code > 0) {
-            pairs.push(("StatusCode", code.to_string()));
+        if check.status_code > 0 {
+            pairs.push(("StatusCode", check.status_code.to_string()));
         }
-        let seconds = check["Timestamp"].as_i64().unwrap_or(0);
         pairs.extend([
-            ("Mode", word(check, "Mode")),
-            ("Timestamp", output::absolute(seconds.saturating_mul(1_000_000_000))),
-            ("Output", word(check, "Output")),
+            ("Mode", check.mode.clone()),
+            ("Timestamp", output::absolute(check.timestamp.saturating_mul(1_000_000_000))),
+            ("Output", check.output.clone()),
         ]);
         text.push_str(&format!("{}\n\n", output::key_values(&pairs)));
     }
@@ -35,8 +35,8 @@ pub fn list(checks: &Map<String, Value>) -> String {
 }
 
 /// Adds the empty fields that the API omits.
-pub fn with_all_fields(checks: &Map<String, Value>) -> Map<String, Value> {
-    let mut checks = checks.clone();
+pub fn with_all_fields(checks: &Value) -> Map<String, Value> {
+    let mut checks = checks.as_object().cloned().unwrap_or_default();
     for fields in checks.values_mut().filter_map(Value::as_object_mut) {
         fields.entry("StatusCode").or_insert(json!(0));
         fields.entry("Task").or_insert(json!(""));
@@ -50,16 +50,14 @@ mod tests {
 
     #[test]
     fn each_check_has_its_block() {
-        assert_eq!(list(&Map::new()), "Status of 0 Nomad Service Checks\n\n");
-        let Value::Object(checks) = json!({
+        assert_eq!(list(&BTreeMap::new()), "Status of 0 Nomad Service Checks\n\n");
+        let checks = json!({
             "b": {"ID": "b", "Check": "alive", "Group": "w.g[0]", "Service": "web", "Task": "t", "Status": "failure",
                 "StatusCode": 503, "Mode": "healthiness", "Timestamp": 0, "Output": ""},
             "a": {"ID": "a", "Check": "up", "Group": "w.g[0]", "Service": "web", "Status": "success",
                 "Mode": "readiness", "Timestamp": 0, "Output": "nomad: tcp ok"},
-        }) else {
-            panic!("not an object")
-        };
-        let text = list(&checks);
+        });
+        let text = list(&api::json::from_value(&checks).unwrap());
         assert!(
             text.starts_with("Status of 2 Nomad Service Checks\n\nID        = a\nName      = up\n"),
             "{text}"

@@ -1,8 +1,9 @@
 //! Views for the `operator` commands: configurations, health and keys.
 
 use crate::output;
+use api::keyring::RootKey;
 use api::operator::{Autopilot, AutopilotHealth, SchedulerConfiguration};
-use serde_json::Value;
+use std::collections::BTreeMap;
 
 pub fn scheduler(config: &SchedulerConfiguration) -> String {
     output::key_values(&[
@@ -92,33 +93,26 @@ fn stable(time: &str) -> String {
 }
 
 /// The table of root keys, as the API gives them.
-pub fn keys(keys: &[Value], verbose: bool) -> String {
+pub fn keys(keys: &[RootKey], verbose: bool) -> String {
     let mut rows = vec![["Key", "State", "Create Time", "Publish Time"].map(str::to_owned)];
-    let text = |key: &Value, name: &str| key[name].as_str().unwrap_or_default().to_owned();
-    let time = |key: &Value, name: &str| match key[name].as_i64().unwrap_or(0) {
-        0 => String::new(),
-        ns => output::absolute(ns),
-    };
+    let time = |ns| if ns == 0 { String::new() } else { output::absolute(ns) };
     rows.extend(keys.iter().map(|key| {
         [
-            output::id(&text(key, "KeyID"), verbose).to_owned(),
-            text(key, "State"),
-            time(key, "CreateTime"),
-            time(key, "PublishTime"),
+            output::id(&key.key_id, verbose).to_owned(),
+            key.state.clone(),
+            time(key.create_time),
+            time(key.publish_time),
         ]
     }));
     output::list(&rows)
 }
 
 /// An agent's statistics by section.
-pub fn agent(stats: &Value) -> String {
+pub fn agent(stats: &BTreeMap<String, BTreeMap<String, String>>) -> String {
     let mut lines = Vec::new();
-    for (section, figures) in stats.as_object().into_iter().flatten() {
+    for (section, figures) in stats {
         lines.push(section.clone());
-        for (name, value) in figures.as_object().into_iter().flatten() {
-            let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-            lines.push(format!("  {name} = {value}"));
-        }
+        lines.extend(figures.iter().map(|(name, value)| format!("  {name} = {value}")));
     }
     lines.join("\n")
 }
@@ -180,10 +174,13 @@ mod tests {
         );
         let key = json!({"KeyID": "be072c16-c064-4650-bc04-cf6e3daea265", "State": "active", "CreateTime": 0, "PublishTime": 0});
         assert_eq!(
-            keys(&[key], false),
+            keys(&[api::json::from_value(&key).unwrap()], false),
             "Key       State   Create Time  Publish Time\nbe072c16  active  <none>       <none>"
         );
         let stats = json!({"raft": {"term": "1", "state": "Leader"}, "nomad": {"leader": "true"}});
-        assert_eq!(agent(&stats), "nomad\n  leader = true\nraft\n  state = Leader\n  term = 1");
+        assert_eq!(
+            agent(&api::json::from_value(&stats).unwrap()),
+            "nomad\n  leader = true\nraft\n  state = Leader\n  term = 1"
+        );
     }
 }

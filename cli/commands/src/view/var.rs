@@ -110,7 +110,7 @@ fn escaped(text: &str) -> String {
 }
 
 /// The message for a check-and-set conflict. `changed` is the last modification time.
-pub fn conflict(given: u64, index: i64, changed: &str) -> String {
+pub fn conflict(given: u64, index: u64, changed: &str) -> String {
     let when = if index == 0 {
         String::new()
     } else {

@@ -7,7 +7,7 @@ mod list;
 mod update;
 
 use crate::command::acl::request::required;
-use crate::command::shared::spec;
+use crate::command::shared::{keys, spec};
 use crate::console::Failure;
 use crate::definition::Command;
 use crate::flags;
@@ -76,6 +76,7 @@ fn read_config(flag: &str) -> Result<api::acl::AuthMethodConfig, Failure> {
     let file = flag.strip_prefix('@').or((flag == "-").then_some(flag));
     let text = file.map_or_else(|| Ok(flag.to_owned()), spec::text);
     let text = text.map_err(|why| Failure::new(format!("Error loading configuration: {why}")))?;
-    api::json::from_slice(text.as_bytes())
+    keys::from_json::<api::acl::AuthMethodConfig>(&text)
+        .and_then(|written| api::json::from_value(&written).map_err(|error| error.to_string()))
         .map_err(|why| Failure::new(format!("Unable to parse config: {why}")))
 }

@@ -6,9 +6,10 @@ use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
-use crate::http::path_segment;
+use crate::http::{Whole, path_segment};
 use crate::view;
-use serde_json::{Map, Value};
+use api::client::CheckStatus;
+use std::collections::BTreeMap;
 
 flags! {
     #[derive(Debug)]
@@ -37,12 +38,12 @@ async fn run(args: &AllocChecks, console: Console) -> Result<u8, Failure> {
     let (client, alloc) = target.find(&client, args.verbose).await?;
     let path = format!("/v1/client/allocation/{}/checks", path_segment(&alloc.id));
     let (answer, _) = client
-        .get::<Option<Map<String, Value>>>(&path, &[])
+        .get::<Option<Whole<BTreeMap<String, CheckStatus>>>>(&path, &[])
         .await
         .map_err(|e| Failure::because("Error querying allocation checks", &e))?;
     let checks = answer.unwrap_or_default();
     if let Some(raw) = &raw {
-        return print_raw(console, raw, &view::checks::with_all_fields(&checks));
+        return print_raw(console, raw, &view::checks::with_all_fields(checks.json()));
     }
     console.text(&view::checks::list(&checks));
     Ok(0)

@@ -31,6 +31,7 @@ pub(super) fn command() -> Command {
         .usage("[options] <allocation> <command>")
         .example("-job web /bin/sh")
         .alias("exec")
+        .runs_a_program()
 }
 
 async fn run(args: &AllocExec, console: Console) -> Result<u8, Failure> {

@@ -6,7 +6,8 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
 use crate::flags;
-use serde_json::{Value, json};
+use api::client::AllocStopResponse;
+use serde_json::json;
 
 flags! {
     #[derive(Debug)]
@@ -37,12 +38,12 @@ async fn run(args: &AllocStop, console: Console) -> Result<u8, Failure> {
         flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| (name, "true")).collect();
     let path = format!("/v1/allocation/{}/stop", stub.id);
     let (answer, _) = client
-        .put::<_, Value>(&path, &query, &json!({}))
+        .put::<_, AllocStopResponse>(&path, &query, &json!({}))
         .await
         .map_err(|e| Failure::because("Error stopping allocation", &e))?;
     if args.watch.detach {
-        console.line(answer["EvalID"].as_str().unwrap_or_default());
+        console.line(&answer.eval_id);
         return Ok(0);
     }
-    monitor_or_detach(&client, console, &answer, args.watch, "").await
+    monitor_or_detach(&client, console, &answer.eval_id, "", args.watch, "").await
 }

@@ -1,14 +1,12 @@
 //! `deployment promote`: promote the canaries of a deployment.
 
-use super::{FIND_ERROR, find};
+use super::find;
 use crate::args::{General, Watch};
-use crate::command::shared::{decode, monitor_or_detach};
+use crate::command::shared::monitor_or_detach;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
-use api::actions::DeploymentPromoteRequest;
-use api::deployments::Deployment;
-use serde_json::Value;
+use api::actions::{DeploymentPromoteRequest, DeploymentUpdated};
 
 flags! {
     #[derive(Debug)]
@@ -31,16 +29,15 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &DeploymentPromote, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
-    let answer = find(&client, &args.deployment, args.watch.verbose).await?;
-    let deployment: Deployment = decode(FIND_ERROR, &answer)?;
+    let deployment = find(&client, &args.deployment, args.watch.verbose).await?;
     let client = client.in_namespace(&deployment.namespace);
     let groups = (!args.group.is_empty()).then(|| args.group.clone());
     let body =
         DeploymentPromoteRequest { deployment_id: deployment.id.clone(), all: groups.is_none(), groups };
     let path = format!("/v1/deployment/promote/{}", deployment.id);
     let (answer, _) = client
-        .put::<_, Value>(&path, &[], &body)
+        .put::<_, DeploymentUpdated>(&path, &[], &body)
         .await
         .map_err(|e| Failure::because("Error promoting deployment", &e))?;
-    monitor_or_detach(&client, console, &answer, args.watch, "").await
+    monitor_or_detach(&client, console, &answer.eval_id, "", args.watch, "").await
 }

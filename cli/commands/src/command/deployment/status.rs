@@ -1,6 +1,6 @@
 //! `deployment status`: display the status of a deployment.
 
-use super::{FIND_ERROR, find};
+use super::find;
 use crate::args::{Format, General};
 use crate::command::shared::{decode, multiregion, print_raw, raw};
 use crate::console::{Console, Failure, client};
@@ -48,11 +48,10 @@ pub(crate) async fn run(args: &DeploymentStatus, console: Console) -> Result<u8,
         console.line(view::deployment::list(&all, args.verbose));
         return Ok(0);
     };
-    let answer = find(&client, prefix, args.verbose).await?;
+    let deployment = find(&client, prefix, args.verbose).await?;
     if let Some(raw) = &raw {
-        return print_raw(console, raw, &answer);
+        return print_raw(console, raw, &deployment);
     }
-    let deployment: Deployment = decode(FIND_ERROR, &answer)?;
     if args.monitor {
         let client = client.in_namespace(&deployment.namespace);
         let well = crate::monitor::deployment(&client, console, &deployment.id, args.verbose).await?;

@@ -3,11 +3,12 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::output;
-use api::actions::EvalDeleteRequest;
-use serde_json::Value;
+use crate::{find, flags};
+use api::actions::{EvalCount, EvalDeleteRequest, EvalsDeleted};
+use api::evaluations::Evaluation;
+use api::operator::SchedulerAnswer;
 
 flags! {
     #[derive(Debug)]
@@ -42,10 +43,17 @@ async fn run(args: &EvalDelete, console: Console) -> Result<u8, Failure> {
     match (&args.evaluation, filter) {
         (Some(id), _) => {
             let failed = |e: &_| Failure::because("Error deleting evaluation", e);
+            let listed =
+                client.get_typed::<Vec<Evaluation>>("/v1/evaluations", &[("prefix", find::even(id))]).await;
+            let ids = listed.into_iter().flat_map(|(all, _)| all).map(|eval| eval.id).collect();
+            let id = &find::whole_id(id, ids, "evaluations")?;
             let path = format!("/v1/evaluation/{}", path_segment(id));
-            client.get::<Value>(&path, &[]).await.map_err(|e| failed(&e))?;
+            client.get_typed::<Evaluation>(&path, &[]).await.map_err(|e| failed(&e))?;
             let body = EvalDeleteRequest { eval_ids: Some(vec![id.to_owned()]), filter: String::new() };
-            client.delete_with::<_, Value>("/v1/evaluations", &[], &body).await.map_err(|e| failed(&e))?;
+            client
+                .delete_with::<_, EvalsDeleted>("/v1/evaluations", &[], &body)
+                .await
+                .map_err(|e| failed(&e))?;
             console.line(format!("Successfully deleted 1 evaluation: {:?}", output::id(id, true)));
             Ok(0)
         }
@@ -57,10 +65,10 @@ async fn run(args: &EvalDelete, console: Console) -> Result<u8, Failure> {
 async fn require_paused_broker(client: &ApiClient, console: Console) -> Result<(), Failure> {
     let path = "/v1/operator/scheduler/configuration";
     let (config, _) = client
-        .get::<Value>(path, &[])
+        .get_typed::<SchedulerAnswer>(path, &[])
         .await
         .map_err(|e| Failure::because("Error deleting evaluation", &e))?;
-    if config["SchedulerConfig"]["PauseEvalBroker"].as_bool() == Some(true) {
+    if config.scheduler_config.pause_eval_broker {
         return Ok(());
     }
     let hint = |when: &str, verb: &str, on: bool| {
@@ -81,9 +89,11 @@ async fn delete_matching(
     filter: &str,
 ) -> Result<u8, Failure> {
     let failed = |e: &_| Failure::because("Error deleting evaluations", e);
-    let (answer, _) =
-        client.get::<Value>("/v1/evaluations/count", &[("filter", filter)]).await.map_err(|e| failed(&e))?;
-    let count = answer["Count"].as_u64().unwrap_or(0);
+    let (answer, _) = client
+        .get_typed::<EvalCount>("/v1/evaluations/count", &[("filter", filter)])
+        .await
+        .map_err(|e| failed(&e))?;
+    let count = answer.count;
     if count == 0 {
         return Err(Failure::new("failed to find any evals that matched filter criteria"));
     }
@@ -93,8 +103,8 @@ async fn delete_matching(
     }
     let body = EvalDeleteRequest { eval_ids: None, filter: filter.to_owned() };
     let (answer, _) =
-        client.delete_with::<_, Value>("/v1/evaluations", &[], &body).await.map_err(|e| failed(&e))?;
-    let count = answer["Count"].as_u64().unwrap_or(count);
+        client.delete_with::<_, EvalsDeleted>("/v1/evaluations", &[], &body).await.map_err(|e| failed(&e))?;
+    let count = answer.count;
     let noun = if count == 1 { "evaluation" } else { "evaluations" };
     console.line(format!("Successfully deleted {count} {noun}"));
     Ok(0)

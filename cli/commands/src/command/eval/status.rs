@@ -82,7 +82,7 @@ async fn find(client: &ApiClient, prefix: &str) -> Result<(String, String), Fail
             Ok((eval.id, eval.namespace))
         }
         _ => {
-            let table = view::eval::table(&evals, false);
+            let table = crate::find::first_rows(&view::eval::table(&evals, false));
             Err(Failure::new(format!("Prefix matched multiple evaluations\n\n{table}")))
         }
     }
@@ -92,7 +92,6 @@ async fn ui_hint(args: &EvalStatus, client: &ApiClient) -> Option<Hint> {
     if !args.format.is_text() {
         return None;
     }
-    let evals = client.get::<Vec<Value>>("/v1/evaluations", &[("prefix", &args.evaluation)]).await.ok()?.0;
-    let id = evals.first()?["ID"].as_str()?;
+    let (id, _) = find(client, &args.evaluation).await.ok()?;
     hint::link("View evaluation details", format!("/evaluations?currentEval={id}"))
 }

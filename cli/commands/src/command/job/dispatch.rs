@@ -9,9 +9,9 @@ use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::{monitor, output};
-use api::job_actions::DispatchRequest;
+use api::job::Job;
+use api::job_actions::{DispatchRequest, DispatchResponse};
 use model::wire::{Blob, Dict, Map};
-use serde_json::Value;
 use std::io::Read;
 
 /// Maximum payload bytes to read. The servers enforce and report a much lower limit.
@@ -24,6 +24,8 @@ flags! {
         watch: Watch,
         /// Print the output of the job's tasks, and exit with their status
         attach: bool,
+        /// Wait until the job has ended, and exit with 2 if one of its allocations has failed or is lost
+        wait: bool,
         /// Metadata for the dispatched job. May be repeated
         meta: Vec<String> = value("key=value"),
         /// Prefix template for the ID of the dispatched job
@@ -52,6 +54,9 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
     if args.attach && args.watch.detach {
         return Err(Refusal::Detached.into());
     }
+    if args.wait && (args.attach || args.watch.detach) {
+        return Err(Failure::new("-wait cannot be used with -attach or -detach"));
+    }
     let prefix = args.arguments.first().map_or("", String::as_str);
     let body = DispatchRequest {
         meta: meta(&args.meta)?,
@@ -65,6 +70,9 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
     if args.attach && stub.periodic {
         return Err(Refusal::Periodic.into());
     }
+    if args.wait && stub.periodic {
+        return Err(Failure::new("-wait cannot follow a periodic job, which never ends"));
+    }
     let client = client.in_namespace(&stub.namespace);
     let token = args.idempotency_token.as_deref().filter(|token| !token.is_empty());
     let query: Vec<_> = token
@@ -74,11 +82,10 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
         .collect();
     let path = format!("/v1/job/{}/dispatch", path_segment(&stub.id));
     let (answer, _) = client
-        .put::<_, Value>(&path, &query, &body)
+        .put::<_, DispatchResponse>(&path, &query, &body)
         .await
         .map_err(|e| Failure::because("Failed to dispatch job", &e))?;
-    let text = |name: &str| answer[name].as_str().unwrap_or_default().to_owned();
-    let (eval, child) = (text("EvalID"), text("DispatchedJobID"));
+    let DispatchResponse { eval_id: eval, dispatched_job_id: child, warnings, .. } = answer;
     let mut pairs = vec![("Dispatched Job ID", child.clone())];
     if !eval.is_empty() {
         pairs.push(("Evaluation ID", output::id(&eval, args.watch.verbose).to_owned()));
@@ -91,18 +98,19 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
     pairs.extend(place.map(|place| ("Queue Position", place.to_string())));
     console.line(output::key_values(&pairs));
     // Scripts read the pairs from standard output, and those tell of a queue already.
-    job_warnings(&answer).into_iter().filter(|_| place.is_none()).for_each(|text| console.error(text));
-    if args.watch.detach || eval.is_empty() {
-        return Ok(0);
+    job_warnings(&warnings).into_iter().filter(|_| place.is_none()).for_each(|text| console.error(text));
+    let mut status = 0;
+    if !args.watch.detach && !eval.is_empty() {
+        console.line("");
+        status = monitor::evaluation(&client, console, &eval, args.watch.verbose).await?;
     }
-    console.line("");
-    monitor::evaluation(&client, console, &eval, args.watch.verbose).await
+    if args.wait { monitor::job(&client, console, &child).await } else { Ok(status) }
 }
 
 /// The child's place in its parent's queue. A token that may only dispatch does not learn it.
 async fn queue_position(client: &ApiClient, child: &str) -> Option<u64> {
-    let (job, _) = client.get::<Value>(&format!("/v1/job/{}", path_segment(child)), &[]).await.ok()?;
-    job["QueuePosition"].as_u64()
+    let (job, _) = client.get_typed::<Job>(&format!("/v1/job/{}", path_segment(child)), &[]).await.ok()?;
+    job.queue_position
 }
 
 fn meta(given: &[String]) -> Result<Dict, Failure> {

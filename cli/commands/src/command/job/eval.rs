@@ -7,7 +7,7 @@ use crate::find;
 use crate::flags;
 use crate::http::path_segment;
 use api::job_actions::{EvalOptions, EvaluateRequest};
-use serde_json::Value;
+use api::jobs::RegisterResponse;
 
 flags! {
     #[derive(Debug)]
@@ -36,10 +36,10 @@ async fn run(args: &JobEval, console: Console) -> Result<u8, Failure> {
     let body = EvaluateRequest { job_id: stub.id.clone(), eval_options };
     let path = format!("/v1/job/{}/evaluate", path_segment(&stub.id));
     let (answer, _) = client
-        .put::<_, Value>(&path, &[], &body)
+        .put::<_, RegisterResponse>(&path, &[], &body)
         .await
         .map_err(|e| Failure::because("Error evaluating job", &e))?;
-    let id = answer["EvalID"].as_str().unwrap_or_default();
+    let id = &answer.eval_id;
     if args.watch.detach {
         let id = crate::output::id(id, args.watch.verbose);
         console.line(format!("Created eval ID: {id:?} "));

@@ -5,11 +5,12 @@ use crate::command::shared::{decode, parse_index, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
-use crate::http::path_segment;
+use crate::http::{Whole, path_segment};
 use crate::output::{self, Paint};
 use crate::{find, view};
 use api::diff::JobDiff;
-use serde_json::Value;
+use api::job::Job;
+use api::jobs::{JobVersions, VersionOrigin};
 
 const ERROR_PREFIX: &str = "Error retrieving job versions";
 
@@ -54,15 +55,17 @@ async fn run(args: &JobHistory, console: Console) -> Result<u8, Failure> {
     query.extend(args.diff_tag.as_deref().map(|tag| ("diff_tag", tag)));
     query.extend(args.diff_version.as_deref().map(|version| ("diff_version", version)));
     let path = format!("/v1/job/{}/versions", path_segment(&stub.id));
-    let (answer, _) =
-        client.get::<Value>(&path, &query).await.map_err(|e| Failure::because(ERROR_PREFIX, &e))?;
-    let versions = answer["Versions"].as_array().cloned().unwrap_or_default();
-    let diffs = answer["Diffs"].as_array().cloned().unwrap_or_default();
+    let (answer, _) = client
+        .get::<Whole<JobVersions>>(&path, &query)
+        .await
+        .map_err(|e| Failure::because(ERROR_PREFIX, &e))?;
+    let versions: Vec<Whole<Job>> = decode(ERROR_PREFIX, answer.as_sent("Versions"))?;
+    let (diffs, origins) =
+        (answer.diffs.as_deref().unwrap_or_default(), answer.origins.as_deref().unwrap_or_default());
     // By default each version is compared with its predecessor, so the oldest has no diff.
-    let mut all: Vec<(&Value, Option<&Value>)> =
-        versions.iter().enumerate().map(|(at, job)| (job, diffs.get(at))).collect();
+    let mut all: Vec<_> = versions.iter().enumerate().map(|(at, job)| (job, diffs.get(at))).collect();
     if let Some(wanted) = wanted {
-        all.retain(|(job, _)| job["Version"].as_u64() == Some(wanted));
+        all.retain(|(job, _)| job.version == Some(wanted));
         if all.is_empty() {
             return Err(Failure::new("Error printing job history for non-existing job or job version"));
         }
@@ -75,23 +78,22 @@ async fn run(args: &JobHistory, console: Console) -> Result<u8, Failure> {
     }
     let mut blocks = Vec::with_capacity(all.len());
     for (job, diff) in all {
-        blocks.push(block(job, author(job, &answer["Origins"]), diff, args.full, console.paint())?);
+        blocks.push(block(job, author(job, origins), diff, args.full, console.paint())?);
     }
     console.line(blocks.join("\n\n"));
     Ok(0)
 }
 
 /// Who made a version. One from before feature level 5 knows only the token that registered its release.
-fn author(job: &Value, origins: &Value) -> Option<(&'static str, String)> {
-    let Some(origin) = origins.as_array().into_iter().flatten().find(|own| own["Version"] == job["Version"])
-    else {
-        return job["NomadTokenID"]
-            .as_str()
+fn author(job: &Job, origins: &[VersionOrigin]) -> Option<(&'static str, String)> {
+    let Some(origin) = origins.iter().find(|own| Some(own.version) == job.version) else {
+        return job
+            .nomad_token_id
+            .as_deref()
             .filter(|id| !id.is_empty())
             .map(|id| ("Registered By", format!("token {id}")));
     };
-    let [cause, id, name] =
-        ["Cause", "AccessorID", "Name"].map(|field| origin[field].as_str().unwrap_or_default());
+    let [cause, id, name] = [&origin.cause, &origin.accessor_id, &origin.name].map(String::as_str);
     let who = match (cause, id, name) {
         ("auto-revert" | "autoscale" | "restore", ..) => "the servers".to_owned(),
         (_, "", "") => return None,
@@ -103,31 +105,29 @@ fn author(job: &Value, origins: &Value) -> Option<(&'static str, String)> {
 }
 
 fn block(
-    job: &Value,
+    job: &Whole<Job>,
     author: Option<(&str, String)>,
-    diff: Option<&Value>,
+    diff: Option<&JobDiff>,
     full: bool,
     paint: Paint,
 ) -> Result<String, Failure> {
     let mut pairs = vec![
-        ("Version", job["Version"].as_u64().unwrap_or(0).to_string()),
-        ("Stable", job["Stable"].as_bool().unwrap_or(false).to_string()),
-        ("Submit Date", output::absolute(job["SubmitTime"].as_i64().unwrap_or(0))),
+        ("Version", job.version.unwrap_or(0).to_string()),
+        ("Stable", job.stable.unwrap_or(false).to_string()),
+        ("Submit Date", output::absolute(job.submit_time.unwrap_or(0))),
     ];
     pairs.extend(author);
-    let tag = &job["VersionTag"];
-    for (name, member) in [("Tag Name", "Name"), ("Tag Description", "Description")] {
-        let text = tag[member].as_str().unwrap_or_default();
-        if !text.is_empty() {
-            pairs.push((name, text.to_owned()));
-        }
-    }
-    let mut text = match diff.filter(|diff| diff.is_object()) {
+    let tag = job.version_tag.clone().unwrap_or_default();
+    pairs.extend(
+        [("Tag Name", tag.name), ("Tag Description", tag.description)]
+            .into_iter()
+            .filter(|(_, text)| !text.is_empty()),
+    );
+    let mut text = match diff {
         Some(diff) => {
-            let diff: JobDiff = decode(ERROR_PREFIX, diff)?;
             // Align the key with the others and print the diff below it.
             let width = pairs.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
-            let diff = view::diff::job(&diff, false, paint);
+            let diff = view::diff::job(diff, false, paint);
             format!("{}\n{:width$} = \n{diff}", output::key_values(&pairs), "Diff")
         }
         None => output::key_values(&pairs),

@@ -1,13 +1,16 @@
 //! `job inspect`: inspect a submitted job.
 
 use crate::args::{Format, General};
-use crate::command::shared::{Raw, parse_index, print_raw, print_typed, raw};
+use crate::command::shared::{Raw, decode, parse_index, print_raw, print_typed, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
 use crate::flags;
-use crate::http::{ApiClient, path_segment};
-use serde_json::{Value, json};
+use crate::http::{ApiClient, Whole, path_segment};
+use api::job::Job;
+use api::jobs::JobVersions;
+use model::job::JobSubmission;
+use serde_json::json;
 
 flags! {
     #[derive(Debug)]
@@ -54,7 +57,7 @@ async fn run(args: &JobInspect, console: Console) -> Result<u8, Failure> {
         return print_typed(console, raw, &job, "*api.Job");
     }
     if args.hcl {
-        let version = job["Version"].as_u64().unwrap_or(0);
+        let version = job.version.unwrap_or(0);
         let source = submission(&client, &stub.id, version).await?;
         console.text(&format_source(&source, args.with_vars));
         return Ok(0);
@@ -62,27 +65,28 @@ async fn run(args: &JobInspect, console: Console) -> Result<u8, Failure> {
     print_raw(console, &Raw::Json, &json!({ "Job": job }))
 }
 
-async fn newest(client: &ApiClient, id: &str) -> Result<Value, Failure> {
+async fn newest(client: &ApiClient, id: &str) -> Result<Whole<Job>, Failure> {
     let path = format!("/v1/job/{}", path_segment(id));
-    let (job, _) =
-        client.get::<Value>(&path, &[]).await.map_err(|e| Failure::because("Error inspecting job", &e))?;
+    let (job, _) = client.get(&path, &[]).await.map_err(|e| Failure::because("Error inspecting job", &e))?;
     Ok(job)
 }
 
-async fn at(client: &ApiClient, id: &str, version: u64) -> Result<Value, Failure> {
+async fn at(client: &ApiClient, id: &str, version: u64) -> Result<Whole<Job>, Failure> {
     let path = format!("/v1/job/{}/versions", path_segment(id));
-    let (answer, _) =
-        client.get::<Value>(&path, &[]).await.map_err(|e| Failure::because("Error inspecting job", &e))?;
-    let versions = answer["Versions"].as_array().into_iter().flatten();
-    versions.into_iter().find(|job| job["Version"].as_u64() == Some(version)).cloned().ok_or_else(|| {
+    let (answer, _) = client
+        .get::<Whole<JobVersions>>(&path, &[])
+        .await
+        .map_err(|e| Failure::because("Error inspecting job", &e))?;
+    let versions: Vec<Whole<Job>> = decode("Error inspecting job", answer.as_sent("Versions"))?;
+    versions.into_iter().find(|job| job.version == Some(version)).ok_or_else(|| {
         Failure::new(format!("Error inspecting job: job {id:?} with version {version} couldn't be found"))
     })
 }
 
 /// Fetches the submitted source of a job version.
-async fn submission(client: &ApiClient, id: &str, version: u64) -> Result<Value, Failure> {
+async fn submission(client: &ApiClient, id: &str, version: u64) -> Result<JobSubmission, Failure> {
     let path = format!("/v1/job/{}/submission", path_segment(id));
-    let answer = client.get::<Value>(&path, &[("version", &version.to_string())]).await;
+    let answer = client.get_typed::<JobSubmission>(&path, &[("version", &version.to_string())]).await;
     let (submission, _) = answer.map_err(|error| match error.is_not_found() {
         true => Failure::new(format!(
             "Error inspecting job: the source of job {id:?} with version {version} was not kept"
@@ -93,16 +97,14 @@ async fn submission(client: &ApiClient, id: &str, version: u64) -> Result<Value,
 }
 
 /// Formats the source, optionally followed by its variable values.
-fn format_source(submission: &Value, variables: bool) -> String {
-    let text = |name: &str| submission[name].as_str().unwrap_or_default().trim_end().to_owned();
-    let mut out = format!("{}\n", submission["Source"].as_str().unwrap_or_default());
+fn format_source(submission: &JobSubmission, variables: bool) -> String {
+    let mut out = format!("{}\n", submission.source);
     if !variables {
         return out;
     }
-    let flags = submission["VariableFlags"].as_object().into_iter().flatten();
     let flags: String =
-        flags.map(|(name, value)| format!("{name} = {:?}\n", value.as_str().unwrap_or_default())).collect();
-    let files = text("Variables");
+        submission.variable_flags.iter().map(|(name, value)| format!("{name} = {value:?}\n")).collect();
+    let files = submission.variables.trim_end().to_owned();
     let files = if files.is_empty() { files } else { format!("{files}\n") };
     let all = format!("{files}{flags}");
     let all = if all.is_empty() { "<none>\n".to_owned() } else { all };
@@ -116,11 +118,11 @@ mod tests {
 
     #[test]
     fn the_source_is_printed_with_its_variables() {
-        let submission = json!({
-            "Source": "job \"a\" {}", "VariableFlags": {"n": "3"}, "Variables": "m = 4\n",
-        });
+        let of = |source: &str| JobSubmission { source: source.to_owned(), ..JobSubmission::default() };
+        let mut submission = JobSubmission { variables: "m = 4\n".to_owned(), ..of("job \"a\" {}") };
+        submission.variable_flags.insert("n".to_owned(), "3".to_owned());
         assert_eq!(format_source(&submission, false), "job \"a\" {}\n");
         assert_eq!(format_source(&submission, true), "job \"a\" {}\n\nVariables:\nm = 4\nn = \"3\"\n");
-        assert_eq!(format_source(&json!({"Source": "x"}), true), "x\n\nVariables:\n<none>\n");
+        assert_eq!(format_source(&of("x"), true), "x\n\nVariables:\n<none>\n");
     }
 }

@@ -2,17 +2,19 @@
 //!
 //! Exit status: 0 for no changes, 1 if allocations would be created or destroyed, 255 for an error.
 
-use crate::args::{General, Source};
-use crate::command::shared::{decode, job_client, job_file, multiregion, now_ns};
+use crate::args::{Format, General, Source};
+use crate::command::shared::{job_client, job_file, multiregion, now_ns, print_raw, raw};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
 use crate::flags;
-use crate::http::{ApiClient, path_segment};
+use crate::http::{ApiClient, Whole, path_segment};
 use crate::output::{self, Color, Paint, shell};
 use crate::view;
 use api::evaluations::Metric;
 use api::plan::PlanResponse;
 use serde_json::{Value, json};
+use sorting::Inserted;
+use std::collections::BTreeMap;
 
 /// Exit status for errors, because status 1 means that the plan has changes.
 const ERROR: u8 = 255;
@@ -29,6 +31,10 @@ flags! {
         policy_override: bool,
         /// Display the full diff
         verbose: bool,
+        /// Output the plan in JSON format; for a multiregion job, the plans by region
+        json_output: bool,
+        /// Format the plan with a Go template
+        t: Option<String> = value("template"),
         source: Source,
         /// Path of the job file; `-` is standard input.
         path: String = argument(),
@@ -46,13 +52,19 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&Format { json: args.json_output, t: args.t.clone() })?;
     let job = job_file::read(&args.path, &args.source)?;
+    job_file::warn_of_unknown_keys(console, &job);
     let client = job_client(&args.general, &job)?;
     let regions = multiregion::regions(&job);
     if regions.is_empty() {
         let answer = plan(&client, args, &job, "Error during plan").await?;
-        print_plan(console, args, &job, &answer);
-        print_index(console, args, answer.job_modify_index);
+        if let Some(raw) = &raw {
+            print_raw(console, raw, &answer)?;
+        } else {
+            print_plan(console, args, &job, &answer);
+            print_index(console, args, answer.job_modify_index);
+        }
         return Ok(u8::from(changes(&answer)));
     }
     let mut answers = Vec::new();
@@ -60,20 +72,25 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
         let failed = format!("Error during plan for region {region:?}");
         answers.push(plan(&client.in_region(region), args, &job, &failed).await?);
     }
+    // What the job leaves depends on the region that `job run` would address.
+    let left = plan(&client, args, &job, "Error during plan").await?.left_regions.clone();
+    let status = u8::from(answers.iter().any(|answer| changes(answer)) || !left.is_empty());
+    if let Some(raw) = &raw {
+        let by_region: BTreeMap<_, _> = regions.iter().zip(&answers).inserted();
+        return print_raw(console, raw, &by_region).map(|_| status);
+    }
     // Each region has an index of its own, so there is none to print.
     for (region, answer) in regions.iter().zip(&answers) {
         console.line(console.heading(&format!("Region: {region:?}")));
         print_plan(console, args, &job, answer);
     }
-    let left =
-        multiregion::left_behind(&client, job_file::field(&job, "ID").unwrap_or_default(), &regions).await;
     for region in &left {
         let text = format!(
             "Region {region:?} is no longer in the multiregion block. The job will be stopped there."
         );
         console.line(console.paint().sentence(Color::Yellow, &text));
     }
-    Ok(u8::from(answers.iter().any(changes) || !left.is_empty()))
+    Ok(status)
 }
 
 /// `failed` begins the error's message.
@@ -82,16 +99,12 @@ async fn plan(
     args: &JobPlan,
     job: &Value,
     failed: &str,
-) -> Result<PlanResponse, Failure> {
+) -> Result<Whole<PlanResponse>, Failure> {
     let path = format!("/v1/job/{}/plan", path_segment(job_file::field(job, "ID").unwrap_or_default()));
-    let mut body =
-        json!({ "Diff": args.diff.unwrap_or(true), "Job": job, "PolicyOverride": args.policy_override });
-    if args.force {
-        body["Force"] = json!(true);
-    }
-    let (answer, _) =
-        client.put::<_, Value>(&path, &[], &body).await.map_err(|e| Failure::because(failed, &e))?;
-    decode(failed, &answer)
+    let body = json!({
+        "Diff": args.diff.unwrap_or(true), "Force": args.force, "Job": job, "PolicyOverride": args.policy_override,
+    });
+    client.put(&path, &[], &body).await.map(|(answer, _)| answer).map_err(|e| Failure::because(failed, &e))
 }
 
 fn print_plan(console: Console, args: &JobPlan, job: &Value, answer: &PlanResponse) {
@@ -131,6 +144,9 @@ fn run_flags(args: &JobPlan) -> String {
     }
     if args.source.json {
         flags.push_str("-json ");
+    }
+    if args.source.hcl2_strict == Some(false) {
+        flags.push_str("-hcl2-strict=false ");
     }
     // Keep the given order, because the last value of a variable wins.
     let source = &args.source;

@@ -7,9 +7,8 @@ use crate::definition::{Arity, Command};
 use crate::find;
 use crate::flags;
 use crate::http::path_segment;
-use api::actions::DeploymentPromoteRequest;
+use api::actions::{DeploymentPromoteRequest, DeploymentUpdated};
 use api::deployments::Deployment;
-use serde_json::Value;
 
 flags! {
     #[derive(Debug)]
@@ -48,7 +47,9 @@ async fn run(args: &JobPromote, console: Console) -> Result<u8, Failure> {
         DeploymentPromoteRequest { deployment_id: deployment.id.clone(), all: groups.is_none(), groups };
     let error_prefix = format!("Error promoting deployment {:?} for job {:?}", deployment.id, stub.id);
     let path = format!("/v1/deployment/promote/{}", deployment.id);
-    let (answer, _) =
-        client.put::<_, Value>(&path, &[], &body).await.map_err(|e| Failure::because(&error_prefix, &e))?;
-    monitor_or_detach(&client, console, &answer, args.watch, "").await
+    let (answer, _) = client
+        .put::<_, DeploymentUpdated>(&path, &[], &body)
+        .await
+        .map_err(|e| Failure::because(&error_prefix, &e))?;
+    monitor_or_detach(&client, console, &answer.eval_id, "", args.watch, "").await
 }

@@ -66,7 +66,7 @@ async fn run(args: &JobRestart, console: Console) -> Result<u8, Failure> {
     if args.reschedule && stub.kind == "sysbatch" {
         return Err(Failure::new("Jobs of type \"sysbatch\" are not allowed to be rescheduled."));
     }
-    let client = client.in_namespace(&stub.namespace);
+    let client = client.in_namespace(&stub.namespace).patient(true);
     let allocs = select_allocs(&client, &stub.id, args).await?;
     if allocs.is_empty() {
         console.line("No allocations to restart");

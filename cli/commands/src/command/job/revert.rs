@@ -7,8 +7,9 @@ use crate::definition::{Arity, Command};
 use crate::find;
 use crate::flags;
 use crate::http::{ApiClient, path_segment};
+use api::job::Job;
 use api::job_actions::RevertRequest;
-use serde_json::Value;
+use api::jobs::{JobVersions, RegisterResponse};
 
 flags! {
     #[derive(Debug)]
@@ -44,8 +45,10 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
     };
     let (job_id, previous_release) = (stub.id.clone(), version.is_empty());
     let body = RevertRequest { job_id, job_version: number, previous_release, ..RevertRequest::default() };
-    match client.put::<_, Value>(&format!("{path}/revert"), &[], &body).await {
-        Ok((answer, _)) => monitor_or_detach(&client, console, &answer, args.watch, "").await,
+    match client.put::<_, RegisterResponse>(&format!("{path}/revert"), &[], &body).await {
+        Ok((answer, _)) => {
+            monitor_or_detach(&client, console, &answer.eval_id, &answer.warnings, args.watch, "").await
+        }
         Err(error) if previous_release => Err(Failure::because("Error reverting the job", &error)),
         Err(_) if current(&client, &path).await == Some(number) => Err(Failure::new(format!(
             "Job {:?} is at version {number} already. 'drover job history {}' lists its versions.",
@@ -62,18 +65,18 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
 
 /// The job's version; `None` if it cannot be read.
 async fn current(client: &ApiClient, path: &str) -> Option<u64> {
-    client.get::<Value>(path, &[]).await.ok()?.0["Version"].as_u64()
+    client.get_typed::<Job>(path, &[]).await.ok()?.0.version
 }
 
 async fn tagged(client: &ApiClient, path: &str, tag: &str, id: &str) -> Result<u64, Failure> {
     let error_prefix = "Error retrieving job versions";
     let (answer, _) = client
-        .get::<Value>(&format!("{path}/versions"), &[])
+        .get_typed::<JobVersions>(&format!("{path}/versions"), &[])
         .await
         .map_err(|e| Failure::because(error_prefix, &e))?;
-    let mut versions = answer["Versions"].as_array().into_iter().flatten();
-    let found = versions.find(|job| job["VersionTag"]["Name"].as_str() == Some(tag));
+    let found =
+        answer.versions.iter().find(|job| job.version_tag.as_ref().is_some_and(|own| own.name == tag));
     found
-        .and_then(|job| job["Version"].as_u64())
+        .and_then(|job| job.version)
         .ok_or_else(|| Failure::new(format!("{error_prefix}: version tag {tag} not found for job {id}")))
 }

@@ -8,11 +8,11 @@ use crate::command::shared::{
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion, Hint};
 use crate::flags;
-use crate::http::{ApiClient, HttpError, path_segment};
+use crate::http::{ApiClient, HttpError};
 use crate::{monitor, view};
 use api::job::Job;
 use api::jobs::RegisterResponse;
-use model::job::IndexConflict;
+use model::job::{IndexConflict, JobSubmission};
 use serde_json::{Value, json};
 
 flags! {
@@ -68,8 +68,9 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new("Invalid job options: cannot use variables with JSON files."));
     }
     let (job, submission) = job_file::read_with_source(&args.path, &args.source)?;
+    job_file::warn_of_unknown_keys(console, &job);
     if args.output {
-        if submission["Format"] == "hcl2" {
+        if submission.format == "hcl2" {
             return print_raw(console, &Raw::Json, &json!({ "Job": job }));
         }
         // A JSON job file may omit keys that consumers of the output expect.
@@ -83,7 +84,6 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
     let client = job_client(&args.general, &job)?;
     let (id, regions) =
         (job_file::field(&job, "ID").unwrap_or_default().to_owned(), multiregion::regions(&job));
-    let left = multiregion::left_behind(&client, &id, &regions).await;
     let unmonitored =
         job_file::has(&job, "Periodic") || job_file::has(&job, "ParameterizedJob") || !regions.is_empty();
     // Ignore decoding errors here; the servers report them.
@@ -91,28 +91,17 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         .ok()
         .filter(|job| job.parameterized_job.is_none())
         .and_then(|job| view::job::next_launch(&job, now_ns()));
-    let body = request(args, job, submission)?;
+    let body = request(args, &job, &submission)?;
     let query = args.attach.then_some(attach::CHECK_RIGHTS);
     let (answer, _) = client
-        .put::<_, Value>("/v1/jobs", query.as_slice(), &body)
+        .put::<_, RegisterResponse>("/v1/jobs", query.as_slice(), &body)
         .await
         .map_err(|error| submit_error(&error))?;
-    let warnings = job_warnings(&answer);
-    let answer: RegisterResponse = api::json::from_value(&answer)
-        .map_err(|e| Failure::new(format!("Error submitting job: decoding the response: {e}")))?;
-    if let Some(warnings) = warnings {
+    if let Some(warnings) = job_warnings(&answer.warnings) {
         if args.attach { console.error(warnings) } else { console.line(warnings) }
     }
     if args.attach {
         return attach::follow(&client, console, &id, Some(answer.eval_create_index), args.verbose).await;
-    }
-    if !left.is_empty() {
-        let (path, names) =
-            (format!("/v1/job/{}", path_segment(&id)), crate::output::visible(&left.join(", ")).into_owned());
-        let failed =
-            |error| Failure::because(&format!("The job is registered, but still runs in {names}"), &error);
-        client.delete::<Value>(&path, &[("global", "true")]).await.map_err(failed)?;
-        console.line(format!("The job was stopped in the regions that it no longer names: {names}"));
     }
     if args.detach || unmonitored || answer.eval_id.is_empty() {
         console.line("Job registration successful");
@@ -138,21 +127,14 @@ fn check_attach(args: &JobRun, job: &Value) -> Result<(), Refusal> {
     refusals.into_iter().find(|(applies, _)| *applies).map_or(Ok(()), |(_, refusal)| Err(refusal))
 }
 
-fn request(args: &JobRun, job: Value, submission: Value) -> Result<Value, Failure> {
-    let mut body = json!({ "Job": job, "Submission": submission });
-    if let Some(text) = args.check_index.as_deref().filter(|text| !text.is_empty()) {
-        let index = parse_index("check-index", text)?;
-        body["EnforceIndex"] = json!(true);
-        body["JobModifyIndex"] = json!(index);
-    }
-    if args.force {
-        body["Force"] = json!(true);
-    }
-    body["PreserveCounts"] = json!(args.preserve_counts);
-    body["PreserveResources"] = json!(args.preserve_resources);
-    body["PolicyOverride"] = json!(args.policy_override);
-    body["EvalPriority"] = json!(args.eval_priority.unwrap_or(0));
-    Ok(body)
+fn request(args: &JobRun, job: &Value, submission: &JobSubmission) -> Result<Value, Failure> {
+    let index = args.check_index.as_deref().filter(|text| !text.is_empty());
+    let index = index.map(|text| parse_index("check-index", text)).transpose()?;
+    Ok(json!({
+        "Job": job, "Submission": submission, "EnforceIndex": index.is_some(), "JobModifyIndex": index.unwrap_or(0),
+        "Force": args.force, "PreserveCounts": args.preserve_counts, "PreserveResources": args.preserve_resources,
+        "PolicyOverride": args.policy_override, "EvalPriority": args.eval_priority.unwrap_or(0),
+    }))
 }
 
 fn submit_error(error: &HttpError) -> Failure {

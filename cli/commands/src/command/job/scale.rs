@@ -9,9 +9,9 @@ use crate::flags;
 use crate::http::path_segment;
 use api::job_actions::ScaleRequest;
 use api::job_actions::ScaleStatus;
+use api::jobs::RegisterResponse;
 use api::time::Flag;
 use model::wire::Map;
-use serde_json::Value;
 
 flags! {
     #[derive(Debug)]
@@ -77,9 +77,17 @@ async fn run(args: &JobScale, console: Console) -> Result<u8, Failure> {
         body.job_modify_index = parse_index("check-index", text)?;
     }
     let (answer, _) = client
-        .put::<_, Value>(&format!("{path}/scale"), &[], &body)
+        .put::<_, RegisterResponse>(&format!("{path}/scale"), &[], &body)
         .await
         .map_err(|e| Failure::because("Error submitting scaling request", &e))?;
 
-    monitor_or_detach(&client, console, &answer, args.watch, "Job scale successful\n").await
+    monitor_or_detach(
+        &client,
+        console,
+        &answer.eval_id,
+        &answer.warnings,
+        args.watch,
+        "Job scale successful\n",
+    )
+    .await
 }

@@ -6,7 +6,7 @@ use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::path_segment;
 use crate::{find, output};
-use serde_json::Value;
+use api::job_actions::ScaleStatus;
 use sorting::SliceOrder;
 
 flags! {
@@ -33,18 +33,18 @@ async fn run(args: &JobScalingEvents, console: Console) -> Result<u8, Failure> {
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}/scale", path_segment(&stub.id));
     let (answer, _) = client
-        .get::<Value>(&path, &[])
+        .get_typed::<ScaleStatus>(&path, &[])
         .await
         .map_err(|e| Failure::because("Error listing scaling events", &e))?;
-    let mut events: Vec<(&str, &Value)> = Vec::new();
-    for (group, scale) in answer["TaskGroups"].as_object().into_iter().flatten() {
-        events.extend(scale["Events"].as_array().into_iter().flatten().map(|event| (group.as_str(), event)));
+    let mut events = Vec::new();
+    for (group, scale) in &answer.task_groups {
+        events.extend(scale.events.iter().map(|event| (group.as_str(), event)));
     }
     if events.is_empty() {
         console.line("No events found");
         return Ok(0);
     }
-    events.order_by_key(|(_, event)| std::cmp::Reverse(event["Time"].as_u64()));
+    events.order_by_key(|(_, event)| std::cmp::Reverse(event.time_ns));
     let mut heading = vec!["Task Group", "Count", "PrevCount"];
     if args.verbose {
         heading.extend(["Error", "Message", "Eval ID"]);
@@ -52,17 +52,16 @@ async fn run(args: &JobScalingEvents, console: Console) -> Result<u8, Failure> {
     heading.push("Date");
     let mut rows: Vec<Vec<String>> = vec![heading.into_iter().map(str::to_owned).collect()];
     for (group, event) in events {
-        let text = |name: &str| event[name].as_str().unwrap_or_default().to_owned();
-        let number = |name: &str| event[name].as_i64().map(|n| n.to_string()).unwrap_or_default();
-        let mut row = vec![group.to_owned(), number("Count"), number("PreviousCount")];
+        let count = event.count.map(|count| count.to_string()).unwrap_or_default();
+        let mut row = vec![group.to_owned(), count, event.previous_count.to_string()];
         if args.verbose {
             row.extend([
-                event["Error"].as_bool().unwrap_or(false).to_string(),
-                text("Message"),
-                text("EvalID"),
+                event.error.to_string(),
+                event.message.clone(),
+                event.eval_id.clone().unwrap_or_default(),
             ]);
         }
-        row.push(output::absolute(event["Time"].as_i64().unwrap_or(0)));
+        row.push(output::absolute(event.time_ns));
         rows.push(row);
     }
     console.line(output::list(&rows));

@@ -6,8 +6,10 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
 use crate::flags;
-use crate::http::path_segment;
-use serde_json::{Value, json};
+use crate::http::{Whole, path_segment};
+use api::job::{Job, TaskGroup};
+use api::jobs::{JobVersions, RegisterResponse};
+use serde_json::json;
 
 flags! {
     #[derive(Debug)]
@@ -33,44 +35,47 @@ async fn run(args: &JobStart, console: Console) -> Result<u8, Failure> {
     let client = client.in_namespace(&stub.namespace);
     let failed = |e: &_| Failure::because("Error starting job", e);
     let path = format!("/v1/job/{}", path_segment(&stub.id));
-    let (mut job, _) = client.get::<Value>(&path, &[]).await.map_err(|e| failed(&e))?;
-    if job["Stop"] != true {
+    let (job, _) = client.get::<Whole<Job>>(&path, &[]).await.map_err(|e| failed(&e))?;
+    if job.stop != Some(true) {
         return Err(Failure::new(format!("Job {:?} has not been stopped", stub.id)));
     }
-    job["Stop"] = json!(false);
     let (versions, _) =
-        client.get::<Value>(&format!("{path}/versions"), &[]).await.map_err(|e| failed(&e))?;
-    let last_run =
-        versions["Versions"].as_array().into_iter().flatten().find(|version| version["Stop"] != true);
-    let is_scaled = restore_scaling(&mut job, last_run.unwrap_or(&Value::Null));
-    let (answer, _) =
-        client.put::<_, Value>("/v1/jobs", &[], &json!({ "Job": job })).await.map_err(|e| failed(&e))?;
-    let has_policy =
-        job["TaskGroups"].as_array().into_iter().flatten().any(|group| group["Scaling"].is_object());
-    if has_policy && !is_scaled {
+        client.get_typed::<JobVersions>(&format!("{path}/versions"), &[]).await.map_err(|e| failed(&e))?;
+    let scaled = scaled_groups(&job, versions.versions.iter().find(|version| version.stop != Some(true)));
+    // The job goes back as it came, so that it keeps the fields of a newer server.
+    let mut started = job.json().clone();
+    started["Stop"] = json!(false);
+    for at in &scaled {
+        started["TaskGroups"][at]["Scaling"]["Enabled"] = json!(true);
+    }
+    let (answer, _) = client
+        .put::<_, RegisterResponse>("/v1/jobs", &[], &json!({ "Job": started }))
+        .await
+        .map_err(|e| failed(&e))?;
+    if scaled.is_empty() && job.task_groups.iter().flatten().any(|group| group.scaling.is_some()) {
         console.error(
             "All scaling policies for this job were disabled when it was stopped, resubmit it to enable them again.",
         );
     }
-    monitor_or_detach(&client, console, &answer, args.watch, "Job start successful\n").await
+    monitor_or_detach(
+        &client,
+        console,
+        &answer.eval_id,
+        &answer.warnings,
+        args.watch,
+        "Job start successful\n",
+    )
+    .await
 }
 
-/// Enables the groups' scaling policies that a stop has disabled. Returns true if any policy is enabled then: an
-/// imported job has never run here, and has its policies as they were.
-fn restore_scaling(job: &mut Value, last_run: &Value) -> bool {
-    let earlier = last_run["TaskGroups"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let was_enabled = |group: &Value| {
-        earlier.iter().any(|own| own["Name"] == group["Name"] && own["Scaling"]["Enabled"] == true)
-    };
-    let groups = job["TaskGroups"].as_array_mut().into_iter().flatten();
-    let mut is_scaled = false;
-    for group in groups.filter(|group| group["Scaling"].is_object()) {
-        if was_enabled(group) {
-            group["Scaling"]["Enabled"] = json!(true);
-        }
-        is_scaled |= group["Scaling"]["Enabled"] == true;
-    }
-    is_scaled
+/// The places of the groups whose scaling policy is to be enabled: a stop has disabled it, or it still is enabled, as in
+/// an imported job that has never run here.
+fn scaled_groups(job: &Job, last_run: Option<&Job>) -> Vec<usize> {
+    let is_enabled = |group: &TaskGroup| group.scaling.as_ref().is_some_and(|own| own.enabled == Some(true));
+    let earlier = last_run.and_then(|job| job.task_groups.as_deref()).unwrap_or_default();
+    let was_enabled = |group: &TaskGroup| earlier.iter().any(|own| own.name == group.name && is_enabled(own));
+    let groups = job.task_groups.iter().flatten().enumerate().filter(|(_, group)| group.scaling.is_some());
+    groups.filter(|(_, group)| is_enabled(group) || was_enabled(group)).map(|(at, _)| at).collect()
 }
 
 #[cfg(test)]
@@ -79,10 +84,9 @@ mod tests {
 
     #[test]
     fn an_enabled_policy_counts_whether_restored_or_not() {
-        let job = |enabled: bool| json!({"TaskGroups": [{"Name": "g", "Scaling": {"Enabled": enabled}}]});
-        assert!(restore_scaling(&mut job(true), &Value::Null));
-        assert!(restore_scaling(&mut job(false), &job(true)));
-        assert!(!restore_scaling(&mut job(false), &job(false)));
-        assert!(!restore_scaling(&mut json!({"TaskGroups": [{"Name": "g"}]}), &Value::Null));
+        let [on, off, none]: [Job; 3] = [json!({"Enabled": true}), json!({"Enabled": false}), json!(null)]
+            .map(|policy| api::json::from_value(&json!({"TaskGroups": [{"Scaling": policy}]})).unwrap());
+        let cases = [(&on, None), (&off, Some(&on)), (&off, Some(&off)), (&none, Some(&on))];
+        assert_eq!(cases.map(|(job, last_run)| scaled_groups(job, last_run).len()), [1, 1, 0, 0]);
     }
 }

@@ -5,9 +5,10 @@ use crate::command::shared::{Raw, hint, multiregion, now_ns, print_typed, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
 use crate::flags;
-use crate::http::{ApiClient, Query, path_segment};
+use crate::http::{ApiClient, Query, Whole, path_segment};
 use crate::{find, output, reasons, view};
 use api::deployments::Deployment;
+use api::evaluations::Evaluation;
 use api::explain::JobExplanation;
 use api::job::Job;
 use api::jobs::{JobStub, JobSummary};
@@ -175,11 +176,10 @@ async fn details_json(client: &ApiClient, stub: &JobStub, all_allocs: bool) -> R
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}", path_segment(&stub.id));
     let all: Query<'_> = &[("all", flag(all_allocs))];
-    let mut evaluations = value(&client, &format!("{path}/evaluations"), &[], "job evaluations").await?;
+    let mut evaluations: Vec<Whole<Evaluation>> =
+        get_typed(&client, &format!("{path}/evaluations"), &[], "job evaluations").await?;
     // Sort newest first, as in the table. The API sorts by ID.
-    if let Some(evaluations) = evaluations.as_array_mut() {
-        evaluations.order_by_key(|eval| std::cmp::Reverse(eval["CreateIndex"].as_u64()));
-    }
+    evaluations.order_by_key(|eval| std::cmp::Reverse(eval.create_index));
     Ok(json!({
         "Summary": value(&client, &format!("{path}/summary"), &[], "job summary").await?,
         "Allocations": value(&client, &format!("{path}/allocations"), all, "job allocations").await?,

@@ -7,7 +7,6 @@ use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::{find, monitor};
 use api::jobs::DeregisterResponse;
-use serde_json::Value;
 
 flags! {
     #[derive(Debug)]
@@ -91,10 +90,10 @@ async fn one(client: &ApiClient, console: Console, args: &JobStop, prefix: &str)
     }
     let path = format!("/v1/job/{}", path_segment(&stub.id));
     let error_prefix = format!("Error deregistering job with id {} err", crate::output::visible(&stub.id));
-    let (answer, _) =
-        client.delete::<Value>(&path, &query).await.map_err(|e| Failure::because(&error_prefix, &e))?;
-    let answer: DeregisterResponse =
-        api::json::from_value(&answer).map_err(|e| Failure::new(format!("{error_prefix}: {e}")))?;
+    let (answer, _) = client
+        .delete::<DeregisterResponse>(&path, &query)
+        .await
+        .map_err(|e| Failure::because(&error_prefix, &e))?;
     if answer.eval_id.is_empty() {
         return Ok(0);
     }

@@ -10,13 +10,10 @@ use crate::{find, view};
 use api::explain::{GroupExplanation, JobExplanation};
 use api::job::Job;
 use model::job::ChangeMode;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Polling interval.
 const PAUSE: Duration = Duration::from_millis(500);
-/// How long the servers may be away, as during an election.
-const PATIENCE: Duration = Duration::from_secs(30);
-
 /// How long nodes get to hear of a changed variable and to ask for their turns.
 const TEMPLATE_DELAY: Duration = Duration::from_secs(2);
 
@@ -47,7 +44,7 @@ pub(super) fn command() -> Command {
 async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::job(&client, &args.job).await?;
-    let client = client.in_namespace(&stub.namespace);
+    let client = client.in_namespace(&stub.namespace).patient(true);
     let mut waits = Vec::new();
     let work = async {
         let delay = template_delay(&client, &stub.id).await.unwrap_or_default();
@@ -91,17 +88,12 @@ async fn until_reached(
     waits: &mut Vec<String>,
 ) -> Result<(), Failure> {
     let path = format!("/v1/job/{}/explain", path_segment(id));
-    let (mut first_version, mut answered) = (None, Instant::now());
+    let mut first_version = None;
     loop {
-        let job = match client.get_typed::<JobExplanation>(&path, &[]).await {
-            Ok((job, _)) => job,
-            Err(error) if error.may_pass() && answered.elapsed() < PATIENCE => {
-                tokio::time::sleep(PAUSE).await;
-                continue;
-            }
-            Err(error) => return Err(Failure::because("Error querying job", &error)),
-        };
-        answered = Instant::now();
+        let (job, _) = client
+            .get_typed::<JobExplanation>(&path, &[])
+            .await
+            .map_err(|e| Failure::because("Error querying job", &e))?;
         let first_version = *first_version.get_or_insert(job.version);
         // The version that `auto_revert` brings back may well run, but it is not the one that the caller waits for.
         let failed = job.failed_deployment.as_ref().filter(|failed| failed.job_version >= first_version);

@@ -33,5 +33,5 @@ async fn run(args: &MonitorExport, console: Console) -> Result<u8, Failure> {
         ("service_name", args.service_name.as_deref().unwrap_or_default()),
         ("server_id", args.server_id.as_deref().unwrap_or_default()),
     ];
-    print(&args.general, console, "/v1/agent/monitor/export", &query, args.node_id.as_deref()).await
+    print(&args.general, console, "/v1/agent/monitor/export", &query, args.node_id.as_deref(), false).await
 }

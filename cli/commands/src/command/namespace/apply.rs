@@ -1,34 +1,37 @@
 //! `namespace apply`: create or update a namespace.
 
 use crate::args::General;
+use crate::command::shared::keys::{self, Holds, Keys};
 use crate::command::shared::{job_file, spec};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::path_segment;
+use api::namespaces::Namespace;
 use serde_json::{Value, json};
 
-/// Keys of a namespace file and their API names. Other keys are ignored, as in Nomad.
-const KEYS: [(&str, &str); 8] = [
-    ("name", "Name"),
-    ("description", "Description"),
-    ("quota", "Quota"),
-    ("meta", "Meta"),
-    ("capabilities", "Capabilities"),
-    ("node_pool_config", "NodePoolConfiguration"),
-    ("vault", "VaultConfiguration"),
-    ("consul", "ConsulConfiguration"),
+const FILE: Keys = &[
+    ("name", "Name", Holds::Value),
+    ("description", "Description", Holds::Value),
+    ("quota", "Quota", Holds::Value),
+    ("meta", "Meta", Holds::Value),
+    ("required_extra_claims", "RequiredExtraClaims", Holds::Value),
+    ("optional_extra_claims", "OptionalExtraClaims", Holds::Value),
+    ("capabilities", "Capabilities", Holds::Block(CAPABILITIES)),
+    ("node_pool_config", "NodePoolConfiguration", Holds::Block(ALLOWANCE)),
+    ("vault", "VaultConfiguration", Holds::Block(ALLOWANCE)),
+    ("consul", "ConsulConfiguration", Holds::Block(ALLOWANCE)),
 ];
-
-/// Keys of the nested blocks.
-const INNER: [(&str, &str); 7] = [
-    ("enabled_task_drivers", "EnabledTaskDrivers"),
-    ("disabled_task_drivers", "DisabledTaskDrivers"),
-    ("enabled_network_modes", "EnabledNetworkModes"),
-    ("disabled_network_modes", "DisabledNetworkModes"),
-    ("default", "Default"),
-    ("allowed", "Allowed"),
-    ("denied", "Denied"),
+const CAPABILITIES: Keys = &[
+    ("enabled_task_drivers", "EnabledTaskDrivers", Holds::Value),
+    ("disabled_task_drivers", "DisabledTaskDrivers", Holds::Value),
+    ("enabled_network_modes", "EnabledNetworkModes", Holds::Value),
+    ("disabled_network_modes", "DisabledNetworkModes", Holds::Value),
+];
+const ALLOWANCE: Keys = &[
+    ("default", "Default", Holds::Value),
+    ("allowed", "Allowed", Holds::Value),
+    ("denied", "Denied", Holds::Value),
 ];
 
 flags! {
@@ -87,25 +90,10 @@ async fn run(args: &NamespaceApply, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-fn renamed(written: &Value, keys: &[(&str, &str)]) -> Value {
-    let pairs = keys.iter().filter_map(|(key, json)| Some(((*json).to_owned(), written.get(*key)?.clone())));
-    Value::Object(pairs.collect())
-}
-
 /// Parses a namespace file.
 fn parse(text: &str, json: bool, name: &str) -> Result<Value, Failure> {
-    let failed = |why: String| Failure::new(format!("Failed to parse input content: {why}"));
-    if json {
-        return serde_json::from_str(text).map_err(|e| failed(e.to_string()));
-    }
-    let written = config::values(text, std::path::Path::new(name)).map_err(|e| failed(e.to_string()))?;
-    let mut namespace = renamed(&written, &KEYS);
-    for (_, block) in &KEYS[4..] {
-        if let Some(block) = namespace.get_mut(*block) {
-            *block = renamed(block, &INNER);
-        }
-    }
-    Ok(namespace)
+    let parsed = if json { keys::from_json::<Namespace>(text) } else { keys::from_hcl(text, FILE, name) };
+    parsed.map_err(|why| Failure::new(format!("Failed to parse input content: {why}")))
 }
 
 #[cfg(test)]
@@ -114,7 +102,7 @@ mod tests {
 
     #[test]
     fn namespace_files_are_parsed() {
-        let text = "name = \"dev-b\"\nnosuch = 1\nmeta {\n  owner = \"me\"\n}\ncapabilities {\n  enabled_task_drivers = \
+        let text = "name = \"dev-b\"\nmeta {\n  owner = \"me\"\n}\ncapabilities {\n  enabled_task_drivers = \
                     [\"raw_exec\"]\n}\n";
         let expected = json!({
             "Name": "dev-b", "Meta": {"owner": "me"}, "Capabilities": {"EnabledTaskDrivers": ["raw_exec"]},
@@ -127,7 +115,7 @@ mod tests {
                 false,
                 "Failed to parse input content: n.hcl:1: expected a value, found the end of the file",
             ),
-            ("{", true, "Failed to parse input content: EOF while parsing an object at line 1 column 1"),
+            ("{", true, "Failed to parse input content: unexpected EOF"),
         ] {
             assert_eq!(super::parse(text, json, "n.hcl").unwrap_err().message, why);
         }

@@ -5,7 +5,8 @@ use crate::args::FormatArgs;
 use crate::command::shared::{print_typed, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use serde_json::Value;
+use crate::http::Whole;
+use api::namespaces::Namespace;
 
 pub(super) fn command() -> Command {
     Command::new("list", "List namespaces", run).example("-json").arity(Arity::none())
@@ -15,7 +16,7 @@ async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
     let client = client(&args.general)?;
     let (answer, _) = client
-        .get::<Vec<Value>>("/v1/namespaces", &[])
+        .get::<Vec<Whole<Namespace>>>("/v1/namespaces", &[])
         .await
         .map_err(|e| Failure::because(FIND_ERROR, &e))?;
     match &raw {

@@ -7,7 +7,6 @@ use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::{output, view};
-use serde_json::Value;
 
 pub(super) fn command() -> Command {
     Command::new("status", "Display the status of a namespace", run)
@@ -23,29 +22,26 @@ pub(crate) async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, F
     if let Some(raw) = &raw {
         return print_raw(console, raw, &namespace);
     }
-    let text = |name: &str| namespace[name].as_str().unwrap_or_default().to_owned();
-    let all = |name: &str, without: &str| {
-        let names = namespace["Capabilities"][name].as_array().into_iter().flatten();
-        let names: Vec<&str> = names.filter_map(Value::as_str).collect();
+    let may = namespace.capabilities.clone().unwrap_or_default();
+    let all = |names: Option<Vec<String>>, without: &str| {
+        let names = names.unwrap_or_default();
         if names.is_empty() { without.to_owned() } else { names.join(",") }
     };
     console.line(output::key_values(&[
-        ("Name", text("Name")),
-        ("Description", text("Description")),
-        ("Quota", text("Quota")),
-        ("Enabled Drivers", all("EnabledTaskDrivers", "*")),
-        ("Disabled Drivers", all("DisabledTaskDrivers", "")),
-        ("Enabled Network Modes", all("EnabledNetworkModes", "*")),
-        ("Disabled Network Modes", all("DisabledNetworkModes", "")),
+        ("Name", namespace.name.clone()),
+        ("Description", namespace.description.clone()),
+        ("Quota", namespace.quota.clone()),
+        ("Enabled Drivers", all(may.enabled_task_drivers, "*")),
+        ("Disabled Drivers", all(may.disabled_task_drivers, "")),
+        ("Enabled Network Modes", all(may.enabled_network_modes, "*")),
+        ("Disabled Network Modes", all(may.disabled_network_modes, "")),
     ]));
-    let meta = namespace["Meta"].as_object().into_iter().flatten();
-    let meta: Vec<(&str, &str)> =
-        meta.map(|(key, value)| (key.as_str(), value.as_str().unwrap_or_default())).collect();
+    let meta: Vec<_> = namespace.meta.iter().flatten().collect();
     if !meta.is_empty() {
         console.line(format!("\n{}\n{}", console.heading("Metadata"), output::key_values(&meta)));
     }
-    if !text("Quota").is_empty() {
-        let (quota, usage) = quota::find(&client, &text("Quota")).await?;
+    if !namespace.quota.is_empty() {
+        let (quota, usage) = quota::find(&client, &namespace.quota).await?;
         view::quota::print_limits(console, &quota, &usage);
     }
     Ok(0)

@@ -8,6 +8,8 @@ use crate::flags;
 use crate::http::ApiClient;
 use crate::output;
 use api::actions::{DrainSpec, NodeUpdateDrainRequest};
+use api::allocations::Allocation;
+use api::nodes::Node;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -149,18 +151,19 @@ async fn watch(client: &ApiClient, console: Console, id: &str) -> Result<u8, Fai
 }
 
 async fn monitor_drain(client: &ApiClient, console: Console, id: &str) -> Result<u8, Failure> {
+    let client = &client.patient(true);
     while draining(client, id).await? {
         tokio::time::sleep(PAUSE).await;
     }
     say(console, &format!("Drain complete for node {id}"));
     let path = format!("/v1/node/{id}/allocations");
-    let ended = |alloc: &Value| {
-        let status = alloc["ClientStatus"].as_str().unwrap_or_default();
-        alloc["Job"]["Type"].as_str() == Some("system") || !matches!(status, "pending" | "running")
+    let ended = |alloc: &Allocation| {
+        alloc.job.as_ref().is_some_and(|job| job.kind.as_deref() == Some("system"))
+            || !matches!(alloc.client_status.as_str(), "pending" | "running")
     };
     loop {
         let (allocs, _) = client
-            .get::<Vec<Value>>(&path, &[])
+            .get_typed::<Vec<Allocation>>(&path, &[])
             .await
             .map_err(|e| Failure::because("Error monitoring drain", &e))?;
         if allocs.iter().all(ended) {
@@ -174,8 +177,8 @@ async fn monitor_drain(client: &ApiClient, console: Console, id: &str) -> Result
 
 async fn draining(client: &ApiClient, id: &str) -> Result<bool, Failure> {
     let (node, _) = client
-        .get::<Value>(&format!("/v1/node/{id}"), &[])
+        .get_typed::<Node>(&format!("/v1/node/{id}"), &[])
         .await
         .map_err(|e| Failure::because("Error monitoring drain", &e))?;
-    Ok(!node["DrainStrategy"].is_null())
+    Ok(node.drain_strategy.is_some())
 }

@@ -5,7 +5,9 @@ use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
-use serde_json::{Value, json};
+use crate::http::Whole;
+use api::acl::Introduction;
+use serde_json::json;
 
 flags! {
     #[derive(Debug)]
@@ -32,13 +34,13 @@ async fn run(args: &NodeIntroCreate, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
     let body = json!({ "NodeName": args.node_name, "NodePool": args.node_pool, "TTL": args.ttl });
     let (token, _) = client(&args.general)?
-        .put::<_, Value>("/v1/acl/identity/client-introduction-token", &[], &body)
+        .put::<_, Whole<Introduction>>("/v1/acl/identity/client-introduction-token", &[], &body)
         .await
         .map_err(|e| Failure::because("Error generating introduction token", &e))?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &token);
     }
     console.line("Successfully generated client introduction token:\n");
-    console.line(token["JWT"].as_str().unwrap_or_default());
+    console.line(&token.jwt);
     Ok(0)
 }

@@ -59,7 +59,7 @@ async fn find(client: &ApiClient, prefix: &str, error_prefix: &str) -> Result<No
             Err(Failure::new(format!("{error_prefix}: No node pool with prefix {prefix:?} found")))
         }
         None => {
-            let table = view::node_pool::list(&pools);
+            let table = crate::find::first_rows(&view::node_pool::list(&pools));
             Err(Failure::new(format!("Prefix matched multiple node pools\n\n{table}")))
         }
     }

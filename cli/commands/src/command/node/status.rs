@@ -1,7 +1,7 @@
 //! `node status`: display status information about nodes.
 
 use crate::args::{Format, General, Page};
-use crate::command::shared::{Raw, hint, now_ns, print_raw, raw};
+use crate::command::shared::{Raw, agent_self, hint, now_ns, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
 use crate::flags;
@@ -241,15 +241,8 @@ fn stub(alloc: &Allocation) -> AllocStub {
 
 /// The node ID of the queried agent.
 async fn own(client: &ApiClient) -> Result<String, Failure> {
-    let (answer, _) = client
-        .get::<Value>("/v1/agent/self", &[])
-        .await
-        .map_err(|e| Failure::because("Error querying agent info", &e))?;
-    let id = answer["stats"]["client"]["node_id"].as_str().unwrap_or_default();
-    if id.is_empty() {
-        return Err(Failure::new("Error: agent is not running in client mode"));
-    }
-    Ok(id.to_owned())
+    let id = agent_self(client).await?.node_id().map(str::to_owned);
+    id.ok_or_else(|| Failure::new("Error: agent is not running in client mode"))
 }
 
 async fn ui_hint(args: &NodeStatus, client: &ApiClient) -> Option<Hint> {

@@ -4,7 +4,7 @@
 //! so an unhealthy cluster still yields an archive.
 
 use crate::args::General;
-use crate::command::shared::now_ns;
+use crate::command::shared::{agent_self, now_ns};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
@@ -13,7 +13,7 @@ use crate::http::{ApiClient, HttpError};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use futures::StreamExt;
-use serde_json::{Value, json};
+use serde_json::json;
 use sorting::Inserted;
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -101,10 +101,7 @@ async fn run(args: &OperatorDebug, console: Console) -> Result<u8, Failure> {
     if let Some(folder) = folder.as_ref().filter(|folder| folder.exists()) {
         return Err(Failure::new(format!("Output directory already exists: {}", folder.display())));
     }
-    let (agent, _) = client
-        .get::<Value>("/v1/agent/self", &[])
-        .await
-        .map_err(|e| Failure::because("Error querying agent info", &e))?;
+    let agent = agent_self(&client).await?;
     let servers = servers(args, &client).await?;
     let nodes = nodes(args, &client).await?;
     console.line("Starting debugger...\n");
@@ -112,7 +109,7 @@ async fn run(args: &OperatorDebug, console: Console) -> Result<u8, Failure> {
         "Nomad CLI Version: {}\n           Region: {}\n        Namespace: {}\n          Servers: ({}) {:?}\n          Clients: \
          ({}) {:?}\n         Interval: {interval:?}\n         Duration: {duration:?}\n",
         runtime::COMPAT_VERSION,
-        agent["config"]["Region"].as_str().unwrap_or_default(),
+        agent.settings().region,
         client.connection().namespace,
         servers.len(),
         servers,

@@ -7,6 +7,7 @@ use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::{ApiClient, HttpError, Query, path_segment};
 use crate::{find, output, reasons, view};
+use api::allocations::Allocation;
 use api::rebalance::{Move, Rebalance};
 use serde_json::{Value, json};
 use sorting::Inserted;
@@ -20,8 +21,6 @@ const REQUEST_BYTES: usize = 2_000_000;
 const PAUSE: Duration = Duration::from_millis(500);
 /// When no move has ended for this long, the command says what they wait for.
 const EXPLAIN_AFTER: Duration = Duration::from_secs(15);
-/// How many polls in a row may fail, as they do during an election.
-const FAILURES_MAX: u32 = 60;
 /// Exit status when the moves have ended and others are still possible.
 const MOVES_LEFT: u8 = 2;
 /// How long the command waits for the verdict on one replacement. Agents of the first releases give none.
@@ -98,6 +97,7 @@ async fn run(args: &OperatorRebalance, console: Console) -> Result<u8, Failure> 
         return Ok(0);
     }
     let begun = decode::<Rebalance>(failed, &answer)?.moves;
+    let client = client.patient(true);
     let mut status = follow(&client, &query, &begun, say).await?;
     for moved in &begun {
         let fault = replacement_fault(&client, moved).await;
@@ -127,20 +127,21 @@ fn of_one_request(moves: &[Move]) -> Vec<Value> {
 /// Waits for the verdict on a move's replacement, and says what is wrong with it.
 async fn replacement_fault(client: &ApiClient, moved: &Move) -> Result<Option<&'static str>, HttpError> {
     let client = client.clone().in_namespace(&moved.namespace);
-    let read =
-        async |id: &str| client.get::<Value>(&format!("/v1/allocation/{}", path_segment(id)), &[]).await;
-    let (old, _) = read(&moved.alloc_id).await?;
-    let Some(next) = old["NextAllocation"].as_str().filter(|id| !id.is_empty()) else {
-        let stays = old["DesiredStatus"] == "run";
-        return Ok(Some(if stays { "the move was given up" } else { "the replacement has found no node" }));
+    let read = async |id: &str| {
+        client.get_typed::<Allocation>(&format!("/v1/allocation/{}", path_segment(id)), &[]).await
     };
+    let (old, _) = read(&moved.alloc_id).await?;
+    if old.next_allocation.is_empty() {
+        let stays = old.desired_status == "run";
+        return Ok(Some(if stays { "the move was given up" } else { "the replacement has found no node" }));
+    }
     let began = Instant::now();
     while began.elapsed() < VERDICT_MAX {
-        let (new, _) = read(next).await?;
-        match (new["ClientStatus"].as_str(), new["DeploymentStatus"]["Healthy"].as_bool()) {
-            (Some("failed" | "lost"), _) => return Ok(Some("the replacement has failed")),
+        let (new, _) = read(&old.next_allocation).await?;
+        match (new.client_status.as_str(), new.deployment_status.and_then(|health| health.healthy)) {
+            ("failed" | "lost", _) => return Ok(Some("the replacement has failed")),
             (_, Some(healthy)) => return Ok((!healthy).then_some("the replacement is unhealthy")),
-            (Some("complete"), None) => return Ok(None),
+            ("complete", None) => return Ok(None),
             _ => tokio::time::sleep(PAUSE).await,
         }
     }
@@ -154,7 +155,7 @@ async fn follow(
     begun: &[Move],
     say: impl Fn(&str),
 ) -> Result<u8, Failure> {
-    let (mut pending, mut failures) = (0, 0);
+    let mut pending = 0;
     let (mut changed, mut told) = (Instant::now(), BTreeSet::new());
     let jobs: BTreeSet<_> = begun.iter().map(|own| (&own.namespace, &own.job_id)).inserted();
     let counting = [query, &[("pending", "true")]].concat();
@@ -170,7 +171,6 @@ async fn follow(
                 return Ok(if now.moves.is_empty() { 0 } else { MOVES_LEFT });
             }
             Ok((now, _)) => {
-                failures = 0;
                 if std::mem::replace(&mut pending, now.pending) != now.pending {
                     let text = format!("Waiting for {}", view::rebalance::moves(now.pending));
                     say(&output::monitor_line(runtime::Clock::system().now_ns(), false, &text));
@@ -186,7 +186,6 @@ async fn follow(
                     changed = Instant::now();
                 }
             }
-            Err(error) if error.may_pass() && failures < FAILURES_MAX => failures += 1,
             Err(error) => return Err(Failure::because("The moves go on, but cannot be followed", &error)),
         }
         tokio::time::sleep(PAUSE).await;

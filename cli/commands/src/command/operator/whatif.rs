@@ -39,32 +39,24 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &OperatorWhatIf, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
-    let mut body = json!({});
-    if let Some(node) = &args.drain {
-        body["Drain"] = json!(node);
-    }
-    if let Some(node) = &args.lost_node {
-        body["LostNode"] = json!(node);
-    }
-    if let Some(node) = &args.like {
-        body["NewNode"] = json!({ "Like": node, "Count": args.count });
-    } else if args.count.is_some() {
+    if args.count.is_some() && args.like.is_none() {
         return Err(Failure::new("-count needs -like: the node to copy"));
     }
-    if let Some(path) = &args.job {
-        body["Job"] = job_file::read(path, &Source::default())?;
-    }
-    if body.as_object().is_some_and(serde_json::Map::is_empty) {
+    let job = args.job.as_ref().map(|path| job_file::read(path, &Source::default())).transpose()?;
+    let mut nodes = [args.drain.clone(), args.lost_node.clone(), args.like.clone()];
+    if job.is_none() && nodes.iter().all(Option::is_none) {
         return Err(Failure::new("Nothing to simulate: give -drain, -lost-node, -like or -job"));
     }
     let client = client(&args.general)?;
-    for place in ["/Drain", "/LostNode", "/NewNode/Like"] {
-        if let Some(Value::String(node)) = body.pointer_mut(place)
-            && let Some(id) = crate::find::node_id_if_named(&client, node).await?
-        {
+    for node in nodes.iter_mut().flatten() {
+        if let Some(id) = crate::find::node_id_if_named(&client, node).await? {
             *node = id;
         }
     }
+    let [drain, lost, like] = nodes;
+    let new = like.map(|like| json!({ "Like": like, "Count": args.count }));
+    let (drain, lost) = (drain.unwrap_or_default(), lost.unwrap_or_default());
+    let body = json!({ "Drain": drain, "LostNode": lost, "NewNode": new, "Job": job });
     let error_prefix = "Error running the simulation";
     let (answer, _) = client
         .put::<_, Value>("/v1/operator/whatif", &[], &body)

@@ -7,8 +7,9 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::ApiClient;
+use api::agent::Joined;
 use api::replication::ReplicationStatus;
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// How often, and with which pause, the command asks whether replication has begun.
 const POLLS: usize = 12;
@@ -34,13 +35,13 @@ async fn run(args: &ServerJoin, console: Console) -> Result<u8, Failure> {
     let query: Vec<(&str, &str)> = args.addresses.iter().map(|one| ("address", one.as_str())).collect();
     let client = client(&args.general)?;
     let (answer, _) = client
-        .put::<_, Value>("/v1/agent/join", &query, &json!(null))
+        .put::<_, Joined>("/v1/agent/join", &query, &json!(null))
         .await
         .map_err(|e| Failure::because("Error joining", &e))?;
-    if let Some(error) = answer["error"].as_str().filter(|error| !error.is_empty()) {
-        return Err(Failure::new(format!("Error joining: {error}")));
+    if !answer.error.is_empty() {
+        return Err(Failure::new(format!("Error joining: {}", answer.error)));
     }
-    console.line(format!("Joined {} servers successfully", answer["num_joined"].as_u64().unwrap_or(0)));
+    console.line(format!("Joined {} servers successfully", answer.num_joined));
     tell_of_replication(&client.in_region(""), console).await;
     Ok(0)
 }

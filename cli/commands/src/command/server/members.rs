@@ -7,10 +7,9 @@ use crate::command::shared::{hint, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
 use crate::flags;
-use crate::http::ApiClient;
+use crate::http::{ApiClient, Whole};
 use crate::view;
 use api::agent::Members;
-use serde_json::Value;
 use sorting::{Inserted, SliceOrder};
 
 flags! {
@@ -37,12 +36,11 @@ async fn run(args: &ServerMembers, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
     let client = client(&args.general)?;
     let failed = |e: &_| Failure::because("Error querying servers", e);
-    let (answer, _) = client.get::<Value>("/v1/agent/members", &[]).await.map_err(|e| failed(&e))?;
+    let (answer, _) = client.get::<Whole<Members>>("/v1/agent/members", &[]).await.map_err(|e| failed(&e))?;
     if let Some(raw) = &raw {
-        return print_raw(console, raw, &answer["Members"]);
+        return print_raw(console, raw, answer.as_sent("Members"));
     }
-    let mut answer: Members =
-        api::json::from_value(&answer).map_err(|e| Failure::new(format!("Error querying servers: {e}")))?;
+    let mut answer = Members::clone(&answer);
     answer.members.order_by(|a, b| (&a.name, &a.addr).cmp(&(&b.name, &b.addr)));
     // Print the members even without a leader, since operators need them most then.
     let regions: BTreeSet<_> = answer

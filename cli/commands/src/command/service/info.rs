@@ -79,7 +79,8 @@ async fn find(client: &ApiClient, name: &str) -> Result<Option<(String, String)>
     match names.len() {
         0 | 1 => Ok(names.pop()),
         _ => {
-            let table = view::service::list(&all, client.connection().namespace == "*");
+            let table =
+                crate::find::first_rows(&view::service::list(&all, client.connection().namespace == "*"));
             Err(Failure::new(format!("Prefix matched multiple services\n\n{table}")))
         }
     }

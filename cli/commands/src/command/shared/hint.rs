@@ -3,11 +3,11 @@
 //! `NOMAD_CLI_SHOW_HINTS=0` or the agent's configuration turns them off. A hint whose lookup fails is omitted.
 
 use crate::args::Invocation;
+use crate::command::shared::agent_self;
 use crate::console::{Console, client, environment};
 use crate::definition::Hint;
 use crate::http::{ApiClient, path_segment};
 use api::query::percent_encode;
-use serde_json::Value;
 
 /// Prints the hint of a command that succeeded, if it has one.
 pub(crate) async fn print(invocation: &Invocation<'_>) {
@@ -51,11 +51,8 @@ pub(crate) fn job_path(id: &str, namespace: &str) -> String {
 
 /// Whether the agent has the UI and CLI hints enabled.
 async fn hints_enabled(client: &ApiClient) -> bool {
-    let agent = client.get::<Value>("/v1/agent/self", &[]).await;
-    agent.is_ok_and(|(agent, _)| {
-        let ui = &agent["config"]["UI"];
-        ["Enabled", "ShowCLIHints"].iter().all(|switch| ui[*switch].as_bool() != Some(false))
-    })
+    let ui = agent_self(client).await.map(|agent| agent.settings().ui);
+    ui.is_ok_and(|ui| ![ui.enabled, ui.show_cli_hints].contains(&Some(false)))
 }
 
 #[cfg(test)]

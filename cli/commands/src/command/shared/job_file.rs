@@ -6,7 +6,10 @@
 mod hcl;
 
 use crate::args::Source;
-use crate::console::Failure;
+use crate::console::{Console, Failure};
+use api::job::Job;
+use jobspec::Submitted;
+use model::job::JobSubmission;
 use serde_json::{Value, json};
 use std::io::Read;
 use std::path::Path;
@@ -15,21 +18,34 @@ use std::path::Path;
 const SIZE_LIMIT: u64 = 16 * 1024 * 1024;
 
 pub(crate) fn read(path: &str, source: &Source) -> Result<Value, Failure> {
-    parse(&load(path)?, path, source)
+    Ok(parse(&load(path)?, path, source)?.0)
 }
 
 /// Reads the job and its submission: the source and variables that the servers keep for `job inspect -hcl`.
-pub(crate) fn read_with_source(path: &str, source: &Source) -> Result<(Value, Value), Failure> {
+pub(crate) fn read_with_source(path: &str, source: &Source) -> Result<(Value, JobSubmission), Failure> {
     let text = load(path)?;
-    let job = parse(&text, path, source)?;
-    let mut submission = json!({ "Source": text, "Format": "json", "VariableFlags": {}, "Variables": "" });
-    if is_hcl(&text, source) {
-        let (flags, files) = hcl::variables(source).map_err(failed)?;
-        submission["Format"] = json!("hcl2");
-        submission["VariableFlags"] = json!(flags);
-        submission["Variables"] = json!(files);
-    }
+    let (job, given) = parse(&text, path, source)?;
+    let format = if is_hcl(&text, source) { "hcl2" } else { "json" };
+    let submission = JobSubmission {
+        format: format.to_owned(),
+        source: text,
+        variable_flags: given.flags.into(),
+        variables: given.file,
+        ..JobSubmission::default()
+    };
     Ok((job, submission))
+}
+
+/// Names the keys of a job in JSON that are set and have no effect. They are not refused, because such files are mostly
+/// the output of other programs and releases.
+pub(crate) fn warn_of_unknown_keys(console: Console, job: &Value) {
+    let unset = [json!(""), json!(0), json!(false), json!([]), json!({})];
+    // The servers report a job that cannot be decoded.
+    for (key, value) in api::json::unknown_keys::<Job>(job).unwrap_or_default() {
+        if !unset.contains(&value) {
+            console.error(format!("Warning: Drover does not know the key {key:?}, and ignores it"));
+        }
+    }
 }
 
 fn load(path: &str) -> Result<String, Failure> {
@@ -68,7 +84,7 @@ fn has_blocks(text: &str) -> bool {
     }
 }
 
-fn parse(text: &str, path: &str, source: &Source) -> Result<Value, Failure> {
+fn parse(text: &str, path: &str, source: &Source) -> Result<(Value, Submitted), Failure> {
     if is_hcl(text, source) {
         let name = match Path::new(path).file_name() {
             Some(name) if path != "-" => name.to_string_lossy().into_owned(),
@@ -89,9 +105,9 @@ fn parse(text: &str, path: &str, source: &Source) -> Result<Value, Failure> {
     // As on the server, the case of a key does not matter.
     let wrapper = map.keys().find(|key| key.eq_ignore_ascii_case("Job")).cloned();
     match wrapper.and_then(|key| map.remove(&key)) {
-        Some(Value::Object(job)) => Ok(Value::Object(job)),
+        Some(Value::Object(job)) => Ok((Value::Object(job), Submitted::default())),
         Some(_) => Err(failed("Failed to parse JSON job: Job is not an object".to_owned())),
-        None => Ok(Value::Object(map)),
+        None => Ok((Value::Object(map), Submitted::default())),
     }
 }
 
@@ -152,19 +168,19 @@ mod tests {
             r#"{"ID": "a", "X": null}"#,
             r#" {"job": {"ID": "a", "X": null}}"#,
         ] {
-            let job = parse(text, "f", &Source::default()).unwrap();
+            let (job, _) = parse(text, "f", &Source::default()).unwrap();
             assert_eq!(job, serde_json::json!({"ID": "a", "X": null}));
             assert_eq!(field(&job, "id"), Some("a"));
             assert!(has(&job, "ID") && !has(&job, "X"));
         }
         let text = r#"{"job": {"a": {"type": "batch", "group": {"g": {"count": 2}}}}}"#;
-        let job = parse(text, "f", &Source::default()).unwrap();
+        let (job, _) = parse(text, "f", &Source::default()).unwrap();
         assert_eq!((&job["ID"], &job["TaskGroups"][0]["Count"]), (&"a".into(), &2.into()));
         let refused =
             |text: &str, json| parse(text, "f", &Source { json, ..Source::default() }).unwrap_err().message;
         let given = Source { var: vec!["n=3".to_owned()], ..Source::default() };
         let text = "variable \"n\" {\n  type = number\n}\njob \"a\" {\n  priority = var.n\n}\n";
-        let job = parse(text, "f", &given).unwrap();
+        let (job, _) = parse(text, "f", &given).unwrap();
         assert_eq!((&job["ID"], &job["Priority"]), (&"a".into(), &3.into()));
         assert!(refused("job \"a\" {", false).contains("Error parsing job file from f:\nf:1,9-10: "));
         assert_eq!(

@@ -13,18 +13,6 @@ pub(crate) fn regions(job: &Value) -> Vec<String> {
     job.and_then(|job| job.multiregion).iter().flat_map(|block| block.names()).map(str::to_owned).collect()
 }
 
-/// The regions that run the job by the word of the client's region, if `regions` has none of them. The servers learn of
-/// removed regions from the copies in the remaining ones, so only the client can know of these.
-pub(crate) async fn left_behind(client: &ApiClient, id: &str, regions: &[String]) -> Vec<String> {
-    if regions.is_empty() {
-        return Vec::new();
-    }
-    let stored = client.get_typed::<Job>(&format!("/v1/job/{}", path_segment(id)), &[]).await;
-    let block = stored.ok().filter(|(job, _)| job.stop != Some(true)).and_then(|(job, _)| job.multiregion);
-    let before: Vec<_> = block.iter().flat_map(|block| block.names()).map(str::to_owned).collect();
-    if before.iter().any(|name| regions.contains(name)) { Vec::new() } else { before }
-}
-
 /// The deployment of the same version in each region of the job; none if the deployment takes no turns.
 pub(crate) async fn deployments(client: &ApiClient, own: &Deployment) -> Vec<InRegion> {
     if !own.is_multiregion {

@@ -3,11 +3,11 @@
 use super::out::{self, Form, VarOut};
 use super::usage;
 use crate::args::{General, Page};
-use crate::command::shared::{Raw, decode, hint, print_raw};
+use crate::command::shared::{Raw, hint, print_raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
 use crate::flags;
-use crate::http::{ApiClient, Meta};
+use crate::http::{ApiClient, Meta, Whole};
 use crate::view;
 use api::variables::VariableDecrypted;
 use serde_json::{Value, json};
@@ -44,28 +44,21 @@ async fn run(args: &VarList, console: Console) -> Result<u8, Failure> {
         query.push(("prefix", prefix));
     }
     let began = std::time::Instant::now();
-    let (answer, meta) =
-        client.get::<Value>("/v1/vars", &query).await.map_err(|e| Failure::because(error_prefix, &e))?;
+    let (answer, meta) = client
+        .get::<Whole<Vec<VariableDecrypted>>>("/v1/vars", &query)
+        .await
+        .map_err(|e| Failure::because(error_prefix, &e))?;
     let paginated = args.page.per_page.is_some_and(|count| count > 0);
     let took_ns = u64::try_from(began.elapsed().as_nanos()).unwrap_or(u64::MAX);
     match &form {
         Form::Json => {
-            let shown = if paginated { paged(&answer, &meta, took_ns) } else { answer };
+            let shown = if paginated { paged(answer.json(), &meta, took_ns) } else { answer.json().clone() };
             return print_raw(console, &Raw::Json, &shown);
         }
-        Form::Template(template) => console.raw_line(out::rendered(template, &answer)?),
-        Form::Terse => {
-            let paths = answer.as_array().into_iter().flatten().filter_map(|one| one["Path"].as_str());
-            paths.for_each(|path| console.line(path));
-        }
-        _ => {
-            let all: Vec<VariableDecrypted> = decode(error_prefix, &answer)?;
-            console.line(if all.is_empty() {
-                "No matching variables found".to_owned()
-            } else {
-                view::var::list(&all)
-            });
-        }
+        Form::Template(template) => console.raw_line(out::rendered(template, answer.json())?),
+        Form::Terse => answer.iter().for_each(|variable| console.line(&variable.path)),
+        _ if answer.is_empty() => console.line("No matching variables found"),
+        _ => console.line(view::var::list(&answer)),
     }
     if !meta.next_token.is_empty() {
         console.error(format!("Next page token: {}", meta.next_token));

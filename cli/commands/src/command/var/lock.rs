@@ -6,11 +6,10 @@
 use super::spec::{self, is_reference};
 use super::{one_namespace, path_of, trimmed, usage};
 use crate::args::General;
-use crate::command::shared::decode;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
-use crate::http::{ApiClient, HttpError};
+use crate::http::{ApiClient, HttpError, Outage};
 use api::time::GoDuration;
 use api::variables::{VariableDecrypted, VariableLock};
 use model::go_duration;
@@ -61,6 +60,7 @@ pub(super) fn command() -> Command {
                                 [options] <path to store variable> <child command>",
         )
         .example("locks/migration ./migrate.sh")
+        .runs_a_program()
         .arity(Arity::at_least(1, "Not enough arguments (expected >2, got 0)"))
         .arity(Arity::at_least(2, "Not enough arguments (expected >2, got 1)"))
 }
@@ -127,16 +127,17 @@ fn split_arguments<'a>(
 
 /// Waits for the lock. Returns the request body for renewing and releasing it.
 async fn acquire(client: &ApiClient, variable: &VariableDecrypted) -> Result<VariableDecrypted, Failure> {
-    let path = path_of(&variable.path);
+    let (path, mut outage) = (path_of(&variable.path), Outage::tolerated(false));
     loop {
-        let asked = client.put::<_, serde_json::Value>(&path, &[("lock-acquire", "")], variable);
-        match asked.await {
-            Ok((answer, _)) => {
-                let got: VariableDecrypted = decode("Error acquiring the lock", &answer)?;
-                return Ok(VariableDecrypted { items: None, ..got });
+        match client.put(&path, &[("lock-acquire", "")], variable).await {
+            Ok((got, _)) => return Ok(VariableDecrypted { items: None, ..got }),
+            Err(HttpError::Status { code: 409, .. }) => {
+                outage = Outage::tolerated(true);
+                tokio::time::sleep(PAUSE).await;
             }
-            Err(HttpError::Status { code: 409, .. }) => tokio::time::sleep(PAUSE).await,
-            Err(error) => return Err(Failure::because("Error acquiring the lock", &error)),
+            Err(error) => {
+                outage.wait(error).await.map_err(|e| Failure::because("Error acquiring the lock", &e))?
+            }
         }
     }
 }

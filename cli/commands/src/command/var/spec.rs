@@ -1,6 +1,6 @@
 //! Parses variable specifications: HCL or JSON files and `key=value` arguments.
 
-use crate::command::shared::spec;
+use crate::command::shared::{keys, spec};
 use api::variables::VariableDecrypted;
 use serde_json::{Map, Value};
 use sorting::SliceOrder;
@@ -62,9 +62,9 @@ pub(super) fn read(reference: &str, flag: Option<&str>) -> Result<VariableDecryp
 
 fn parse(text: &str, syntax: Syntax, name: &str) -> Result<VariableDecrypted, String> {
     match syntax {
-        Syntax::Json => {
-            api::json::from_slice(text.as_bytes()).map_err(|e| format!("error unmarshaling json: {e}"))
-        }
+        Syntax::Json => keys::from_json::<VariableDecrypted>(text)
+            .and_then(|written| api::json::from_value(&written).map_err(|error| error.to_string()))
+            .map_err(|e| format!("error unmarshaling json: {e}")),
         Syntax::Hcl => hcl(text, name).map_err(|why| format!("error parsing hcl: {why}")),
     }
 }

@@ -53,7 +53,7 @@ pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<(ApiClient,
     let found = volumes(client, "csi", prefix, &[])
         .await
         .map_err(|e| Failure::because("Error listing volumes", &e))?;
-    only(client, &stubs(&found), prefix)
+    only(client, &found, prefix)
 }
 
 pub(super) fn only(
@@ -69,12 +69,11 @@ pub(super) fn only(
         (_, []) => {
             Err(Failure::new(format!("Error listing volumes: no volumes with prefix or ID {prefix:?} found")))
         }
-        _ => Err(Failure::new(format!("Prefix matched multiple volumes\n\n{}", view::table(found)))),
+        _ => Err(Failure::new(format!(
+            "Prefix matched multiple volumes\n\n{}",
+            crate::find::first_rows(&view::table(found))
+        ))),
     }
-}
-
-pub(super) fn stubs(found: &[serde_json::Value]) -> Vec<VolumeStub> {
-    found.iter().filter_map(|volume| api::json::from_value(volume).ok()).collect()
 }
 
 /// The values of a flag that takes `key=value`. The error does not repeat them, because they may be secrets.

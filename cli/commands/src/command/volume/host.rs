@@ -8,7 +8,7 @@ use crate::flags;
 use crate::http::ApiClient;
 use crate::{output, view};
 use api::volumes::{HostVolume, HostVolumeRequest, HostVolumeWritten};
-use serde_json::Value;
+use model::node::DynamicVolume;
 
 flags! {
     #[derive(Debug)]
@@ -62,33 +62,38 @@ pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failur
 
 /// Finds the volume to change by ID prefix or exact name. A name prefix is not enough.
 pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<String, Failure> {
-    let mut found = volumes(client, "host", prefix, &[])
+    let mut found: Vec<DynamicVolume> = volumes(client, "host", prefix, &[])
         .await
         .map_err(|e| Failure::because("Error listing host volumes", &e))?;
-    found.retain(|volume| {
-        volume["Name"] == prefix || (!prefix.is_empty() && text(volume, "ID").starts_with(prefix))
-    });
+    found.retain(|volume| volume.name == prefix || (!prefix.is_empty() && volume.id.starts_with(prefix)));
     only(&found, prefix).map(str::to_owned)
 }
 
 /// The ID of the only match.
-pub(super) fn only<'a>(found: &'a [Value], prefix: &str) -> Result<&'a str, Failure> {
+pub(super) fn only<'a>(found: &'a [DynamicVolume], prefix: &str) -> Result<&'a str, Failure> {
     match found {
         [] => Err(Failure::new(format!("No host volumes with prefix or ID {prefix:?} found"))),
-        [only] => Ok(text(only, "ID")),
-        _ => Err(Failure::new(format!("Prefix matched multiple volumes\n\n{}", table(found, false)))),
+        [only] => Ok(&only.id),
+        _ => Err(Failure::new(format!(
+            "Prefix matched multiple volumes\n\n{}",
+            crate::find::first_rows(&table(found, false))
+        ))),
     }
 }
 
-fn text<'a>(volume: &'a Value, field: &str) -> &'a str {
-    volume[field].as_str().unwrap_or_default()
-}
-
-pub(super) fn table(volumes: &[Value], verbose: bool) -> String {
+pub(super) fn table(volumes: &[DynamicVolume], verbose: bool) -> String {
     let mut rows = vec![["ID", "Name", "Namespace", "Plugin ID", "Node ID", "Node Pool", "State"]];
     for volume in volumes {
-        let cell = |field| output::id(text(volume, field), verbose || !["ID", "NodeID"].contains(&field));
-        rows.push(["ID", "Name", "Namespace", "PluginID", "NodeID", "NodePool", "State"].map(cell));
+        let [id, node] = [&volume.id, &volume.node_id].map(|id| output::id(id, verbose));
+        rows.push([
+            id,
+            &volume.name,
+            &volume.namespace,
+            &volume.plugin_id,
+            node,
+            &volume.node_pool,
+            &volume.state,
+        ]);
     }
     output::list(&rows)
 }

@@ -4,12 +4,13 @@
 
 use super::{csi, host, volumes};
 use crate::args::ListArgs;
-use crate::command::shared::{Raw, print_raw, raw};
+use crate::command::shared::{Raw, decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
-use crate::http::ApiClient;
+use crate::http::{ApiClient, Whole};
 use api::csi::{ExternalVolumes, Volume, VolumeStub};
+use serde::de::DeserializeOwned;
 use sorting::Inserted;
 use std::collections::BTreeSet;
 
@@ -27,7 +28,7 @@ flags! {
         kind: Option<String> = named("type").value("type"),
         /// Only volumes of this plugin
         plugin_id: Option<String> = value("id"),
-        /// Only volumes of the node with this ID or name
+        /// Only volumes of the node with this ID, prefix or name
         node: Option<String> = value("node"),
         /// Only volumes of this node pool
         node_pool: Option<String> = value("name"),
@@ -56,19 +57,23 @@ async fn run(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new(format!("Error: unknown volume type {wanted:?}: must be csi or host")));
     }
     let id = args.id.as_deref().unwrap_or_default();
-    let mut node = args.node.clone();
-    if let Some(given) = &args.node {
-        node = crate::find::node_id_if_named(&client, given).await?.or(node);
-    }
+    let node = match args.node.as_deref().filter(|given| !given.is_empty()) {
+        // A token that lists volumes need not read nodes.
+        Some(given) if given.parse::<model::NodeId>().is_err() => {
+            Some(crate::find::node(&client, given).await?.id)
+        }
+        given => given.map(str::to_owned),
+    };
     let mut faults = Vec::new();
     for (at, (kind, title, name)) in kinds.iter().enumerate() {
         let mut query = args.list.page.query();
         query.extend(node.clone().map(|node| ("node_id", node)));
         query.extend(args.node_pool.clone().map(|pool| ("node_pool", pool)));
-        let found = volumes(&client, kind, id, &query).await;
+        // Both types have the field for the plugin.
+        let found = volumes::<Whole<VolumeStub>>(&client, kind, id, &query).await;
         let mut found =
             found.map_err(|error| Failure::new(format!("Error listing {name} volumes: {error}")))?;
-        found.retain(|volume| args.plugin_id.as_deref().is_none_or(|plugin| volume["PluginID"] == plugin));
+        found.retain(|volume| args.plugin_id.as_deref().is_none_or(|plugin| volume.plugin_id == plugin));
         match (&raw, id) {
             (Some(raw), "") => {
                 print_raw(console, raw, &found)?;
@@ -79,9 +84,9 @@ async fn run(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
                     let noun = if *name == "host" { "dynamic host volumes" } else { "CSI volumes" };
                     console.error(format!("No {noun}"));
                 } else if *kind == "host" {
-                    console.line(host::table(&found, args.verbose));
+                    console.line(host::table(&read_as(&found)?, args.verbose));
                 } else {
-                    list_csi(&client, &csi::stubs(&found), args.verbose, console).await;
+                    list_csi(&client, &read_as(&found)?, args.verbose, console).await;
                 }
             }
             // A host volume whose name only begins with the id must not hide a CSI volume that has it.
@@ -92,16 +97,26 @@ async fn run(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
                     .push(format!("Error listing {name} volumes: no volumes with prefix or ID {id:?} found"));
             }
             (raw, id) if *kind == "host" => {
-                return host::show(&client, host::only(&found, id)?, raw.as_ref(), args.verbose, console)
-                    .await;
+                return host::show(
+                    &client,
+                    host::only(&read_as(&found)?, id)?,
+                    raw.as_ref(),
+                    args.verbose,
+                    console,
+                )
+                .await;
             }
             (raw, _) => {
-                return show_csi(csi::only(&client, &csi::stubs(&found), id)?, raw.as_ref(), args, console)
+                return show_csi(csi::only(&client, &read_as(&found)?, id)?, raw.as_ref(), args, console)
                     .await;
             }
         }
     }
     if faults.len() == kinds.len() { Err(Failure::new(faults.join("\n"))) } else { Ok(0) }
+}
+
+fn read_as<T: DeserializeOwned>(found: &[Whole<VolumeStub>]) -> Result<Vec<T>, Failure> {
+    found.iter().map(|volume| decode("Error listing volumes", volume.json())).collect()
 }
 
 async fn is_csi(client: &ApiClient, id: &str) -> bool {

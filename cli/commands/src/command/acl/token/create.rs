@@ -2,9 +2,11 @@
 
 use crate::args::{Format, General};
 use crate::command::acl::request::{put, show};
+use crate::command::shared::{spec, usage_error};
 use crate::console::{Console, Failure};
-use crate::definition::{Arity, Command};
+use crate::definition::{Arity, Command, Completion};
 use crate::flags;
+use crate::http::path_segment;
 use crate::view::acl as view;
 use api::acl::Token;
 use api::time::OptionalDuration;
@@ -19,25 +21,54 @@ flags! {
         global: bool,
         /// The lifetime, such as "8h". Default: the token never expires
         ttl: Option<String> = value("duration"),
+        /// Give a client token this accessor ID, and the secret ID that the file has
+        accessor: Option<String> = value("uuid"),
+        /// File with the secret; `-` is standard input.
+        file: Option<String> = argument(),
     }
 }
 
 pub(super) fn command() -> Command {
     Command::new("create", "Create a token", run)
         .example("-name=ci -policy=deployers -ttl=8h")
-        .arity(Arity::none())
+        .usage("[options]\n[options] -accessor=<uuid> <file with the secret>")
+        .completes(Completion::Files)
+        .arity(Arity::at_most(1, "This command takes up to one argument"))
 }
 
 async fn run(args: &AclTokenCreate, console: Console) -> Result<u8, Failure> {
     let ttl_ns = args.ttl.as_deref().filter(|ttl| !ttl.is_empty()).map_or(Ok(0), model::go_duration::parse);
     let ttl_ns =
         ttl_ns.map_err(|why| Failure::new(format!("Failed to parse TTL as time duration: {why}")))?;
+    let (path, accessor_id, secret_id) = match (&args.accessor, &args.file) {
+        (None, None) => (super::PATH.to_owned(), String::new(), String::new()),
+        (Some(id), Some(file)) if !id.is_empty() => {
+            (format!("{}/{}", super::PATH, path_segment(id)), id.clone(), secret(file)?)
+        }
+        _ => {
+            return Err(usage_error(
+                "acl token create",
+                "-accessor and the file with the secret need each other",
+            ));
+        }
+    };
     let token = args.fields.apply(Token {
+        accessor_id,
+        secret_id,
         kind: "client".to_owned(),
         global: args.global,
         expiration_ttl: OptionalDuration(ttl_ns),
         ..Token::default()
     });
-    let token: Token = put(&args.general, super::PATH, &token, "Error creating token").await?;
+    let token: Token = put(&args.general, &path, &token, "Error creating token").await?;
     show(console, &args.format, &token, view::token(&token))
+}
+
+/// Without a secret, the request would update a token that has this accessor ID.
+fn secret(file: &str) -> Result<String, Failure> {
+    let failed = |why: &str| Failure::new(format!("Error reading the secret: {why}"));
+    match spec::text(file).map_err(|why| failed(&why))?.trim() {
+        "" => Err(failed("it is empty")),
+        secret => Ok(secret.to_owned()),
+    }
 }

@@ -7,7 +7,8 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::path_segment;
-use serde_json::{Value, json};
+use api::job_actions::PeriodicForceResponse;
+use serde_json::json;
 
 flags! {
     #[derive(Debug)]
@@ -33,8 +34,16 @@ async fn run(args: &JobPeriodicForce, console: Console) -> Result<u8, Failure> {
     let path = format!("/v1/job/{}/periodic/force", path_segment(&stub.id));
     let error_prefix = format!("Error forcing periodic job {:?}", stub.id);
     let (answer, _) = client
-        .put::<_, Value>(&path, &[], &json!({}))
+        .put::<_, PeriodicForceResponse>(&path, &[], &json!({}))
         .await
         .map_err(|e| Failure::because(&error_prefix, &e))?;
-    monitor_or_detach(&client, console, &answer, args.watch, "Force periodic successful\n").await
+    monitor_or_detach(
+        &client,
+        console,
+        &answer.eval_id,
+        &answer.warnings,
+        args.watch,
+        "Force periodic successful\n",
+    )
+    .await
 }

@@ -8,6 +8,7 @@ use crate::definition::{Arity, Command};
 use crate::find;
 use crate::flags;
 use crate::http::path_segment;
+use api::job::Job;
 use api::job_actions::TagRequest;
 use serde_json::Value;
 
@@ -44,8 +45,8 @@ async fn run(args: &JobTagApply, console: Console) -> Result<u8, Failure> {
     let version = match version {
         Some(version) => version,
         None => {
-            let (job, _) = client.get::<Value>(&job, &[]).await.map_err(|e| failed(&e))?;
-            job["Version"].as_u64().unwrap_or(0)
+            let (job, _) = client.get_typed::<Job>(&job, &[]).await.map_err(|e| failed(&e))?;
+            job.version.unwrap_or(0)
         }
     };
     let description = args.description.clone().unwrap_or_default();

@@ -1,10 +1,11 @@
 //! `node pool apply`: create or update a node pool.
 
 use crate::args::General;
-use crate::command::shared::{job_file, spec};
+use crate::command::shared::{job_file, keys, spec};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Completion};
 use crate::flags;
+use api::node_pools::NodePool;
 use serde_json::Value;
 
 flags! {
@@ -34,7 +35,7 @@ async fn run(args: &NodePoolApply, console: Console) -> Result<u8, Failure> {
     })?;
     let failed = |why: String| Failure::new(format!("Failed to parse input content: {why}"));
     let pool: Value = if args.json {
-        serde_json::from_str(&text).map_err(|e| failed(e.to_string()))?
+        keys::from_json::<NodePool>(&text).map_err(failed)?
     } else {
         let name = if stdin { "stdin.nomad.hcl" } else { input };
         jobspec::node_pool(name, &text).map_err(|e| failed(e.to_string()))?

@@ -2,11 +2,11 @@
 
 use super::PATH;
 use crate::args::{Format, General};
-use crate::command::shared::{decode, print_raw, raw};
+use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
-use crate::http::path_segment;
+use crate::http::{Whole, path_segment};
 use crate::{find, view};
 use api::job_actions::{ScalingPolicyAnswer, ScalingPolicyStub};
 use serde_json::Value;
@@ -54,15 +54,14 @@ async fn run(args: &PolicyInfo, console: Console) -> Result<u8, Failure> {
             let none = format!("no scaling policies with prefix or ID {prefix:?} found");
             return Err(Failure::new(format!("{error_prefix}: {none}")));
         }
-        let table = view::scaling::list(&all, args.verbose);
+        let table = crate::find::first_rows(&view::scaling::list(&all, args.verbose));
         return Err(Failure::new(format!("Prefix matched multiple scaling policies\n\n{table}")));
     };
     let path = format!("/v1/scaling/policy/{}", path_segment(&all[at].id));
-    let (answer, _) = client.get::<Value>(&path, &[]).await.map_err(|e| failed(&e))?;
+    let (policy, _) = client.get::<Whole<ScalingPolicyAnswer>>(&path, &[]).await.map_err(|e| failed(&e))?;
     if let Some(raw) = &raw {
-        return print_raw(console, raw, &answer);
+        return print_raw(console, raw, &policy);
     }
-    let policy: ScalingPolicyAnswer = decode(error_prefix, &answer)?;
-    console.line(view::scaling::details(&policy, &answer["Policy"], args.verbose));
+    console.line(view::scaling::details(&policy, policy.as_sent("Policy"), args.verbose));
     Ok(0)
 }

@@ -2,10 +2,9 @@
 
 use super::{limited, reason};
 use crate::args::Source;
-use jobspec::{FileError, Files, Given, Options};
+use jobspec::{FileError, Files, Given, Options, Submitted};
 use serde_json::Value;
 use sorting::SliceOrder;
-use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Prefix of environment variables that set job variables.
@@ -14,8 +13,8 @@ const PREFIX: &str = "NOMAD_VAR_";
 /// Maximum number of files in a directory listing.
 const LIST_MAX: usize = 10_000;
 
-/// Parses a job file. `name` is the file name for diagnostics.
-pub(super) fn parse(text: &str, name: &str, source: &Source) -> Result<Value, String> {
+/// Parses a job file, and returns the values of its variables too. `name` is the file name for diagnostics.
+pub(super) fn parse(text: &str, name: &str, source: &Source) -> Result<(Value, Submitted), String> {
     let given = given(source)?;
     let directory = std::env::current_dir().map(|path| path.display().to_string()).unwrap_or_default();
     let home = std::env::var("HOME").unwrap_or_default();
@@ -26,7 +25,9 @@ pub(super) fn parse(text: &str, name: &str, source: &Source) -> Result<Value, St
         files: Some(files),
         mint: &|| runtime::Mint::random().uuid().into_bytes(),
     };
-    jobspec::parse(name, text, &options).map_err(|diagnostics| diagnostics.to_string())
+    jobspec::parse(name, text, &options)
+        .and_then(|job| Ok((job, jobspec::submitted(name, text, &options)?)))
+        .map_err(|diagnostics| diagnostics.to_string())
 }
 
 fn given(source: &Source) -> Result<Vec<Given>, String> {
@@ -53,26 +54,6 @@ fn arguments_after(source: &Source, files: usize) -> impl Iterator<Item = Given>
         let (name, value) = argument.split_once('=')?;
         Some(Given::Argument { name: name.to_owned(), value: value.to_owned() })
     })
-}
-
-/// Returns the individually set variables and the concatenated variable files.
-pub(super) fn variables(source: &Source) -> Result<(BTreeMap<String, String>, String), String> {
-    let (mut flags, mut files) = (BTreeMap::new(), String::new());
-    for given in given(source)? {
-        match given {
-            Given::Environment { name, value } | Given::Argument { name, value } => {
-                flags.insert(name, value);
-            }
-            Given::File { name, text } => {
-                // Readers of the stored source let flags win, so a flag that this file overrides is left out.
-                let set = config::values(&text, Path::new(&name)).unwrap_or_default();
-                flags.retain(|name: &String, _| set.get(name).is_none());
-                files.push_str(text.trim_end());
-                files.push('\n');
-            }
-        }
-    }
-    Ok((flags, files))
 }
 
 fn read(path: &str) -> Result<Vec<u8>, FileError> {

@@ -5,7 +5,7 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::view;
-use serde_json::Value;
+use api::keyring::RootKey;
 
 flags! {
     #[derive(Debug)]
@@ -24,7 +24,7 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &KeyringList, console: Console) -> Result<u8, Failure> {
     let (keys, _) = client(&args.general)?
-        .get::<Vec<Value>>("/v1/operator/keyring/keys", &[])
+        .get_typed::<Vec<RootKey>>("/v1/operator/keyring/keys", &[])
         .await
         .map_err(|e| Failure::because("error", &e))?;
     console.line(view::operator::keys(&keys, args.verbose));

@@ -3,8 +3,9 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use crate::flags;
 use crate::http::path_segment;
+use crate::{find, flags};
+use api::keyring::RootKey;
 use serde_json::Value;
 
 flags! {
@@ -13,7 +14,7 @@ flags! {
         general: General,
         /// Remove the key even if data is still encrypted with it
         force: bool,
-        /// The key ID.
+        /// ID or prefix.
         key: String = argument(),
     }
 }
@@ -21,14 +22,19 @@ flags! {
 pub(super) fn command() -> Command {
     Command::new("remove", "Remove an unused root key", run)
         .usage("[options] <key ID>")
-        .example("be072c16-c064-4650-bc04-cf6e3daea265")
+        .example("be072c16")
         .arity(Arity::exactly(1, "This command requires one argument: <key ID>"))
 }
 
 async fn run(args: &KeyringRemove, console: Console) -> Result<u8, Failure> {
     let query: &[(&str, &str)] = if args.force { &[("force", "true")] } else { &[] };
-    let path = format!("/v1/operator/keyring/key/{}", path_segment(&args.key));
-    client(&args.general)?.delete::<Value>(&path, query).await.map_err(|e| Failure::because("error", &e))?;
-    console.line(format!("Removed encryption key {}", args.key));
+    let client = client(&args.general)?;
+    // A token that may not list the keys can still give the whole ID.
+    let listed = client.get_typed::<Vec<RootKey>>("/v1/operator/keyring/keys", &[]).await;
+    let ids = listed.into_iter().flat_map(|(keys, _)| keys).map(|key| key.key_id).collect();
+    let id = find::whole_id(&args.key, ids, "keys")?;
+    let path = format!("/v1/operator/keyring/key/{}", path_segment(&id));
+    client.delete::<Value>(&path, query).await.map_err(|e| Failure::because("error", &e))?;
+    console.line(format!("Removed encryption key {id}"));
     Ok(0)
 }

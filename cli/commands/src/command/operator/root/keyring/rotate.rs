@@ -6,7 +6,8 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::view;
-use serde_json::{Value, json};
+use api::keyring::Rotated;
+use serde_json::json;
 
 flags! {
     #[derive(Debug)]
@@ -45,9 +46,9 @@ async fn run(args: &KeyringRotate, console: Console) -> Result<u8, Failure> {
         query.push(("publish_time", &publish));
     }
     let (answer, _) = client(&args.general)?
-        .put::<_, Value>("/v1/operator/keyring/rotate", &query, &json!(null))
+        .put::<_, Rotated>("/v1/operator/keyring/rotate", &query, &json!(null))
         .await
         .map_err(|e| Failure::because("error", &e))?;
-    console.line(view::operator::keys(std::slice::from_ref(&answer["Key"]), args.verbose));
+    console.line(view::operator::keys(answer.key.as_slice(), args.verbose));
     Ok(0)
 }
