@@ -56,6 +56,8 @@ pub struct Meta {
     pub last_contact: u64,
     /// `X-Nomad-NextToken`; empty on the last page.
     pub next_token: String,
+    /// `X-Drover-Detail`: what a server says beside an answer whose body is Nomad's.
+    pub detail: String,
 }
 
 /// Query parameters. The connection's region and namespace are added unless present.
@@ -315,6 +317,7 @@ fn meta(response: &Response) -> Meta {
         known_leader: header("X-Nomad-KnownLeader") == "true",
         last_contact: header("X-Nomad-LastContact").parse().unwrap_or(0),
         next_token: header("X-Nomad-NextToken").to_owned(),
+        detail: header(api::acl::DETAIL_HEADER).to_owned(),
     }
 }
 

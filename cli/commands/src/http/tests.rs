@@ -56,7 +56,16 @@ async fn a_request_carries_token_region_and_namespace_and_gives_the_index() {
     let path = format!("/v1/job/{}", path_segment("a/b"));
     let (value, meta) = client.unwrap().get::<serde_json::Value>(&path, &[("prefix", "a b")]).await.unwrap();
     assert_eq!(value, serde_json::json!(["a", 1]));
-    assert_eq!(meta, Meta { index: 7, known_leader: true, last_contact: 0, next_token: "t".to_owned() });
+    assert_eq!(
+        meta,
+        Meta {
+            index: 7,
+            known_leader: true,
+            last_contact: 0,
+            next_token: "t".to_owned(),
+            detail: String::new()
+        }
+    );
     let request = served.await.unwrap().to_lowercase();
     assert!(
         request.starts_with("get /v1/job/a%2fb?namespace=%2a&prefix=a+b&region=eu http/1.1\r\n"),

@@ -10,6 +10,7 @@ use crate::flags;
 use crate::http::HttpError;
 use crate::output::Color;
 use api::validate::JobValidateResponse;
+use model::job::validate::Faults;
 use model::job::warnings::warnings_text;
 use serde_json::{Value, json};
 
@@ -77,7 +78,9 @@ fn validate_locally(job: &Value, namespace: &str) -> Result<JobValidateResponse,
             if let Some(text) = job.incomplete() {
                 return Err(Failure::new(format!("{ERROR_PREFIX}: {text}")));
             }
-            (job.validate().err(), job.warnings(false))
+            let lines =
+                [job.validate().err().unwrap_or_default().lines(), &job.missing_braces(None)].concat();
+            ((!lines.is_empty()).then(|| Faults::from_lines(lines)), job.warnings(false))
         }
         Err(faults) => (Some(faults), Vec::new()),
     };

@@ -1,10 +1,10 @@
 //! `acl policy apply`: create or update a policy.
 
 use crate::args::General;
-use crate::command::acl::request::{put, required};
+use crate::command::acl::request::required;
 use crate::command::shared::passthrough::path_to;
 use crate::command::shared::spec;
-use crate::console::{Console, Failure};
+use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Completion};
 use crate::flags;
 use api::acl::{JobAcl, Policy};
@@ -47,7 +47,11 @@ async fn run(args: &AclPolicyApply, console: Console) -> Result<u8, Failure> {
     required(task.is_empty() || !group.is_empty(), "-group is required if -task is set")?;
     let job_acl = (!namespace.is_empty()).then_some(JobAcl { namespace, job_id, group, task });
     let policy = Policy { name: args.name.clone(), description, rules, job_acl, ..Policy::default() };
-    put::<()>(&args.general, &path_to(super::PATH, &args.name), &policy, "Error writing ACL policy").await?;
+    let written = client(&args.general)?.put(&path_to(super::PATH, &args.name), &[], &policy).await;
+    let ((), meta) = written.map_err(|error| Failure::because("Error writing ACL policy", &error))?;
+    if !meta.detail.is_empty() {
+        console.error(format!("Warning: {}", meta.detail));
+    }
     console.line(format!("Successfully wrote {:?} ACL policy!", args.name));
     Ok(0)
 }
