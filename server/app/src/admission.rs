@@ -305,7 +305,7 @@ impl Jobs<'_> {
         }
     }
 
-    /// The warnings that a valid job gets whoever submits it.
+    /// A valid job's warnings that are the same for every caller.
     pub(super) fn warnings(self, job: &Job) -> Vec<String> {
         let mut warnings = job.warnings(self.oversubscribes());
         warnings.extend(former_version_warning(job, runtime::COMPAT_VERSION));

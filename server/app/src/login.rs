@@ -46,7 +46,9 @@ impl Logins<'_> {
             Some(other) if other.kind != kind => {
                 Err(ApiError::BadRequest(format!("unsupported auth-method type: {}", other.kind)))
             }
-            Some(stored) => Ok(Method { config: api::json::from_slice(stored.config.as_bytes())?, stored }),
+            Some(stored) => {
+                Ok(Method { config: api::acl::AuthMethod::from(&*stored).config.unwrap_or_default(), stored })
+            }
         }
     }
 

@@ -70,6 +70,8 @@ async fn what_an_older_member_lacks_is_refused_until_it_is_upgraded() {
     let sentence =
         "needs feature level 1, and the cluster is at level 0; upgrade these servers first: server2";
     refused(&cluster, "/v1/jobs", &job, sentence).await;
+    let claims = json!({ "Name": "a", "RequiredExtraClaims": { "a": "b" } });
+    refused(&cluster, "/v1/namespace/a", &claims, "needs feature level 5").await;
     second.stop().await;
 
     cluster.spawn(2).unwrap();

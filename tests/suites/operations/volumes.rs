@@ -125,7 +125,7 @@ async fn a_deleted_claim_frees_the_replacement(cluster: &Cluster, home: &str) {
     let claims = async |query: &str| -> Value {
         cluster.get(0, &format!("/v1/volumes/claims?{query}")).await.unwrap()
     };
-    let first = claims("job_id=sticky&task_group=&filter=VolumeName==state").await;
+    let first = claims("job_id=sticky&filter=VolumeName==state").await;
     assert_eq!(first.as_array().unwrap().len(), 1);
     for query in ["job_id=other", "task_group=other", "volume_name=other", "namespace=other"] {
         assert_eq!(claims(query).await, json!([]));

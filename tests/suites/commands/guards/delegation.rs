@@ -85,6 +85,9 @@ fn each_sentinel_capability_grants_its_request(agent: &Agent) {
         assert!(grant(agent, rules, status).contains(text), "{rules}");
         assert!(acl::Policy::parse(rules).is_ok(), "a stored policy stays valid: {rules}");
     }
+    agent.file("rules.hcl", r#"node { policy = "scale" }"#);
+    let warned = agent.run(&["acl", "policy", "apply", "-token", ROOT, "user", "rules.hcl"]);
+    assert!(warned.errors().starts_with("Warning: line 1") && warned.ok().starts_with("Successfully"));
 }
 
 fn policies_read_variables_and_do_not_show_them(agent: &Agent) {
