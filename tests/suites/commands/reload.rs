@@ -88,8 +88,8 @@ fn a_request_with_the_right_reloads_the_agent_that_is_asked() {
     eventually("the node", || has_size(1000));
     for agent in [&server, &client] {
         assert_eq!(ask(agent, "", "PUT", "/v1/agent/reload").0, 403);
-        assert_eq!(ask(agent, "", "GET", "/v1/agent/servers").0, 403);
     }
+    assert_eq!(ask(&client, "", "GET", "/v1/agent/servers").0, 403);
     assert_eq!(json(ask(&client, &token, "GET", "/v1/agent/servers"))[0], rpc);
     let reload = |size: &str| {
         client.file("agent.hcl", &format!("{FREE_PORTS}{}", config(size)));

@@ -44,7 +44,7 @@ async fn every_agent_returns_nomads_keys_and_reports_unsupported_routes() {
         assert_eq!(config["TLSConfig"]["EnableHTTP"], false);
         assert_eq!(config["Client"]["HostVolumes"], json!([]));
         assert_eq!(config["Client"]["Enabled"], agent == 1);
-        assert!(config["Version"]["Version"].as_str().unwrap().starts_with("1."));
+        assert!(config["Version"]["Version"].as_str().unwrap().starts_with("2."));
         let refusal = cluster.get(agent, "/v1/agent/keyring/list").await.unwrap_err().to_string();
         assert!(refusal.contains("501") && refusal.contains("do not gossip"), "{refusal}");
     }

@@ -9,7 +9,7 @@ use crate::commands::agent::{Agent, eventually};
 
 /// Serves as Vault's status, as a login and as a secret without a lease.
 const OF_VAULT: &str = r#"{"version": "1.20.0", "data": {"k": "v"}}"#;
-const LOGIN: &str = r#"{"auth": {"client_token": "t"}}"#;
+const LOGIN: &str = r#"{"auth": {"client_token": "hvs.of-the-test"}}"#;
 
 /// Answers one request, and returns its head.
 fn answer(mut stream: &TcpStream) -> Option<String> {
