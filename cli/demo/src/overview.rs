@@ -6,6 +6,7 @@ mod facts;
 
 use super::cluster::{Cluster, SERVERS};
 use super::jobs;
+use api::agent::AgentSelf;
 use api::allocations::AllocStub;
 use api::deployments::Deployment;
 use api::jobs::JobStub;
@@ -57,10 +58,10 @@ impl Overview {
             };
             // The user may have started a killed server again.
             if let Ok(client) = ApiClient::at(&process.http)
-                && let Some(own) = ask::<serde_json::Value>(&client, "/v1/agent/self").await
+                && let Some(own) = ask::<AgentSelf>(&client, "/v1/agent/self").await
             {
                 view.answers = true;
-                view.leads = own["stats"]["nomad"]["leader"] == "true";
+                view.leads = own.stat("nomad", "leader") == Some("true");
                 // Prefer the leader, which has the latest state.
                 clients.insert(if view.leads { 0 } else { clients.len() }, client);
             }

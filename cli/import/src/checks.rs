@@ -1,8 +1,10 @@
 //! What can show that a group's checks pass. Pure.
 
-use serde_json::Value;
+use api::client::CheckStatus;
+use api::job::{Job, TaskGroup};
+use std::collections::BTreeMap;
 
-use super::cluster::{items, number, text};
+use super::cluster::{items, text};
 use super::job;
 
 /// Where the state of a group's checks is found outside of a deployment.
@@ -19,14 +21,14 @@ pub(super) enum Evidence {
 }
 
 /// `cluster` is `Nomad` or `Drover`. Drover's nodes list the checks of every provider.
-pub(super) fn evidence(cluster: &str, job: &Value, group: &Value) -> Evidence {
-    let services = items(&group["Tasks"]).iter().chain([group]).flat_map(|holder| items(&holder["Services"]));
-    let checked = Vec::from_iter(services.filter(|service| service["Checks"][0].is_object()));
+pub(super) fn evidence(cluster: &str, job: &Job, group: &TaskGroup) -> Evidence {
+    let services = items(&group.tasks).iter().flat_map(|task| &task.services).chain(&group.services);
+    let checked = Vec::from_iter(services.filter(|service| !service.checks.is_empty()));
     if checked.is_empty() {
         Evidence::Needless
-    } else if cluster != "Nomad" || checked.iter().all(|service| service["Provider"] == "nomad") {
+    } else if cluster != "Nomad" || checked.iter().all(|service| service.provider.as_str() == "nomad") {
         Evidence::List
-    } else if job["Type"] == "service" && is_judged_by_checks(job, group) {
+    } else if text(&job.kind) == "service" && is_judged_by_checks(job, group) {
         Evidence::Verdict
     } else {
         Evidence::Hidden
@@ -34,29 +36,29 @@ pub(super) fn evidence(cluster: &str, job: &Value, group: &Value) -> Evidence {
 }
 
 /// True if a verdict outside of a deployment includes the checks. Some versions of Nomad judge system jobs too.
-pub(super) fn is_judged_by_checks(job: &Value, group: &Value) -> bool {
-    job["Type"] == "system" || (job["Type"] == "service" && group["Migrate"]["HealthCheck"] == "checks")
+pub(super) fn is_judged_by_checks(job: &Job, group: &TaskGroup) -> bool {
+    text(&job.kind) == "system"
+        || (text(&job.kind) == "service"
+            && group.migrate.as_ref().is_some_and(|own| text(&own.health_check) == "checks"))
 }
 
 /// True if a node's list has checks and all pass. It is empty before they are set up.
-pub(super) fn pass(listed: &Value) -> bool {
-    listed
-        .as_object()
-        .is_some_and(|all| !all.is_empty() && all.values().all(|one| one["Status"] == "success"))
+pub(super) fn pass(listed: &BTreeMap<String, CheckStatus>) -> bool {
+    !listed.is_empty() && listed.values().all(|one| one.status == "success")
 }
 
 /// Says that nothing will show the state of a group's checks, if that is certain before the job starts.
-pub(super) fn foreseen(cluster: &str, job: &Value) -> Option<String> {
+pub(super) fn foreseen(cluster: &str, job: &Job) -> Option<String> {
     let mut groups = job::groups(job).iter().filter(|_| !job::launches_children(job));
     let hidden = groups.find(|group| {
-        let may_be_judged = number(&group["Update"]["MaxParallel"]) > 0 || is_judged_by_checks(job, group);
-        number(&group["Count"]) > 0 && !may_be_judged && evidence(cluster, job, group) == Evidence::Hidden
+        let may_be_judged = job::has_deployments(group) || is_judged_by_checks(job, group);
+        group.count.unwrap_or(0) > 0 && !may_be_judged && evidence(cluster, job, group) == Evidence::Hidden
     });
     hidden.map(|group| hidden_in(cluster, group))
 }
 
-pub(super) fn hidden_in(cluster: &str, group: &Value) -> String {
-    format!("{cluster} does not show that the Consul checks of group {:?} pass", text(&group["Name"]))
+pub(super) fn hidden_in(cluster: &str, group: &TaskGroup) -> String {
+    format!("{cluster} does not show that the Consul checks of group {:?} pass", text(&group.name))
 }
 
 /// Adds to `hidden_in` what the user can do.
@@ -69,6 +71,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::cluster::decode;
 
     #[test]
     fn checks_need_evidence() {
@@ -82,11 +85,12 @@ mod tests {
             let task = json!({"Services": [{"Provider": provider, "Checks": [{}]}]});
             let group = json!({"Count": 1, "Migrate": {"HealthCheck": migrate}, "Tasks": [task]});
             let job = json!({"Type": kind, "TaskGroups": [group]});
-            assert_eq!(evidence(cluster, &job, &group), expected, "{job}");
-            assert_eq!(foreseen(cluster, &job).is_some(), migrate == "task_states", "{job}");
-            assert_eq!(evidence(cluster, &job, &json!({})), Evidence::Needless);
+            let (job, group): (Job, TaskGroup) = (decode(&job).unwrap(), decode(&group).unwrap());
+            assert_eq!(evidence(cluster, &job, &group), expected, "{job:?}");
+            assert_eq!(foreseen(cluster, &job).is_some(), migrate == "task_states", "{job:?}");
+            assert_eq!(evidence(cluster, &job, &TaskGroup::default()), Evidence::Needless);
         }
         let lists = [json!({}), json!({"a": {"Status": "pending"}}), json!({"a": {"Status": "success"}})];
-        assert_eq!(lists.map(|listed| pass(&listed)), [false, false, true]);
+        assert_eq!(lists.map(|listed| pass(&decode(&listed).unwrap())), [false, false, true]);
     }
 }

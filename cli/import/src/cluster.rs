@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::Error;
@@ -47,29 +48,38 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    pub(super) async fn get(&self, path: &str, query: Query<'_>) -> Result<Value, Error> {
-        self.answer(path, self.client.get(path, query)).await
+    pub(super) async fn get<T: DeserializeOwned>(&self, path: &str, query: Query<'_>) -> Result<T, Error> {
+        decode(&self.answer(path, self.client.get(path, query)).await?)
     }
 
     /// `None` if the object does not exist.
-    pub(super) async fn find(&self, path: &str, query: Query<'_>) -> Result<Option<Value>, Error> {
+    pub(super) async fn find<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        query: Query<'_>,
+    ) -> Result<Option<T>, Error> {
         match self.get(path, query).await {
             Err(error) if error.status() == Some(404) => Ok(None),
-            found => found.map(Some),
+            found => found,
         }
     }
 
     /// A whole list in one answer, which shows one moment of the cluster.
-    pub(super) async fn list(&self, path: &str, query: Query<'_>) -> Result<Vec<Value>, Error> {
-        match self.get(path, query).await? {
-            Value::Array(items) => Ok(items),
-            Value::Null => Ok(Vec::new()),
-            _ => Err(self.failed(path, HttpError::Decode { reason: "it is not a list".to_owned() })),
-        }
+    pub(super) async fn list<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        query: Query<'_>,
+    ) -> Result<Vec<T>, Error> {
+        self.get(path, query).await.map(Option::unwrap_or_default)
     }
 
-    pub(super) async fn put(&self, path: &str, query: Query<'_>, body: &Value) -> Result<Value, Error> {
-        self.answer(path, self.client.put(path, query, body)).await
+    pub(super) async fn put<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        query: Query<'_>,
+        body: &Value,
+    ) -> Result<T, Error> {
+        decode(&self.answer(path, self.client.put(path, query, body)).await?)
     }
 
     pub(super) async fn delete(&self, path: &str, query: Query<'_>) -> Result<Value, Error> {
@@ -103,16 +113,16 @@ impl Cluster {
 }
 
 /// A string of an answer; empty if it is missing.
-pub(super) fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
-/// A number of an answer; 0 if it is missing.
-pub(super) fn number(value: &Value) -> u64 {
-    value.as_u64().unwrap_or_default()
+pub(super) fn text(value: &Option<String>) -> &str {
+    value.as_deref().unwrap_or_default()
 }
 
 /// A list of an answer; empty if it is missing.
-pub(super) fn items(value: &Value) -> &[Value] {
-    value.as_array().map(Vec::as_slice).unwrap_or_default()
+pub(super) fn items<T>(value: &Option<Vec<T>>) -> &[T] {
+    value.as_deref().unwrap_or_default()
+}
+
+/// Reads an object as a type of the API.
+pub(super) fn decode<T: DeserializeOwned>(object: &Value) -> Result<T, Error> {
+    api::json::from_value(object).map_err(|why| Error::Unfit(format!("an answer cannot be read: {why}")))
 }

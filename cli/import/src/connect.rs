@@ -1,9 +1,10 @@
 //! Connects to both clusters, and refuses a pair with which the command would do harm.
 
-use serde_json::Value;
+use api::keyring::Jwks;
+use serde::de::IgnoredAny;
 
 use super::Error;
-use super::cluster::{Cluster, items};
+use super::cluster::Cluster;
 use commands::args::{Connection, General};
 use commands::http::ApiClient;
 
@@ -34,7 +35,7 @@ impl Clusters {
     ) -> Result<Clusters, Error> {
         let nomad = cluster("Nomad", source(from, environment)?)?;
         let drover = cluster("Drover", target)?;
-        if drover.find("/v1/openapi.json", &[]).await?.is_none() {
+        if drover.find::<IgnoredAny>("/v1/openapi.json", &[]).await?.is_none() {
             let address = &drover.client.connection().address;
             return Err(Error::Unfit(format!(
                 "{address} is not a Drover; NOMAD_ADDR or -address names Drover, and -from names Nomad"
@@ -73,14 +74,14 @@ fn cluster(name: &'static str, connection: Connection) -> Result<Cluster, Error>
 }
 
 /// The ids of a cluster's signing keys, which no other cluster has. Nomad before 1.7 shows none.
-async fn key_ids(cluster: &Cluster) -> Result<Vec<Value>, Error> {
-    let set = cluster.find("/.well-known/jwks.json", &[]).await?.unwrap_or_default();
-    Ok(items(&set["keys"]).iter().map(|key| key["kid"].clone()).collect())
+async fn key_ids(cluster: &Cluster) -> Result<Vec<String>, Error> {
+    let set: Jwks = cluster.find("/.well-known/jwks.json", &[]).await?.unwrap_or_default();
+    Ok(set.keys.into_iter().map(|key| key.key_id).collect())
 }
 
 async fn has_acls(cluster: &Cluster, variable: &str) -> Result<bool, Error> {
     // Only a management token may list tokens. The prefix keeps the answer short.
-    match cluster.get("/v1/acl/tokens", &[("prefix", "00000000")]).await {
+    match cluster.get::<IgnoredAny>("/v1/acl/tokens", &[("prefix", "00000000")]).await {
         Ok(_) => Ok(true),
         Err(error) if error.refusal().is_some_and(|why| why.contains("ACL support disabled")) => Ok(false),
         Err(error) if error.status() == Some(403) => {

@@ -3,22 +3,25 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use api::job::Job;
+use api::nodes::NodeStub;
 use futures::StreamExt;
-use serde_json::Value;
 use sorting::Inserted;
 use tokio_util::sync::CancellationToken;
 
-use super::cluster::text;
+use super::cluster::decode;
 use super::connect::Acls;
 use super::decide::Action;
 use super::kind::{Kind, Listed};
-use super::object::{Object, has_expired};
+use super::object::Object;
 use super::obstacles::{self, Places};
 use super::record::{Entry, Record};
 use super::report::{Outcome, Report};
+use super::stub::Stub;
 use super::write::{Nodes, Write, remark};
 use super::{Clusters, Error, Name, inputs, job, keys, volumes};
 use commands::console::Console;
+use commands::http::Whole;
 
 /// Objects in progress at a time. Nomad allows an address 100 connections by default.
 const AT_ONCE: usize = 16;
@@ -64,9 +67,7 @@ impl Import<'_> {
             let new = theirs.iter().filter(|(name, _)| !ours.contains_key(name));
             target.places.coming.extend(new.filter_map(|(name, Listed { stub, .. })| match kind {
                 Kind::CsiVolume => Some(("csi", name.clone())),
-                Kind::HostVolume => {
-                    Some(("host", Name { key: text(&stub["Name"]).to_owned(), ..name.clone() }))
-                }
+                Kind::HostVolume => Some(("host", Name { key: stub.name.clone(), ..name.clone() })),
                 _ => None,
             }));
             if kind == Kind::Role {
@@ -74,9 +75,7 @@ impl Import<'_> {
             }
             self.copy_all(kind, &target, [&theirs, &ours], &mut record, &mut report).await?;
             // Nomad collects a job that has moved, and an expired token.
-            let is_live = |own: &Listed| {
-                if kind == Kind::Job { own.stub["Stop"] == true } else { !has_expired(&own.stub) }
-            };
+            let is_live = |own: &Listed| own.job.as_ref().map_or(!own.stub.has_expired(), |job| job.stop);
             let gone = ours.iter().filter(|(name, own)| !theirs.contains_key(name) && is_live(own));
             for (name, _) in gone.filter(|(name, _)| record.get(kind, name).is_some()) {
                 report.note(
@@ -92,10 +91,12 @@ impl Import<'_> {
     async fn target(&self) -> Result<Target, Error> {
         let (acls, drover) = (self.clusters.acls().await?, &self.clusters.drover);
         let mut nodes = Nodes::new();
-        for node in drover.list("/v1/nodes", &[]).await?.iter().filter(|node| node["Status"] == "ready") {
-            nodes.entry(text(&node["Name"]).to_owned()).or_default().push(text(&node["ID"]).to_owned());
+        for node in
+            drover.list::<NodeStub>("/v1/nodes", &[]).await?.iter().filter(|node| node.status == "ready")
+        {
+            nodes.entry(node.name.clone()).or_default().push(node.id.clone());
         }
-        let names = |listed: Vec<Value>| listed.iter().map(|one| text(&one["Name"]).to_owned()).inserted();
+        let names = |listed: Vec<Stub>| listed.iter().map(|one| one.name.clone()).inserted();
         let namespaces = names(drover.list("/v1/namespaces", &[]).await?);
         let pools = names(drover.list("/v1/node/pools", &[]).await?);
         Ok(Target { acls, nodes, places: Places { namespaces, pools, coming: Vec::new() } })
@@ -170,18 +171,18 @@ impl Import<'_> {
         if let Some(outcome) = one.settled(self.dry_run) {
             return Ok(outcome);
         }
-        let Some(object) = kind.read(&self.clusters.nomad, name, &listed.stub).await? else {
+        let Some(object) = kind.read(&self.clusters.nomad, name, listed).await? else {
             return Ok(
                 Outcome::of(Action::LeftOut).with("Nomad lists it, but answers that it does not exist")
             );
         };
-        if let Some(why) = one.without_use(drover, &object) {
+        if let Some(why) = one.without_use(drover, &object)? {
             return Ok(Outcome::of(Action::LeftOut).with(why));
         }
         let facts = one.facts();
         let is_equal = facts.is_as_recorded() || one.is_equal(drover, &object).await?;
         let mut outcome = Outcome::of(facts.action(is_equal, self.force));
-        let write = Write { kind, name, stub: &listed.stub, object: &object, present };
+        let write = Write { kind, name, listed, object: &object, present };
         let index = match outcome.action {
             Action::Kept if present.is_none() => {
                 return Ok(outcome.with("it was deleted in Drover; -force brings it back"));
@@ -198,12 +199,12 @@ impl Import<'_> {
             }
         };
         outcome.entry = index.map(|drover| Entry { nomad: listed.index, drover });
-        outcome.notes.extend(remark(kind, &object));
+        outcome.notes.extend(remark(kind, &object)?);
         if kind == Kind::Job {
-            outcome.notes.extend(keys::of_nomad(&object));
+            outcome.notes.extend(keys::of_nomad(&decode(&object)?));
         }
         if kind == Kind::Job && self.dry_run {
-            self.foresee_move(target, name, &object, &mut outcome).await?;
+            self.foresee_move(target, name, &decode(&object)?, &mut outcome).await?;
         } else if kind == Kind::Job && outcome.action == Action::Unchanged {
             // An interrupted run may have registered the job and not tagged it.
             job::hold(drover, name).await?;
@@ -215,7 +216,7 @@ impl Import<'_> {
         &self,
         target: &Target,
         name: &Name,
-        job: &Value,
+        job: &Whole<Job>,
         outcome: &mut Outcome,
     ) -> Result<(), Error> {
         let Clusters { nomad, drover } = self.clusters;
@@ -239,8 +240,8 @@ fn follow_renamed_roles(
     ours: &mut BTreeMap<Name, Listed>,
     record: &mut Record,
 ) {
-    let names: BTreeMap<_, _> = theirs.iter().map(|(name, role)| (text(&role.stub["ID"]), name)).inserted();
-    let new_name = |role: &Listed| names.get(text(&role.stub["ID"])).copied();
+    let names: BTreeMap<_, _> = theirs.iter().map(|(name, role)| (role.stub.id.as_str(), name)).inserted();
+    let new_name = |role: &Listed| names.get(role.stub.id.as_str()).copied();
     let renamed = ours.extract_if(.., |name, role| new_name(role).is_some_and(|new| new != name));
     let renamed =
         Vec::from_iter(renamed.map(|(former, role)| (record.get(Kind::Role, &former), former, role)));
@@ -252,10 +253,10 @@ fn follow_renamed_roles(
 }
 
 /// How a job would move, for the dry run's table.
-fn route(job: &Value, would_run: bool, is_attached: bool) -> String {
+fn route(job: &Job, would_run: bool, is_attached: bool) -> String {
     match job::stops_first(job).or(is_attached.then_some(volumes::ATTACHED)) {
         _ if !would_run => "it would not run".to_owned(),
-        _ if job["Stop"] == true => "it is stopped".to_owned(),
+        _ if job.stop == Some(true) => "it is stopped".to_owned(),
         Some(why) => format!("it stops on Nomad first: {why}"),
         None => "it starts on Drover first".to_owned(),
     }

@@ -2,16 +2,19 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
+use api::allocations::AllocStub;
+use api::job::Job;
+use api::jobs::RegisterResponse;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::cluster::{Cluster, number};
+use super::cluster::Cluster;
 use super::health::{Health, Pending};
 use super::job::{self, Submission};
 use super::remains::remains;
 use super::{Error, Name, checks, keys, obstacles, volumes};
 use commands::console::Console;
+use commands::http::Whole;
 use commands::output::visible;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -34,7 +37,7 @@ pub(super) struct Handover<'a> {
     pub(super) to: &'a Cluster,
     pub(super) name: &'a Name,
     /// The job in the old cluster, unless it is stopped there.
-    pub(super) running: Option<&'a Value>,
+    pub(super) running: Option<&'a Whole<Job>>,
     pub(super) rules: Rules,
     pub(super) console: Console,
     pub(super) interrupt: &'a CancellationToken,
@@ -46,10 +49,10 @@ impl Handover<'_> {
         if let Some(old) = self.running.filter(|_| !self.rules.force) {
             self.check_one_version(old).await?;
         }
-        let plan = job::plan(self.to, self.name, &wanted.job, self.rules.policy_override).await?;
+        let plan = job::plan(self.to, self.name, wanted.job.json(), self.rules.policy_override).await?;
         // Now, because the job may be stopped before it is registered.
-        job::warnings(self.to, &plan).inspect(|warnings| self.say(warnings));
-        let unplaced = obstacles::of_plan(&plan);
+        job::warnings(self.to, &plan.warnings).inspect(|warnings| self.say(warnings));
+        let unplaced = obstacles::of_plan(&plan.failed_tg_allocs);
         if !unplaced.is_empty() {
             return Err(Error::Unfit(unplaced.join("; ")));
         }
@@ -57,12 +60,13 @@ impl Handover<'_> {
             return Err(Error::Unfit(checks::advised(&hidden)));
         }
         if job::is_on_every_node(&wanted.job) && !job::is_batch(&wanted.job) && !self.rules.force {
-            let updates = plan["Annotations"]["DesiredTGUpdates"].as_object().into_iter().flatten();
-            let placed: u64 = updates.map(|(_, group)| number(&group["Place"])).sum();
-            let allocs = self.from.list(&self.name.job_path("/allocations"), &self.name.query()).await?;
+            let updates = plan.annotations.iter().flat_map(|all| all.desired_tg_updates.values());
+            let placed: u64 = updates.map(|group| group.place).sum();
+            let allocs: Vec<AllocStub> =
+                self.from.list(&self.name.job_path("/allocations"), &self.name.query()).await?;
             let runs = allocs
                 .iter()
-                .filter(|alloc| alloc["ClientStatus"] == "running" && alloc["DesiredStatus"] == "run");
+                .filter(|alloc| alloc.client_status == "running" && alloc.desired_status == "run");
             let runs = runs.count() as u64;
             if placed < runs {
                 return Err(Error::Unfit(format!(
@@ -111,7 +115,7 @@ impl Handover<'_> {
         if self.to.name == "Nomad"
             && let Ok(stored) = self.to.get(&self.name.job_path(""), &self.name.query()).await
         {
-            keys::lost(&wanted.job, &stored, self.to.name).inspect(|lost| self.say(lost));
+            keys::lost(wanted.job.json(), &stored, self.to.name).inspect(|lost| self.say(lost));
         }
         let mut result = self.healthy(self.to, &registered, Some(self.interrupt)).await;
         let overlapping = self.running.filter(|_| before.is_none());
@@ -126,10 +130,10 @@ impl Handover<'_> {
     }
 
     /// Undoes a move whose registration has failed, and may have taken effect all the same.
-    async fn not_registered(&self, error: Error, job: &Value, before: Option<&Submission>) -> Error {
+    async fn not_registered(&self, error: Error, job: &Job, before: Option<&Submission>) -> Error {
         let is_answered = error.refusal().is_some() || error.status() == Some(403);
-        let state = match self.to.find(&self.name.job_path(""), &self.name.query()).await {
-            Ok(Some(now)) if is_answered && now["Stop"] != true => {
+        let state = match self.to.find::<Job>(&self.name.job_path(""), &self.name.query()).await {
+            Ok(Some(now)) if is_answered && now.stop != Some(true) => {
                 format!(
                     "It has been started on {} meanwhile; repeat the command to end the move",
                     self.to.name
@@ -142,20 +146,24 @@ impl Handover<'_> {
     }
 
     /// Ends a move of a job that runs in both clusters. `present` is the job in the new one.
-    pub(super) async fn finish(&self, old: &Value, present: &Value) -> Result<(), Error> {
+    pub(super) async fn finish(&self, old: &Job, present: &Job) -> Result<(), Error> {
         self.say(&format!("it already runs on {}", self.to.name));
         let used = volumes::of_job(self.to, self.name, present).await?;
         let attached = volumes::attached(self.from, self.name, old).await?;
         if let Some(volume) =
-            attached.iter().find(|own| used.iter().any(|other| other["ExternalID"] == own["ExternalID"]))
+            attached.iter().find(|own| used.iter().any(|other| other.external_id == own.external_id))
         {
             return Err(Error::Unfit(format!(
-                "it has the volume {} in both clusters, and a stop in one would detach it under the other; stop it in \
+                "it has the volume {:?} in both clusters, and a stop in one would detach it under the other; stop it in \
                  both, and repeat the command with -force. Nothing has changed.",
-                volume["ID"]
+                volume.id
             )));
         }
-        let healthy = self.healthy(self.to, present, Some(self.interrupt)).await;
+        let registered = RegisterResponse {
+            job_modify_index: present.job_modify_index.unwrap_or(0),
+            ..RegisterResponse::default()
+        };
+        let healthy = self.healthy(self.to, &registered, Some(self.interrupt)).await;
         healthy.map_err(|error| {
             self.told(error, "Nothing has changed, so it is still registered in both clusters")
         })?;
@@ -163,14 +171,14 @@ impl Handover<'_> {
     }
 
     /// Stops the job in the old cluster when it is healthy in the new one. Nothing is undone from here on.
-    async fn retire(&self, old: &Value) -> Result<(), Error> {
+    async fn retire(&self, old: &Job) -> Result<(), Error> {
         self.say(&format!("it is healthy; stopping it on {}", self.from.name));
         let state = format!("It runs on {}, and may still run on {}", self.to.name, self.from.name);
         self.stop(self.from, old, Some(self.interrupt)).await.map_err(|error| self.told(error, &state))
     }
 
     /// After a failed deployment or with canaries, the job's version is not the one that serves its users.
-    async fn check_one_version(&self, old: &Value) -> Result<(), Error> {
+    async fn check_one_version(&self, old: &Job) -> Result<(), Error> {
         let began = Instant::now();
         while let Some(why) = job::mixed_versions(self.from, self.name, old).await? {
             if began.elapsed() >= UPDATE_IN_PLACE.min(self.rules.timeout) {
@@ -182,19 +190,19 @@ impl Handover<'_> {
     }
 
     /// A version that was deployed to the old cluster during the move must not be lost.
-    async fn check_unchanged(&self, old: &Value) -> Result<(), Error> {
+    async fn check_unchanged(&self, old: &Job) -> Result<(), Error> {
         if self.interrupt.is_cancelled() {
             return Err(Error::Interrupted);
         }
-        let now = self.from.get(&self.name.job_path(""), &self.name.query()).await?;
-        match now["JobModifyIndex"] == old["JobModifyIndex"] {
+        let now: Job = self.from.get(&self.name.job_path(""), &self.name.query()).await?;
+        match now.job_modify_index == old.job_modify_index {
             true => Ok(()),
             false => Err(Error::Unfit(format!("it was changed on {} meanwhile", self.from.name))),
         }
     }
 
     /// Stops what was `started`, and starts what ran `before`. Returns where the job runs then.
-    async fn undo(&self, started: Option<&Value>, before: Option<&Submission>) -> String {
+    async fn undo(&self, started: Option<&Job>, before: Option<&Submission>) -> String {
         let (from, to) = (self.from.name, self.to.name);
         if let Some(job) = started {
             self.say(&format!("stopping it on {to} again"));
@@ -227,7 +235,7 @@ impl Handover<'_> {
     async fn stop(
         &self,
         cluster: &Cluster,
-        job: &Value,
+        job: &Job,
         interrupt: Option<&CancellationToken>,
     ) -> Result<(), Error> {
         cluster.delete(&self.name.job_path(""), &self.name.query()).await?;
@@ -237,7 +245,7 @@ impl Handover<'_> {
     async fn healthy(
         &self,
         cluster: &Cluster,
-        registered: &Value,
+        registered: &RegisterResponse,
         interrupt: Option<&CancellationToken>,
     ) -> Result<(), Error> {
         let mut health = Health::of(cluster, self.name, registered);

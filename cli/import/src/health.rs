@@ -3,10 +3,16 @@
 use std::collections::{HashMap, HashSet};
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
+use api::allocations::{AllocStub, TaskState};
+use api::client::CheckStatus;
+use api::deployments::Deployment;
+use api::evaluations::Evaluation;
+use api::job::{Job, TaskGroup};
+use api::jobs::RegisterResponse;
+use model::wire::Map;
 
 use super::checks::{self, Evidence};
-use super::cluster::{Cluster, items, number, text};
+use super::cluster::{Cluster, text};
 use super::{Error, Name, job, obstacles};
 
 /// The default of `min_healthy_time`.
@@ -37,10 +43,9 @@ pub(super) struct Health<'a> {
 }
 
 impl<'a> Health<'a> {
-    /// `registered` is the answer to the registration, or else the job itself.
-    pub(super) fn of(cluster: &'a Cluster, name: &'a Name, registered: &Value) -> Self {
-        let (index, eval_id) =
-            (number(&registered["JobModifyIndex"]), text(&registered["EvalID"]).to_owned());
+    /// `registered` is the answer to the registration. For a job that already runs it has no evaluation.
+    pub(super) fn of(cluster: &'a Cluster, name: &'a Name, registered: &RegisterResponse) -> Self {
+        let (index, eval_id) = (registered.job_modify_index, registered.eval_id.clone());
         let is_new = !eval_id.is_empty();
         Health {
             cluster,
@@ -60,57 +65,61 @@ impl<'a> Health<'a> {
     /// during which the job may run nowhere.
     pub(super) async fn look(&mut self) -> Result<Pending, Error> {
         let (cluster, name, query) = (self.cluster, self.name, self.name.query());
-        let job = cluster.get(&name.job_path(""), &query).await?;
-        if job["JobModifyIndex"] != self.index {
+        let job: Job = cluster.get(&name.job_path(""), &query).await?;
+        if job.job_modify_index != Some(self.index) {
             return Err(Error::Unfit(format!("it was changed or reverted on {} meanwhile", cluster.name)));
         }
         if job::launches_children(&job) {
             return Ok(None);
         }
         if !self.eval_id.is_empty() {
-            let eval = cluster.get(&format!("/v1/evaluation/{}", self.eval_id), &query).await?;
-            match obstacles::of_plan(&eval) {
-                _ if eval["Status"] == "pending" => {
+            let eval: Evaluation = cluster.get(&format!("/v1/evaluation/{}", self.eval_id), &query).await?;
+            match obstacles::of_plan(&eval.failed_tg_allocs) {
+                _ if eval.status == "pending" => {
                     return Ok(Some("the scheduler has not placed it".to_owned()));
                 }
                 unplaced if unplaced.is_empty() => self.eval_id.clear(),
                 unplaced => return Err(Error::Unfit(unplaced.join("; "))),
             }
         }
-        let mut allocs = cluster.list(&name.job_path("/allocations"), &query).await?;
-        allocs.retain(|alloc| alloc["JobVersion"] == job["Version"]);
+        let mut allocs: Vec<AllocStub> = cluster.list(&name.job_path("/allocations"), &query).await?;
+        allocs.retain(|alloc| Some(alloc.job_version) == job.version);
         if let Some(why) = allocs.iter().filter(|_| self.is_new).find_map(failure) {
             return Err(Error::Unfit(why));
         }
-        let deployment = cluster.get(&name.job_path("/deployment"), &query).await?;
-        let is_own =
-            deployment["JobVersion"] == job["Version"] && deployment["JobCreateIndex"] == job["CreateIndex"];
+        let deployment: Deployment =
+            cluster.find(&name.job_path("/deployment"), &query).await?.unwrap_or_default();
+        let is_own = Some(deployment.job_version) == job.version
+            && Some(deployment.job_create_index) == job.create_index;
         self.hidden = None;
-        self.is_deployed = is_own && deployment["Status"] == "successful";
-        match text(&deployment["Status"]) {
+        self.is_deployed = is_own && deployment.status == "successful";
+        match deployment.status.as_str() {
             // Allocations may have failed since their deployment succeeded.
             status if !is_own || status == "successful" => self.of_allocations(&job, &allocs).await,
-            "failed" | "cancelled" => Err(Error::Unfit(format!(
-                "its deployment has ended: {}",
-                text(&deployment["StatusDescription"])
-            ))),
-            _ => Ok(Some(format!("its deployment is not done: {}", text(&deployment["StatusDescription"])))),
+            "failed" | "cancelled" => {
+                Err(Error::Unfit(format!("its deployment has ended: {}", deployment.status_description)))
+            }
+            _ => Ok(Some(format!("its deployment is not done: {}", deployment.status_description))),
         }
     }
 
-    async fn of_allocations(&mut self, job: &Value, allocs: &[Value]) -> Result<Pending, Error> {
-        let mut by_group: HashMap<&str, Vec<&Value>> = HashMap::new();
-        for alloc in allocs.iter().filter(|alloc| alloc["DesiredStatus"] == "run") {
-            by_group.entry(text(&alloc["TaskGroup"])).or_default().push(alloc);
+    async fn of_allocations(&mut self, job: &Job, allocs: &[AllocStub]) -> Result<Pending, Error> {
+        let mut by_group: HashMap<&str, Vec<&AllocStub>> = HashMap::new();
+        for alloc in allocs.iter().filter(|alloc| alloc.desired_status == "run") {
+            by_group.entry(alloc.task_group.as_str()).or_default().push(alloc);
         }
         let mut pending = None;
         for group in job::groups(job) {
-            let (name, mut healthy) = (text(&group["Name"]), 0);
+            let (name, mut healthy) = (text(&group.name), 0);
             let own = by_group.remove(name).unwrap_or_default();
             for alloc in &own {
                 healthy += u64::from(self.is_healthy(job, group, alloc).await?);
             }
-            let wanted = if job::is_on_every_node(job) { own.len() as u64 } else { number(&group["Count"]) };
+            let wanted = if job::is_on_every_node(job) {
+                own.len() as u64
+            } else {
+                group.count.unwrap_or(0).unsigned_abs()
+            };
             if healthy < wanted {
                 pending =
                     pending.or(Some(format!("group {name:?} has {healthy} of {wanted} healthy allocations")));
@@ -121,36 +130,34 @@ impl<'a> Health<'a> {
     }
 
     /// Takes the node's verdict. Without one, the allocation must run for `min_healthy_time` and pass its checks.
-    async fn is_healthy(&mut self, job: &Value, group: &Value, alloc: &Value) -> Result<bool, Error> {
-        let id = text(&alloc["ID"]);
+    async fn is_healthy(&mut self, job: &Job, group: &TaskGroup, alloc: &AllocStub) -> Result<bool, Error> {
+        let id = alloc.id.as_str();
         let evidence = checks::evidence(self.cluster.name, job, group);
-        let is_deployed = self.is_deployed && number(&group["Update"]["MaxParallel"]) > 0;
+        let is_deployed = self.is_deployed && job::has_deployments(group);
         let verdict_counts =
             is_deployed || evidence == Evidence::Needless || checks::is_judged_by_checks(job, group);
-        match text(&alloc["ClientStatus"]) {
+        match alloc.client_status.as_str() {
             "complete" => return Ok(job::is_batch(job)),
-            "running" if verdict_counts && alloc["DeploymentStatus"]["Healthy"] == true => return Ok(true),
+            "running" if verdict_counts && verdict(alloc) == Some(true) => return Ok(true),
             "running" if evidence != Evidence::Verdict => {}
             _ => return Ok(false),
         }
-        let restarts = states(alloc).map(|(_, state)| number(&state["Restarts"])).sum();
+        let restarts = states(alloc).map(|(_, state)| state.restarts).sum();
         // A task that waits for its restart is pending, and so is a poststop task that has never run.
-        let is_restarting =
-            states(alloc).any(|(_, state)| state["State"] == "pending" && number(&state["Restarts"]) > 0);
+        let is_restarting = states(alloc).any(|(_, state)| state.state == "pending" && state.restarts > 0);
         let seen = self.running.entry(id.to_owned()).or_insert((Instant::now(), restarts));
         if seen.1 != restarts || is_restarting {
             *seen = (Instant::now(), restarts);
             return Ok(false);
         }
-        if seen.0.elapsed() < group["Update"]["MinHealthyTime"].as_u64().map_or(STEADY, Duration::from_nanos)
-        {
+        let steady = group.update.as_ref().and_then(|update| update.min_healthy_time);
+        if seen.0.elapsed() < steady.map_or(STEADY, |time| Duration::from_nanos(time.0.unsigned_abs())) {
             return Ok(false);
         }
         if evidence != Evidence::Needless && !self.checked.contains(id) {
-            let listed =
+            let listed: Map<CheckStatus> =
                 self.cluster.get(&format!("/v1/client/allocation/{id}/checks"), &self.name.query()).await?;
-            let has_none = listed.as_object().is_none_or(serde_json::Map::is_empty);
-            if !(checks::pass(&listed) || (evidence == Evidence::Hidden && has_none)) {
+            if !(checks::pass(&listed) || (evidence == Evidence::Hidden && listed.is_empty())) {
                 return Ok(false);
             }
             self.checked.insert(id.to_owned());
@@ -163,26 +170,31 @@ impl<'a> Health<'a> {
 }
 
 /// Why an allocation has failed, if it has.
-fn failure(alloc: &Value) -> Option<String> {
-    let verdict = match text(&alloc["ClientStatus"]) {
+fn failure(alloc: &AllocStub) -> Option<String> {
+    let verdict = match alloc.client_status.as_str() {
         "failed" => "has failed",
-        _ if alloc["DeploymentStatus"]["Healthy"] == false => "is unhealthy",
+        _ if verdict(alloc) == Some(false) => "is unhealthy",
         _ => return None,
     };
-    let worst = states(alloc).max_by_key(|(_, state)| (state["Failed"] == true, number(&state["Restarts"])));
+    let worst = states(alloc).max_by_key(|(_, state)| (state.failed, state.restarts));
     let told = worst.map(|(task, state)| {
-        let events = items(&state["Events"]);
+        let events = &state.events;
         let last = events[events.len().saturating_sub(EVENTS_SHOWN)..].iter();
-        let last = last.map(|event| format!("{}: {}", text(&event["Type"]), text(&event["DisplayMessage"])));
+        let last = last.map(|event| format!("{}: {}", event.kind, event.display_message));
         format!("; task {task:?}: {}", Vec::from_iter(last).join("; "))
     });
     Some(format!(
         "allocation {} {verdict}{}",
-        commands::output::id(text(&alloc["ID"]), false),
+        commands::output::id(alloc.id.as_str(), false),
         told.unwrap_or_default()
     ))
 }
 
-fn states(alloc: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    alloc["TaskStates"].as_object().into_iter().flatten()
+fn states(alloc: &AllocStub) -> impl Iterator<Item = (&String, &TaskState)> {
+    alloc.task_states.iter().flatten()
+}
+
+/// Whether the node has found the allocation healthy, if it has judged it.
+fn verdict(alloc: &AllocStub) -> Option<bool> {
+    alloc.deployment_status.as_ref()?.healthy
 }

@@ -1,11 +1,13 @@
 //! What a job reads from its cluster, and may not find in the other: variables and services.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
+use api::job::Job;
+use api::services::ServiceRegistration;
+use api::variables::VariableDecrypted;
 use sorting::Inserted;
 
-use super::cluster::{Cluster, items, text};
+use super::cluster::Cluster;
 use super::kind::{Kind, Listed};
 use super::record::Record;
 use super::{Clusters, Direction, Error, Name, job};
@@ -25,7 +27,7 @@ pub(super) async fn variables(
     direction: Direction,
     record: &Record,
     name: &Name,
-    job: &Value,
+    job: &Job,
 ) -> Result<Differences, Error> {
     let Clusters { nomad, drover } = clusters;
     let (theirs, ours) = (Kind::Variable.list(nomad).await?, Kind::Variable.list(drover).await?);
@@ -54,14 +56,14 @@ pub(super) async fn variables(
 }
 
 /// Names the other jobs whose services this one's templates look up in its own cluster.
-pub(super) async fn services(cluster: &Cluster, name: &Name, job: &Value) -> Result<Vec<String>, Error> {
+pub(super) async fn services(cluster: &Cluster, name: &Name, job: &Job) -> Result<Vec<String>, Error> {
     let mut notes = BTreeSet::new();
     for service in looked_up(job) {
-        let instances = cluster
+        let instances: Vec<ServiceRegistration> = cluster
             .find(&format!("/v1/service/{}", path_segment(service)), &name.query())
             .await?
             .unwrap_or_default();
-        let owners = items(&instances).iter().map(|own| text(&own["JobID"])).filter(|id| *id != name.key);
+        let owners = instances.iter().map(|own| own.job_id.as_str()).filter(|id| *id != name.key);
         notes.extend(owners.map(|owner| format!(
                 "it reads the service {service:?} of job {owner:?}, and finds none while they are in different \
                  clusters; move that job first, and this one in the same command")));
@@ -74,14 +76,14 @@ async fn items_in(
     cluster: &Cluster,
     name: &Name,
     listed: Option<&Listed>,
-) -> Result<serde_json::Map<String, Value>, Error> {
-    let Some(listed) = listed else { return Ok(serde_json::Map::new()) };
-    let variable = Kind::Variable.read(cluster, name, &listed.stub).await?.unwrap_or_default();
-    Ok(variable["Items"].as_object().cloned().unwrap_or_default())
+) -> Result<BTreeMap<String, String>, Error> {
+    let Some(listed) = listed else { return Ok(BTreeMap::new()) };
+    let variable: VariableDecrypted = Kind::Variable.read(cluster, name, listed).await?.unwrap_or_default();
+    Ok(variable.items.unwrap_or_default())
 }
 
 /// True for the job's own variables, and for those that a template or a `secret` block names or lists.
-fn reads(name: &Name, job: &Value, variable: &Name) -> bool {
+fn reads(name: &Name, job: &Job, variable: &Name) -> bool {
     let path = variable.key.as_str();
     let is_below =
         |prefix: &str| format!("{path}/").starts_with(&format!("{}/", prefix.trim_end_matches('/')));
@@ -90,19 +92,19 @@ fn reads(name: &Name, job: &Value, variable: &Name) -> bool {
         namespace == variable.namespace
             && if prefix == "nomad/jobs" { prefix == path } else { is_below(prefix) }
     };
-    let secrets = job::tasks(job).flat_map(|task| items(&task["Secrets"])).map(|own| text(&own["Path"]));
+    let secrets = job::tasks(job).flat_map(|task| &task.secrets).map(|own| own.path.as_str());
     is_meant(&format!("nomad/jobs/{}", name.key))
         || arguments(job, "nomadVar").flatten().chain(secrets).any(is_meant)
 }
 
-fn looked_up(job: &Value) -> BTreeSet<&str> {
+fn looked_up(job: &Job) -> BTreeSet<&str> {
     // The name is the last argument, and a tag may precede it.
     let names = arguments(job, "nomadService ").filter_map(|all| all.last()?.rsplit('.').next());
     names.filter(|name| !name.is_empty()).inserted()
 }
 
 /// For each call of a function in the job's templates, the quoted texts that follow it or are piped into it.
-fn arguments<'a>(job: &'a Value, function: &'a str) -> impl Iterator<Item = impl Iterator<Item = &'a str>> {
+fn arguments<'a>(job: &'a Job, function: &'a str) -> impl Iterator<Item = impl Iterator<Item = &'a str>> {
     let calls =
         templates(job).flat_map(move |own| own.match_indices(function).map(|(at, _)| own.split_at(at)));
     calls.map(|(before, after)| {
@@ -112,8 +114,8 @@ fn arguments<'a>(job: &'a Value, function: &'a str) -> impl Iterator<Item = impl
     })
 }
 
-fn templates(job: &Value) -> impl Iterator<Item = &str> {
-    job::tasks(job).flat_map(|task| items(&task["Templates"])).map(|own| text(&own["EmbeddedTmpl"]))
+fn templates(job: &Job) -> impl Iterator<Item = &str> {
+    job::tasks(job).flat_map(|task| &task.templates).map(|own| own.embedded_tmpl.as_str())
 }
 
 #[cfg(test)]
@@ -125,6 +127,7 @@ mod tests {
         let data =
             r#"{{ "key@b" | nomadVar }}{{ nomadVarList `all/` }}"x"{{ nomadService 1 (env "A") "tag.db" }}"#;
         let job = serde_json::json!({"TaskGroups": [{"Tasks": [{"Templates": [{"EmbeddedTmpl": data}]}]}]});
+        let job = crate::cluster::decode(&job).unwrap();
         let name = |text: &str| Name { namespace: text[..1].to_owned(), key: text[2..].to_owned() };
         let is_read = |variable| reads(&name("a web"), &job, &name(variable));
         assert_eq!(["b key", "a all/one", "a nomad/jobs/web/g"].map(is_read), [true; 3]);

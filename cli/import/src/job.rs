@@ -1,8 +1,14 @@
 //! A job as either cluster shows it, and the requests about it that both understand.
 
+use api::allocations::AllocStub;
+use api::job::{Job, Task, TaskGroup};
+use api::jobs::{JobStub, JobVersions, RegisterResponse};
+use api::plan::PlanResponse;
+use commands::http::Whole;
+use model::job::VolumeRequest;
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, items, number, text};
+use super::cluster::{Cluster, decode, items, text};
 use super::{Error, Name, keys};
 
 /// The version tag that keeps a stopped job from being collected in Drover.
@@ -16,7 +22,7 @@ const SHARED_MODES: [&str; 3] =
 
 /// A job with its source, ready to be registered.
 pub(super) struct Submission {
-    pub(super) job: Value,
+    pub(super) job: Whole<Job>,
     pub(super) source: Value,
 }
 
@@ -25,13 +31,21 @@ impl Submission {
     pub(super) async fn of(
         cluster: &Cluster,
         name: &Name,
-        job: &Value,
+        job: &Whole<Job>,
         stop: bool,
     ) -> Result<Submission, Error> {
-        let version = number(&job["Version"]).to_string();
+        let version = job.version.unwrap_or(0).to_string();
         let query = [("namespace", name.namespace.as_str()), ("version", &version)];
         let source = cluster.find(&name.job_path("/submission"), &query).await?.unwrap_or_default();
-        Ok(Submission { job: portable(job, stop), source })
+        Ok(Submission { job: decode(&portable(job.json(), stop))?, source })
+    }
+
+    /// Changes the job as JSON, so that it keeps the fields that only one cluster knows.
+    pub(super) fn rewrite<T>(&mut self, change: fn(&mut Value) -> T) -> Result<T, Error> {
+        let mut job = self.job.json().clone();
+        let result = change(&mut job);
+        self.job = decode(&job)?;
+        Ok(result)
     }
 
     /// Registers the job if its modify index is still `index`, or 0 and it does not exist. `None` checks nothing.
@@ -41,7 +55,7 @@ impl Submission {
         name: &Name,
         index: Option<u64>,
         policy_override: bool,
-    ) -> Result<Value, Error> {
+    ) -> Result<RegisterResponse, Error> {
         let body = json!({
             "Job": self.job, "Submission": self.source, "PolicyOverride": policy_override,
             "EnforceIndex": index.is_some(), "JobModifyIndex": index.unwrap_or(0),
@@ -71,8 +85,8 @@ pub(super) fn for_drover(job: &Value, stop: bool) -> Value {
 }
 
 /// The warnings of a plan or a registration, in one line.
-pub(super) fn warnings(cluster: &Cluster, answer: &Value) -> Option<String> {
-    let all = super::error::one_line(text(&answer["Warnings"]));
+pub(super) fn warnings(cluster: &Cluster, warnings: &str) -> Option<String> {
+    let all = super::error::one_line(warnings);
     (!all.is_empty()).then(|| format!("{} warns: {all}", cluster.name))
 }
 
@@ -92,28 +106,28 @@ pub(super) async fn plan(
     name: &Name,
     job: &Value,
     policy_override: bool,
-) -> Result<Value, Error> {
+) -> Result<PlanResponse, Error> {
     let body = json!({"Job": job, "Diff": true, "PolicyOverride": policy_override});
     cluster.put(&name.job_path("/plan"), &name.query(), &body).await
 }
 
 /// Tags the present version of a stopped job in Drover, and no other.
 pub(super) async fn hold(drover: &Cluster, name: &Name) -> Result<(), Error> {
-    let job = drover.get(&name.job_path(""), &name.query()).await?;
-    if job["VersionTag"]["Name"].is_string() {
+    let job: Job = drover.get(&name.job_path(""), &name.query()).await?;
+    if job.version_tag.is_some() {
         return Ok(());
     }
-    if number(&job["Version"]) > 0 {
+    if job.version.unwrap_or(0) > 0 {
         release(drover, name).await?;
     }
-    let body = json!({"Version": job["Version"], "Description": "Waits for drover import -move"});
-    drover.put(&name.job_path(&format!("/versions/{TAG}/tag")), &name.query(), &body).await.map(drop)
+    let body = json!({"Version": job.version, "Description": "Waits for drover import -move"});
+    drover.put::<Value>(&name.job_path(&format!("/versions/{TAG}/tag")), &name.query(), &body).await.map(drop)
 }
 
 /// Removes the tag, if a version has it.
 pub(super) async fn release(drover: &Cluster, name: &Name) -> Result<(), Error> {
-    let listed = drover.get(&name.job_path("/versions"), &name.query()).await?;
-    if items(&listed["Versions"]).iter().any(|version| version["VersionTag"]["Name"] == TAG) {
+    let listed: JobVersions = drover.get(&name.job_path("/versions"), &name.query()).await?;
+    if listed.versions.iter().filter_map(|job| job.version_tag.as_ref()).any(|tag| tag.name == TAG) {
         drover.delete(&name.job_path(&format!("/versions/{TAG}/tag")), &name.query()).await?;
     }
     Ok(())
@@ -123,72 +137,90 @@ pub(super) async fn release(drover: &Cluster, name: &Name) -> Result<(), Error> 
 pub(super) async fn mixed_versions(
     cluster: &Cluster,
     name: &Name,
-    job: &Value,
+    job: &Job,
 ) -> Result<Option<String>, Error> {
-    let allocs = cluster.list(&name.job_path("/allocations"), &name.query()).await?;
+    let version = job.version.unwrap_or(0);
+    let allocs: Vec<AllocStub> = cluster.list(&name.job_path("/allocations"), &name.query()).await?;
     let mut running =
-        allocs.iter().filter(|own| own["ClientStatus"] == "running" && own["DesiredStatus"] == "run");
-    Ok(running.find(|alloc| alloc["JobVersion"] != job["Version"]).map(|alloc| {
+        allocs.iter().filter(|own| own.client_status == "running" && own.desired_status == "run");
+    Ok(running.find(|alloc| alloc.job_version != version).map(|alloc| {
         format!(
             "its version on {} is {1}, but version {2} still runs; finish, promote or revert its deployment first, or \
              give -force to start version {1}",
-            cluster.name, job["Version"], alloc["JobVersion"]
+            cluster.name, version, alloc.job_version
         )
     }))
 }
 
-/// True for a periodic or parameterized job, or its stub.
-pub(super) fn launches_children(job: &Value) -> bool {
-    ["Periodic", "ParameterizedJob"].iter().any(|field| job[field].is_object() || job[field] == true)
+/// True for a periodic or parameterized job.
+pub(super) fn launches_children(job: &Job) -> bool {
+    job.periodic.is_some() || job.parameterized_job.is_some()
 }
 
-pub(super) fn is_batch(job: &Value) -> bool {
-    matches!(text(&job["Type"]), "batch" | "sysbatch")
+pub(super) fn has_deployments(group: &TaskGroup) -> bool {
+    group.update.as_ref().is_some_and(|update| update.max_parallel > Some(0))
 }
 
-pub(super) fn is_on_every_node(job: &Value) -> bool {
-    matches!(text(&job["Type"]), "system" | "sysbatch")
+pub(super) fn is_batch(job: &Job) -> bool {
+    matches!(text(&job.kind), "batch" | "sysbatch")
 }
 
-/// Why a job, or its stub, is neither imported nor moved.
-pub(super) fn left_out(job: &Value) -> Option<&'static str> {
-    if !text(&job["ParentID"]).is_empty() {
+pub(super) fn is_on_every_node(job: &Job) -> bool {
+    matches!(text(&job.kind), "system" | "sysbatch")
+}
+
+/// A job with those fields of its stub that [`left_out`] reads.
+pub(super) fn outline(stub: &JobStub) -> Job {
+    Job {
+        kind: Some(stub.kind.clone()),
+        parameterized_job: stub.parameterized_job.then(Default::default),
+        parent_id: Some(stub.parent_id.clone()),
+        periodic: stub.periodic.then(Default::default),
+        status: Some(stub.status.clone()),
+        ..Job::default()
+    }
+}
+
+/// Why a job is neither imported nor moved.
+pub(super) fn left_out(job: &Job) -> Option<&'static str> {
+    if !text(&job.parent_id).is_empty() {
         return Some("it is the child of another job");
     }
-    (is_batch(job) && !launches_children(job) && job["Status"] == "dead").then_some("it has finished")
+    (is_batch(job) && !launches_children(job) && text(&job.status) == "dead").then_some("it has finished")
 }
 
-pub(super) fn groups(job: &Value) -> &[Value] {
-    items(&job["TaskGroups"])
+pub(super) fn groups(job: &Job) -> &[TaskGroup] {
+    items(&job.task_groups)
 }
 
-pub(super) fn tasks(job: &Value) -> impl Iterator<Item = &Value> {
-    groups(job).iter().flat_map(|group| items(&group["Tasks"]))
+pub(super) fn tasks(job: &Job) -> impl Iterator<Item = &Task> {
+    groups(job).iter().flat_map(|group| items(&group.tasks))
 }
 
-pub(super) fn volumes(job: &Value) -> impl Iterator<Item = &Value> {
-    groups(job).iter().filter_map(|group| group["Volumes"].as_object()).flat_map(|all| all.values())
+pub(super) fn volumes(job: &Job) -> impl Iterator<Item = &VolumeRequest> {
+    groups(job).iter().flat_map(|group| group.volumes.values())
 }
 
 /// What the job has that only one cluster at a time can use.
-pub(super) fn exclusive(job: &Value) -> Option<&'static str> {
-    let of_groups = groups(job).iter().flat_map(|group| items(&group["Networks"]));
-    let mut networks = of_groups.chain(tasks(job).flat_map(|task| items(&task["Resources"]["Networks"])));
-    if networks.any(|network| !items(&network["ReservedPorts"]).is_empty()) {
+pub(super) fn exclusive(job: &Job) -> Option<&'static str> {
+    let of_groups = groups(job).iter().flat_map(|group| &group.networks);
+    let mut networks =
+        of_groups.chain(tasks(job).flat_map(|task| &task.resources).flat_map(|has| &has.networks));
+    if networks.any(|network| !network.reserved_ports.is_empty()) {
         return Some("a static port");
     }
-    let is_shared = |volume: &Value| match text(&volume["AccessMode"]) {
+    let is_shared = |volume: &VolumeRequest| match volume.access_mode.as_str() {
         mode if SHARED_MODES.contains(&mode) => true,
         // A CSI volume for a single node is attached to one machine, also for readers.
-        mode if volume["Type"] == "csi" => mode.starts_with("multi-node") && volume["ReadOnly"] == true,
-        mode => volume["ReadOnly"] == true || mode == "single-node-reader-only",
+        mode if volume.kind == "csi" => mode.starts_with("multi-node") && volume.read_only,
+        mode => volume.read_only || mode == "single-node-reader-only",
     };
     volumes(job).any(|volume| !is_shared(volume)).then_some("a single-writer volume")
 }
 
 /// What makes a move stop the job in the old cluster before it starts it in the new one.
-pub(super) fn stops_first(job: &Value) -> Option<&'static str> {
-    let has_schedule = job["Periodic"].is_object() || tasks(job).any(|task| task["Schedule"].is_object());
+pub(super) fn stops_first(job: &Job) -> Option<&'static str> {
+    let has_schedule = job.periodic.is_some() || tasks(job).any(|task| task.schedule.is_some());
     let is_work = is_batch(job) && !launches_children(job);
     exclusive(job)
         .or(has_schedule.then_some("a schedule"))
@@ -201,6 +233,7 @@ mod tests {
 
     #[test]
     fn a_job_stops_first_if_it_cannot_run_twice() {
+        let stops_first = |job: &Value| stops_first(&decode(job).unwrap());
         let of_group = |group: Value| stops_first(&json!({"Type": "service", "TaskGroups": [group]}));
         let ports = json!([{"ReservedPorts": [{"Value": 80}]}]);
         assert_eq!(of_group(json!({"Networks": [{"DynamicPorts": [{}], "ReservedPorts": null}]})), None);

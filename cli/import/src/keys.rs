@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use api::job::Job;
+use commands::http::Whole;
 use serde_json::{Value, json};
 
-use super::cluster::text;
+use super::cluster::{decode, text};
 use super::decide::is_blank;
 use super::job;
 
@@ -33,12 +35,11 @@ pub(super) fn to_newer(job: &mut Value) {
 
 /// Removes what older releases store in a system job without being asked, and what newer ones refuse.
 fn drop_older_fillers(job: &mut Value) {
-    if !job::is_on_every_node(job) {
-        return;
-    }
+    // The servers report a job that cannot be decoded.
+    let Some(read) = decode::<Job>(job).ok().filter(job::is_on_every_node) else { return };
     each(job, "TaskGroups").for_each(|group| drop(take(group, "ReschedulePolicy")));
     // A group without a block would inherit the zeros. That of `MaxParallel` keeps its updates all at once.
-    let is_inherited = !job::is_batch(job) && job::groups(job).iter().any(|group| group["Update"].is_null());
+    let is_inherited = !job::is_batch(&read) && job::groups(&read).iter().any(|group| group.update.is_none());
     if let Some(update) = job["Update"].as_object_mut().filter(|_| is_inherited) {
         update.retain(|field, value| field == "MaxParallel" || !is_blank(value));
     }
@@ -58,22 +59,25 @@ pub(super) fn to_older(job: &mut Value) {
 }
 
 /// Says what becomes of the keys of a job of Nomad's that Drover does not have.
-pub(super) fn of_nomad(job: &Value) -> Vec<String> {
+pub(super) fn of_nomad(job: &Whole<Job>) -> Vec<String> {
     let mut notes = Vec::new();
     for group in job::groups(job) {
         let older = OLDER_TIMES.iter().map(|(old, _)| *old).chain([NO_REPLACEMENT]);
-        let older = Vec::from_iter(older.filter(|field| !is_blank(&group[field])).map(key_of)).join(" and ");
+        let [lost, stop] = [group.max_client_disconnect, group.stop_after_client_disconnect]
+            .map(|time| time.is_some_and(|time| time.0 != 0));
+        let older = older.zip([lost, stop, group.prevent_reschedule_on_lost == Some(true)]);
+        let older =
+            Vec::from_iter(older.filter(|(_, is_set)| *is_set).map(|(field, _)| key_of(field))).join(" and ");
         notes.extend((!older.is_empty()).then(|| format!(
             "group {:?} gets a disconnect block for {older}; change its file too, because `job run` ignores the \
-                 older form", text(&group["Name"]))));
+                 older form", text(&group.name))));
     }
-    notes.extend(job::tasks(job).filter(|task| !is_blank(&task["Vault"]["Policies"])).map(|task| format!(
+    let with_policies =
+        job::tasks(job).filter(|task| task.vault.as_ref().is_some_and(|own| !own.policies.is_empty()));
+    notes.extend(with_policies.map(|task| format!(
             "task {:?}: vault.policies has no effect on Drover; give those policies to a role in Vault, and name it \
-             in vault.role", text(&task["Name"]))));
-    // The servers report a job that cannot be decoded.
-    if let Ok(known) = api::json::from_value::<api::job::Job>(job) {
-        notes.extend(lost(job, &json!(known), "Drover"));
-    }
+             in vault.role", text(&task.name))));
+    notes.extend(lost(job.json(), &json!(**job), "Drover"));
     notes
 }
 
@@ -146,6 +150,10 @@ fn key_of(field: &str) -> String {
 mod tests {
     use super::*;
 
+    fn of_nomad(job: &Value) -> Vec<String> {
+        super::of_nomad(&decode(job).unwrap())
+    }
+
     #[test]
     fn older_keys_are_translated_both_ways_and_named() {
         let group = json!({"MaxClientDisconnect": 5, "PreventRescheduleOnLost": true, "Disconnect": null});
@@ -153,14 +161,16 @@ mod tests {
             json!({"TaskGroups": [group, {"StopAfterClientDisconnect": 7}, {"MaxClientDisconnect": 0}]});
         assert!(of_nomad(&job)[0].contains("for max_client_disconnect and prevent_reschedule_on_lost;"));
         to_newer(&mut job);
-        let blocks = Vec::from_iter(job::groups(&job).iter().map(|group| &group["Disconnect"]));
+        let blocks = Vec::from_iter(
+            job["TaskGroups"].as_array().unwrap().as_slice().iter().map(|group| &group["Disconnect"]),
+        );
         assert_eq!(
             json!(blocks),
             json!([{"LostAfter": 5, "Replace": false}, {"StopOnClientAfter": 7}, null])
         );
         assert!(of_nomad(&job).is_empty());
         to_older(&mut job);
-        let [first, second, _] = job::groups(&job) else { panic!("{job}") };
+        let [first, second, _] = job["TaskGroups"].as_array().unwrap().as_slice() else { panic!("{job}") };
         assert!(first["MaxClientDisconnect"] == 5 && first[NO_REPLACEMENT] == true, "{first}");
         assert!(second["StopAfterClientDisconnect"] == 7 && second[NO_REPLACEMENT] == false, "{second}");
     }

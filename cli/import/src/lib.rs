@@ -1,6 +1,7 @@
 //! Copies a Nomad cluster's objects into Drover, and hands its jobs over one by one. See `docs/design/import.md`.
 //!
-//! Objects stay JSON on their way, so that each cluster judges what it is sent.
+//! Objects stay JSON on their way, so that each cluster judges what it is sent. Decisions read them through the
+//! types of the API.
 
 mod checks;
 mod cluster;
@@ -21,6 +22,7 @@ mod obstacles;
 mod record;
 mod remains;
 mod report;
+mod stub;
 mod volumes;
 mod write;
 

@@ -1,15 +1,19 @@
 //! `-move` and `-back`: finds where a job runs, chooses the version to start, and keeps the tag and the record in step.
 
+use api::agent::Members;
+use api::job::Job;
+use api::jobs::JobStub;
 use serde_json::Value;
 use tokio_util::sync::CancellationToken;
 
-use super::cluster::{Cluster, number, text};
+use super::cluster::Cluster;
 use super::handover::{Handover, Rules};
 use super::job::{self, Submission};
 use super::kind::Kind;
 use super::record::{Entry, Record};
 use super::{Clusters, Error, Name, inputs, keys, obstacles};
 use commands::console::Console;
+use commands::http::Whole;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Direction {
@@ -33,11 +37,14 @@ impl Moves<'_> {
     pub(crate) async fn names(&self, namespace: &str, ids: &[String]) -> Result<Vec<Name>, Error> {
         let mut names = Vec::new();
         for id in ids {
-            let mut stubs =
-                self.clusters.drover.list("/v1/jobs", &[("namespace", namespace), ("prefix", id)]).await?;
-            stubs.retain(|stub| stub["ID"] == id.as_str());
+            let mut stubs = self
+                .clusters
+                .drover
+                .list::<JobStub>("/v1/jobs", &[("namespace", namespace), ("prefix", id)])
+                .await?;
+            stubs.retain(|stub| stub.id == *id);
             names.push(match stubs.as_slice() {
-                [stub] => Name { namespace: text(&stub["Namespace"]).to_owned(), key: id.clone() },
+                [stub] => Name { namespace: stub.namespace.clone(), key: id.clone() },
                 [] => return Err(self.not_found(namespace, id).await),
                 _ => {
                     return Err(Error::Unfit(format!(
@@ -50,9 +57,10 @@ impl Moves<'_> {
     }
 
     async fn not_found(&self, namespace: &str, id: &str) -> Error {
-        let all = self.clusters.drover.list("/v1/jobs", &[("namespace", "*"), ("prefix", id)]).await;
-        let advice = match all.iter().flatten().find(|stub| stub["ID"] == id) {
-            Some(stub) => format!("it has one with -namespace={}", text(&stub["Namespace"])),
+        let all =
+            self.clusters.drover.list::<JobStub>("/v1/jobs", &[("namespace", "*"), ("prefix", id)]).await;
+        let advice = match all.iter().flatten().find(|stub| stub.id == id) {
+            Some(stub) => format!("it has one with -namespace={}", stub.namespace),
             None => "run `drover import` first".to_owned(),
         };
         Error::Unfit(format!("Drover has no job {id:?} in namespace {namespace:?}; {advice}"))
@@ -82,14 +90,14 @@ impl Moves<'_> {
         if self.interrupt.is_cancelled() {
             return Err(Error::Interrupted);
         }
-        let theirs = nomad.find(&name.job_path(""), &name.query()).await?;
-        let ours = drover.get(&name.job_path(""), &name.query()).await?;
+        let theirs: Option<Whole<Job>> = nomad.find(&name.job_path(""), &name.query()).await?;
+        let ours: Whole<Job> = drover.get(&name.job_path(""), &name.query()).await?;
         let (from, to, old, new) = match self.direction {
             Direction::ToDrover => (nomad, drover, theirs.as_ref(), Some(&ours)),
             Direction::ToNomad => (drover, nomad, Some(&ours), theirs.as_ref()),
         };
-        let running = old.filter(|job| job["Stop"] != true);
-        if let Some(why) = running.and_then(job::left_out) {
+        let running = old.filter(|job| job.stop != Some(true));
+        if let Some(why) = running.and_then(|job| job::left_out(job)) {
             return Err(Error::Unfit(format!("{why} on {}, so it does not move.", from.name)));
         }
         let handover = Handover {
@@ -102,7 +110,7 @@ impl Moves<'_> {
             interrupt: self.interrupt,
         };
         let recorded = record.get(Kind::Job, name);
-        let (result, is_copy) = match (running, new.filter(|job| job["Stop"] != true)) {
+        let (result, is_copy) = match (running, new.filter(|job| job.stop != Some(true))) {
             (None, Some(_)) => (Ok(format!("already runs on {}", to.name)), false),
             (Some(_), Some(_)) if self.dry_run => {
                 return Ok(format!("runs in both clusters, and would stop on {}", from.name));
@@ -142,10 +150,10 @@ impl Moves<'_> {
     /// The version to start, and the cluster that has its source.
     fn version<'a>(
         &'a self,
-        theirs: Option<&'a Value>,
-        ours: &'a Value,
+        theirs: Option<&'a Whole<Job>>,
+        ours: &'a Whole<Job>,
         recorded: Option<Entry>,
-    ) -> Result<(&'a Cluster, &'a Value), Error> {
+    ) -> Result<(&'a Cluster, &'a Whole<Job>), Error> {
         let Clusters { nomad, drover } = self.clusters;
         let Some(theirs) = theirs.filter(|_| self.direction == Direction::ToDrover) else {
             return Ok((drover, ours));
@@ -153,7 +161,7 @@ impl Moves<'_> {
         match recorded {
             // Nomad may have a later version or other counts than the import saw.
             Some(entry) if entry.drover == index(ours) => Ok((nomad, theirs)),
-            _ if theirs["Stop"] == true => Ok((drover, ours)),
+            _ if theirs.stop == Some(true) => Ok((drover, ours)),
             _ if self.rules.force => Ok((nomad, theirs)),
             Some(entry) if entry.nomad == index(theirs) => Ok((drover, ours)),
             _ => Err(Error::Unfit(
@@ -168,14 +176,13 @@ impl Moves<'_> {
         &self,
         handover: &Handover<'_>,
         wanted: &mut Submission,
-        present: Option<&Value>,
+        present: Option<&Whole<Job>>,
     ) -> Result<(), Error> {
         if self.direction == Direction::ToDrover {
             keys::of_nomad(&wanted.job).iter().for_each(|note| handover.say(note));
-            keys::to_newer(&mut wanted.job);
-            return Ok(());
+            return wanted.rewrite(keys::to_newer);
         }
-        let own = Vec::from_iter(keys::strip_drovers(&mut wanted.job)).join(", ");
+        let own = Vec::from_iter(wanted.rewrite(keys::strip_drovers)?).join(", ");
         if !own.is_empty() {
             self.unless_forced(
                 handover,
@@ -185,15 +192,20 @@ impl Moves<'_> {
             // It no longer describes the job.
             wanted.source = Value::Null;
         }
-        if job::groups(&wanted.job).iter().any(|group| group["Disconnect"].is_object())
+        if job::groups(&wanted.job).iter().any(|group| group.disconnect.is_some())
             && !has_disconnect(handover.to, present).await?
         {
-            keys::to_older(&mut wanted.job);
+            wanted.rewrite(keys::to_older)?;
         }
         Ok(())
     }
 
-    async fn check_inputs(&self, handover: &Handover<'_>, job: &Value, record: &Record) -> Result<(), Error> {
+    async fn check_inputs(
+        &self,
+        handover: &Handover<'_>,
+        job: &Whole<Job>,
+        record: &Record,
+    ) -> Result<(), Error> {
         let &Handover { from, name, .. } = handover;
         let found = inputs::variables(self.clusters, self.direction, record, name, job).await?;
         if !found.outdated.is_empty() {
@@ -233,10 +245,10 @@ impl Moves<'_> {
         &self,
         handover: &Handover<'_>,
         wanted: &Submission,
-        present: Option<&Value>,
+        present: Option<&Whole<Job>>,
     ) -> Result<String, Error> {
         let (from, to) = (handover.from.name, handover.to.name);
-        if wanted.job["Multiregion"].is_object() {
+        if wanted.job.multiregion.is_some() {
             return Err(Error::Unfit(format!(
                 "it has a multiregion block; run it on {to} with `job run` first."
             )));
@@ -266,8 +278,8 @@ impl Moves<'_> {
         copied: Option<(u64, u64)>,
     ) -> Result<(), Error> {
         let drover = &self.clusters.drover;
-        let ours = drover.get(&name.job_path(""), &name.query()).await?;
-        if ours["Stop"] != true {
+        let ours: Whole<Job> = drover.get(&name.job_path(""), &name.query()).await?;
+        if ours.stop != Some(true) {
             return job::release(drover, name).await;
         }
         job::hold(drover, name).await?;
@@ -279,15 +291,16 @@ impl Moves<'_> {
 }
 
 /// True if this Nomad knows the `disconnect` block, which came with 1.8. A job that it shows tells best.
-async fn has_disconnect(nomad: &Cluster, shown: Option<&Value>) -> Result<bool, Error> {
+async fn has_disconnect(nomad: &Cluster, shown: Option<&Whole<Job>>) -> Result<bool, Error> {
     if let Some(job) = shown {
-        return Ok(job["TaskGroups"][0].get("Disconnect").is_some());
+        return Ok(job.as_sent("TaskGroups")[0].get("Disconnect").is_some());
     }
-    let members = nomad.get("/v1/agent/members", &[]).await?;
-    let build = text(&members["Members"][0]["Tags"]["build"]);
+    let members: Members = nomad.get("/v1/agent/members", &[]).await?;
+    let build =
+        members.members.first().and_then(|member| member.tags.get("build")).map_or("", String::as_str);
     Ok(!["1.4.", "1.5.", "1.6.", "1.7."].iter().any(|older| build.starts_with(older)))
 }
 
-fn index(job: &Value) -> u64 {
-    number(&job["JobModifyIndex"])
+fn index(job: &Whole<Job>) -> u64 {
+    job.job_modify_index.unwrap_or(0)
 }

@@ -1,10 +1,14 @@
 //! Finds what would keep a job from running in a cluster, and says what to do about it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::{Map, Value, json};
+use api::evaluations::Metric;
+use api::job::{Job, TaskGroup};
+use commands::http::Whole;
+use model::job::VolumeRequest;
+use serde_json::{Value, json};
 
-use super::cluster::{Cluster, text};
+use super::cluster::{Cluster, decode, text};
 use super::{Error, Name, job, volumes};
 
 /// The drivers that Drover has. It loads no others.
@@ -34,10 +38,10 @@ pub(super) async fn of_trial(
     drover: &Cluster,
     places: &Places,
     name: &Name,
-    job: &Value,
+    shown: &Whole<Job>,
 ) -> Result<Trial, Error> {
-    let (mut name, mut job) = (name.clone(), job::for_drover(job, false));
-    let mut notes = without_coming_volumes(places, &name, &mut job);
+    let (mut name, mut job) = (name.clone(), job::for_drover(shown.json(), false));
+    let mut notes = without_coming_volumes(places, &name, shown, &mut job);
     // The import would create these first.
     if !places.namespaces.contains(&name.namespace) {
         // The default namespace may have another job with this id.
@@ -47,55 +51,54 @@ pub(super) async fn of_trial(
         };
         (job["ID"], job["Namespace"]) = (json!(name.key), json!(name.namespace));
     }
-    if !places.pools.contains(text(&job["NodePool"])) {
+    if !places.pools.contains(text(&shown.node_pool)) {
         job["NodePool"] = json!(model::job::defaults::ALL_NODE_POOL);
     }
     let plan = job::plan(drover, &name, &job, false).await?;
-    let own = of_tasks(&job);
-    notes.extend(job::warnings(drover, &plan));
-    Ok(Trial { obstacles: if own.is_empty() { of_plan(&plan) } else { own }, notes })
+    let own = of_tasks(&decode(&job)?);
+    notes.extend(job::warnings(drover, &plan.warnings));
+    Ok(Trial { obstacles: if own.is_empty() { of_plan(&plan.failed_tg_allocs) } else { own }, notes })
 }
 
 /// Takes out the volumes that the import has yet to register, for which no plan could find a node, and names them.
-fn without_coming_volumes(places: &Places, name: &Name, job: &mut Value) -> Vec<String> {
-    let comes = |asked: &Value| {
+fn without_coming_volumes(places: &Places, name: &Name, shown: &Job, job: &mut Value) -> Vec<String> {
+    let comes = |asked: &VolumeRequest| {
         places.coming.iter().any(|(kind, volume)| {
-            asked["Type"] == *kind && volume.namespace == name.namespace && volumes::names(asked, &volume.key)
+            asked.kind == *kind && volume.namespace == name.namespace && volumes::names(asked, &volume.key)
         })
     };
     let mut notes = Vec::new();
-    for group in job["TaskGroups"].as_array_mut().into_iter().flatten() {
-        let (coming, others): (Map<_, _>, Map<_, _>) = group["Volumes"]
-            .as_object()
-            .cloned()
-            .unwrap_or_default()
-            .into_iter()
-            .partition(|(_, asked)| comes(asked));
-        group["Volumes"] = others.into();
+    for (read, group) in job::groups(shown).iter().zip(job["TaskGroups"].as_array_mut().into_iter().flatten())
+    {
+        let mut coming = read.volumes.clone();
+        coming.retain(|_, asked| comes(asked));
+        if let Some(all) = group["Volumes"].as_object_mut() {
+            all.retain(|name, _| !coming.contains_key(name));
+        }
         let tasks = group["Tasks"].as_array_mut().into_iter().flatten();
         for mounts in tasks.filter_map(|task| task["VolumeMounts"].as_array_mut()) {
-            mounts.retain(|mount| !coming.contains_key(text(&mount["Volume"])));
+            mounts.retain(|mount| coming.keys().all(|name| mount["Volume"] != *name));
         }
         notes.extend(coming.values().map(|asked| {
-            format!("its volume {} comes with the import, so it was planned without it", asked["Source"])
+            format!("its volume {:?} comes with the import, so it was planned without it", asked.source)
         }));
     }
     notes
 }
 
 /// What the servers accept and no node of Drover's can run.
-pub(super) fn of_tasks(job: &Value) -> Vec<String> {
-    let unknown = job::tasks(job).filter(|task| !DRIVERS.contains(&text(&task["Driver"])));
+pub(super) fn of_tasks(job: &Job) -> Vec<String> {
+    let unknown = job::tasks(job).filter(|task| !DRIVERS.contains(&text(&task.driver)));
     let mut found = Vec::from_iter(unknown.map(|task| {
         format!(
             "task {:?}: Drover has no driver {:?}; use one of {}, or leave the job on Nomad",
-            text(&task["Name"]),
-            text(&task["Driver"]),
+            text(&task.name),
+            text(&task.driver),
             DRIVERS[..DRIVERS.len() - 1].join(", ")
         )
     }));
-    // The servers report a job that cannot be decoded.
-    let decoded = api::json::from_value::<api::job::Job>(job).ok().and_then(|job| job.into_model().ok());
+    // The servers report a job that is invalid.
+    let decoded = job.clone().into_model().ok();
     for task in decoded.iter().flat_map(|job| &job.task_groups).flat_map(|group| &group.tasks) {
         let advised =
             |why| format!("task {:?}: {why}; remove the block, or leave the job on Nomad", task.name);
@@ -107,11 +110,9 @@ pub(super) fn of_tasks(job: &Value) -> Vec<String> {
 }
 
 /// The groups that find no place in a plan or an evaluation.
-pub(super) fn of_plan(plan: &Value) -> Vec<String> {
-    let failed = plan["FailedTGAllocs"].as_object().into_iter().flatten();
-    let failed = failed.map(|(group, metric)| {
-        let metric: api::evaluations::Metric = api::json::from_value(metric).unwrap_or_default();
-        let lines = commands::view::metric::lines(&metric, "");
+pub(super) fn of_plan(failed: &Option<BTreeMap<String, Metric>>) -> Vec<String> {
+    let failed = failed.iter().flatten().map(|(group, metric)| {
+        let lines = commands::view::metric::lines(metric, "");
         let reasons = Vec::from_iter(lines.iter().map(|line| line.trim_start_matches("* "))).join("; ");
         let advice =
             if metric.lacks_drivers() { "enable the driver on a node" } else { "add a node that fits" };
@@ -130,15 +131,17 @@ pub(super) fn advised(refusal: &str) -> String {
 }
 
 /// What a user should know before the job moves.
-pub(super) fn cautions(job: &Value) -> impl Iterator<Item = &'static str> {
-    let keeps = |group: &Value| ["Sticky", "Migrate"].iter().any(|key| group["EphemeralDisk"][key] == true);
+pub(super) fn cautions(job: &Job) -> impl Iterator<Item = &'static str> {
+    let keeps = |group: &TaskGroup| {
+        group.ephemeral_disk.as_ref().is_some_and(|disk| [disk.sticky, disk.migrate].contains(&Some(true)))
+    };
     let all = [
         (
-            job::tasks(job).any(|task| task["CSIPluginConfig"].is_object()),
+            job::tasks(job).any(|task| task.csi_plugin_config.is_some()),
             "it is a CSI plugin, which both clusters need until the jobs that use its volumes have moved",
         ),
         (
-            job::groups(job).iter().any(|group| group["Scaling"]["Enabled"] == false),
+            job::groups(job).iter().flat_map(|group| &group.scaling).any(|own| own.enabled == Some(false)),
             "a scaling policy is disabled and stays so; if the job's file enables it, `job run` that file",
         ),
         (job::groups(job).iter().any(keeps), "the data of its ephemeral_disk does not move with it"),
@@ -155,7 +158,7 @@ mod tests {
         let group = json!({
             "Scaling": {"Enabled": false}, "EphemeralDisk": {"Sticky": true}, "Tasks": [{"CSIPluginConfig": {}}],
         });
-        assert_eq!(cautions(&json!({"TaskGroups": [group]})).count(), 3);
-        assert_eq!(cautions(&json!({"TaskGroups": [{}]})).count(), 0);
+        assert_eq!(cautions(&decode(&json!({"TaskGroups": [group]})).unwrap()).count(), 3);
+        assert_eq!(cautions(&decode(&json!({"TaskGroups": [{}]})).unwrap()).count(), 0);
     }
 }

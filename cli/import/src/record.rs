@@ -4,10 +4,11 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use serde_json::{Map, Value, json};
+use api::variables::VariableDecrypted;
+use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use super::cluster::{Cluster, number, text};
+use super::cluster::Cluster;
 use super::kind::Kind;
 use super::{Error, Name};
 
@@ -30,17 +31,17 @@ pub(super) struct Entry {
 pub(super) struct Record {
     /// Each entry with the number of its page.
     entries: HashMap<String, (usize, Entry)>,
-    unsaved: BTreeMap<usize, Map<String, Value>>,
+    unsaved: BTreeMap<usize, BTreeMap<String, String>>,
 }
 
 impl Record {
     pub(super) async fn load(drover: &Cluster) -> Result<Record, Error> {
         let mut record = Record::default();
-        for stub in drover.list("/v1/vars", &[NAMESPACE, ("prefix", PREFIX)]).await? {
-            let Some(Ok(page)) = text(&stub["Path"]).strip_prefix(PREFIX).map(str::parse) else { continue };
-            let stored = drover.find(&path(page), &[NAMESPACE]).await?.unwrap_or_default();
-            for (digest, value) in stored["Items"].as_object().into_iter().flatten() {
-                record.entries.extend(parse(text(value)).map(|entry| (digest.clone(), (page, entry))));
+        for stub in drover.list::<VariableDecrypted>("/v1/vars", &[NAMESPACE, ("prefix", PREFIX)]).await? {
+            let Some(Ok(page)) = stub.path.strip_prefix(PREFIX).map(str::parse) else { continue };
+            let stored: VariableDecrypted = drover.find(&path(page), &[NAMESPACE]).await?.unwrap_or_default();
+            for (digest, value) in stored.items.iter().flatten() {
+                record.entries.extend(parse(value).map(|entry| (digest.clone(), (page, entry))));
             }
         }
         Ok(record)
@@ -59,7 +60,7 @@ impl Record {
             None => self.entries.len() / PAGE_ENTRIES,
         };
         let value = format!("{} {}", entry.nomad, entry.drover);
-        self.unsaved.entry(page).or_default().insert(digest.clone(), value.into());
+        self.unsaved.entry(page).or_default().insert(digest.clone(), value);
         self.entries.insert(digest, (page, entry));
     }
 
@@ -77,12 +78,12 @@ impl Record {
     }
 }
 
-async fn merge(drover: &Cluster, path: &str, changes: &Map<String, Value>) -> Result<(), Error> {
-    let stored = drover.find(path, &[NAMESPACE]).await?.unwrap_or_default();
-    let mut entries = stored["Items"].as_object().cloned().unwrap_or_default();
+async fn merge(drover: &Cluster, path: &str, changes: &BTreeMap<String, String>) -> Result<(), Error> {
+    let stored: VariableDecrypted = drover.find(path, &[NAMESPACE]).await?.unwrap_or_default();
+    let mut entries = stored.items.unwrap_or_default();
     entries.extend(changes.clone());
-    let index = number(&stored["ModifyIndex"]).to_string();
-    drover.put(path, &[NAMESPACE, ("cas", &index)], &json!({ "Items": entries })).await.map(drop)
+    let index = stored.modify_index.to_string();
+    drover.put::<Value>(path, &[NAMESPACE, ("cas", &index)], &json!({ "Items": entries })).await.map(drop)
 }
 
 fn path(page: usize) -> String {

@@ -2,11 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use api::acl::AuthMethod;
+use api::csi::{Plugin, Volume, VolumesWritten};
+use api::job::Job;
+use api::operator::{SchedulerConfiguration, SchedulerUpdated};
+use api::variables::VariableDecrypted;
+use api::volumes::HostVolumeWritten;
+use model::node::DynamicVolume;
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, number, text};
+use super::cluster::{Cluster, decode};
 use super::job::{self, Submission};
 use super::kind::{Kind, Listed};
+use super::stub::Stub;
 use super::{Clusters, Error, Name, keys};
 
 /// Creates a token, a role or a binding rule under the ids that it has.
@@ -17,7 +25,7 @@ pub(super) struct Write<'a> {
     pub(super) kind: Kind,
     pub(super) name: &'a Name,
     /// The object as Nomad lists it, and as Nomad shows it.
-    pub(super) stub: &'a Value,
+    pub(super) listed: &'a Listed,
     pub(super) object: &'a Value,
     /// What Drover has under that name.
     pub(super) present: Option<&'a Listed>,
@@ -33,9 +41,9 @@ impl Write<'_> {
         match self.kind {
             Kind::HostVolume => self.node(nodes).map(drop),
             Kind::CsiVolume => {
-                let plugin = text(&self.object["PluginID"]);
+                let plugin = &decode::<Volume>(self.object)?.plugin_id;
                 let path = format!("/v1/plugin/csi/{}", commands::http::path_segment(plugin));
-                match drover.find(&path, &[]).await? {
+                match drover.find::<Plugin>(&path, &[]).await? {
                     Some(_) => Ok(()),
                     None => unfit(&format!(
                         "its plugin {plugin:?} does not run on Drover yet; start the plugin there, and import again"
@@ -43,12 +51,17 @@ impl Write<'_> {
                 }
             }
             Kind::AuthMethod
-                if !text(&self.object["Config"]["OIDCClientAssertion"]["KeySource"]).is_empty() =>
+                if decode::<AuthMethod>(self.object)?
+                    .config
+                    .and_then(|config| config.oidc_client_assertion)
+                    .is_some_and(|assertion| !assertion.key_source.is_empty()) =>
             {
-                unfit("OIDCClientAssertion is not supported; create the method with an OIDCClientSecret")
+                unfit(
+                    "the key of its OIDCClientAssertion stays in Nomad; use `drover acl auth-method create`",
+                )
             }
             // Its stopped copy would stop the job in the regions that have already moved it.
-            Kind::Job if self.object["Multiregion"].is_object() => unfit(
+            Kind::Job if decode::<Job>(self.object)?.multiregion.is_some() => unfit(
                 "it has a multiregion block; when all its regions have Drover, run it there with `drover job run`, \
                  and then use -move in each region",
             ),
@@ -67,12 +80,13 @@ impl Write<'_> {
         let (kind, drover, mut query) = (self.kind, &clusters.drover, self.name.query());
         let index = self.present.map_or(0, |present| present.index);
         if kind == Kind::Job {
-            let mut submission = Submission::of(&clusters.nomad, self.name, self.object, true).await?;
-            keys::to_newer(&mut submission.job);
+            let mut submission =
+                Submission::of(&clusters.nomad, self.name, &decode(self.object)?, true).await?;
+            submission.rewrite(keys::to_newer)?;
             let answer = submission.register(drover, self.name, Some(index), false).await?;
-            notes.extend(job::warnings(drover, &answer));
+            notes.extend(job::warnings(drover, &answer.warnings));
             job::hold(drover, self.name).await?;
-            return Ok(number(&answer["JobModifyIndex"]));
+            return Ok(answer.job_modify_index);
         }
         let cas = index.to_string();
         query.extend(matches!(kind, Kind::Variable | Kind::Scheduler).then_some(("cas", cas.as_str())));
@@ -80,24 +94,32 @@ impl Write<'_> {
         query.extend((kind == Kind::CsiVolume).then_some(("trust_id", "true")));
         let (path, body) = self.request(nodes)?;
         let answer = drover.put(&path, &query, &body).await?;
-        notes.extend(job::warnings(drover, &answer));
         let index = match kind {
-            Kind::Scheduler if answer["Updated"] != true => {
-                return Err(Error::Unfit("it has just been changed".to_owned()));
+            Kind::Scheduler => match decode(&answer)? {
+                SchedulerUpdated { updated: true, index } => Some(index),
+                _ => return Err(Error::Unfit("it has just been changed".to_owned())),
+            },
+            Kind::HostVolume => {
+                let HostVolumeWritten { volume, warnings, .. } = decode(&answer)?;
+                notes.extend(job::warnings(drover, &warnings));
+                Some(volume.modify_index)
             }
-            Kind::Scheduler => answer["Index"].as_u64(),
-            Kind::HostVolume => answer["Volume"]["ModifyIndex"].as_u64(),
-            _ => answer["ModifyIndex"].as_u64(),
+            Kind::CsiVolume => {
+                notes.extend(job::warnings(drover, &decode::<VolumesWritten>(&answer)?.warnings));
+                None
+            }
+            // Some writes answer with the object, and others with nothing.
+            _ => decode::<Stub>(&answer).ok().map(|object| object.modify_index).filter(|index| *index > 0),
         };
         match index {
             Some(index) => Ok(index),
-            None => Ok(number(&drover.get(&path, &self.name.query()).await?["ModifyIndex"])),
+            None => Ok(drover.get::<Stub>(&path, &self.name.query()).await?.modify_index),
         }
     }
 
     fn request(&self, nodes: &Nodes) -> Result<(String, Value), Error> {
-        let mut content = self.kind.content(self.object);
-        let present_id = self.present.map(|present| present.stub["ID"].clone());
+        let mut content = self.kind.content(self.object)?;
+        let present_id = self.present.map(|present| json!(present.stub.id));
         let imported = |field: &str, content: Value| (ACL_IMPORT.to_owned(), json!({ field: content }));
         Ok(match (self.kind, present_id) {
             (Kind::Token, None) => {
@@ -108,7 +130,7 @@ impl Write<'_> {
             }
             (Kind::BindingRule, None) => imported("BindingRule", content),
             (Kind::Role, id) => {
-                content["ID"] = id.unwrap_or_else(|| self.object["ID"].clone());
+                content["ID"] = id.unwrap_or_else(|| json!(self.listed.stub.id));
                 imported("Role", content)
             }
             (Kind::HostVolume, id) => {
@@ -120,15 +142,15 @@ impl Write<'_> {
                     // This keeps the flags that the user has added in Drover, as an update keeps the secrets.
                     content["MountOptions"]["MountFlags"] = json!([model::csi::REDACTED]);
                 }
-                (self.kind.path(&content), json!({ "Volumes": [content] }))
+                (self.kind.path(&self.listed.stub), json!({ "Volumes": [content] }))
             }
-            _ => (self.kind.path(&content), content),
+            _ => (self.kind.path(&self.listed.stub), content),
         })
     }
 
     /// The node of Drover's that has the name of a host volume's node.
     fn node<'a>(&self, nodes: &'a Nodes) -> Result<&'a str, Error> {
-        let name = text(&self.stub["NodeName"]);
+        let name = &self.listed.node_name;
         match nodes.get(name).map(Vec::as_slice).unwrap_or_default() {
             [id] => Ok(id),
             [] => Err(Error::Unfit(format!(
@@ -142,28 +164,36 @@ impl Write<'_> {
 }
 
 /// What does not arrive with an object, and what the user has to do about it.
-pub(super) fn remark(kind: Kind, object: &Value) -> Option<String> {
+pub(super) fn remark(kind: Kind, object: &Value) -> Result<Option<String>, Error> {
+    let holds_up =
+        |config: SchedulerConfiguration| config.pause_eval_broker || config.reject_job_registration;
     let remark = match kind {
-        Kind::AuthMethod if object["Config"]["OIDCClientSecret"] == "redacted" => {
+        Kind::AuthMethod
+            if decode::<AuthMethod>(object)?
+                .config
+                .is_some_and(|own| own.oidc_client_secret == "redacted") =>
+        {
             "Nomad does not give out its OIDC client secret; set it with `drover acl auth-method update`"
         }
-        Kind::CsiVolume if object["MountOptions"]["MountFlags"][0].is_string() => {
+        Kind::CsiVolume
+            if decode::<Volume>(object)?.mount_options.is_some_and(|own| !own.mount_flags.is_empty()) =>
+        {
             "Nomad does not give out its mount flags, nor any secrets; add them with `drover volume register`"
         }
         Kind::CsiVolume => {
             "Nomad does not give out secrets; if it has any, add them with `drover volume register`"
         }
-        Kind::HostVolume if !text(&object["PluginID"]).is_empty() => {
-            let path = text(&object["HostPath"]);
-            return Some(format!(
-                "its data stays in {path}; do not delete the volume in Nomad, which would remove it"
-            ));
+        Kind::HostVolume => {
+            let DynamicVolume { plugin_id, host_path: path, .. } = decode(object)?;
+            return Ok((!plugin_id.is_empty()).then(|| {
+                format!("its data stays in {path}; do not delete the volume in Nomad, which would remove it")
+            }));
         }
-        Kind::Variable if object["Lock"].is_object() => "its lock stays in Nomad",
-        Kind::Scheduler if object["PauseEvalBroker"] == true || object["RejectJobRegistration"] == true => {
+        Kind::Variable if decode::<VariableDecrypted>(object)?.lock.is_some() => "its lock stays in Nomad",
+        Kind::Scheduler if holds_up(decode(object)?) => {
             "it pauses the scheduler or rejects jobs; undo that with `drover operator scheduler set-config`"
         }
-        _ => return None,
+        _ => return Ok(None),
     };
-    Some(remark.to_owned())
+    Ok(Some(remark.to_owned()))
 }
