@@ -54,7 +54,6 @@ pub(super) fn command() -> Command {
 async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
     let raw = raw(&Format { json: args.json_output, t: args.t.clone() })?;
     let job = job_file::read(&args.path, &args.source)?;
-    job_file::warn_of_unknown_keys(console, &job);
     let client = job_client(&args.general, &job)?;
     let regions = multiregion::regions(&job);
     if regions.is_empty() {

@@ -68,7 +68,6 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new("Invalid job options: cannot use variables with JSON files."));
     }
     let (job, submission) = job_file::read_with_source(&args.path, &args.source)?;
-    job_file::warn_of_unknown_keys(console, &job);
     if args.output {
         if submission.format == "hcl2" {
             return print_raw(console, &Raw::Json, &json!({ "Job": job }));
@@ -149,7 +148,7 @@ async fn ui_hint(args: &JobRun, client: &ApiClient) -> Option<Hint> {
         return None;
     }
     // Standard input has been read already, and cannot be read again.
-    let job = (args.path != "-").then(|| job_file::read(&args.path, &args.source).ok()).flatten()?;
+    let job = (args.path != "-").then(|| job_file::read_again(&args.path, &args.source).ok()).flatten()?;
     let namespace = job_file::field(&job, "Namespace").unwrap_or(&client.connection().namespace);
     hint::link("View this job", hint::job_path(job_file::field(&job, "ID")?, namespace))
 }

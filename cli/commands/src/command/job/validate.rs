@@ -38,7 +38,6 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
     let job = job_file::read(&args.path, &args.source)?;
-    job_file::warn_of_unknown_keys(console, &job);
     let client = job_client(&args.general, &job)?;
     let asked = client.put::<_, Value>("/v1/validate/job", &[], &json!({ "Job": job })).await;
     let answer: JobValidateResponse = match asked {

@@ -18,6 +18,11 @@ use std::path::Path;
 const SIZE_LIMIT: u64 = 16 * 1024 * 1024;
 
 pub(crate) fn read(path: &str, source: &Source) -> Result<Value, Failure> {
+    Ok(read_with_source(path, source)?.0)
+}
+
+/// Like [`read`], without repeating its warnings.
+pub(crate) fn read_again(path: &str, source: &Source) -> Result<Value, Failure> {
     Ok(parse(&load(path)?, path, source)?.0)
 }
 
@@ -25,7 +30,12 @@ pub(crate) fn read(path: &str, source: &Source) -> Result<Value, Failure> {
 pub(crate) fn read_with_source(path: &str, source: &Source) -> Result<(Value, JobSubmission), Failure> {
     let text = load(path)?;
     let (job, given) = parse(&text, path, source)?;
-    let format = if is_hcl(&text, source) { "hcl2" } else { "json" };
+    let format = if is_hcl(&text, source) {
+        "hcl2"
+    } else {
+        warn_of_unknown_keys(&job);
+        "json"
+    };
     let submission = JobSubmission {
         format: format.to_owned(),
         source: text,
@@ -38,12 +48,12 @@ pub(crate) fn read_with_source(path: &str, source: &Source) -> Result<(Value, Jo
 
 /// Names the keys of a job in JSON that are set and have no effect. They are not refused, because such files are mostly
 /// the output of other programs and releases.
-pub(crate) fn warn_of_unknown_keys(console: Console, job: &Value) {
+fn warn_of_unknown_keys(job: &Value) {
     let unset = [json!(""), json!(0), json!(false), json!([]), json!({})];
     // The servers report a job that cannot be decoded.
     for (key, value) in api::json::unknown_keys::<Job>(job).unwrap_or_default() {
         if !unset.contains(&value) {
-            console.error(format!("Warning: Drover does not know the key {key:?}, and ignores it"));
+            Console::plain().error(format!("Warning: Drover does not know the key {key:?}, and ignores it"));
         }
     }
 }
