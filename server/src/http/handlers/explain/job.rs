@@ -49,7 +49,7 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         settled: Some(progress == Progress::Settled),
         halted: if let Progress::Halted(why) = progress { why } else { String::new() },
         id: job.id.clone(),
-        index: state.index(),
+        index: state.last_index(&super::TABLES),
         namespace: job.namespace.clone(),
         status: job.reported_status().as_str().to_owned(),
         version: job.version,
