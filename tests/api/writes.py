@@ -47,7 +47,7 @@ REMOVALS = [
     "/v1/acl/policy/team",
     "/v1/acl/auth-method/team",
     "/v1/sentinel/policy/team",
-    "/v1/volume/host/{volume}/delete",
+    "/v1/volume/host/{volume}",
     "/v1/volume/csi/team/delete",
     "/v1/node/pool/team",
     "/v1/job/{job}?purge=true",

@@ -29,7 +29,7 @@ async fn a_namespace_and_its_objects_stay_together() {
     let made = put("volume/host/create", volume).await.unwrap();
     assert!(refusal().await.contains("has host volumes"));
     let id = made["Volume"]["ID"].as_str().unwrap();
-    cluster.delete(0, &format!("/v1/volume/host/{id}/delete?namespace=team")).await.unwrap();
+    cluster.delete(0, &format!("/v1/volume/host/{id}?namespace=team")).await.unwrap();
 
     let mark = cluster.dir().join("runs");
     let script = format!("trap '' INT TERM; touch {0}; while [ -e {0} ]; do sleep 0.1; done", mark.display());
