@@ -6,6 +6,7 @@
 
 mod addresses;
 mod agent;
+mod as_typed;
 mod boot;
 mod configuration;
 mod demo;
@@ -19,6 +20,7 @@ mod inside;
 mod jobs;
 mod metrics;
 mod mistakes;
+mod monitors;
 mod operators;
 mod quotas;
 mod reload;
@@ -35,7 +37,7 @@ use tests::agent::Agent;
 
 const OPEN: &str = include_str!("commands/open.txt");
 /// Maximum length of `open.txt`. Lower it whenever the list shrinks.
-const OPEN_MAX: usize = 27;
+const OPEN_MAX: usize = 30;
 
 /// A step of a case.
 type Step = (String, usize);

@@ -51,17 +51,15 @@ fn a_job_in_the_place_of_an_allocation_is_pointed_out() {
 }
 
 #[test]
-fn an_option_after_the_job_is_refused_before_anything_happens() {
+fn an_option_after_the_job_takes_effect_unless_it_is_misspelt() {
     let agent = Agent::with_node(&["-dev"], "");
     agent.submit(&job("web", "batch", "true", ""));
-    assert_eq!(
-        agent.run(&["job", "stop", "web", "-purge"]).failed(1),
-        "Options come before the arguments: put \"-purge\" before \"web\"\n"
-    );
     for words in [&["web", "-namespce=dev"][..], &["web", "--dry-run"], &["-yes", ""]] {
         agent.run(&[&["job", "stop"], words].concat()).failed(1);
     }
     assert_eq!(agent.get("/v1/job/web")["Stop"], false);
+    agent.run(&["job", "stop", "web", "-purge", "-detach"]).ok();
+    assert!(agent.get("/v1/job/web").is_null());
 }
 
 #[test]

@@ -28,7 +28,7 @@ fn an_import_copies_everything_once_and_keeps_what_drover_has_changed() {
             "once default left out it has finished",
             "jail default new it would not run",
             "* job \"jail\": task \"t\": Drover has no driver \"pot\"; use one of docker,",
-            "* job \"vault\": task \"t\": secret \"s\": the provider \"aws\" is not supported",
+            "* job \"vault\": group \"g\" finds no place (Constraint \"${attr.plugins.secrets.aws.version}",
             "* auth method \"sso\": Nomad does not give out its OIDC client secret",
         ],
     );

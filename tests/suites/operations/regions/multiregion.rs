@@ -137,10 +137,16 @@ async fn copies_are_registered_everywhere_or_nowhere_and_stopped_as_asked() {
     assert_eq!(west.get(0, "/v1/job/web").await.unwrap()["Stop"], true);
 
     succeeds_eventually(&west, 0, &["job", "run", &file("region \"west\" {}")]).await;
-    assert!(
-        succeeds(&west, 0, &["job", "run", &file("region \"north\" {}")]).contains("no longer names: west")
-    );
-    assert_eq!(west.get(0, "/v1/job/web").await.unwrap()["Stop"], true);
+    north.delete(0, "/v1/job/web?purge=true").await.unwrap();
+    let away = file("region \"north\" {}");
+    let plan = attempt(&west, 0, &["job", "plan", &away]).unwrap_err();
+    assert!(plan.contains("\"west\" is no longer in the multiregion block"), "{plan}");
+    // A client of the API gets the stop too, but only from a region that has the job.
+    let body: Value = serde_json::from_str(&succeeds(&west, 0, &["job", "run", "-output", &away])).unwrap();
+    for (asked, stops) in [(&east, false), (&west, true)] {
+        let answer = asked.put(0, "/v1/jobs", &body).await.unwrap();
+        assert_eq!(west.get(0, "/v1/job/web").await.unwrap()["Stop"], stops, "{answer}");
+    }
 }
 
 #[tokio::test]
