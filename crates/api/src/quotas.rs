@@ -5,7 +5,7 @@ mod limits;
 use std::collections::BTreeMap;
 
 use model::codec::encode;
-use model::quota::{Amounts, DEVICE, Quota};
+use model::quota::{Amounts, DEVICE, HOST_VOLUMES, Quota};
 use sorting::{Inserted, SliceOrder};
 
 use crate::namespaces::hash;
@@ -125,9 +125,10 @@ fn hash_of(quota: &Quota) -> String {
 
 /// The quota's entry for its region, with the numbers that `amounts` gives for a pool and its limits.
 fn shown(quota: &Quota, amounts: impl Fn(Option<&str>, &Amounts) -> Amounts) -> Option<QuotaLimit> {
-    let pools = quota.pool_limits.iter().map(|(pool, limits)| QuotaResources {
-        node_pool: pool.clone(),
-        ..QuotaResources::from(&amounts(Some(pool), limits))
+    let pools = quota.pool_limits.iter().map(|(pool, limits)| {
+        let shown = QuotaResources::from(&amounts(Some(pool), limits));
+        let storage = shown.storage.filter(|_| limits.contains_key(HOST_VOLUMES));
+        QuotaResources { node_pool: pool.clone(), storage, ..shown }
     });
     let whole = QuotaResources {
         node_pools: (!quota.pool_limits.is_empty()).then(|| pools.collect()),

@@ -137,8 +137,7 @@ impl From<&Amounts> for QuotaResources {
             memory_mb: of(MEMORY),
             memory_max_mb: of(MEMORY_MAX),
             devices: Some(devices.collect::<Vec<_>>()).filter(|devices| !devices.is_empty()),
-            storage: (amounts.contains_key(HOST_VOLUMES) || amounts.contains_key(VARIABLES))
-                .then(|| QuotaStorage { host_volumes_mb: of(HOST_VOLUMES), variables_mb: of(VARIABLES) }),
+            storage: Some(QuotaStorage { host_volumes_mb: of(HOST_VOLUMES), variables_mb: of(VARIABLES) }),
             ..QuotaResources::default()
         }
     }
