@@ -29,7 +29,7 @@ impl Tx<'_> {
             RootKey { active, create_time_ns: self.now_ns, create_index: self.index, ..key.clone() }
         };
         keys.retain(|old| old.id != key.id);
-        // A waiting key is retired too: whoever has stolen the active key has that one as well.
+        // A waiting key is retired too: a thief of the active key has that one as well.
         for old in keys.iter().filter(|old| fresh.active || !old.active) {
             let retired = self.retired(old);
             if retired != *old {

@@ -106,7 +106,7 @@ mod tests {
     fn asked(query: &str) -> Result<BTreeMap<String, Vec<String>>, String> {
         let target = format!("/v1/event/stream?{query}");
         let headers = http::HeaderMap::new();
-        topics(&Request::new(http::Method::GET, &target, headers, Bytes::new(), 0))
+        topics(&Request::new(http::Method::GET, &target, headers, bytes::Bytes::new(), 0))
     }
 
     #[test]
