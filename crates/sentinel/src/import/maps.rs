@@ -125,7 +125,7 @@ fn of_paths(machine: &mut Machine<'_>, given: &[Value], selection: Selection) ->
     select(machine.heap, map_of(given[0])?, &Vec::from_iter(paths.iter().map(Vec::as_slice)), selection)
 }
 
-/// Applies all paths at once, so that every index refers to the original list. No path is empty.
+/// Applies all paths together, so that no removal moves the item of another path. No path is empty.
 fn select(heap: &mut Heap, from: Value, paths: &[&[Text]], selection: Selection) -> Result<Value> {
     let (mut kept, picks) = (Vec::new(), selection == Selection::Pick);
     for (key, item) in entries(heap, from)? {
