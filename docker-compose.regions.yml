@@ -1,4 +1,4 @@
-# Two regions, east and west, with one server and one client agent each. docs/compose.md shows how to use them.
+# Two regions, east and west, with one server and one client agent each. docs/start/compose.md shows how to use them.
 # Valid for docker-compose 1.29 and for docker compose. The HTTP API of the servers is published on loopback.
 version: "3.8"
 

@@ -15,7 +15,7 @@ ci:
 soak minutes='60':
     bash .ci/soak {{minutes}}
 
-# The same requests and command lines for Nomad and for Drover; docs/compatibility.md has the options.
+# The same requests and command lines for Nomad and for Drover; docs/reference/compatibility.md has the options.
 compare *arguments:
     deploy/quick-build
     python3 tests/compare/compare.py {{arguments}}
@@ -41,7 +41,7 @@ manual *pages:
 image:
     deploy/docker/build-image
 
-# The benchmark suite; `--nomad PATH` compares. docs/benchmarks.md has the options.
+# The benchmark suite; `--nomad PATH` compares. docs/internals/benchmarks.md has the options.
 bench *arguments:
     deploy/dist -p drover -p bench
     target/dist/bench suite --bin target/dist/drover {{arguments}}

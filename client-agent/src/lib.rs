@@ -1,7 +1,7 @@
 //! The client agent: registers its node, keeps a session with a server and runs allocations.
 //!
 //! It knows the servers only through `proto` and makes no placement decisions. It can be killed at any moment, and its
-//! tasks keep running. See `docs/design/client-agent.md`.
+//! tasks keep running. See `docs/internals/client-agent.md`.
 //!
 //! The modules are layers, the lowest first. Each uses only those before it.
 

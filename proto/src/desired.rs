@@ -1,5 +1,5 @@
 //! Carries a node's desired set over a session: a [`Writer`] sends what has changed, and a [`Reader`] puts the set
-//! together again. See `docs/design/sessions.md`.
+//! together again. See `docs/internals/sessions.md`.
 
 mod reader;
 #[cfg(test)]

@@ -1,5 +1,5 @@
 //! Requests and replies between two servers over one TCP connection. A message here costs a fraction of a gRPC call or
-//! stream message (`docs/design/write-path.md`).
+//! stream message (`docs/internals/write-path.md`).
 //!
 //! Replies are matched to requests by number. A request that its caller has abandoned is dropped unsent. When the
 //! connection breaks or falls silent, all pending requests fail at once and the next caller opens a new one.

@@ -1,4 +1,4 @@
-//! The audit log: two JSON lines for each HTTP request (`docs/design/audit.md`).
+//! The audit log: two JSON lines for each HTTP request (`docs/internals/audit.md`).
 
 mod event;
 mod mask;

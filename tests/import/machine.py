@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGE = (ROOT / "docs/coming-from-nomad.md").read_text()
+PAGE = (ROOT / "docs/start/coming-from-nomad.md").read_text()
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 # What both agents read. Nomad must ask no outside address.
 CONFIGURATION = """

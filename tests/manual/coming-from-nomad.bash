@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Starts the Nomad that docs/coming-from-nomad.md begins with, and checks where the jobs run at its end.
+# Starts the Nomad that docs/start/coming-from-nomad.md begins with, and checks where the jobs run at its end.
 
 job() {
     cat >"$1.nomad" <<END

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The cluster that docs/operations.md takes for granted: a server and two nodes with ACLs on, and a running job.
+# The cluster that docs/operate/operations.md takes for granted: a server and two nodes with ACLs on, and a running job.
 
 start_server() {
     drover agent -server -bootstrap-expect 1 -acl-enabled -node server1 -bind 127.0.0.1 -data-dir "$PWD/$1" \

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Checks what docs/securing.md says about renewed certificates. The page's blocks have set `server` and `client`.
+# Checks what docs/operate/securing.md says about renewed certificates. The page's blocks have set `server` and `client`.
 # shellcheck disable=SC2154
 
 reloads() { until [ "$(grep -c 'configuration reloaded' server.log)" = "$1" ]; do sleep 0.2; done; }

@@ -1,7 +1,7 @@
 //! The web interface on a real cluster: over plain HTTP, and in headless Chromium where `chromedriver` is installed.
 //!
 //! `DROVER_UI_PICTURES=DIR` adds the walk through every page in both themes and sizes, and saves a picture of each.
-//! With `DROVER_GOLDEN=write` as well, it renews the pictures of docs/web-interface.md.
+//! With `DROVER_GOLDEN=write` as well, it renews the pictures of docs/guides/web-interface.md.
 
 mod access;
 mod contrast;

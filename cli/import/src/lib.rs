@@ -1,4 +1,4 @@
-//! Copies a Nomad cluster's objects into Drover, and hands its jobs over one by one. See `docs/design/import.md`.
+//! Copies a Nomad cluster's objects into Drover, and hands its jobs over one by one. See `docs/internals/import.md`.
 //!
 //! Objects stay JSON on their way, so that each cluster judges what it is sent. Decisions read them through the
 //! types of the API.

@@ -1,4 +1,4 @@
-//! Answers DNS questions about services and nodes, over UDP and TCP. See `docs/design/discovery.md`.
+//! Answers DNS questions about services and nodes, over UDP and TCP. See `docs/internals/discovery.md`.
 
 pub(crate) mod bridge;
 mod datagrams;

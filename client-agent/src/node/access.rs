@@ -1,4 +1,4 @@
-//! What the agent knows about its servers' ACLs. It checks no token itself: see `docs/design/access-control.md`.
+//! What the agent knows about its servers' ACLs. It checks no token itself: see `docs/internals/access-control.md`.
 
 #![expect(clippy::disallowed_methods, reason = "no task reaches the state directory")]
 

@@ -1,5 +1,5 @@
 //! The node's side of the Container Storage Interface: its plugins, their calls, and the mounts of volumes. See
-//! `docs/design/csi.md`.
+//! `docs/internals/csi.md`.
 
 mod connection;
 mod controller;

@@ -1,4 +1,4 @@
-//! The node's link to a real Consul agent, if the servers' configuration asks for one. See `docs/design/discovery.md`.
+//! The node's link to a real Consul agent, if the servers' configuration asks for one. See `docs/internals/discovery.md`.
 
 mod entry;
 mod environment;

@@ -1,4 +1,4 @@
-//! The node's link to Vault. See `docs/design/discovery.md`.
+//! The node's link to Vault. See `docs/internals/discovery.md`.
 
 pub(crate) mod held;
 pub(crate) mod secret;

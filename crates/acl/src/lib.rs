@@ -1,4 +1,4 @@
-//! ACL policies and the decisions that follow from them. See `docs/design/access-control.md`.
+//! ACL policies and the decisions that follow from them. See `docs/internals/access-control.md`.
 //!
 //! [`Policy::parse`] reads a policy's text, and [`Rights`] merges policies and answers what they allow. Nothing here
 //! knows tokens, requests or the time.

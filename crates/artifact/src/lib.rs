@@ -1,7 +1,7 @@
 //! Fetches an artifact (a file, archive, repository or S3 objects) from a source in Nomad's syntax.
 //!
 //! The fetch process (`fetch`) has the agent's rights and decodes no content. It starts the downloader (`download`),
-//! which has no privileges, and moves what that leaves into the allocation (`place`). See docs/design/artifacts.md.
+//! which has no privileges, and moves what that leaves into the allocation (`place`). See docs/internals/artifacts.md.
 
 mod checksum;
 mod copy;

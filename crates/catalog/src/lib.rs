@@ -1,5 +1,5 @@
 //! Answers the reads of Consul's HTTP API from a snapshot of the state. It neither waits nor decides who may see what.
-//! See `docs/design/discovery.md`.
+//! See `docs/internals/discovery.md`.
 
 mod agent;
 mod instance;

@@ -1,6 +1,6 @@
 //! The agent's configuration as types, one file per block.
 //!
-//! The comments on fields are the manual: the arch suite writes them into `docs/configuration.md`. Loading refuses
+//! The comments on fields are the manual: the arch suite writes them into `docs/reference/configuration.md`. Loading refuses
 //! unknown and unsupported keys, opens no socket and creates no directory.
 
 mod acl;
@@ -84,7 +84,7 @@ pub struct Config {
     /// Absolute path of the agent's data. Required except in development mode.
     pub data_dir: String,
     /// IP address to listen on: `0.0.0.0` is all of IPv4, and `::` all of both families. Default: [all, as far as that is
-    /// safe](networks.md#ipv6).
+    /// safe](../operate/networks.md#ipv6).
     #[serde(serialize_with = "endpoint::show_bind_addr")]
     pub bind_addr: String,
     /// `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `OFF`, in any case.

@@ -82,7 +82,7 @@ pub struct Server {
     /// Age at which a finished deployment is collected.
     #[serde(rename(serialize = "DeploymentGCThreshold"), with = "duration")]
     pub deployment_gc_threshold: Duration,
-    /// How long a [root key](operations.md#rotate-the-root-key) is active. Default: `"720h"`.
+    /// How long a [root key](../operate/operations.md#rotate-the-root-key) is active. Default: `"720h"`.
     #[serde(
         rename(serialize = "RootKeyRotationThreshold"),
         serialize_with = "duration::as_text",
@@ -149,10 +149,10 @@ pub struct Server {
     pub search: Search,
     /// Which new nodes may register.
     pub client_introduction: super::ClientIntroduction,
-    /// The built-in [autoscaler](autoscaling.md). Give every server the same block. Nomad has none.
+    /// The built-in [autoscaler](../guides/autoscaling.md). Give every server the same block. Nomad has none.
     #[serde(skip_serializing_if = "super::Autoscaling::is_unset")]
     pub autoscaling: super::Autoscaling,
-    /// With this block, the leader writes [backups by the clock](backups.md). Give it to every server. Nomad has none.
+    /// With this block, the leader writes [backups by the clock](../operate/backups.md). Give it to every server. Nomad has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_schedule: Option<super::SnapshotSchedule>,
 }

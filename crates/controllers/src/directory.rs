@@ -1,4 +1,4 @@
-//! What one server knows of the other regions: their servers, and which of those answer. See `docs/design/regions.md`.
+//! What one server knows of the other regions: their servers, and which of those answer. See `docs/internals/regions.md`.
 //!
 //! A region's entry comes only from a server of that region that this one has called. What any other server says about it
 //! is a hint: an address that is worth a call.

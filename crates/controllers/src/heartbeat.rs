@@ -1,4 +1,4 @@
-//! Tracks node liveness with one deadline per node and reports only changes. See `docs/design/overload.md`.
+//! Tracks node liveness with one deadline per node and reports only changes. See `docs/internals/overload.md`.
 
 mod mass_silence;
 #[cfg(test)]

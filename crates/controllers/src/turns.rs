@@ -1,6 +1,6 @@
 //! Decides what the other regions of a multiregion job mean for this region's deployment.
 //!
-//! Each region decides only for itself, from what the others say of themselves. See `docs/design/multiregion.md`.
+//! Each region decides only for itself, from what the others say of themselves. See `docs/internals/multiregion.md`.
 
 #[cfg(test)]
 mod tests;

@@ -1,4 +1,4 @@
-//! Keeps the attachments of CSI volumes in line with their claims. See `docs/design/csi.md`.
+//! Keeps the attachments of CSI volumes in line with their claims. See `docs/internals/csi.md`.
 //!
 //! It looks at a volume and a node only when an event concerns them or a repeat is due, so idle volumes cost nothing.
 

@@ -1,5 +1,5 @@
 //! The encoding of model types and commands: MessagePack with named fields. The log, the tables, snapshots and the
-//! agent protocol all use it (`docs/design/storage.md`).
+//! agent protocol all use it (`docs/internals/storage.md`).
 //!
 //! Field names are frozen once released. A new field needs a default, and old readers skip unknown names. Default
 //! values are omitted, so every struct has `#[serde(default)]`, and its `Default` must be false, 0, empty or `None`

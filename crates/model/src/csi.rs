@@ -1,4 +1,4 @@
-//! Volumes and plugins of the Container Storage Interface. See `docs/design/csi.md`.
+//! Volumes and plugins of the Container Storage Interface. See `docs/internals/csi.md`.
 
 mod attachment;
 pub mod call;

@@ -1,5 +1,5 @@
 //! The feature level: which commands a cluster accepts, and by which rules it applies them. See
-//! `docs/design/feature-levels.md`.
+//! `docs/internals/feature-levels.md`.
 
 use std::fmt;
 

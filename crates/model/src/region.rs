@@ -1,4 +1,4 @@
-//! Another region of the federation, as this one remembers it. See `docs/design/regions.md`.
+//! Another region of the federation, as this one remembers it. See `docs/internals/regions.md`.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! After a restore, the servers take over what the nodes run. See `docs/design/restore.md`.
+//! After a restore, the servers take over what the nodes run. See `docs/internals/restore.md`.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Keeps servers that lack a feature level apart from a log that needs it. See `docs/design/feature-levels.md`.
+//! Keeps servers that lack a feature level apart from a log that needs it. See `docs/internals/feature-levels.md`.
 //!
 //! The leader checks the members and admits new ones under one lock, so no older server can join between the check and
 //! the command that raises the level.

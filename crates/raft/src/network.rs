@@ -1,7 +1,7 @@
 //! Sends messages to raft peers: frequent ones over a peer connection, the rest over gRPC.
 //!
 //! Every message names its cluster and its receiver. [`crate::service`] is the receiving side.
-//! `docs/design/networks.md` has the rules for slow links.
+//! `docs/internals/networks.md` has the rules for slow links.
 
 mod entry_sender;
 pub(crate) mod frame;

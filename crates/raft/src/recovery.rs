@@ -1,4 +1,4 @@
-//! Recovers from a lost quorum: `peers.json` replaces the membership (`docs/design/recovery.md`).
+//! Recovers from a lost quorum: `peers.json` replaces the membership (`docs/internals/recovery.md`).
 
 mod peers_file;
 

@@ -1,4 +1,4 @@
-//! Everything that makes a write fast. `docs/design/write-path.md` follows one write through these files.
+//! Everything that makes a write fast. `docs/internals/write-path.md` follows one write through these files.
 
 pub(crate) mod batch;
 pub(crate) mod commit_notices;

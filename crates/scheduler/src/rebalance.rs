@@ -1,4 +1,4 @@
-//! Plans the moves of `operator rebalance`. See `docs/design/pacing.md`.
+//! Plans the moves of `operator rebalance`. See `docs/internals/pacing.md`.
 
 mod board;
 mod group;

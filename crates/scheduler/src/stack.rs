@@ -1,5 +1,5 @@
 //! Chooses a node for each allocation of a job. Feasibility is checked once per task group; each placement then takes
-//! the best of all feasible nodes. See `docs/design/scheduling.md`.
+//! the best of all feasible nodes. See `docs/internals/scheduling.md`.
 
 mod attribute_groups;
 mod candidates;

@@ -1,7 +1,7 @@
 //! The core of the Sentinel policy language, with the imports that need no other system.
 //!
 //! A [`Policy`] is parsed once and then judges any number of [`Subject`]s. This crate knows nothing of jobs or of
-//! enforcement levels, and the time is an argument. `docs/design/policies.md` gives the reasons for its design.
+//! enforcement levels, and the time is an argument. `docs/internals/policies.md` gives the reasons for its design.
 
 mod budget;
 mod builtin;

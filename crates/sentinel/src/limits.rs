@@ -1,4 +1,4 @@
-//! The bounds on a policy and on one evaluation of it. `docs/limits.md` lists them for users.
+//! The bounds on a policy and on one evaluation of it. `docs/reference/limits.md` lists them for users.
 
 use gotext::budget::Amount;
 

@@ -1,4 +1,4 @@
-//! The objects that all regions copy from the authoritative one. See `docs/design/regions.md`.
+//! The objects that all regions copy from the authoritative one. See `docs/internals/regions.md`.
 
 use std::fmt;
 use std::sync::Arc;

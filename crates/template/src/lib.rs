@@ -3,7 +3,7 @@
 //! A template is parsed once and can be rendered repeatedly. Data comes from a [`Source`]. A render lists the data that
 //! is still missing and produces what it can without it.
 //!
-//! Parsing and one render share a budget of bytes and steps; see `docs/design/templates.md`.
+//! Parsing and one render share a budget of bytes and steps; see `docs/internals/templates.md`.
 
 mod buffer;
 mod format;

@@ -1,5 +1,5 @@
 //! Connections to and between agents: TCP, TLS, the roles of certificates, limits per address
-//! (`docs/design/tls.md`), and when a connection is dead (`docs/design/networks.md`).
+//! (`docs/internals/tls.md`), and when a connection is dead (`docs/internals/networks.md`).
 //!
 //! It does not know what a connection carries, or what a role may do.
 

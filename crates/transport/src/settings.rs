@@ -7,7 +7,7 @@ use rustls::{SupportedCipherSuite, SupportedProtocolVersion};
 
 static ONLY_TLS13: &[&SupportedProtocolVersion] = &[&rustls::version::TLS13];
 
-/// The `tls` block, whose keys `docs/configuration.md` explains, and the region in the certificates' names.
+/// The `tls` block, whose keys `docs/reference/configuration.md` explains, and the region in the certificates' names.
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
     pub region: String,

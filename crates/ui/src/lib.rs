@@ -1,7 +1,7 @@
 //! The web interface: a URL, a snapshot and the viewer's rights in, a page out.
 //!
 //! This crate does no I/O. A page or a form that needs the HTTP API names a [`Call`]; the server makes the call and
-//! renders again. See docs/design/web-interface.md.
+//! renders again. See docs/internals/web-interface.md.
 
 mod act;
 pub mod assets;

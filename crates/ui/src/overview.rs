@@ -1,4 +1,4 @@
-//! One small row for each job and node, which lists filter and sort. See docs/design/web-interface.md.
+//! One small row for each job and node, which lists filter and sort. See docs/internals/web-interface.md.
 
 mod allocs;
 mod job;

@@ -1,4 +1,4 @@
-//! An allocation's directories, and the only way to the files below them. See `docs/design/client-agent.md`.
+//! An allocation's directories, and the only way to the files below them. See `docs/internals/client-agent.md`.
 //!
 //! A task can change everything below its directories at any moment, also between a check and a use. So this crate
 //! never gives the kernel a path into them. It opens one name at a time, and works on the handles.

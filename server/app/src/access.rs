@@ -1,4 +1,4 @@
-//! Decides who asks and whether a route's rule allows it. See `docs/design/access-control.md`.
+//! Decides who asks and whether a route's rule allows it. See `docs/internals/access-control.md`.
 //!
 //! [`Access::authenticate`] turns a secret into a [`Caller`], [`Access::authorize`] applies a [`Rule`], and [`Access::revoked`]
 //! waits until a caller loses its rights. With ACLs off, every caller has all rights and nothing is looked up.

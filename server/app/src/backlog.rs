@@ -1,4 +1,4 @@
-//! Holds new jobs back while the scheduler is too far behind. See `docs/design/overload.md`.
+//! Holds new jobs back while the scheduler is too far behind. See `docs/internals/overload.md`.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;

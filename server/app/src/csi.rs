@@ -1,4 +1,4 @@
-//! The leader's calls to client agents about CSI volumes. See `docs/design/csi.md`.
+//! The leader's calls to client agents about CSI volumes. See `docs/internals/csi.md`.
 
 mod define;
 mod owners;

@@ -1,4 +1,4 @@
-//! Refuses requests that need a higher feature level than the cluster has. See `docs/design/feature-levels.md`.
+//! Refuses requests that need a higher feature level than the cluster has. See `docs/internals/feature-levels.md`.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Which nodes may register: introduction tokens and node identities (`docs/design/node-identity.md`).
+//! Which nodes may register: introduction tokens and node identities (`docs/internals/node-identity.md`).
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Registers and stops a job in all its regions. See `docs/design/multiregion.md`.
+//! Registers and stops a job in all its regions. See `docs/internals/multiregion.md`.
 //!
 //! The leader that gets the request passes it to each region with a [`CopyOrder`] and the user's own token. So every
 //! region authorizes and admits its copy like any other job.

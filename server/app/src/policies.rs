@@ -1,4 +1,4 @@
-//! Sentinel policies: writing and deleting them. `judge` is their part of admission. See `docs/design/policies.md`.
+//! Sentinel policies: writing and deleting them. `judge` is their part of admission. See `docs/internals/policies.md`.
 
 mod cache;
 mod dry_run;

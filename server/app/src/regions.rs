@@ -1,4 +1,4 @@
-//! The other regions of the federation. See `docs/design/regions.md`.
+//! The other regions of the federation. See `docs/internals/regions.md`.
 //!
 //! `exchange` finds them and keeps in touch, `calls` carries requests to them, and `shared` has the authoritative
 //! region's side of replication.

@@ -1,5 +1,5 @@
 //! Grows each list, map and text of jobs, volumes, policies and device files, and pairs of them. An input has to be
-//! refused, or ten times its size may cost twenty times the work at most. See `docs/design/bounded-work.md`.
+//! refused, or ten times its size may cost twenty times the work at most. See `docs/internals/bounded-work.md`.
 
 mod case;
 mod cluster;

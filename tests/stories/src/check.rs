@@ -40,7 +40,7 @@ const WITH_VOLUMES: [&str; 6] =
 /// A broken promise.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Breach {
-    /// The name in `docs/promises.md`.
+    /// The name in `docs/concepts/promises.md`.
     pub promise: &'static str,
     /// The way in which it was broken.
     pub rule: &'static str,

@@ -57,11 +57,14 @@ fn every_key_is_read_or_named_at_the_start() {
 #[test]
 fn the_manual_has_every_key() {
     const MARK: &str = "<!-- The rest is written from crates/config/src by the arch suite. -->\n";
-    let path = root().join("docs/configuration.md");
+    let path = root().join("docs/reference/configuration.md");
     let page = fs::read_to_string(&path).unwrap();
     let current = format!("{}{MARK}{}", page.split_once(MARK).unwrap().0, reference::markdown());
     if std::env::var("DROVER_GOLDEN").is_ok_and(|mode| mode == "write") {
         return fs::write(path, current).unwrap();
     }
-    assert!(page == current, "docs/configuration.md is out of date; run this test with DROVER_GOLDEN=write");
+    assert!(
+        page == current,
+        "docs/reference/configuration.md is out of date; run this test with DROVER_GOLDEN=write"
+    );
 }

@@ -3,7 +3,7 @@
 use crate::commands::agent::{Agent, eventually, job};
 
 fn example() -> &'static str {
-    include_str!("../../../docs/quotas.md").split("```").nth(1).unwrap().trim_start_matches("hcl")
+    include_str!("../../../docs/operate/quotas.md").split("```").nth(1).unwrap().trim_start_matches("hcl")
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Job files, templates and policies, each in a process that gets no more memory than `docs/limits.md` promises.
+//! Job files, templates and policies, each in a process that gets no more memory than `docs/reference/limits.md` promises.
 
 use std::process::Command;
 

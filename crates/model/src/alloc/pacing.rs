@@ -1,4 +1,4 @@
-//! The moves and restarts of an allocation that wait for their turn. See `docs/design/pacing.md`.
+//! The moves and restarts of an allocation that wait for their turn. See `docs/internals/pacing.md`.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! How large a job may be. `docs/limits.md` lists these for users.
+//! How large a job may be. `docs/reference/limits.md` lists these for users.
 
 /// Task groups of a job.
 pub const GROUPS_MAX: usize = 10_000;

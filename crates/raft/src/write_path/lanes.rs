@@ -1,4 +1,4 @@
-//! The commands that wait for the log, in one bounded lane for each urgency. See `docs/design/overload.md`.
+//! The commands that wait for the log, in one bounded lane for each urgency. See `docs/internals/overload.md`.
 
 use std::collections::VecDeque;
 use std::ops::Add;

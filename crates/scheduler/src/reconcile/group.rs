@@ -1,4 +1,4 @@
-//! Reconciles one group of a service or batch job, slot by slot. See `docs/design/rollouts.md`.
+//! Reconciles one group of a service or batch job, slot by slot. See `docs/internals/rollouts.md`.
 
 mod replace;
 mod sort;

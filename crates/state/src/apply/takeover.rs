@@ -1,4 +1,4 @@
-//! The time from a restore until the servers know what the nodes run. See `docs/design/restore.md`.
+//! The time from a restore until the servers know what the nodes run. See `docs/internals/restore.md`.
 
 mod allocs;
 mod attachments;

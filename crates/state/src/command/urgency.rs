@@ -1,4 +1,4 @@
-//! Which commands reach the log first when more wait than it can take. See `docs/design/overload.md`.
+//! Which commands reach the log first when more wait than it can take. See `docs/internals/overload.md`.
 
 use super::Command;
 use super::job_operation::JobOperation;

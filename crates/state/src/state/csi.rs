@@ -1,4 +1,4 @@
-//! Queries of CSI volumes and their attachments. See `docs/design/csi.md`.
+//! Queries of CSI volumes and their attachments. See `docs/internals/csi.md`.
 
 mod claims;
 mod grants;

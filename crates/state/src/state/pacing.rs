@@ -1,4 +1,4 @@
-//! Queues of children, moves under way, and rounds of restarts. See `docs/design/pacing.md`.
+//! Queues of children, moves under way, and rounds of restarts. See `docs/internals/pacing.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What the servers may rely on after a restore. See `docs/design/restore.md`.
+//! What the servers may rely on after a restore. See `docs/internals/restore.md`.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Decides what a caller sees of a text that was made from stored objects. See `docs/design/access-control.md`.
+//! Decides what a caller sees of a text that was made from stored objects. See `docs/internals/access-control.md`.
 //!
 //! The code that words a text knows its sources and not its reader, so it returns a [`Guarded`]. That has no way to
 //! its full text but [`Caller::read`].

@@ -1,5 +1,5 @@
 //! Decides whose an external id is. A plugin knows no namespaces, so every id that a request passes to it, and every id
-//! in its answers, is checked here. See `docs/design/csi.md`.
+//! in its answers, is checked here. See `docs/internals/csi.md`.
 
 use acl::Capability::CsiWriteVolume;
 use model::csi::call::{ControllerCall, Reply, Snapshot};

@@ -1,4 +1,4 @@
-//! Writes backups by the clock while this server leads. See `docs/backups.md`.
+//! Writes backups by the clock while this server leads. See `docs/operate/backups.md`.
 //!
 //! The names of the files tell when the next one is due, so neither a restart nor a new leader starts the clock again.
 

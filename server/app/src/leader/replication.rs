@@ -1,4 +1,4 @@
-//! Copies the shared objects of the authoritative region into this one. See `docs/design/regions.md`.
+//! Copies the shared objects of the authoritative region into this one. See `docs/internals/regions.md`.
 
 mod losses;
 mod write;

@@ -1,4 +1,4 @@
-//! What the servers do between a restore and the end of the nodes' reports. See `docs/design/restore.md`.
+//! What the servers do between a restore and the end of the nodes' reports. See `docs/internals/restore.md`.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
 //! Serves the web interface. The crate `ui` renders; this module fetches what it asks for and keeps its sockets.
-//! See docs/design/web-interface.md.
+//! See docs/internals/web-interface.md.
 
 mod cookie;
 mod logs;

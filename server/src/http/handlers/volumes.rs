@@ -1,4 +1,4 @@
-//! Handlers for dynamic host volumes. Nodes own the volumes (`docs/design/client-agent.md`); servers only relay changes
+//! Handlers for dynamic host volumes. Nodes own the volumes (`docs/internals/client-agent.md`); servers only relay changes
 //! and list them.
 
 mod change;

@@ -23,8 +23,13 @@ fn a_task_follows_its_secret_and_its_token() {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     };
     eventually("Vault", || (get(port, "/v1/sys/health").status == 200).then_some(()));
-    let manual =
-        include_str!("../../../../docs/vault.md").split("```sh").nth(1).unwrap().split("```").next().unwrap();
+    let manual = include_str!("../../../../docs/guides/vault.md")
+        .split("```sh")
+        .nth(1)
+        .unwrap()
+        .split("```")
+        .next()
+        .unwrap();
     shell(&manual.replace("30m", "12s"));
 
     let short_path = READS.replace("/data/", "/");

@@ -1,4 +1,4 @@
-//! Small input cannot make large work. `docs/limits.md` lists the limits.
+//! Small input cannot make large work. `docs/reference/limits.md` lists the limits.
 
 use std::io::{Read, Write};
 

@@ -16,7 +16,8 @@ pub(super) struct Allowance {
 
 pub(super) fn allowances() -> Vec<Allowance> {
     let page =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/access-control.md")).unwrap();
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operate/access-control.md"))
+            .unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with("What each right shows")).unwrap();
     let row = |line: &str| {
         let spans = |cell| {

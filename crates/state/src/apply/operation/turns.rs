@@ -1,4 +1,4 @@
-//! The steps of a deployment that takes turns with those of other regions. See `docs/design/multiregion.md`.
+//! The steps of a deployment that takes turns with those of other regions. See `docs/internals/multiregion.md`.
 
 use model::deployment::SUCCEEDED;
 use model::id::{DeploymentId, EvalId};
