@@ -67,7 +67,7 @@ shape! {
     /// A block of a policy that has no label.
     LevelRule as "AclLevelRule" {
         /// The single capabilities that it grants.
-        "Capabilities" capabilities: List<String>,
+        "Capabilities" capabilities: List<String> = empty,
         /// The level, such as `read`, `write` or `deny`.
         "Policy" policy: String,
     }
@@ -78,7 +78,7 @@ shape! {
         "Name" name: String,
         "Policy" policy: String,
         /// The rules for the variables of a namespace.
-        "Variables" variables: Option<VariableRules>,
+        "Variables" variables: Option<Option<VariableRules>> as Option<VariableRules> = empty,
     }
     /// The `variables` block of a namespace.
     VariableRules as "AclVariableRules" {

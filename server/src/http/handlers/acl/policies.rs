@@ -115,6 +115,8 @@ fn named_rule(block: &Block) -> NamedRule {
         .map(|path| PathRule { capabilities: names(path), path_spec: path.name.clone() })
         .collect();
     let variables = (!paths.is_empty()).then_some(VariableRules { paths });
+    // Only a namespace has the key, even if it is null.
+    let variables = (block.scope == Scope::Namespace).then_some(variables);
     NamedRule { capabilities: names(block), name: block.name.clone(), policy: block.level.clone(), variables }
 }
 
