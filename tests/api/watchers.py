@@ -7,6 +7,7 @@ risen and its blocking query has returned. No index is 0 or falls, and no query 
 import json
 import re
 import select
+import time
 from urllib.parse import quote
 
 from client import eventually, read
@@ -31,6 +32,7 @@ UNWATCHED = re.compile(r"/ui|/v1/(agent|client|consul|event|metrics|openapi|oper
 VARIANTS = {"type": ["type=host", "type=csi", ""], "version": ["version=0"]}
 # A route is watched for this many objects. A new one takes the place of the oldest.
 OBJECTS_MAX = 2
+WAIT_SECONDS = 300
 
 
 class Watcher:
@@ -42,9 +44,10 @@ class Watcher:
         self.block(None)
 
     def block(self, connection):
-        self.query = None
+        self.query, self.deadline = None, time.monotonic() + WAIT_SECONDS
         if self.seen.index and self.seen.status in (200, 404):
-            self.query = self.client.send("GET", f"{self.url}&index={self.seen.index}&wait=5m", None, connection)
+            url = f"{self.url}&index={self.seen.index}&wait={WAIT_SECONDS}s"
+            self.query = self.client.send("GET", url, None, connection)
 
     def compare(self, write):
         def fault(kind):
@@ -61,7 +64,7 @@ class Watcher:
             self.block(None)
         elif self.seen.index > before.index or select.select([self.query.sock], [], [], 0)[0]:
             try:
-                if read(self.query.getresponse()).index <= before.index:
+                if read(self.query.getresponse()).index <= before.index and time.monotonic() < self.deadline:
                     fault("the blocking query has not waited")
                 self.block(self.query)
             except TimeoutError:
