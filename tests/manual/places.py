@@ -7,10 +7,10 @@ import socket
 import subprocess
 from argparse import Namespace
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from terminal import ISOLATED, Terminal
+from terminal import ISOLATED, Stuck, Terminal
 
 ROOT = Path(__file__).resolve().parents[2]
 # The defaults of docker-compose.yml, which the pages show.
@@ -49,6 +49,47 @@ def empty_directory(page: str, options: Namespace, scratch: Path) -> Place:
         yield terminal, lambda text: text
     finally:
         terminal.close()
+
+
+@contextmanager
+def prepared(page: str, options: Namespace, scratch: Path, script: str, begin: str, end: str) -> Place:
+    """An empty directory, in which commands of a script beside this file run before and after the page."""
+    with empty_directory(page, options, scratch) as place:
+        if place:
+            status, printed = place[0].paste(f"{Path(__file__).with_name(script).read_text()}\n{begin}", 300)
+            if status:
+                raise OSError(f"{begin} failed: {printed}")
+        yield place
+        if place:
+            # A page that has left its shell stuck has failed already.
+            with suppress(Stuck, OSError):
+                place[0].paste(end, 60)
+
+
+@contextmanager
+def small_cluster(page: str, options: Namespace, scratch: Path) -> Place:
+    with prepared(page, options, scratch, "small-cluster.bash", "a_cluster_with_a_job", "end_the_cluster") as place:
+        yield place
+
+
+@contextmanager
+def machines(page: str, options: Namespace, scratch: Path) -> Place:
+    has_programs = all(require(page, need) for need in ("promtool", "nsenter"))
+    if not (has_programs and require(page, "root", "test", str(os.geteuid()), "=", "0")):
+        yield None
+        return
+    begin = f"make_machines {shlex.quote(str(ROOT))}"
+    with prepared(page, options, scratch, "machines.bash", begin, "end_machines") as place:
+        yield place
+
+
+@contextmanager
+def with_dig(page: str, options: Namespace, scratch: Path) -> Place:
+    if not require(page, "dig"):
+        yield None
+        return
+    with empty_directory(page, options, scratch) as place:
+        yield place
 
 
 @contextmanager

@@ -12,15 +12,17 @@ from pathlib import Path
 
 import output
 from page import Block, blocks
-from places import ROOT, beside_nomad, checkout_with_docker, empty_directory
+from places import ROOT, beside_nomad, checkout_with_docker, empty_directory, machines, small_cluster, with_dig
 from terminal import Stuck, Terminal
 
-# .ci/run names these pages too, except the last nine, which only .ci/soak runs.
+# The other pages that run on `machines` continue this one, so its blocks run before theirs.
+PRODUCTION = "docs/operate/production.md"
+# .ci/run names the pages up to the README. Only .ci/soak runs the others.
 PAGES = {
     "docs/start/install.md": empty_directory,
     "docs/start/tutorial.md": empty_directory,
     "docs/guides/api.md": empty_directory,
-    "docs/operate/operations.md": empty_directory,
+    "docs/operate/recovery.md": small_cluster,
     "docs/operate/securing.md": empty_directory,
     "docs/operate/regions.md": empty_directory,
     "docs/guides/multiregion.md": empty_directory,
@@ -35,6 +37,22 @@ PAGES = {
     "docs/guides/batch-jobs.md": empty_directory,
     "docs/operate/moves.md": empty_directory,
     "docs/guides/rolling-restarts.md": empty_directory,
+    "docs/guides/canaries.md": empty_directory,
+    "docs/guides/containers.md": empty_directory,
+    "docs/guides/pipeline.md": empty_directory,
+    "docs/guides/queues.md": empty_directory,
+    "docs/guides/secrets.md": empty_directory,
+    "docs/guides/volumes.md": empty_directory,
+    "docs/guides/services.md": with_dig,
+    "docs/operate/access-control.md": empty_directory,
+    "docs/operate/drains.md": small_cluster,
+    "docs/operate/troubleshooting.md": small_cluster,
+    "docs/operate/certificates.md": machines,
+    "docs/operate/leaked-token.md": machines,
+    "docs/operate/nodes.md": machines,
+    "docs/operate/servers.md": machines,
+    "docs/operate/upgrades.md": machines,
+    PRODUCTION: machines,
 }
 # Limits in seconds. They only end a run that has failed already.
 BLOCK_LIMIT, REPEAT_LIMIT = 900, 120
@@ -64,26 +82,29 @@ def run_block(terminal: Terminal, block: Block, adapt: Callable[[str], str]) -> 
 
 
 def run_page(page: str, options: argparse.Namespace) -> bool:
-    hooks = Path(__file__).with_name(f"{Path(page).stem.lower()}.bash")
+    pages = [PRODUCTION, page] if PAGES[page] is machines and page != PRODUCTION else [page]
+    steps = [(source, block) for source in pages for block in blocks(ROOT / source)]
     began, ran, compared = time.monotonic(), 0, 0
     with tempfile.TemporaryDirectory() as scratch, PAGES[page](page, options, Path(scratch)) as place:
         if place is None:
             return True
         terminal, adapt = place
-        terminal.paste(f"at_the_end() {{ :; }}\n{hooks.read_text() if hooks.exists() else ''}", BLOCK_LIMIT)
-        for block in [*blocks(ROOT / page), Block(after="at_the_end")]:
+        for source in pages:
+            hooks = Path(__file__).with_name(f"{Path(source).stem.lower()}.bash")
+            terminal.paste(f"at_the_end() {{ :; }}\n{hooks.read_text() if hooks.exists() else ''}", BLOCK_LIMIT)
+        for source, block in [*steps, (page, Block(after="at_the_end"))]:
             if reason := block.not_run or ("" if options.whole else block.slow):
-                print(f"{page}:{block.line}: not run, {reason}: {block.commands.splitlines()[0].split('  ')[0]}")
+                print(f"{source}:{block.line}: not run, {reason}: {block.commands.splitlines()[0].split('  ')[0]}")
                 continue
             try:
                 printed = run_block(terminal, block, adapt)
             except (Differs, Stuck) as error:
-                print(f"{page}:{block.line}: error: {error}")
+                print(f"{source}:{block.line}: error: {error}")
                 for log in sorted(Path(scratch).glob("home/*.log")):
                     print(f"--- the end of {log.name}:", *log.read_text().splitlines()[-15:], sep="\n")
                 return False
             if options.verbose:
-                print(f"--- {page}:{block.line}\n{printed}", end="")
+                print(f"--- {source}:{block.line}\n{printed}", end="")
             ran, compared = ran + bool(block.commands), compared + (block.output is not None)
     print(f"{page}: {ran} blocks ran and {compared} outputs match, in {time.monotonic() - began:.0f} s")
     return ran > 0

@@ -1,18 +1,23 @@
 # shellcheck shell=bash
-# Checks what docs/operate/securing.md says about renewed certificates. The page's blocks have set `server` and `client`.
+# Checks what docs/operate/securing.md says about certificates. The page's blocks have set `agent`.
 # shellcheck disable=SC2154
 
-reloads() { until [ "$(grep -c 'configuration reloaded' server.log)" = "$1" ]; do sleep 0.2; done; }
+the_agent_has_reloaded() {
+    reloads=$((reloads + 1))
+    until [ "$(grep -c 'configuration reloaded' agent.log)" = "$reloads" ]; do sleep 0.2; done
+}
 reachable_by_name() { drover node status -tls-server-name drover.example.com; }
 
+# A caller needs a certificate, and a renewal that drops a name gets a warning.
 at_the_end() {
-    reloads 1
-    reachable_by_name && ! grep 'lacks names' server.log || return
+    the_agent_has_reloaded
+    ! NOMAD_CLIENT_CERT='' NOMAD_CLIENT_KEY='' drover node status || return
+    reachable_by_name && ! grep 'lacks names' agent.log || return
     rm global-server-nomad*.pem
     drover tls cert create -server
-    kill -HUP "$server"
-    reloads 2
-    ! reachable_by_name && grep 'lacks names.*drover.example.com' server.log || return
-    kill "$client" "$server"
+    kill -HUP "$agent"
+    the_agent_has_reloaded
+    ! reachable_by_name && grep 'lacks names.*drover.example.com' agent.log || return
+    kill "$agent"
     wait
 }

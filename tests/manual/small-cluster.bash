@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# The cluster that docs/operate/operations.md takes for granted: a server and two nodes with ACLs on, and a running job.
+# The cluster that some pages for operators take for granted: a server and two nodes with ACLs on, and a running job.
 
 start_server() {
     drover agent -server -bootstrap-expect 1 -acl-enabled -node server1 -bind 127.0.0.1 -data-dir "$PWD/$1" \
         >"$1.log" 2>&1 &
-    server=$!
+    agents[0]=$!
     until curl -sf http://127.0.0.1:4646/v1/status/leader >/dev/null; do sleep 0.5; done
 }
 
@@ -18,7 +18,7 @@ plugin "raw_exec" {
 END
     drover agent -client -config "client$1.hcl" -node "client$1" -bind 127.0.0.1 -data-dir "$PWD/client$1" \
         -servers 127.0.0.1:4647 >"client$1.log" 2>&1 &
-    clients+=($!)
+    agents+=($!)
     until drover node status | grep -q "client$1 .* ready"; do sleep 0.5; done
 }
 
@@ -32,18 +32,8 @@ a_cluster_with_a_job() {
     drover job run example.nomad.hcl && drover var put app/db password=secret && start_client 2
 }
 
-# The servers are lost, and a new one starts at the same address with an empty data directory.
-new_servers() {
-    kill -KILL "$server"
-    wait "$server"
-    start_server new-server
-    drover operator snapshot restore backup.snap 2>&1 | grep -q 'acl bootstrap'
-}
-
-# The variable can be read only if the root keys were restored too.
-at_the_end() {
-    [ "$(drover var get -item password app/db)" = secret ] || return
+end_the_cluster() {
     drover job stop web
-    kill "${clients[@]}" "$server"
+    kill "${agents[@]}"
     wait
 }
