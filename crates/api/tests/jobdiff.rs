@@ -112,3 +112,17 @@ fn warnings_match_nomads() {
         assert!(seen > 0, "no case was checked");
     }
 }
+
+#[test]
+fn artifacts_with_one_destination_are_each_named() {
+    let job = |sources: &[&str]| {
+        let artifacts: Value =
+            sources.iter().map(|source| serde_json::json!({ "GetterSource": source })).collect();
+        let groups = serde_json::json!([{ "Name": "g", "Tasks": [{ "Name": "t", "Artifacts": artifacts }] }]);
+        canonical(&serde_json::json!({ "ID": "a", "TaskGroups": groups })).expect("a job")
+    };
+    let diff =
+        api::diff::job(Some(&job(&["old-1", "kept", "old-2"])), &job(&["kept", "new-1", "new-2", "new-3"]));
+    let text = serde_json::to_string(&diff).expect("a diff is JSON");
+    assert_eq!(["old-", "new-", "kept"].map(|part| text.matches(part).count()), [2, 3, 0]);
+}

@@ -14,13 +14,25 @@ fn items(value: Option<&Value>) -> &[Value] {
     value.and_then(Value::as_array).map_or(&[], Vec::as_slice)
 }
 
-/// Pairs the elements that have the same value under `key`, in the order of those values. Of several with one value,
-/// the last counts.
-fn by_key<'a>(old: &'a [Value], new: &'a [Value], key: &str) -> BTreeMap<String, Pair<'a>> {
-    let mut pairs = BTreeMap::<String, Pair<'a>>::new();
-    old.iter().for_each(|item| pairs.entry(text(&item[key])).or_default().0 = Some(item));
-    new.iter().for_each(|item| pairs.entry(text(&item[key])).or_default().1 = Some(item));
-    pairs
+/// Pairs the elements that have the same value under `key`, in the order of those values. Several with one value are
+/// paired in their own order.
+fn by_key<'a>(sides: [Vec<&'a Value>; 2], key: &str) -> Vec<(String, Pair<'a>)> {
+    let mut groups = BTreeMap::<String, [Vec<&Value>; 2]>::new();
+    for (side, items) in sides.into_iter().enumerate() {
+        items.into_iter().for_each(|item| groups.entry(text(&item[key])).or_default()[side].push(item));
+    }
+    let pairs = groups.iter().flat_map(|(value, [old, new])| {
+        (0..old.len().max(new.len())).map(|at| (value.clone(), (old.get(at).copied(), new.get(at).copied())))
+    });
+    pairs.collect()
+}
+
+/// The elements of each side that the other side lacks.
+fn unmatched<'a>(old: Option<&'a Value>, new: Option<&'a Value>) -> [Vec<&'a Value>; 2] {
+    [(old, new), (new, old)].map(|(side, other)| {
+        let others: BTreeSet<_> = items(other).iter().map(Value::to_string).inserted();
+        items(side).iter().filter(|item| !others.contains(&item.to_string())).collect()
+    })
 }
 
 fn text(value: &Value) -> String {
@@ -33,8 +45,8 @@ pub(super) fn by_name<'a>(
     new: Option<&'a Value>,
     member: &str,
 ) -> Vec<(String, Option<&'a Value>, Option<&'a Value>)> {
-    let list = |value: Option<&'a Value>| items(value.and_then(|value| value.get(member)));
-    by_key(list(old), list(new), "Name").into_iter().map(|(name, (old, new))| (name, old, new)).collect()
+    let list = |value: Option<&'a Value>| items(value.and_then(|value| value.get(member))).iter().collect();
+    by_key([list(old), list(new)], "Name").into_iter().map(|(name, (old, new))| (name, old, new)).collect()
 }
 
 /// Diffs a set of strings, shown as an object with one field per string. `context` also shows an unchanged set.
@@ -83,10 +95,9 @@ fn all(name: &str, block: &Block, pairs: Vec<Pair<'_>>) -> Vec<ObjectDiff> {
 
 /// Matches elements by equality, so an edit appears as one deletion and one addition.
 pub(super) fn set(name: &str, block: &Block, old: Option<&Value>, new: Option<&Value>) -> Vec<ObjectDiff> {
-    let (old, new) = (items(old), items(new));
-    let [was, is] = [old, new].map(|list| list.iter().map(Value::to_string).inserted::<BTreeSet<_>>());
-    let added = new.iter().filter(|item| !was.contains(&item.to_string())).map(|item| (None, Some(item)));
-    let deleted = old.iter().filter(|item| !is.contains(&item.to_string())).map(|item| (Some(item), None));
+    let [deleted, added] = unmatched(old, new);
+    let added = added.into_iter().map(|item| (None, Some(item)));
+    let deleted = deleted.into_iter().map(|item| (Some(item), None));
     let sorted = |pairs: Vec<Pair<'_>>| {
         let mut found = all(name, block, pairs);
         found.order_by_cached_key(|object| format!("{:?}", object.fields));
@@ -105,7 +116,8 @@ pub(super) fn keyed(
     old: Option<&Value>,
     new: Option<&Value>,
 ) -> Vec<ObjectDiff> {
-    let mut found = all(name, block, by_key(items(old), items(new), key).into_values().collect());
+    let mut found =
+        all(name, block, by_key(unmatched(old, new), key).into_iter().map(|(_, pair)| pair).collect());
     if block.added_first {
         found.order_by(|a, b| a.kind.cmp(&b.kind));
     }
