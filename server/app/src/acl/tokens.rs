@@ -59,7 +59,8 @@ impl Acls<'_> {
         let accessor_id = asked.accessor_id.to_ascii_lowercase();
         let old = match accessor_id.as_str() {
             "" => None,
-            id if !asked.secret_id.is_empty() => state.acl().tokens.get(id),
+            // A token that was read has its index. Writing it back must not undo a revocation.
+            id if !asked.secret_id.is_empty() && asked.create_index == 0 => state.acl().tokens.get(id),
             id => Some(state.acl().tokens.get(id).ok_or_else(|| cannot_find("token", id))?),
         };
         let (ttl_ns, date_ns) = (asked.expiration_ttl.0, expiration_time(&asked)?);

@@ -58,6 +58,8 @@ fn client_tokens_are_uploaded(agent: &Agent) {
         let answer = ask(agent, ROOT, &format!("PUT /v1/acl/token/{accessor}"), &token, status);
         assert!(answer.contains(text), "{answer}");
     }
+    let revoked = json!({ "AccessorID": OTHER, "SecretID": OTHER, "Type": "client", "CreateIndex": 9 });
+    assert!(ask(agent, ROOT, &format!("PUT /v1/acl/token/{OTHER}"), &revoked, 400).contains("cannot find"));
 }
 
 fn policy(text: &str) -> Value {

@@ -3,7 +3,7 @@
 use crate::args::{Format, General};
 use crate::command::acl::request::{put, show};
 use crate::command::shared::{spec, usage_error};
-use crate::console::{Console, Failure};
+use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Completion};
 use crate::flags;
 use crate::http::path_segment;
@@ -52,6 +52,14 @@ async fn run(args: &AclTokenCreate, console: Console) -> Result<u8, Failure> {
             ));
         }
     };
+    if !accessor_id.is_empty() {
+        // The API has one request for an upload and an update.
+        match client(&args.general)?.get_typed::<Token>(&path, &[]).await {
+            Err(error) if error.is_not_found() => {}
+            Err(error) => return Err(Failure::because("Error creating token", &error)),
+            Ok(_) => return Err(Failure::new("Error creating token: its accessor ID is taken")),
+        }
+    }
     let token = args.fields.apply(Token {
         accessor_id,
         secret_id,
