@@ -116,9 +116,12 @@ fn autopilot(block: &config::Autopilot) -> AutopilotConfiguration {
 
 fn root_keys(server: &Server) -> KeyTimes {
     let or = |set: Duration, usual| if set.is_zero() { usual } else { set };
+    // A new node is refused if the key of its introduction token is gone.
+    let introduction = Some(&server.client_introduction).filter(|block| block.enforcement == "strict");
+    let token_life = introduction.map_or(Duration::ZERO, |block| block.max_identity_ttl);
     KeyTimes {
         rotation_ns: ns(or(server.root_key_rotation_threshold, Duration::from_hours(720))),
-        gc_ns: ns(or(server.root_key_gc_threshold, Duration::from_hours(1))),
+        gc_ns: ns(or(server.root_key_gc_threshold, Duration::from_hours(1)).max(token_life)),
         gc_interval_ms: ms(or(server.root_key_gc_interval, Duration::from_mins(10))),
     }
 }

@@ -36,6 +36,7 @@ fn words_reach_their_program(agent: &Agent) {
             "{start}"
         );
     }
+    assert!(run(agent, "job stop db -purge false").failed(1).contains("write -purge=false"));
     assert!(run(agent, "exec -ti").failed(1).starts_with("An allocation ID is required"));
 }
 
@@ -133,6 +134,8 @@ fn a_token_is_uploaded_and_objects_of_access_control_are_completed() {
     let [accessor, secret] = [1, 2].map(|last| format!("7c1e40b2-0000-4000-8000-00000000000{last}"));
     agent.file("f", &secret);
     run(agent, &format!("acl token create {token} -policy=readers -accessor={accessor} f")).ok();
+    let again = run(agent, &format!("acl token create {token} -policy=other -accessor={accessor} f"));
+    assert!(again.failed(1).contains("is taken"));
     assert!(run(agent, &format!("acl token self -token={secret}")).ok().contains(&accessor));
     for (kind, name) in [("policy", "readers"), ("token", &accessor)] {
         let line = format!("drover acl {kind} info -address={} {token} {}", agent.address, &name[..6]);

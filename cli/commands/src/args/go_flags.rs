@@ -39,7 +39,7 @@ pub(super) fn split(found: &Found<'_>) -> Result<Line, Refusal> {
         Refusal::flags(message, help::text(found))
     };
     let mut line = Line::default();
-    let mut words = found.rest.iter().cloned();
+    let mut words = found.rest.iter().cloned().peekable();
     while let Some(word) = words.next() {
         if word == "--" {
             break;
@@ -68,6 +68,13 @@ pub(super) fn split(found: &Found<'_>) -> Result<Line, Refusal> {
             return Err(refusal);
         };
         let value = if flag.is_switch() {
+            // `job stop web -purge false` would purge. Before the arguments, scripts rely on Go's reading.
+            let is_late = given.is_none() && !line.arguments.is_empty() && !found.command.runs_a_program;
+            if let Some(next) =
+                words.peek().filter(|next| is_late && ["true", "false"].contains(&&*next.to_lowercase()))
+            {
+                return Err(refuse(format!("-{name} takes no separate value: write -{name}={next}")));
+            }
             let text = given.unwrap_or_else(|| "true".to_owned());
             let invalid = |_| refuse(format!("invalid boolean value {text:?} for -{name}: parse error"));
             gotext::strconv::parse_bool(&text).map_err(invalid)?.to_string()

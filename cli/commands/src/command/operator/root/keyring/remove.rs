@@ -12,7 +12,7 @@ flags! {
     #[derive(Debug)]
     struct KeyringRemove {
         general: General,
-        /// Remove the key even if data is still encrypted with it
+        /// For Nomad's servers. Drover never removes a key that still encrypts data: run `rotate -full` first
         force: bool,
         /// ID or prefix.
         key: String = argument(),

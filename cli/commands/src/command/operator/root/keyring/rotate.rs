@@ -42,6 +42,9 @@ async fn run(args: &KeyringRotate, console: Console) -> Result<u8, Failure> {
         }
         let ns = model::go_duration::parse(text)
             .map_err(|error| Failure::new(format!("Failed to parse -prepublish {text:?}: {error}")))?;
+        if ns < 0 {
+            return Err(Failure::new("-prepublish cannot be negative"));
+        }
         publish = now_ns().saturating_add(ns).to_string();
         query.push(("publish_time", &publish));
     }
