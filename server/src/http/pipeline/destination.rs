@@ -3,12 +3,16 @@
 mod of_job;
 mod shared_writes;
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use model::job::defaults::DEFAULT_REGION;
+use tokio::time::Instant;
 
 use crate::http::HttpApp;
 use crate::http::routes::{Route, Verb};
 use app::error::ApiError;
-use app::message::Request;
+use app::message::{Request, Response};
 
 /// A request goes to the region that it names, and from there to the authoritative one.
 const CROSSINGS_MAX: u32 = 2;
@@ -31,12 +35,40 @@ const OF_THIS_AGENT: [&str; 12] = [
     "/v1/regions",
 ];
 
-/// The other region that has to answer the request; `None` for this one.
+/// How long the answer to a shared write waits for this region's copy. None comes if the write has changed nothing.
+const COPY_WAIT: Duration = Duration::from_secs(1);
+
+/// Another region that has to answer a request.
+pub(super) struct Destination {
+    region: String,
+    /// The request writes an object that this region copies from there.
+    is_copied_back: bool,
+}
+
+impl Destination {
+    /// A caller that has written a shared object uses it here at once, as Terraform does with a new namespace.
+    pub(super) async fn ask(
+        self,
+        app: &Arc<HttpApp>,
+        request: &Request,
+        route: &Route,
+    ) -> Result<Response, ApiError> {
+        let before = app.state().index();
+        let answer = app.forward_to_region(&self.region, request, route.row.changes(), None).await?;
+        if self.is_copied_back && answer.status.is_success() && answer.headers.contains_key("x-nomad-index") {
+            app.tables.changed(&state::shared::TABLES, before, Instant::now() + COPY_WAIT).await;
+        }
+        Ok(answer)
+    }
+}
+
+/// `None` if this region answers the request.
 pub(super) async fn of(
     app: &HttpApp,
     request: &mut Request,
     route: &Route,
-) -> Result<Option<String>, ApiError> {
+) -> Result<Option<Destination>, ApiError> {
+    let named = |region| Destination { region, is_copied_back: false };
     if request.hops > 0 {
         return Ok(None);
     }
@@ -44,10 +76,10 @@ pub(super) async fn of(
     if row.verb == Verb::Put && JOB_ROUTES.contains(&row.path) && request.crossings() == 0 {
         // A cluster that stands alone does not read the body twice.
         let may_leave = asked.is_some() || app.regions().are_several();
-        return Ok(may_leave.then(|| of_job::region(app, request)).flatten());
+        return Ok(may_leave.then(|| of_job::region(app, request)).flatten().map(named));
     }
     if let Some(region) = asked.filter(|_| !OF_THIS_AGENT.contains(&row.path)) {
-        return Ok(Some(region.to_owned()));
+        return Ok(Some(named(region.to_owned())));
     }
     match app.regions().followed() {
         Some(_) if !Box::pin(shared_writes::is_one(app, request, route)).await => Ok(None),
@@ -55,7 +87,9 @@ pub(super) async fn of(
             "the regions disagree on server.authoritative_region: {} has {region}, and another has {0}",
             app.regions().own()
         ))),
-        followed => Ok(followed.map(str::to_owned)),
+        followed => {
+            Ok(followed.map(|region| Destination { region: region.to_owned(), is_copied_back: true }))
+        }
     }
 }
 

@@ -27,8 +27,8 @@ pub(crate) async fn dispatch(app: &Arc<HttpApp>, mut request: Request) -> Result
     let find = if app.acls_enabled() { Route::with_acls } else { Route::without_acls };
     let route = find(&request.method, &request.path)?;
     // The other region authorizes the request, because it may not know this one's tokens.
-    if let Some(region) = destination::of(app, &mut request, &route).await? {
-        return Box::pin(app.forward_to_region(&region, &request, route.row.changes(), None)).await;
+    if let Some(other_region) = destination::of(app, &mut request, &route).await? {
+        return Box::pin(other_region.ask(app, &request, &route)).await;
     }
     let answered = if app.acls_enabled() {
         guard::answer(app, &mut request, &route).await

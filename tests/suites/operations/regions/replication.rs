@@ -59,6 +59,11 @@ async fn shared_objects_are_written_in_one_region_and_hold_in_all() {
         east.get(0, path).await.unwrap();
         read(&west, &root, path).await;
     }
+    // The answer waits for the copy, but only for a second.
+    let asked = std::time::Instant::now();
+    answers(&west, &root, "PUT /v1/namespace/fresh", json!({ "Name": "fresh" }), 200).await;
+    let (status, _) = ask(&west, 0, &root, "GET /v1/namespace/fresh", &Value::Null).await;
+    assert!(status == 200 || asked.elapsed().as_secs() >= 1, "the answer came before the copy");
     let usage = read(&west, &root, "/v1/quota/usage/small").await;
     assert_eq!(usage["Used"].as_object().unwrap().values().next().unwrap()["Region"], "west");
     let role = east
