@@ -15,7 +15,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
 /// Defines a struct, its serialized field names and its schema from one list of fields. [`crate::describe`] says what
-/// the comments, `as` and `like` do. An optional field marked `= empty` is left out while it is `None`.
+/// the comments, `as` and `like` do. A field marked `= empty` is left out while it has its default.
 macro_rules! wire {
     ($(
         $(#[doc = $doc:literal])* $name:ident $(as $public:literal)? $(like $like:ty)? {
@@ -32,7 +32,7 @@ macro_rules! wire {
                     #[serde(rename = $wire)]
                     $(
                         #[doc = concat!("Left out while ", stringify!($omit), ".")]
-                        #[serde(skip_serializing_if = "Option::is_none")]
+                        #[serde(skip_serializing_if = "crate::wire::is_default")]
                     )?
                     pub $field: $ty,
                 )*
@@ -46,6 +46,10 @@ macro_rules! wire {
     };
 }
 pub(crate) use wire;
+
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
 
 /// A list that JSON shows as `null` when it is empty.
 #[derive(Debug, Clone, PartialEq, Eq)]

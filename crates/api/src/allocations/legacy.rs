@@ -36,14 +36,14 @@ shape! {
     Network as "LegacyNetwork" {
         /// Always empty.
         "CIDR" cidr: String,
-        /// Always null.
-        "CNI" cni: Option<Cni>,
-        /// Always null.
-        "DNS" dns: Option<Dns>,
+        /// Never set.
+        "CNI" cni: Option<Cni> = empty,
+        /// Never set.
+        "DNS" dns: Option<Dns> = empty,
         /// Always empty.
         "Device" device: String,
         /// The ports whose numbers the scheduler chose.
-        "DynamicPorts" dynamic_ports: Option<Vec<Port>>,
+        "DynamicPorts" dynamic_ports: Option<Vec<Port>> = empty,
         /// Always empty.
         "Hostname" hostname: String,
         /// The address.
@@ -53,7 +53,7 @@ shape! {
         /// Always `host`.
         "Mode" mode: String,
         /// The ports with fixed numbers.
-        "ReservedPorts" reserved_ports: Option<Vec<Port>>,
+        "ReservedPorts" reserved_ports: Option<Vec<Port>> = empty,
     }
     /// A port that an allocation holds, in the form that older clients read.
     Port as "LegacyPort" like super::PortMapping {
@@ -72,22 +72,20 @@ pub(super) fn networks(alloc: &model::Allocation) -> Option<Vec<Value>> {
     let fixed = |label: &str| {
         asked.iter().any(|network| network.reserved_ports.iter().any(|port| port.label == label))
     };
-    let mut by_address: BTreeMap<&str, [Vec<Value>; 2]> = BTreeMap::new();
+    let mut by_address: BTreeMap<&str, Network> = BTreeMap::new();
     for port in &alloc.resources.ports {
-        let shown = json!({
-            "Label": port.label, "Value": port.value, "To": port.to, "HostNetwork": "default",
-            "IgnoreCollision": false,
+        let network = by_address.entry(&port.host_ip).or_default();
+        let ports = if fixed(&port.label) { &mut network.reserved_ports } else { &mut network.dynamic_ports };
+        ports.get_or_insert_default().push(Port {
+            host_network: "default".to_owned(),
+            ignore_collision: false,
+            label: port.label.clone(),
+            to: port.to,
+            value: port.value,
         });
-        let [reserved, dynamic] = by_address.entry(&port.host_ip).or_default();
-        if fixed(&port.label) { reserved } else { dynamic }.push(shown);
     }
-    let list = |ports: Vec<Value>| (!ports.is_empty()).then_some(ports);
-    let network = |(ip, [reserved, dynamic]): (&str, [Vec<Value>; 2])| {
-        json!({
-            "Mode": "host", "Device": "", "CIDR": "", "IP": ip, "Hostname": "", "MBits": 0, "DNS": null,
-            "ReservedPorts": list(reserved), "DynamicPorts": list(dynamic), "CNI": null,
-        })
-    };
+    let network =
+        |(ip, ports): (&str, Network)| json!(Network { mode: "host".to_owned(), ip: ip.to_owned(), ..ports });
     (!by_address.is_empty()).then(|| by_address.into_iter().map(network).collect())
 }
 

@@ -23,7 +23,7 @@ wire! {
         /// The size that the plugin reports, in bytes.
         "CapacityBytes" capacity_bytes: i64,
         /// Conditions that the node of a new volume must meet.
-        "Constraints" constraints: List<Constraint>,
+        "Constraints" constraints: List<Constraint> = empty,
         "CreateIndex" create_index: u64,
         "CreateTime" create_time_ns: i64,
         /// The directory on the node.
@@ -40,7 +40,7 @@ wire! {
         /// The node pool in which the volume is made.
         "NodePool" node_pool: String,
         /// Options for the plugin. `mkdir` takes `mode`, `uid` and `gid`.
-        "Parameters" parameters: Dict,
+        "Parameters" parameters: Dict = empty,
         /// The plugin that makes the volume: `mkdir`, or a program on the node.
         "PluginID" plugin_id: String,
         /// The ways in which jobs may use the volume.

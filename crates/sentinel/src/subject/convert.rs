@@ -204,10 +204,11 @@ impl ser::SerializeStruct for Map<'_> {
         Ok(())
     }
 
-    /// The API leaves these out of a job while they are empty, but policies read them without `else`.
+    /// The API leaves these out of jobs and volumes while they are empty, but policies read them without `else`.
     fn skip_field(&mut self, name: &'static str) -> Converted<()> {
         let empty = match name {
-            "DynamicPorts" | "ReservedPorts" => self.heap.new_list(Vec::new())?,
+            "Parameters" => self.heap.new_sorted_map(Vec::new())?,
+            "Constraints" | "DynamicPorts" | "ReservedPorts" => self.heap.new_list(Vec::new())?,
             "CNI" | "CheckRestart" | "ConsulToken" | "DNS" | "VaultToken" => Value::Null,
             _ => return Ok(()),
         };

@@ -49,8 +49,12 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
     .await
 }
 
-/// An allocation with data from other tables: its placement metrics and the key that signs its identities.
 fn whole(state: &State, alloc: &model::Allocation) -> Allocation {
+    completed(state, alloc, Allocation::from(alloc))
+}
+
+/// Adds the data from other tables: the allocation's placement metrics and the key that signs its identities.
+pub(super) fn completed(state: &State, alloc: &model::Allocation, shown: Allocation) -> Allocation {
     let eval = state.eval(alloc.eval_id);
     let metric = eval.and_then(|eval| eval.placed_metrics.get(&alloc.task_group));
     Allocation {
@@ -60,7 +64,7 @@ fn whole(state: &State, alloc: &model::Allocation) -> Allocation {
             .find(|key| key.active)
             .map(|key| key.id.clone())
             .unwrap_or_default(),
-        ..Allocation::from(alloc)
+        ..shown
     }
 }
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use state::{Event, State};
 
 use crate::csi_view;
-use crate::http::handlers::{acl as acl_objects, variables};
+use crate::http::handlers::{acl as acl_objects, allocations, variables};
 
 /// The names of an event.
 pub(super) struct Line<'a> {
@@ -72,7 +72,8 @@ pub(super) fn payload(event: &Event, state: &State, rights: &Rights) -> Option<V
         }
         Event::Eval(eval) => json!({ "Evaluation": api::evaluations::Evaluation::from(&**eval) }),
         Event::Alloc { alloc, .. } | Event::AllocRemoved(alloc) => {
-            json!({ "Allocation": api::allocations::Allocation::without_job(alloc) })
+            let shown = api::allocations::Allocation::without_job(alloc);
+            json!({ "Allocation": allocations::completed(state, alloc, shown) })
         }
         Event::Deployment(deployment) | Event::DeploymentRemoved(deployment) => {
             json!({ "Deployment": api::deployments::Deployment::from(&**deployment) })
