@@ -21,7 +21,7 @@ mod tests {
     fn error_names_what_is_not_supported() {
         assert_eq!(refusal(&Task::default()), None);
         for (block, part) in [
-            (json!({"Provider": "aws"}), "the provider \"aws\" is not supported"),
+            (json!({"Provider": "aws", "Config": {"a": "b"}}), "a plugin takes env, and no config"),
             (json!({"Provider": "nomad", "Env": {"A": "b"}}), "env is only for"),
             (json!({"Provider": "nomad", "Config": {"engine": "kv"}}), "unknown key \"engine\""),
             (json!({"Provider": "vault", "Config": {"engine": "pki"}}), "the engine \"pki\""),

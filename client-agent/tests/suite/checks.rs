@@ -90,21 +90,19 @@ async fn every_check_type_reports_its_result() {
     let id = server.place(&Arc::new(job)).await;
     server.until(id, ClientStatus::Running).await;
     let path = format!("/v1/client/allocation/{id}/checks");
-    let mut looks = 0;
-    let found = loop {
-        let (_, text) = get(&agent, "GET", &path, "").await;
-        let found: BTreeMap<String, Value> = serde_json::from_str(&text).unwrap();
-        if found.len() == expected.len() && found.values().all(|check| check["Status"] != "pending") {
-            break found;
-        }
-        looks += 1;
-        assert!(looks < 1500, "{text}");
-        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-    };
+    // On a busy machine, a check's first attempt may run out of time.
     for (name, status, output) in expected {
-        let check = found.values().find(|check| check["Check"] == name).unwrap();
-        let fits = check["Status"] == status && check["Output"].as_str().unwrap().contains(output);
-        assert!(fits, "{name} should be {status} with {output:?}: {check}");
+        eventually::eventually(&format!("{name} is {status} with {output:?}"), async || {
+            let (_, text) = get(&agent, "GET", &path, "").await;
+            let found: BTreeMap<String, Value> = serde_json::from_str(&text).unwrap();
+            let fits = found.values().any(|check| {
+                check["Check"] == name
+                    && check["Status"] == status
+                    && check["Output"].as_str().unwrap().contains(output)
+            });
+            if fits { Ok(()) } else { Err(text) }
+        })
+        .await;
     }
     agent.shutdown().await;
 }

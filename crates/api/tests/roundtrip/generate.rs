@@ -108,6 +108,7 @@ impl<'de> de::Deserializer<'de> for &mut Source {
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         match Expected(&visitor).to_string().as_str() {
             "bool" => self.deserialize_bool(visitor),
+            "a list of names" => self.deserialize_seq(visitor),
             "time.Duration" => self.deserialize_i64(visitor),
             "a map produced by LiteMap" => self.deserialize_map(visitor),
             _ => match self.below(8) {

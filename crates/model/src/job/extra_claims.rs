@@ -51,15 +51,33 @@ impl<'de> Deserialize<'de> for ExtraClaims {
         if !deserializer.is_human_readable() {
             return Dict::deserialize(deserializer).map(ExtraClaims);
         }
-        let given = Value::deserialize(deserializer)?;
-        Ok(ExtraClaims(match given.as_array() {
-            Some(names) if names.is_empty() => Dict::default(),
-            Some(names) if names.iter().all(Value::is_string) => {
-                BTreeMap::from([(NAMES.to_owned(), given.to_string())]).into()
-            }
-            _ => Dict::deserialize(given)
-                .map_err(|_| de::Error::custom("ExtraClaims must be a list of names"))?,
-        }))
+        deserializer.deserialize_any(Given).map(ExtraClaims)
+    }
+}
+
+/// Reads either form of the JSON.
+struct Given;
+
+impl<'de> de::Visitor<'de> for Given {
+    type Value = Dict;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("a list of names")
+    }
+
+    fn visit_unit<E>(self) -> Result<Dict, E> {
+        Ok(Dict::default())
+    }
+
+    fn visit_seq<A: de::SeqAccess<'de>>(self, names: A) -> Result<Dict, A::Error> {
+        let names = Vec::<String>::deserialize(de::value::SeqAccessDeserializer::new(names))?;
+        let mut stored = Dict::default();
+        stored.extend((!names.is_empty()).then(|| (NAMES.to_owned(), Value::from(names).to_string())));
+        Ok(stored)
+    }
+
+    fn visit_map<A: de::MapAccess<'de>>(self, values: A) -> Result<Dict, A::Error> {
+        BTreeMap::deserialize(de::value::MapAccessDeserializer::new(values)).map(Dict::from)
     }
 }
 

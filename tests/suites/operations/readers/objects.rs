@@ -27,8 +27,8 @@ pub(super) fn waiting_job(id: &str, awaited: &str) -> Value {
 
 pub(super) fn namespace(markers: &mut Markers, document: &Value) -> Value {
     let base = json!({ "Name": "?", "Quota": "web", "Capabilities": { "EnabledTaskDrivers": null, "EnabledNetworkModes": null },
-        "NodePoolConfiguration": null, "VaultConfiguration": null, "ConsulConfiguration": null, "RequiredExtraClaims": null,
-        "OptionalExtraClaims": null });
+        "NodePoolConfiguration": null, "VaultConfiguration": null, "ConsulConfiguration": null,
+        "OptionalExtraClaims": { "claim": "?" } });
     markers.fill(document, ["namespace", "NamespaceInput"], base, |_| 0)
 }
 
@@ -63,7 +63,7 @@ pub(super) fn full_jobs(markers: &mut Markers, document: &Value) -> Vec<Object> 
         let Ok(job) = api::json::from_value::<api::job::Job>(job) else { return usize::MAX };
         let Ok(job) = job.into_model() else { return usize::MAX };
         let invalid = job.validate_up_to(100, 100).err().map_or(0, |own| own.to_string().lines().count());
-        invalid + job.incomplete().into_iter().chain(job.needs_consul()).count()
+        invalid + job.incomplete().into_iter().chain(job.needs_consul()).count() + job.extra_claims().count()
     });
     let source = json!({ "Format": "hcl2", "JobID": null, "Namespace": null });
     let source = markers.fill(document, ["job.Submission", "JobSubmissionInput"], source, |_| 0);
