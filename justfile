@@ -15,7 +15,7 @@ ci:
 soak minutes='60':
     bash .ci/soak {{minutes}}
 
-# The same requests and command lines for Nomad and for Drover; docs/reference/compatibility.md has the options.
+# The same requests and command lines for Nomad and for Drover; docs/internals/comparing.md has the options.
 compare *arguments:
     deploy/quick-build
     python3 tests/compare/compare.py {{arguments}}

@@ -1,4 +1,4 @@
-//! A client agent's metrics under Nomad's names, measured for a scrape. `docs/operate/monitoring.md` lists them.
+//! A client agent's metrics under Nomad's names, measured for a scrape. `docs/reference/metrics.md` lists them.
 
 mod host;
 mod node;

@@ -118,7 +118,7 @@ pub struct Client {
     /// Drain the node before the agent ends on a signal for which `leave_on_interrupt` or `leave_on_terminate` is set.
     pub drain_on_shutdown: Option<DrainOnShutdown>,
     /// Resource limits of `exec`, `raw_exec`, `java` and `qemu` tasks, by name, as `"SOFT:HARD"` or one value for both.
-    /// [Nodes](../operate/nodes.md#what-a-task-inherits) has the names and defaults.
+    /// [Processes](processes.md#what-a-task-inherits) has the names and defaults.
     pub task_rlimits: BTreeMap<String, String>,
     /// Do not ask the firmware for the processor's speed.
     pub cpu_disable_dmidecode: bool,

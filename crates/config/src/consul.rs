@@ -29,7 +29,7 @@ pub struct Consul {
     pub cert_file: String,
     /// Its private key.
     pub key_file: String,
-    /// The agent [registers its own addresses](../guides/services.md#finding-the-servers), except in development mode.
+    /// The agent [registers its own addresses](services.md#finding-the-servers), except in development mode.
     pub auto_advertise: bool,
     /// The service of a server.
     pub server_service_name: String,
@@ -51,7 +51,7 @@ pub struct Consul {
     pub client_failures_before_critical: u32,
     /// Further tags of both services.
     pub tags: Vec<String>,
-    /// A server without addresses to join [looks for its peers there](../guides/services.md#finding-the-servers).
+    /// A server without addresses to join [looks for its peers there](services.md#finding-the-servers).
     pub server_auto_join: bool,
     /// So does a client agent without addresses of servers.
     pub client_auto_join: bool,

@@ -84,7 +84,7 @@ pub struct Config {
     /// Absolute path of the agent's data. Required except in development mode.
     pub data_dir: String,
     /// IP address to listen on: `0.0.0.0` is all of IPv4, and `::` all of both families. Default: [all, as far as that is
-    /// safe](../operate/networks.md#ipv6).
+    /// safe](networks.md#ipv6).
     #[serde(serialize_with = "endpoint::show_bind_addr")]
     pub bind_addr: String,
     /// `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `OFF`, in any case.

@@ -82,7 +82,7 @@ pub struct Server {
     /// Age at which a finished deployment is collected.
     #[serde(rename(serialize = "DeploymentGCThreshold"), with = "duration")]
     pub deployment_gc_threshold: Duration,
-    /// How long a [root key](../operate/operations.md#rotate-the-root-key) is active. Default: `"720h"`.
+    /// How long a [root key](backups.md#rotate-the-root-key) is active. Default: `"720h"`.
     #[serde(
         rename(serialize = "RootKeyRotationThreshold"),
         serialize_with = "duration::as_text",

@@ -1,4 +1,4 @@
-//! Decides the count of a group from its `scaling` policy and from metrics. See `docs/guides/autoscaling.md`.
+//! Decides the count of a group from its `scaling` policy and from metrics. See `docs/reference/autoscaling.md`.
 //!
 //! One evaluation has three steps: the leader reads the [`Query`] of each check, [`Policy::decide`] turns the readings
 //! into an [`Advice`], and [`next_event`] says what to write. All that the autoscaler remembers is in the group's

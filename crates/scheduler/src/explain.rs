@@ -116,7 +116,7 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
     let mut stack = Stack::new(state, job, &[], seed);
     stack.enter_group(group);
     // With `per_alloc`, the nodes depend on which allocation is missing.
-    let live = state.allocs_of_job(&key).filter(|own| own.task_group == group.name && !own.terminal());
+    let live = state.allocs_of_job(&key).filter(|alloc| alloc.task_group == group.name && !alloc.terminal());
     let taken: BTreeSet<u64> = live.filter_map(|own| own.index()).inserted();
     let index = (0..group.count.unsigned_abs()).find(|index| !taken.contains(index)).unwrap_or(0);
     // Room on a node that has its allocation already is of no use to a system job.

@@ -1,4 +1,4 @@
-//! A server's metrics under Nomad's names, read from the state for each scrape. `docs/operate/monitoring.md` lists them.
+//! A server's metrics under Nomad's names, read from the state for each scrape. `docs/reference/metrics.md` lists them.
 //!
 //! Only the leader counts jobs, evaluations and nodes, so that a sum over all servers counts each once.
 

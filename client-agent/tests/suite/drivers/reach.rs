@@ -1,4 +1,4 @@
-//! Tries each row of the table in `docs/operate/securing.md` that says what the tasks of each driver can do.
+//! Tries each row of the table in `docs/reference/isolation.md` that says what the tasks of each driver can do.
 
 use std::fs;
 use std::net::TcpListener;
@@ -11,7 +11,7 @@ use super::{DOCKER, EXEC, RAW_EXEC, image, output, until_ready, until_says};
 use crate::agent::Home;
 use crate::fake_server::FakeServer;
 
-const MANUAL: &str = include_str!("../../../../docs/operate/securing.md");
+const MANUAL: &str = include_str!("../../../../docs/reference/isolation.md");
 const HEADING: &str = "| a task can | `raw_exec` | `exec` | `docker` |";
 /// A row's text, and a command that succeeds if the task can do it. Nothing is written to the machine's files.
 const PROBES: [(&str, &str); 9] = [

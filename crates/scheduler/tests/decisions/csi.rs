@@ -188,7 +188,7 @@ fn a_writer_joins_a_reader_on_its_node_without_a_second_attachment() {
     assert_eq!(cluster.mounts(node), 1);
     let waits = scheduler::explain::volume_waits(
         &cluster.state,
-        cluster.state.allocs_of_job(&writer).map(|own| &**own),
+        cluster.state.allocs_of_job(&writer).map(|alloc| &**alloc),
     );
     assert_eq!(waits, [r#"writer.g[0] on one waits. Volume "v": ControllerPublishVolume: busy"#]);
 

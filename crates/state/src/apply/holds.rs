@@ -39,7 +39,7 @@ impl Tx<'_> {
         };
         let key = job.key();
         let mut wanted =
-            self.state.allocs_of_job(&key).filter(|own| !own.terminal() || own.awaits_rescheduling());
+            self.state.allocs_of_job(&key).filter(|alloc| !alloc.terminal() || alloc.awaits_rescheduling());
         let group = &wanted.find(|alloc| is_removed(&alloc.task_group))?.task_group;
         let fault = format!(
             "this version removes the running group \"{group}\", and would wait until {awaited}: \

@@ -1,4 +1,4 @@
-//! What policies see of a job or a volume and of its submitter. `docs/operate/policies.md` lists the names for users.
+//! What policies see of a job or a volume and of its submitter. `docs/reference/sentinel.md` lists the names for users.
 
 use std::cmp::Ordering;
 use std::sync::Arc;

@@ -16,7 +16,7 @@ pub(super) struct Allowance {
 
 pub(super) fn allowances() -> Vec<Allowance> {
     let page =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operate/access-control.md"))
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/access-control.md"))
             .unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with("What each right shows")).unwrap();
     let row = |line: &str| {

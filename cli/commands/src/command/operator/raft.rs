@@ -12,7 +12,7 @@ flags! {
     #[derive(Debug)]
     struct RaftPeer {
         general: General,
-        /// Address of the server, host:port
+        /// Address of the server. Only for a transfer: a removal needs -peer-id
         peer_address: Option<String> = value("host:port"),
         /// ID of the server
         peer_id: Option<String> = value("id"),

@@ -15,7 +15,7 @@ impl Tx<'_> {
     /// Ends the allocations that the backup has on the node, and the node has not.
     pub(super) fn end_absent(&mut self, node: NodeId, present: &BTreeSet<AllocId>) {
         let absent =
-            self.state.allocs_of_node(node).filter(|own| own.occupies() && !present.contains(&own.id));
+            self.state.allocs_of_node(node).filter(|alloc| alloc.occupies() && !present.contains(&alloc.id));
         for mut alloc in absent.map(|own| Allocation::clone(own)).collect::<Vec<_>>() {
             self.give_up(&mut alloc, "alloc was no longer on its node after a restore");
             // It has unmounted its volumes, which a lost one has not.
@@ -130,7 +130,7 @@ impl Tx<'_> {
     /// A node learns its allocation's predecessor, but not its successor.
     pub(super) fn link_successors(&mut self, key: &JobKey) {
         let links: Vec<_> =
-            self.state.allocs_of_job(key).map(|own| (own.previous_allocation, own.id)).collect();
+            self.state.allocs_of_job(key).map(|alloc| (alloc.previous_allocation, alloc.id)).collect();
         for (previous, next_allocation) in links {
             if let Some(previous) = self.state.alloc(previous).filter(|own| own.next_allocation.is_nil()) {
                 self.put_alloc(Allocation { next_allocation, ..Allocation::clone(previous) }, false);

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 pub(super) fn command() -> Command {
     Command::new("remove-peer", "Remove a server from the Raft configuration", run)
-        .example("-peer-address=10.0.0.3:4647")
+        .example("-peer-id=1043836838591936")
         .arity(Arity::none())
 }
 
