@@ -227,6 +227,10 @@ pub struct Job {
     pub job_modify_index: u64,
 }
 
+/// With this, two pointers to one job are equal without a look inside. Each comparison of an allocation with its
+/// changed copy would otherwise read the whole job.
+impl Eq for Job {}
+
 impl Job {
     pub fn key(&self) -> JobKey {
         JobKey::new(&self.namespace, &self.id)
