@@ -130,6 +130,8 @@ async fn a_deleted_claim_frees_the_replacement(cluster: &Cluster, home: &str) {
     for query in ["job_id=other", "task_group=other", "volume_name=other", "namespace=other"] {
         assert_eq!(claims(query).await, json!([]));
     }
+    let backup = cluster.dir().join("claims.snap").display().to_string();
+    succeeds(cluster, 0, &["operator", "snapshot", "save", &backup]);
     succeeds(cluster, 0, &["node", "drain", "-enable", "-force", "-yes", "-detach", home]);
     nodes(cluster, "sticky", 0).await;
     let path = format!("/v1/volumes/claim/{}", first[0]["ID"].as_str().unwrap());
@@ -140,6 +142,11 @@ async fn a_deleted_claim_frees_the_replacement(cluster: &Cluster, home: &str) {
         second.as_array().unwrap().len() == 1 && second[0]["VolumeID"] != first[0]["VolumeID"],
         "{second}"
     );
+    succeeds(cluster, 0, &["operator", "snapshot", "restore", &backup]);
+    until(cluster, "/v1/volumes/claims", |now| {
+        now[1].is_null() && now[0]["VolumeID"] == second[0]["VolumeID"]
+    })
+    .await;
     succeeds(cluster, 0, &["job", "stop", "-purge", "-detach", "sticky"]);
     assert_eq!(claims("").await, json!([]));
 }

@@ -62,6 +62,25 @@ impl Tx<'_> {
         }
     }
 
+    /// An allocation that a restore takes over may have moved since the backup. The backup's claim would send its
+    /// replacement back to the abandoned data.
+    pub(super) fn drop_claims_elsewhere(&mut self, alloc: &Allocation, volumes: &[String]) {
+        if volumes.is_empty() {
+            return;
+        }
+        let is_outdated = |claim: &VolumeClaim| {
+            (&claim.alloc_name, &claim.namespace, &claim.job_id)
+                == (&alloc.name, &alloc.namespace, &alloc.job_id)
+                && volumes.contains(&claim.volume)
+        };
+        let others = self.state.nodes().filter(|node| node.id != alloc.node_id);
+        let holders = others.filter(|node| node.volume_claims.iter().any(is_outdated));
+        for mut node in holders.map(|node| (**node).clone()).collect::<Vec<_>>() {
+            node.volume_claims.retain(|claim| !is_outdated(claim));
+            self.put_node(node);
+        }
+    }
+
     /// The job is evaluated, because a replacement may be waiting for the claim's node.
     pub(super) fn delete_volume_claim(
         &mut self,

@@ -106,7 +106,9 @@ impl Tx<'_> {
         self.change_takeover(|takeover| takeover.taken_over += 1);
         let volumes =
             alloc.group().into_iter().flat_map(|group| group.host_volumes(alloc.index().unwrap_or(0)));
-        self.claim_volumes(alloc, volumes.filter(|(_, request)| request.sticky).map(|(name, _)| name));
+        let sticky: Vec<_> = volumes.filter(|(_, request)| request.sticky).map(|(name, _)| name).collect();
+        self.drop_claims_elsewhere(alloc, &sticky);
+        self.claim_volumes(alloc, sticky.into_iter());
     }
 
     fn list_as_stopped(&mut self, node: &Node, alloc: &Allocation) {
