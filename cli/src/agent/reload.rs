@@ -57,13 +57,23 @@ impl Reloader {
 
     fn apply(&mut self, trace: &Trace) -> Result<(), AgentError> {
         let settings::Settings { config: new, written, .. } = settings::load(&self.args)?;
+        let for_client = client::reloaded(&new, &self.addresses);
+        // An interface that was missing from the start must not keep a certificate from being renewed.
+        if new.client.network_interface != self.started_with.client.network_interface
+            && let Some(name) =
+                for_client.network_interface.as_ref().filter(|name| !runtime::network::has_device(name))
+        {
+            return Err(AgentError::Flag(format!(
+                "client.network_interface: {name:?} has no address on this machine"
+            )));
+        }
         let config = Config { tls: new.tls.clone(), ..self.started_with.clone() };
         for warning in tls::load(&config, &self.http.transport)? {
             tracing::warn!("{warning}");
         }
         self.warn_of_lost_names(&config.tls.cert_file);
         if let Some(agent) = &self.client {
-            agent.reload(client::reloaded(&new, &self.addresses));
+            agent.reload(for_client);
         }
         let level = trace.set_level(&new.log_level);
         for key in self.written_at_start.changed(&written).into_iter().filter(|key| !is_reloaded(key)) {

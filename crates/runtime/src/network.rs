@@ -33,6 +33,11 @@ pub fn is_local_device(name: &str) -> bool {
     LOCAL_DEVICES.iter().any(|prefix| name.starts_with(prefix))
 }
 
+/// Whether this machine has an interface of that name with an address.
+pub fn has_device(name: &str) -> bool {
+    addresses().is_ok_and(|all| all.iter().any(|address| address.device == name))
+}
+
 /// The address that other machines most likely reach, for a host without an IPv4 default route.
 pub fn likeliest_ip() -> Option<IpAddr> {
     let rank =

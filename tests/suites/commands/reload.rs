@@ -97,6 +97,7 @@ fn a_request_with_the_right_reloads_the_agent_that_is_asked() {
     };
     let (status, why) = reload("true");
     assert!(status == 500 && why.contains("client.cpu_total_compute"), "{why}");
+    assert!(reload("2000 network_interface = \"typo\"").1.contains("has no address"));
     assert_eq!(reload("2000").0, 200);
     eventually("the new size", || has_size(2000));
     assert!(!server.log().contains("configuration reloaded") && !client.log().contains("at the next start"));
