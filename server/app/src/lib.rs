@@ -33,7 +33,7 @@ mod login;
 pub mod long_work;
 pub mod message;
 pub mod metrics;
-pub(crate) mod multiregion;
+pub mod multiregion;
 pub mod nodes;
 pub mod operations;
 pub mod options;

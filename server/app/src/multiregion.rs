@@ -7,6 +7,8 @@ mod copy;
 mod left;
 mod stop;
 
+pub use stop::Stop;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

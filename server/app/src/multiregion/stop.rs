@@ -1,4 +1,4 @@
-//! Stops a multiregion job in its other regions.
+//! Stops a job, and a multiregion job also in its other regions.
 
 use std::sync::Arc;
 
@@ -8,11 +8,62 @@ use model::id::JobKey;
 
 use super::CopyOrder;
 use crate::App;
+use crate::error::ApiError;
+use crate::jobs::JobWriteResult;
 use crate::message::Request;
 
+/// How a caller wants a job to be stopped.
+pub struct Stop {
+    pub purge: bool,
+    /// In all regions of its `multiregion` block.
+    pub global: bool,
+    pub no_shutdown_delay: bool,
+    /// 0 for the job's own.
+    pub eval_priority: i64,
+}
+
 impl App {
+    /// Returns `None` if another region has ordered the stop of its job, and that id is another job's here.
+    ///
+    /// # Errors
+    /// Also if the job is stopped here, but not in all of its regions.
+    pub async fn stop_job(
+        self: &Arc<Self>,
+        request: &Request,
+        key: JobKey,
+        stop: Stop,
+    ) -> Result<Option<JobWriteResult>, ApiError> {
+        let [earlier, later] = match request.copy_order() {
+            Some(_) if self.state().job(&key).is_none_or(|job| job.multiregion.is_none()) => return Ok(None),
+            None if stop.global => self.other_regions_of(&key),
+            _ => Default::default(),
+        };
+        let stop_here =
+            |purge| self.jobs().deregister_job(&request.caller, key.clone(), purge, stop.eval_priority);
+        let mut failures = self.stop_in(&later, request).await;
+        if stop.no_shutdown_delay {
+            self.skip_shutdown_delays(&key).await?;
+        }
+        if !earlier.is_empty() && stop.purge {
+            stop_here(false).await?;
+            failures.extend(self.stop_in(&earlier, request).await);
+        }
+        // The purge comes last, because a second attempt finds the other regions in this region's copy.
+        let written = stop_here(stop.purge && failures.is_empty()).await?;
+        if !stop.purge {
+            failures.extend(self.stop_in(&earlier, request).await);
+        }
+        if !failures.is_empty() {
+            let failures = failures.join("; ");
+            return Err(ApiError::Refused(format!(
+                "the job is stopped here, but not everywhere; try again: {failures}"
+            )));
+        }
+        Ok(Some(written))
+    }
+
     /// The regions before this one in the job's block, and those after it.
-    pub fn other_regions_of(&self, key: &JobKey) -> [Vec<String>; 2] {
+    fn other_regions_of(&self, key: &JobKey) -> [Vec<String>; 2] {
         let block = self.state().job(key).and_then(|job| job.multiregion.clone()).unwrap_or_default();
         let mut names = block.names().map(str::to_owned);
         [names.by_ref().take_while(|name| name != self.regions().own()).collect(), names.collect()]
@@ -20,7 +71,7 @@ impl App {
 
     /// Passes a request that stops a job to these regions, and returns the failures. The last region comes first, so
     /// that stopping one does not give the next its turn.
-    pub async fn stop_in(self: &Arc<Self>, regions: &[String], request: &Request) -> Vec<String> {
+    async fn stop_in(self: &Arc<Self>, regions: &[String], request: &Request) -> Vec<String> {
         let mut failures = Vec::new();
         for region in regions.iter().rev() {
             let stopped = Box::pin(self.order_copy(region, request, CopyOrder::Stop)).await;

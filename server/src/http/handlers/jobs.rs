@@ -21,6 +21,7 @@ use app::error::ApiError;
 use app::job_summary::summary_of;
 use app::jobs::{JobWriteResult, namespace_or_default};
 use app::message::{Request, Response};
+use app::multiregion::Stop;
 
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let meta = request.params.flag("meta")?;
@@ -149,34 +150,10 @@ pub(crate) async fn deregister(
     if purge {
         request.caller.require(Right::In(key.namespace(), &[Capability::SubmitJob, Capability::PurgeJob]))?;
     }
-    let [earlier, later] = match request.copy_order() {
-        // Another job has this id here.
-        Some(_) if app.state().job(&key).is_none_or(|job| job.multiregion.is_none()) => {
-            return Ok(Response::empty(http::StatusCode::OK));
-        }
-        None if global => app.other_regions_of(&key),
-        _ => Default::default(),
+    let stop = Stop { purge, global, no_shutdown_delay, eval_priority };
+    let Some(written) = app.stop_job(request, key, stop).await? else {
+        return Ok(Response::empty(http::StatusCode::OK));
     };
-    let mut failures = app.stop_in(&later, request).await;
-    if no_shutdown_delay {
-        app.skip_shutdown_delays(&key).await?;
-    }
-    if !earlier.is_empty() && purge {
-        app.jobs().deregister_job(&request.caller, key.clone(), false, eval_priority).await?;
-        failures.extend(app.stop_in(&earlier, request).await);
-    }
-    // The purge comes last, because a second attempt finds the other regions in this region's copy.
-    let written =
-        app.jobs().deregister_job(&request.caller, key, purge && failures.is_empty(), eval_priority).await?;
-    if !purge {
-        failures.extend(app.stop_in(&earlier, request).await);
-    }
-    if !failures.is_empty() {
-        let failures = failures.join("; ");
-        return Err(ApiError::Refused(format!(
-            "the job is stopped here, but not everywhere; try again: {failures}"
-        )));
-    }
     let answer = DeregisterResponse {
         eval_id: written.eval_id.text(),
         eval_create_index: written.index,
