@@ -71,7 +71,8 @@ pub fn parse(text: &str, name: &Path) -> Result<Config, ConfigError> {
 /// are written in it too.
 pub fn values(text: &str, name: &Path) -> Result<serde_json::Value, ConfigError> {
     // The blocks that the files of volumes and quotas may have several times.
-    Ok(syntax(text, name, &["capability", "constraint", "limit", "topology"])?.into_json())
+    Ok(syntax(text, name, &["capability", "constraint", "device", "limit", "node_pool", "topology"])?
+        .into_json())
 }
 
 pub(crate) fn dev_tree() -> Node {

@@ -20,6 +20,7 @@ fn words_files_and_ids_mean_what_they_say() {
     let agent = &Agent::with_node(&["-dev"], "");
     words_reach_their_program(agent);
     files_lose_no_key(agent);
+    quotas_keep_their_order_and_edits(agent);
     variables_can_be_parsed_again(agent);
     plans_and_dispatches_serve_scripts(agent);
     short_ids_are_taken(agent);
@@ -58,10 +59,29 @@ fn files_lose_no_key(agent: &Agent) {
     agent.file("f", &job("a", "batch", "true", r#""typo": 1,"#));
     assert!(run(agent, "job validate f").errors().contains("Job.TaskGroups.typo"));
 
-    agent.file("f", "name = \"a\"\nrequired_extra_claims { x = \"1\" }\noptional_extra_claims { y = \"2\" }");
+    agent.file("f", "name = \"a\"\nrequired_extra_claims { x = 1 }\noptional_extra_claims { y = \"2\" }");
     run(agent, "namespace apply f").ok();
     let claims = run(agent, "namespace inspect a -t {{.RequiredExtraClaims.x}}{{.OptionalExtraClaims.y}}");
     assert_eq!(claims.ok(), "12\n");
+}
+
+fn quotas_keep_their_order_and_edits(agent: &Agent) {
+    let apply = |devices: [&str; 2]| {
+        let devices = devices.map(|name| format!("device {name:?} {{ count = 1 }}")).join(" ");
+        let limit = format!(r#"region = "global" region_limit {{ {devices} storage {{ variables = 5 }} }}"#);
+        agent.file("f", &format!(r#"name = "q" limit {{ {limit} }}"#));
+        run(agent, "quota apply f")
+    };
+    assert!(apply(["a", "a"]).failed(1).contains("more than one"));
+    apply(["z", "a"]).ok();
+    for (field, size) in [("VariablesLimit", 50), ("RegionLimit/Storage/VariablesMB", 0)] {
+        let mut quota = agent.get("/v1/quota/q");
+        assert_eq!(quota["Limits"][0]["RegionLimit"]["Devices"][0]["Name"], "z");
+        *quota.pointer_mut(&format!("/Limits/0/{field}")).unwrap() = size.into();
+        agent.file("f", &quota.to_string());
+        run(agent, "quota apply -json f").ok();
+        assert_eq!(agent.get("/v1/quota/q")["Limits"][0]["VariablesLimit"], size);
+    }
 }
 
 fn variables_can_be_parsed_again(agent: &Agent) {
@@ -94,7 +114,10 @@ fn plans_and_dispatches_serve_scripts(agent: &Agent) {
     plan.failed(1);
     run(agent, "job plan -json-output -t x f").failed(255);
     assert!(run(agent, "job plan -hcl2-strict=false f").text().contains(" -hcl2-strict=false f\n"));
-    agent.submit(&text.replace(r#""Type""#, r#""ParameterizedJob": {"MetaRequired": ["code"]}, "Type""#));
+    let parent = text.replace(r#""Type""#, r#""ParameterizedJob": {"MetaRequired": ["code"]}, "Type""#);
+    agent.submit(&parent);
+    agent.file("f", &parent);
+    run(agent, "job plan f").ok();
     run(agent, "job dispatch -wait -detach -meta code=0 work").failed(1);
     run(agent, "job dispatch -wait -meta code=0 work").ok();
     run(agent, "job dispatch -wait -meta code=1 work").failed(2);

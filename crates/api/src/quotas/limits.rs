@@ -11,6 +11,22 @@ use super::{QuotaDevice, QuotaLimit, QuotaResources, QuotaSpec, QuotaStorage};
 const ENTRIES_MAX: usize = 256;
 
 impl QuotaSpec {
+    /// A limit that was read has its hash, and the limit on variables under both names. If its writer has changed only
+    /// one of them, that one counts.
+    pub fn settle_edits(&mut self, stored: &QuotaSpec) {
+        for limit in self.limits.iter_mut().flatten().filter(|limit| limit.hash.is_some()) {
+            let Some(was) = stored.limits.iter().flatten().find(|was| was.hash == limit.hash) else {
+                continue;
+            };
+            let whole = limit.region_limit.get_or_insert_default();
+            if Some(whole.variables_mb()) != was.variables_limit {
+                limit.variables_limit = limit.variables_limit.filter(|_| whole.storage.is_none());
+            } else if let (Some(storage), Some(edited)) = (&mut whole.storage, limit.variables_limit) {
+                storage.variables_mb = Some(edited);
+            }
+        }
+    }
+
     /// The quota for a cluster in `region`, which knows the `others`.
     ///
     /// # Errors

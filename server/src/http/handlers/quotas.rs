@@ -45,10 +45,13 @@ pub(crate) async fn put(app: &Arc<HttpApp>, request: &Request) -> Result<Respons
 
 /// Like [`put`], but the name in the body must match the path.
 pub(crate) async fn put_at(app: &Arc<HttpApp>, request: &Request, path: &str) -> Result<Response, ApiError> {
-    let body: QuotaSpec = api::json::from_slice(&request.body)?;
+    let mut body: QuotaSpec = api::json::from_slice(&request.body)?;
     let name = body.name.clone();
     if !path.is_empty() && path != name {
         return Err(ApiError::BadRequest("Quota name does not match request path".into()));
+    }
+    if let Some(stored) = app.state().quota(&name) {
+        body.settle_edits(&QuotaSpec::from(&**stored));
     }
     let invalid =
         |faults| ApiError::BadRequest(format!("Invalid quota {name:?}: {}", Faults::from_lines(faults)));

@@ -89,8 +89,19 @@ async fn values(world: &World) -> Value {
     let volume = |id, more| json!([with(&csi::volume(id, "dirs", SHARED), more)]);
     let volumes =
         [volume("data", json!({})), volume("alias", json!({ "ExternalID": "data", "Name": "data" }))];
-    let topics =
-        ["*", "Job", "Allocation", "Evaluation", "Deployment", "Service", "Node", "CSIVolume", "CSIPlugin"];
+    let topics = [
+        "*",
+        "Job",
+        "Allocation",
+        "Evaluation",
+        "Deployment",
+        "Service",
+        "Node",
+        "CSIVolume",
+        "CSIPlugin",
+        "HostVolume",
+        "Variable",
+    ];
     let marked = |field| world.markers.clone().of(field);
     let in_team = |job| with(&job, json!({ "Namespace": world.team }));
     json!({

@@ -64,7 +64,7 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
             print_plan(console, args, &job, &answer);
             print_index(console, args, answer.job_modify_index);
         }
-        return Ok(u8::from(changes(&answer)));
+        return Ok(u8::from(changes(&answer, &job)));
     }
     let mut answers = Vec::new();
     for region in &regions {
@@ -73,7 +73,7 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
     }
     // What the job leaves depends on the region that `job run` would address.
     let left = plan(&client, args, &job, "Error during plan").await?.left_regions.clone();
-    let status = u8::from(answers.iter().any(|answer| changes(answer)) || !left.is_empty());
+    let status = u8::from(answers.iter().any(|answer| changes(answer, &job)) || !left.is_empty());
     if let Some(raw) = &raw {
         let by_region: BTreeMap<_, _> = regions.iter().zip(&answers).inserted();
         return print_raw(console, raw, &by_region).map(|_| status);
@@ -195,7 +195,12 @@ fn dry_run(answer: &PlanResponse, system: bool, paint: Paint) -> String {
 }
 
 /// Whether allocations would be created or destroyed.
-fn changes(answer: &PlanResponse) -> bool {
+fn changes(answer: &PlanResponse, job: &Value) -> bool {
+    // The plan of a job that launches others shows what a launch would place, also if nothing has changed.
+    let launches = ["Periodic", "ParameterizedJob"].iter().any(|block| job[block].is_object());
+    if launches && answer.diff.as_ref().is_some_and(|diff| diff.kind == api::diff::NONE) {
+        return false;
+    }
     let updates = answer.annotations.iter().flat_map(|plan| plan.desired_tg_updates.values());
     let mut counts = updates.map(|u| u.place + u.stop + u.migrate + u.canary + u.destructive_update);
     counts.any(|count| count > 0)

@@ -7,6 +7,8 @@ use serde_json::{Map, Value};
 /// What a key of a file holds.
 pub(crate) enum Holds {
     Value,
+    /// A map of texts, in which a number or a boolean needs no quotes.
+    Texts,
     Block(Keys),
     /// Blocks that may be repeated.
     List(Keys),
@@ -44,20 +46,25 @@ fn translate(block: &Value, keys: Keys, place: &str) -> Result<Value, String> {
             return Err(format!("{place}: invalid key {key:?}; expected one of {}", known.join(", ")));
         };
         let place = &format!("{place} -> {key}");
+        let blocks = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
         let value = match holds {
+            Holds::Texts => {
+                let text = |value: &Value| match value {
+                    Value::Bool(_) | Value::Number(_) => value.to_string().into(),
+                    other => other.clone(),
+                };
+                Ok(entries_of_all(blocks, place)?.map(|(key, value)| (key, text(value))).collect())
+            }
             Holds::Value => Ok(value.clone()),
             Holds::Block(keys) => translate(value, keys, place),
-            Holds::List(keys) => {
-                let blocks = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-                blocks.iter().map(|block| translate(block, keys, place)).collect()
-            }
+            Holds::List(keys) => blocks.iter().map(|block| translate(block, keys, place)).collect(),
             Holds::Labelled(label_field, keys) => {
                 let labelled = |(label, block): (&String, &Value)| {
                     let mut block = translate(block, keys, &format!("{place} {label:?}"))?;
                     block[label_field] = label.as_str().into();
                     Ok(block)
                 };
-                entries(value, place)?.iter().map(labelled).collect()
+                entries_of_all(blocks, place)?.map(labelled).collect()
             }
         };
         fields.insert((*field).to_owned(), value?);
@@ -67,4 +74,14 @@ fn translate(block: &Value, keys: Keys, place: &str) -> Result<Value, String> {
 
 fn entries<'a>(block: &'a Value, place: &str) -> Result<&'a Map<String, Value>, String> {
     block.as_object().ok_or_else(|| format!("{place}: expected a block"))
+}
+
+/// The entries of repeated blocks, in the order of the file.
+fn entries_of_all<'a>(
+    blocks: &'a [Value],
+    place: &str,
+) -> Result<impl Iterator<Item = (&'a String, &'a Value)> + use<'a>, String> {
+    let maps: Result<Vec<_>, _> =
+        blocks.iter().filter(|block| !block.is_null()).map(|block| entries(block, place)).collect();
+    Ok(maps?.into_iter().flatten())
 }
