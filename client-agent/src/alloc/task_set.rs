@@ -202,7 +202,7 @@ impl TaskSet {
         if !self.states.contains_key(task) {
             return Err(format!("Could not find task runner for task: {task}"));
         }
-        self.send_to_running(task, &Control::Restart { why, failure, in_order: false })
+        self.send_to_running(task, &Control::Restart { why, failure, in_order: false, revives: false })
     }
 
     /// Restarts a task for a rolling template, unless it is ending already. The caller repeats this until it has ended.
@@ -239,7 +239,8 @@ impl TaskSet {
             return self.restart(only, why.to_owned(), failure);
         }
         for task in tasks {
-            let control = Control::Restart { why: why.to_owned(), failure, in_order: true };
+            let revives = self.states.get(&task).is_some_and(|state| state.state == TaskRunState::Dead);
+            let control = Control::Restart { why: why.to_owned(), failure, in_order: true, revives };
             let Some(sender) = self.controls.get(&task) else { continue };
             sender.try_send(control).map_err(|_| format!("task {task:?} is not responding"))?;
             self.orders.remove(&task);

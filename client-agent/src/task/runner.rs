@@ -64,6 +64,9 @@ pub(crate) enum Control {
         failure: bool,
         /// Wait for the lifecycle order as on the first start. This also restarts a finished task.
         in_order: bool,
+        /// The allocation's runner has seen the task dead. One that dies while this order is on its way stays dead,
+        /// because its end may stop the other tasks.
+        revives: bool,
     },
     /// Restart for a rolling template, if the process of this generation still runs.
     RestartInTurn {
@@ -215,7 +218,7 @@ impl TaskRunner {
         kept::forget_start(&self.dirs);
         match self.control.recv().await.ok_or(RunnerCancelled)? {
             Control::Note(event) => self.note(event).await,
-            Control::Restart { why, in_order: true, .. } => {
+            Control::Restart { why, revives: true, .. } => {
                 self.row.revive(event::restart_signaled(now_ns(), &why), now_ns());
                 self.save().await
             }

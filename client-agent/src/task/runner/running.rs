@@ -99,7 +99,7 @@ impl TaskRunner {
             Control::Signal(signal) => self.signal(event::signaling(now_ns()), Some(signal), handle).await,
             Control::RestartInTurn { generation } => self.restart_in_turn(generation).await,
             Control::Note(event) => self.note(event).await,
-            Control::Restart { why, failure, in_order } => {
+            Control::Restart { why, failure, in_order, .. } => {
                 self.row.restart_asked = !failure;
                 self.row.restart_anew |= in_order;
                 self.end_for_restart(&why, false).await
