@@ -77,10 +77,12 @@ pub fn check_answer(body: &[u8]) -> Result<(), JsonError> {
 }
 
 fn skip_text(bytes: &mut std::slice::Iter<'_, u8>) {
-    while let Some(byte) = bytes.next().filter(|byte| **byte != b'"') {
-        if *byte == b'\\' {
-            bytes.next();
+    loop {
+        let plain = memchr::memchr2(b'"', b'\\', bytes.as_slice()).unwrap_or(bytes.len());
+        if bytes.nth(plain) != Some(&b'\\') {
+            return;
         }
+        bytes.next();
     }
 }
 
