@@ -8,12 +8,13 @@ use serde_json::Value;
 const CASES: &str = include_str!("../../../tests/vectors/jobdiff.json");
 
 /// Cases where Drover's diff differs, with the reason.
-const DIFFERENT: [(&str, &str); 2] = [
+const DIFFERENT: [(&str, &str); 3] = [
     (
         "scaling Type: edit",
         "the recorded agent filled a policy's type in the new job and not yet in the stored one; ours is filled in both",
     ),
     ("connect proxy expose: edit", "requests may spell `Expose.Paths` as `Path`; only `Paths` is read here"),
+    ("artifact second", "Nomad shows a second artifact with the same destination as an edit of the first"),
 ];
 
 /// In this many cases Drover names all that Nomad names, and also what Nomad forgets.

@@ -62,6 +62,10 @@ async fn everything(cluster: &Cluster, server: usize) -> Value {
             let (id, namespace) = (job["ID"].as_str().unwrap(), job["Namespace"].as_str().unwrap());
             let path = format!("/v1/job/{id}{what}?namespace={namespace}");
             all[&path] = cluster.get(server, &path).await.unwrap_or_else(|error| error.to_string().into());
+            // The index of an answer rises with a restore.
+            if let Some(answer) = all[&path].as_object_mut() {
+                answer.remove("Index");
+            }
         }
     }
     all
