@@ -18,11 +18,18 @@ async fn monitors_outlive_the_only_server() {
         command.stderr(log.try_clone().unwrap()).stdout(log).kill_on_drop(true).spawn().unwrap()
     };
     let printed = |name: &str| std::fs::read_to_string(dir.path().join(name)).unwrap();
+    // An idle server logs only once a minute.
+    let address = format!("-address={}", cluster.address(0));
+    let logged_lines = || {
+        drover(dir.path())
+            .args(["operator", "api", &address, "-X", "PUT", "/v1/agent/reload"])
+            .output()
+            .unwrap();
+        printed("monitor").lines().count()
+    };
     let _monitors = [start(&["monitor", "-log-level=TRACE"]), start(&["run", "web"])];
     // Without a node, the deployment waits.
-    eventually("both monitors", || {
-        printed("run").contains("Deployment is running") && !printed("monitor").is_empty()
-    });
+    eventually("both monitors", || printed("run").contains("Deployment is running") && logged_lines() > 0);
 
     cluster.kill(0).unwrap();
     for name in ["run", "monitor"] {
@@ -31,7 +38,7 @@ async fn monitors_outlive_the_only_server() {
     let lines = printed("monitor").lines().count();
     cluster.spawn(0).unwrap();
     cluster.leader().await.unwrap();
-    eventually("the new log", || printed("monitor").lines().count() > lines);
+    eventually("the new log", || logged_lines() > lines);
     cluster.delete(0, "/v1/job/web").await.unwrap();
     eventually("the end of the deployment", || printed("run").contains("cancelled"));
 }
