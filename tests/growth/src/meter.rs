@@ -73,6 +73,8 @@ pub(crate) fn instructions(subject: &str, input: &str, stage: &str) -> anyhow::R
         .args(["--tool=callgrind", "--callgrind-out-file=counts", "--toggle-collect=growth::meter::counted*"])
         .arg(std::env::current_exe()?)
         .args(["--play", subject, "input", stage])
+        // Without this, glibc merges the small blocks that earlier stages have freed in whatever stage comes next.
+        .env("GLIBC_TUNABLES", "glibc.malloc.mxfast=0")
         .current_dir(&dir)
         .output()?;
     ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
