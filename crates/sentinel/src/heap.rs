@@ -12,6 +12,9 @@ use sorting::SliceOrder;
 use crate::error::{Result, fail};
 use crate::value::{ListId, MapId, Text, Value};
 
+/// A map with at most this many entries is searched from its start, because the lengths tell most keys apart.
+const SCANNED_MAX: usize = 16;
+
 /// A key and its value.
 pub(crate) type Entry = (Value, Value);
 
@@ -137,19 +140,30 @@ impl Heap {
     }
 
     /// The value of a key. A value that cannot be a key has none.
+    #[inline]
     pub(crate) fn get(&self, map: MapId, key: Value) -> Result<Option<Value>> {
+        if let Value::Text(text) = key {
+            return spend_on_key(text).map(|()| self.field(map, self.text(text)));
+        }
         let Some(key) = normal_key(key) else { return Ok(None) };
         Ok(self.find(map, key)?.ok().map(|index| self.map(map)[index].1))
     }
 
-    /// The value of a key that the interpreter itself names.
-    pub(crate) fn field(&self, map: MapId, name: &str) -> Option<Value> {
+    /// The value of a key that is a string. The budget is the caller's concern.
+    pub(crate) fn field(&self, map: MapId, name: &[u8]) -> Option<Value> {
         let entries = self.map(map);
-        let found = entries.binary_search_by(|(key, _)| match key {
-            Value::Text(key) => self.text(*key).cmp(name.as_bytes()),
-            _ => Ordering::Less,
-        });
-        found.ok().map(|index| entries[index].1)
+        let found = if entries.len() <= SCANNED_MAX {
+            entries.iter().position(
+                |(key, _)| matches!(key, Value::Text(key) if key.len() == name.len() && self.text(*key) == name),
+            )
+        } else {
+            let order = |(key, _): &Entry| match key {
+                Value::Text(key) => order_texts(self.text(*key), name),
+                _ => Ordering::Less,
+            };
+            entries.binary_search_by(order).ok()
+        };
+        found.map(|index| entries[index].1)
     }
 
     pub(crate) fn insert(&mut self, map: MapId, key: Value, value: Value) -> Result<()> {
@@ -174,10 +188,8 @@ impl Heap {
     }
 
     fn find(&self, map: MapId, key: Value) -> Result<Result<usize, usize>> {
-        if let Value::Text(text) = key
-            && text.len() >= 64
-        {
-            budget::steps(text.len() / 64)?;
+        if let Value::Text(text) = key {
+            spend_on_key(text)?;
         }
         Ok(self.map(map).binary_search_by(|entry| self.order(entry.0, key)))
     }
@@ -191,11 +203,7 @@ impl Heap {
             _ => 4,
         };
         match (a, b) {
-            (Value::Text(a), Value::Text(b)) => {
-                let (a, b) = (self.text(a), self.text(b));
-                // Most names of fields differ in their first letter, which spares the call of `memcmp`.
-                a.first().cmp(&b.first()).then_with(|| a.cmp(b))
-            }
+            (Value::Text(a), Value::Text(b)) => order_texts(self.text(a), self.text(b)),
             (Value::Int(a), Value::Int(b)) => a.cmp(&b),
             (Value::Float(a), Value::Float(b)) => a.total_cmp(&b),
             _ => rank(a).cmp(&rank(b)),
@@ -216,6 +224,15 @@ fn normal_key(value: Value) -> Option<Value> {
         Value::Bool(_) | Value::Int(_) | Value::Float(_) | Value::Text(_) => Some(value),
         _ => None,
     }
+}
+
+/// Most names of fields differ in their first letter, which spares the call of `memcmp`.
+fn order_texts(a: &[u8], b: &[u8]) -> Ordering {
+    a.first().cmp(&b.first()).then_with(|| a.cmp(b))
+}
+
+fn spend_on_key(key: Text) -> Result<()> {
+    if key.len() < 64 { Ok(()) } else { Ok(budget::steps(key.len() / 64)?) }
 }
 
 /// Asks the budget for memory, and for the steps to fill it.

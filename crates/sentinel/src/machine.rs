@@ -94,6 +94,7 @@ impl<'a> Machine<'a> {
     }
 
     /// Counts one more expression or statement that is under evaluation.
+    #[inline]
     fn descend(&mut self) -> Result<()> {
         budget::steps(1)?;
         if self.depth == DEPTH {
@@ -108,6 +109,7 @@ impl<'a> Machine<'a> {
     }
 
     /// What a name stands for: a variable, a built-in function or a value of the subject.
+    #[inline]
     fn lookup(&self, id: NameId) -> Result<Value> {
         match self.scopes.get(id)?.or_else(|| self.predeclared(id)) {
             Some(value) => Ok(value),

@@ -61,7 +61,7 @@ impl Writer<'_> {
             Value::Map(map) => {
                 let is_long = self.is_brief && heap.map(map).len() > BRIEF_ENTRIES;
                 self.out.push('{');
-                if let Some(name) = heap.field(map, "name").filter(|_| is_long) {
+                if let Some(name) = heap.field(map, b"name").filter(|_| is_long) {
                     self.out.push_str("\"name\": ");
                     self.value(name, depth + 1);
                     self.out.push_str(", ...");

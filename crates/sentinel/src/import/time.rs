@@ -60,7 +60,7 @@ pub(super) fn now(machine: &mut Machine<'_>) -> Result<Value> {
 /// The method of that name, if `receiver` is a time.
 pub(crate) fn method(heap: &Heap, receiver: Value, name: &[u8]) -> Option<&'static Native> {
     let Value::Map(map) = receiver else { return None };
-    heap.field(map, "unix_nano")?;
+    heap.field(map, b"unix_nano")?;
     METHODS.iter().find(|method| method.name.as_bytes() == name)
 }
 
@@ -90,7 +90,7 @@ fn read(heap: &Heap, value: Value) -> Result<(Timestamp, Offset)> {
             .ok()
             .map(|instant| (instant, Offset::UTC)),
         Value::Text(text) => parse(&characters(heap, text)?),
-        Value::Map(map) => match ["unix", "unix_nano", "zone"].map(|name| heap.field(map, name)) {
+        Value::Map(map) => match ["unix", "unix_nano", "zone"].map(|name| heap.field(map, name.as_bytes())) {
             [Some(Value::Int(seconds)), Some(Value::Int(ns)), Some(Value::Int(zone))] => {
                 join(seconds, ns, zone)
             }

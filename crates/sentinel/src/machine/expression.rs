@@ -48,6 +48,7 @@ impl<'a> Machine<'a> {
         let program = self.program;
         match receiver {
             Value::Import(import) => import.member(self, program.literal(name)),
+            Value::Map(map) => Ok(self.heap.get(map, self.literal(name))?.unwrap_or(Value::Undefined)),
             _ => operator::index(self.heap, receiver, self.literal(name)),
         }
     }

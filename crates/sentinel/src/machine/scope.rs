@@ -55,6 +55,7 @@ impl Scopes {
     }
 
     /// Opens a scope inside `parent`.
+    #[inline]
     pub(super) fn enter(&mut self, parent: ScopeId) -> Outer {
         let outer = Outer(self.current, self.heights());
         self.current = Some(self.scopes.len());
@@ -62,6 +63,7 @@ impl Scopes {
         outer
     }
 
+    #[inline]
     pub(super) fn leave(&mut self, Outer(scope, heights): Outer) {
         self.current = scope;
         self.scopes.truncate(heights.scopes.max(self.captured.scopes));
@@ -82,6 +84,7 @@ impl Scopes {
         Ok(self.current)
     }
 
+    #[inline]
     pub(super) fn get(&self, name: NameId) -> Result<Option<Value>> {
         Ok(self.find(name)?.map_or(self.globals[name], |index| Some(self.locals[index].value)))
     }
@@ -122,6 +125,7 @@ impl Scopes {
         Heights { scopes: self.scopes.len(), locals: self.locals.len() }
     }
 
+    #[inline]
     fn find(&self, name: NameId) -> Result<Option<usize>> {
         let (mut scope, mut passed) = (self.current, 0_usize);
         while let Some(Scope { parent, newest }) = scope.map(|index| &self.scopes[index]) {
