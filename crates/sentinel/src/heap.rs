@@ -3,6 +3,7 @@
 //! Nothing is freed before the evaluation ends, and then everything at once. With reference counts, a list that holds
 //! itself would leak and a deep one would overflow the stack when it is dropped.
 
+use std::cell::Cell;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
@@ -26,6 +27,7 @@ pub(crate) struct Heap {
     lists: Collections<Value>,
     /// Each is sorted by key.
     maps: Collections<Entry>,
+    has_lacked_fields: Cell<bool>,
 }
 
 #[derive(Debug)]
@@ -68,8 +70,18 @@ impl Heap {
         &self.lists.all[id.0]
     }
 
+    /// Every use of a map comes through here or through [`Heap::field`], so these two notice each use of a partial map
+    /// that might go differently on the whole one.
     pub(crate) fn map(&self, id: MapId) -> &[Entry] {
-        &self.maps.all[id.0]
+        if id.is_partial() {
+            self.has_lacked_fields.set(true);
+        }
+        &self.maps.all[id.index()]
+    }
+
+    /// True if the result of an evaluation may depend on a field that was not converted.
+    pub(crate) fn has_lacked_fields(&self) -> bool {
+        self.has_lacked_fields.get()
     }
 
     /// The bytes of a string, or the items of a collection.
@@ -125,7 +137,7 @@ impl Heap {
 
     /// Like [`Heap::new_map`], for entries that come from one map in its order.
     pub(crate) fn new_sorted_map(&mut self, entries: Vec<Entry>) -> Result<Value> {
-        self.maps.add(entries).map(|index| Value::Map(MapId(index)))
+        self.maps.add(entries).map(|index| Value::Map(MapId::new(index, false)))
     }
 
     pub(crate) fn append(&mut self, list: ListId, item: Value) -> Result<()> {
@@ -151,7 +163,7 @@ impl Heap {
 
     /// The value of a key that is a string. The budget is the caller's concern.
     pub(crate) fn field(&self, map: MapId, name: &[u8]) -> Option<Value> {
-        let entries = self.map(map);
+        let entries = &self.maps.all[map.index()];
         let found = if entries.len() <= SCANNED_MAX {
             entries.iter().position(
                 |(key, _)| matches!(key, Value::Text(key) if key.len() == name.len() && self.text(*key) == name),
@@ -163,17 +175,20 @@ impl Heap {
             };
             entries.binary_search_by(order).ok()
         };
+        if found.is_none() && map.is_partial() {
+            self.has_lacked_fields.set(true);
+        }
         found.map(|index| entries[index].1)
     }
 
     pub(crate) fn insert(&mut self, map: MapId, key: Value, value: Value) -> Result<()> {
         let key = as_key(key)?;
         match self.find(map, key)? {
-            Ok(index) => self.maps.change(map.0)?[index].1 = value,
+            Ok(index) => self.maps.change(map.index())?[index].1 = value,
             Err(index) => {
                 let moved = self.map(map).len() - index;
                 budget::spend(Amount { bytes: 2 * size_of::<Entry>(), steps: moved / 32 })?;
-                self.maps.change(map.0)?.insert(index, (key, value));
+                self.maps.change(map.index())?.insert(index, (key, value));
             }
         }
         Ok(())
@@ -182,7 +197,7 @@ impl Heap {
     pub(crate) fn remove(&mut self, map: MapId, key: Value) -> Result<()> {
         if let Ok(index) = self.find(map, as_key(key)?)? {
             budget::steps((self.map(map).len() - index) / 32)?;
-            self.maps.change(map.0)?.remove(index);
+            self.maps.change(map.index())?.remove(index);
         }
         Ok(())
     }

@@ -17,14 +17,17 @@ mod operator;
 mod parser;
 mod patterns;
 mod policy;
+mod precheck;
 mod show;
 mod subject;
 mod syntax;
 mod value;
+mod words;
 
 pub use budget::Budget;
 pub use error::{ConvertError, Position, SyntaxError};
 pub use failure::Failure;
 pub use import::nomad_var::Variables;
 pub use policy::Policy;
+pub use precheck::precheck;
 pub use subject::Subject;

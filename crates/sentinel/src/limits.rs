@@ -11,6 +11,8 @@ pub const NESTING: usize = 100;
 pub const BUDGET: Amount = Amount { bytes: 64 << 20, steps: 5_000_000 };
 /// The steps of all evaluations that share one [`Budget`](crate::Budget).
 pub const SHARED_STEPS: usize = 20_000_000;
+/// The memory and the steps of a [`precheck`](crate::precheck()), with its conversion. That is about a millisecond.
+pub const PRECHECK_BUDGET: Amount = Amount { bytes: 1 << 20, steps: 10_000 };
 /// How many expressions and statements may be under evaluation at once, through all calls and rules.
 pub const DEPTH: usize = 640;
 /// How deep a value that is compared, joined or encoded may nest. It is above what JSON requests can hold.

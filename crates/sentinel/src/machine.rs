@@ -21,6 +21,21 @@ use crate::subject::Subject;
 use crate::syntax::{Function, NameId, Program, Rule};
 use crate::value::{Text, Value};
 
+/// A precheck may run on a stack that its caller has partly used.
+const PRECHECK_DEPTH: usize = 64;
+/// A precheck needs no exact count, so it asks the budget for this many steps at once.
+const PRECHECK_STEPS_AT_ONCE: usize = 16;
+
+/// What an evaluation is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// To pass if that takes little. An error only means that it gives up.
+    Precheck,
+    Verdict,
+    /// To note which conditions and values decide each rule.
+    Reasons,
+}
+
 pub(crate) struct Machine<'a> {
     pub(crate) heap: &'a mut Heap,
     pub(crate) variables: &'a mut Reader,
@@ -35,7 +50,10 @@ pub(crate) struct Machine<'a> {
     closures: Vec<(&'a Function, ScopeId)>,
     rules: Vec<LazyRule<'a>>,
     notes: Notes,
+    purpose: Purpose,
     depth: usize,
+    /// Steps that the budget has granted, and that are not yet taken.
+    steps_granted: usize,
 }
 
 /// A rule that has been defined. It is evaluated when it is first read.
@@ -57,13 +75,12 @@ enum Progress {
 }
 
 impl<'a> Machine<'a> {
-    /// With `explains`, the machine notes which conditions and values decide each rule.
     pub(crate) fn new(
         program: &'a Program,
         patterns: &'a Patterns,
         subject: &'a mut Subject,
         now_ns: i64,
-        explains: bool,
+        purpose: Purpose,
     ) -> Machine<'a> {
         let literals = subject.heap.write(|all| all.extend_from_slice(&program.literals));
         Machine {
@@ -78,8 +95,10 @@ impl<'a> Machine<'a> {
             scopes: Scopes::new(program.names.len()),
             closures: Vec::new(),
             rules: Vec::new(),
-            notes: Notes::new(explains),
-            depth: 0,
+            notes: Notes::new(purpose == Purpose::Reasons),
+            purpose,
+            depth: if purpose == Purpose::Precheck { DEPTH - PRECHECK_DEPTH } else { 0 },
+            steps_granted: 0,
         }
     }
 
@@ -96,11 +115,22 @@ impl<'a> Machine<'a> {
     /// Counts one more expression or statement that is under evaluation.
     #[inline]
     fn descend(&mut self) -> Result<()> {
-        budget::steps(1)?;
+        if self.steps_granted == 0 || self.depth == DEPTH {
+            self.ask_for_steps()?;
+        }
+        self.steps_granted -= 1;
+        self.depth += 1;
+        Ok(())
+    }
+
+    /// It also reports the limit on the depth, so that [`Machine::descend`] is small enough to be inlined.
+    fn ask_for_steps(&mut self) -> Result<()> {
+        let count = if self.purpose == Purpose::Precheck { PRECHECK_STEPS_AT_ONCE } else { 1 };
+        budget::steps(count)?;
         if self.depth == DEPTH {
             fail!("calls, rules and expressions nest more than {DEPTH} levels deep");
         }
-        self.depth += 1;
+        self.steps_granted = count;
         Ok(())
     }
 

@@ -107,6 +107,7 @@ impl Comparison {
         self,
         heap: &Heap,
         patterns: &Patterns,
+        may_compile: bool,
         left: Value,
         right: Value,
     ) -> Result<Option<bool>> {
@@ -123,7 +124,7 @@ impl Comparison {
             Self::In => contains(heap, right, left).map(Some),
             Self::Matches => match (left, right) {
                 (Value::Text(text), Value::Text(pattern)) => {
-                    patterns.is_match(heap.text(pattern), heap.text(text)).map(Some)
+                    patterns.is_match(heap.text(pattern), heap.text(text), may_compile).map(Some)
                 }
                 _ => fail!("\"matches\" needs two strings, and got {} and {}", left.kind(), right.kind()),
             },

@@ -203,6 +203,7 @@ impl<'a> Parser<'a> {
     }
 
     fn name_id(&mut self, text: &'a str) -> NameId {
+        self.program.words.add(text.as_bytes());
         let names = &mut self.program.names;
         *self.name_ids.entry(text).or_insert_with(|| {
             names.push(Name { text: text.into(), builtin: builtin::named(text), is_fixed: false });
@@ -213,6 +214,7 @@ impl<'a> Parser<'a> {
     fn literal(&mut self, bytes: &[u8]) -> Text {
         let text = Text::new(self.program.literals.len(), bytes.len());
         self.program.literals.extend_from_slice(bytes);
+        self.program.words.add(bytes);
         text
     }
 

@@ -24,10 +24,14 @@ struct Compiled {
 }
 
 impl Patterns {
-    pub(crate) fn is_match(&self, pattern: &[u8], text: &[u8]) -> Result<bool> {
+    pub(crate) fn is_match(&self, pattern: &[u8], text: &[u8], may_compile: bool) -> Result<bool> {
         budget::steps(pattern.len() / 64)?;
         let known = self.0.read().by_text.get(pattern).cloned();
-        let compiled = known.map_or_else(|| self.compile(pattern), Ok)?;
+        let compiled = match known {
+            Some(known) => known,
+            None if may_compile => self.compile(pattern)?,
+            None => fail!("the regular expression is not compiled yet"),
+        };
         Ok(compiled.is_match(&String::from_utf8_lossy(text))?)
     }
 

@@ -7,7 +7,7 @@ use crate::error::SyntaxError;
 use crate::failure::{Cause, Failure};
 use crate::import::Import;
 use crate::limits::{BUDGET, SHARED_STEPS};
-use crate::machine::Machine;
+use crate::machine::{Machine, Purpose};
 use crate::parser;
 use crate::patterns::Patterns;
 use crate::subject::Subject;
@@ -19,8 +19,8 @@ const BYTES_PER_SOURCE_BYTE: usize = 32;
 /// A policy that is ready to be evaluated, by any number of threads at once.
 #[derive(Debug)]
 pub struct Policy {
-    program: Program,
-    patterns: Patterns,
+    pub(crate) program: Program,
+    pub(crate) patterns: Patterns,
 }
 
 impl Policy {
@@ -53,11 +53,17 @@ impl Policy {
         self.imports(&[Import::Collection, Import::Lists, Import::Maps, Import::NomadVar])
     }
 
+    pub(crate) fn reads_variables(&self) -> bool {
+        self.imports(&[Import::NomadVar])
+    }
+
     fn imports(&self, any: &[Import]) -> bool {
-        self.program
-            .statements
-            .iter()
-            .any(|one| matches!(&one.action, Action::Import(_, own) if any.contains(own)))
+        // The imports come before all other statements.
+        let mut imports = self.program.statements.iter().map_while(|one| match one.action {
+            Action::Import(_, import) => Some(import),
+            _ => None,
+        });
+        imports.any(|own| any.contains(&own))
     }
 
     /// An estimate of the memory that it holds. It grows as evaluations compile regular expressions.
@@ -92,10 +98,10 @@ impl Policy {
     ) -> Result<(), Failure> {
         subject.heap.keep();
         subject.variables.asked.clear();
-        match self.run(shared, subject, now_ns, false) {
+        match self.run(shared, subject, now_ns, Purpose::Verdict) {
             // Nearly all evaluations pass, so the reasons are collected only in a second one.
             Err(failure) if !failure.is_error() => Err(self
-                .run(shared, subject, now_ns, true)
+                .run(shared, subject, now_ns, Purpose::Reasons)
                 .err()
                 .filter(|_| !shared.is_spent())
                 .unwrap_or(failure)),
@@ -108,10 +114,10 @@ impl Policy {
         shared: &mut Budget,
         subject: &mut Subject,
         now_ns: i64,
-        explains: bool,
+        purpose: Purpose,
     ) -> Result<(), Failure> {
         let limit = Amount { steps: BUDGET.steps.min(shared.steps), ..BUDGET };
-        let mut machine = Machine::new(&self.program, &self.patterns, subject, now_ns, explains);
+        let mut machine = Machine::new(&self.program, &self.patterns, subject, now_ns, purpose);
         let (main, account) = budget::within(limit, None, || machine.run());
         let mut verdict = machine.verdict(main);
         subject.heap.undo();

@@ -10,6 +10,7 @@ use crate::error::ConvertError;
 use crate::heap::Heap;
 use crate::import::nomad_var::{Reader, Variables};
 use crate::value::Value;
+use crate::words::Words;
 
 /// The values that policies see. They are converted once, and what a policy changes in them is undone when it ends.
 #[derive(Debug)]
@@ -17,11 +18,13 @@ pub struct Subject {
     pub(crate) heap: Heap,
     pub(crate) globals: Vec<(&'static str, Value)>,
     pub(crate) variables: Reader,
+    /// The only fields of structs that are converted. Only a precheck sets it.
+    pub(crate) fields: Option<Words>,
 }
 
 impl Default for Subject {
     fn default() -> Subject {
-        Subject { heap: Heap::new(), globals: Vec::new(), variables: Reader::default() }
+        Subject { heap: Heap::new(), globals: Vec::new(), variables: Reader::default(), fields: None }
     }
 }
 
@@ -43,7 +46,7 @@ impl Subject {
     ///
     /// The value has no such form, such as a map with lists as keys.
     pub fn add(&mut self, name: &'static str, value: &impl Serialize) -> Result<(), ConvertError> {
-        let value = convert::convert(&mut self.heap, value)?;
+        let value = convert::convert(&mut self.heap, self.fields.as_ref(), value)?;
         self.globals.push((name, value));
         Ok(())
     }

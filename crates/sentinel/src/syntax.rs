@@ -5,6 +5,7 @@ use crate::builtin::Native;
 use crate::import::Import;
 use crate::operator::{Arithmetic, Comparison};
 use crate::value::{Text, Value};
+use crate::words::Words;
 
 /// An index into [`Program::nodes`].
 pub(crate) type NodeId = usize;
@@ -19,6 +20,8 @@ pub(crate) struct Program {
     pub(crate) names: Vec<Name>,
     /// The bytes of all string literals and field names. An evaluation copies them to its heap at once.
     pub(crate) literals: Vec<u8>,
+    /// The names and the literals.
+    pub(crate) words: Words,
     pub(crate) main: NameId,
     /// The offset of the first assignment to `main`.
     pub(crate) main_start: u32,

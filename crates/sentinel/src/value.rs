@@ -35,7 +35,22 @@ pub(crate) struct Text {
 pub(crate) struct ListId(pub(crate) usize);
 
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct MapId(pub(crate) usize);
+pub(crate) struct MapId(usize);
+
+impl MapId {
+    /// A partial map is a struct that was converted without some of its fields.
+    pub(crate) fn new(index: usize, is_partial: bool) -> MapId {
+        MapId(index << 1 | usize::from(is_partial))
+    }
+
+    pub(crate) fn index(self) -> usize {
+        self.0 >> 1
+    }
+
+    pub(crate) fn is_partial(self) -> bool {
+        self.0 & 1 == 1
+    }
+}
 
 impl Value {
     /// The name that `types.type_of` and error messages use.

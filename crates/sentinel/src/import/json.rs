@@ -20,7 +20,7 @@ pub(super) static FUNCTIONS: [Native; 3] = [
 fn unmarshal(machine: &mut Machine<'_>, given: &[Value]) -> Result<Value> {
     let decoded = decode(machine.heap, given[0])?;
     let document = decoded.map_err(|error| Fault::new(format_args!("invalid JSON: {error}")))?;
-    convert(machine.heap, &document).map_err(Fault::new)
+    convert(machine.heap, None, &document).map_err(Fault::new)
 }
 
 fn decode(heap: &Heap, text: Value) -> Result<serde_json::Result<serde_json::Value>> {

@@ -53,5 +53,5 @@ fn get(machine: &mut Machine<'_>, given: &[Value]) -> Result<Value> {
     let items = machine.variables.source.as_ref().map_or(Ok(None), |source| source.items(namespace, path));
     let Some(items) = items.map_err(Fault::new)? else { return Ok(Value::Undefined) };
     budget::steps(items.iter().map(|(key, value)| 8 + (key.len() + value.len()) / 4).sum())?;
-    convert(machine.heap, &items).map_err(Fault::new)
+    convert(machine.heap, None, &items).map_err(Fault::new)
 }

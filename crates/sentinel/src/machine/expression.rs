@@ -1,7 +1,7 @@
 //! Evaluates expressions. The functions are small, because an unoptimized build gives each of their temporary values
 //! a place on the stack at every level of the recursion.
 
-use super::Machine;
+use super::{Machine, Purpose};
 use crate::error::Result;
 use crate::heap;
 use crate::operator;
@@ -143,7 +143,11 @@ impl<'a> Machine<'a> {
             Binary::Or => right.truth().filter(|truth| *truth || left.truth().is_some()),
             Binary::Xor => left.truth().zip(right.truth()).map(|(left, right)| left != right),
             Binary::Compare(comparison, wanted) => {
-                comparison.holds(self.heap, self.patterns, left, right)?.map(|holds| holds == wanted)
+                // Compiling would add memory to the policy that no caller has counted.
+                let may_compile = self.purpose != Purpose::Precheck;
+                comparison
+                    .holds(self.heap, self.patterns, may_compile, left, right)?
+                    .map(|holds| holds == wanted)
             }
         }))
     }

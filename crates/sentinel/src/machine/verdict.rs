@@ -24,7 +24,7 @@ impl Machine<'_> {
     }
 
     /// A `main` that is not a boolean counts or lists violations, so it passes if it is zero or empty.
-    fn passes(&self, main: Value) -> bool {
+    pub(crate) fn passes(&self, main: Value) -> bool {
         main.truth() == Some(true) || main.number() == Some(0.0) || self.heap.length(main) == Some(0)
     }
 

@@ -1,32 +1,44 @@
 //! A serializer that writes values straight into a heap. Going through `serde_json::Value` would take longer than
 //! twenty policies do, and would lose the difference between the fields of a struct and the keys of a map.
 
+mod fields;
+
 use serde::Serialize;
 use serde::ser::{self, Impossible};
 
+use self::fields::Fields;
 use crate::error::ConvertError;
 use crate::heap::{self, Entry, Heap};
 use crate::value::Value;
+use crate::words::Words;
 
 type Converted<T = Value> = Result<T, ConvertError>;
 
-pub(crate) fn convert<T: Serialize + ?Sized>(heap: &mut Heap, value: &T) -> Converted {
-    value.serialize(Converter { heap, as_json: true })
+/// With `wanted`, structs get only the fields of these names. Maps always get all their keys.
+pub(crate) fn convert<T: Serialize + ?Sized>(
+    heap: &mut Heap,
+    wanted: Option<&Words>,
+    value: &T,
+) -> Converted {
+    value.serialize(Converter { heap, wanted, as_json: true })
 }
 
 struct Converter<'a> {
     heap: &'a mut Heap,
+    wanted: Option<&'a Words>,
     /// What the value is told when it asks whether the format is for people.
     as_json: bool,
 }
 
 struct List<'a> {
     heap: &'a mut Heap,
+    wanted: Option<&'a Words>,
     items: Vec<Value>,
 }
 
 struct Map<'a> {
     heap: &'a mut Heap,
+    wanted: Option<&'a Words>,
     entries: Vec<Entry>,
 }
 
@@ -44,7 +56,7 @@ impl<'a> ser::Serializer for Converter<'a> {
     type Error = ConvertError;
     type SerializeSeq = List<'a>;
     type SerializeMap = Map<'a>;
-    type SerializeStruct = Map<'a>;
+    type SerializeStruct = Fields<'a>;
     type SerializeTuple = Impossible<Value, ConvertError>;
     type SerializeTupleStruct = Self::SerializeTuple;
     type SerializeTupleVariant = Self::SerializeTuple;
@@ -105,15 +117,15 @@ impl<'a> ser::Serializer for Converter<'a> {
     }
 
     fn serialize_seq(self, length: Option<usize>) -> Converted<List<'a>> {
-        Ok(List { heap: self.heap, items: Vec::with_capacity(length.unwrap_or(0)) })
+        Ok(List { heap: self.heap, wanted: self.wanted, items: Vec::with_capacity(length.unwrap_or(0)) })
     }
 
     fn serialize_map(self, length: Option<usize>) -> Converted<Map<'a>> {
-        Ok(Map { heap: self.heap, entries: Vec::with_capacity(length.unwrap_or(0)) })
+        Ok(Map { heap: self.heap, wanted: self.wanted, entries: Vec::with_capacity(length.unwrap_or(0)) })
     }
 
-    fn serialize_struct(self, _: &'static str, length: usize) -> Converted<Map<'a>> {
-        self.serialize_map(Some(length))
+    fn serialize_struct(self, _: &'static str, length: usize) -> Converted<Fields<'a>> {
+        Fields::new(self.heap, self.wanted, length)
     }
 
     fn serialize_newtype_variant<T: ?Sized>(
@@ -160,7 +172,7 @@ impl ser::SerializeSeq for List<'_> {
     type Error = ConvertError;
 
     fn serialize_element<T: Serialize + ?Sized>(&mut self, item: &T) -> Converted<()> {
-        self.items.push(convert(self.heap, item)?);
+        self.items.push(convert(self.heap, self.wanted, item)?);
         Ok(())
     }
 
@@ -174,71 +186,19 @@ impl ser::SerializeMap for Map<'_> {
     type Error = ConvertError;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Converted<()> {
-        self.entries.push((heap::as_key(convert(self.heap, key)?)?, Value::Null));
+        self.entries.push((heap::as_key(convert(self.heap, self.wanted, key)?)?, Value::Null));
         Ok(())
     }
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Converted<()> {
         if let Some(entry) = self.entries.last_mut() {
-            entry.1 = convert(self.heap, value)?;
+            entry.1 = convert(self.heap, self.wanted, value)?;
         }
         Ok(())
     }
 
     fn end(self) -> Converted {
         Ok(self.heap.new_map(self.entries)?)
-    }
-}
-
-impl ser::SerializeStruct for Map<'_> {
-    type Ok = Value;
-    type Error = ConvertError;
-
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Converted<()> {
-        let converted = match convert(self.heap, value)? {
-            // The API writes an empty collection as `null`. Its stored form tells which collection it is.
-            Value::Null => value.serialize(Converter { heap: self.heap, as_json: false })?,
-            converted => converted,
-        };
-        self.add_field(name, converted);
-        Ok(())
-    }
-
-    /// The API leaves these out of jobs and volumes while they are empty, but policies read them without `else`.
-    fn skip_field(&mut self, name: &'static str) -> Converted<()> {
-        let empty = match name {
-            "Parameters" => self.heap.new_sorted_map(Vec::new())?,
-            "Constraints" | "DynamicPorts" | "ReservedPorts" => self.heap.new_list(Vec::new())?,
-            "CNI" | "CheckRestart" | "ConsulToken" | "DNS" | "VaultToken" => Value::Null,
-            _ => return Ok(()),
-        };
-        self.add_field(name, empty);
-        Ok(())
-    }
-
-    fn end(self) -> Converted {
-        ser::SerializeMap::end(self)
-    }
-}
-
-impl Map<'_> {
-    fn add_field(&mut self, name: &str, value: Value) {
-        let key = self.heap.write(|out| snake_case(name.as_bytes(), out));
-        self.entries.push((Value::Text(key), value));
-    }
-}
-
-/// `ParentID` becomes `parent_id`, and `LTarget` becomes `l_target`.
-fn snake_case(name: &[u8], out: &mut Vec<u8>) {
-    for (index, letter) in name.iter().enumerate() {
-        if letter.is_ascii_uppercase()
-            && index > 0
-            && (!name[index - 1].is_ascii_uppercase()
-                || name.get(index + 1).is_some_and(u8::is_ascii_lowercase))
-        {
-            out.push(b'_');
-        }
-        out.push(letter.to_ascii_lowercase());
     }
 }
 

@@ -5,6 +5,7 @@
 mod bounds;
 mod expressions;
 mod imports;
+mod precheck;
 mod reports;
 mod statements;
 mod subjects;
