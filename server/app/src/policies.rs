@@ -3,6 +3,7 @@
 mod cache;
 mod dry_run;
 mod judge;
+mod precheck;
 mod submission;
 mod variables;
 mod verdict;

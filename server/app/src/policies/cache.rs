@@ -39,10 +39,19 @@ impl Cache {
         kept.bytes = kept.by_name.values().map(|(_, bytes)| bytes).sum();
     }
 
+    /// The parsed form of each of these policies, unless one is not kept.
+    pub(super) fn all<'a>(
+        &self,
+        stored: impl Iterator<Item = &'a Arc<SentinelPolicy>>,
+    ) -> Option<Vec<Arc<Parsed>>> {
+        let kept = self.0.lock();
+        stored.map(|stored| kept.get(stored)).collect()
+    }
+
     /// Lends a parsed policy, and keeps it afterwards if it fits. No lock is held while it is parsed or used.
     pub(super) fn with<T>(&self, stored: &Arc<SentinelPolicy>, evaluate: impl FnOnce(&Parsed) -> T) -> T {
-        let known = self.0.lock().by_name.get(&stored.name).map(|(parsed, _)| parsed.clone());
-        let parsed = known.filter(|known| Arc::ptr_eq(&known.stored, stored)).unwrap_or_else(|| {
+        let known = self.0.lock().get(stored);
+        let parsed = known.unwrap_or_else(|| {
             Arc::new(Parsed { stored: stored.clone(), program: sentinel::Policy::parse(&stored.policy) })
         });
         let result = evaluate(&parsed);
@@ -54,6 +63,13 @@ impl Cache {
             kept.by_name.insert(stored.name.clone(), (parsed, bytes));
         }
         result
+    }
+}
+
+impl Kept {
+    fn get(&self, stored: &Arc<SentinelPolicy>) -> Option<Arc<Parsed>> {
+        let (parsed, _) = self.by_name.get(&stored.name)?;
+        Arc::ptr_eq(&parsed.stored, stored).then(|| parsed.clone())
     }
 }
 

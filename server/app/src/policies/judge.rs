@@ -22,6 +22,9 @@ impl Policies<'_> {
         has_stored_parts: bool,
         overrides: bool,
     ) -> Warnings {
+        if self.passes_precheck(caller, job) {
+            return Ok(Vec::new());
+        }
         let Some((turn, judging)) = self.begin(Scope::SubmitJob, caller, "register", overrides).await else {
             return Ok(Vec::new());
         };

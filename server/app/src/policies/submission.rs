@@ -33,7 +33,8 @@ pub(super) struct Shown {
 
 /// Adds the values that some policy names. Converting the others would cost more than evaluating the policies.
 struct Builder<'a> {
-    shown: Shown,
+    subject: &'a mut Subject,
+    sources: Vec<(&'static str, Source)>,
     is_wanted: &'a dyn Fn(&str) -> bool,
 }
 
@@ -79,20 +80,32 @@ impl<'a> Submission<'a> {
         caller: &Caller,
         is_wanted: &dyn Fn(&str) -> bool,
     ) -> Result<Shown, ApiError> {
-        let subject = Subject::with_variables(variables.clone());
-        let mut builder = Builder { shown: Shown { subject, sources: Vec::new() }, is_wanted };
-        let added = match self {
-            Submission::Job(job) => builder.job(state, job, true),
-            Submission::StoredJob(job) => builder.job(state, job, false),
-            Submission::Volume(volume) => builder.volume(state, volume),
-            Submission::CsiVolume(volume) => builder.csi_volume(state, volume),
-        };
-        match added.and_then(|()| builder.submitter(state, caller, self.namespace())) {
-            Ok(()) => Ok(builder.shown),
+        let mut subject = Subject::with_variables(variables.clone());
+        match self.add_to(&mut subject, state, caller, is_wanted) {
+            Ok(sources) => Ok(Shown { subject, sources }),
             Err(error) => {
                 Err(ApiError::Internal(format!("cannot show {:?} to policies: {error}", self.id())))
             }
         }
+    }
+
+    /// Like [`Submission::show`], into a subject that exists. Returns the sources.
+    pub(super) fn add_to(
+        self,
+        subject: &mut Subject,
+        state: &State,
+        caller: &Caller,
+        is_wanted: &dyn Fn(&str) -> bool,
+    ) -> Result<Vec<(&'static str, Source)>, ConvertError> {
+        let mut builder = Builder { subject, sources: Vec::new(), is_wanted };
+        match self {
+            Submission::Job(job) => builder.job(state, job, true),
+            Submission::StoredJob(job) => builder.job(state, job, false),
+            Submission::Volume(volume) => builder.volume(state, volume),
+            Submission::CsiVolume(volume) => builder.csi_volume(state, volume),
+        }?;
+        builder.submitter(state, caller, self.namespace())?;
+        Ok(builder.sources)
     }
 }
 
@@ -171,7 +184,7 @@ impl Builder<'_> {
         if !(self.is_wanted)(name) {
             return Ok(());
         }
-        self.shown.sources.extend(source.map(|source| (name, source)));
-        self.shown.subject.add(name, &value())
+        self.sources.extend(source.map(|source| (name, source)));
+        self.subject.add(name, &value())
     }
 }
