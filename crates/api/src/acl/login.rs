@@ -27,7 +27,7 @@ shape! {
         "ModifyTime" modify_time: String,
         /// The name of the method.
         "Name" name: String,
-        /// `local` or `global`. A cluster has one region, so both work alike.
+        /// `local` or `global`. A global token is valid in all regions.
         "TokenLocality" token_locality: String,
         /// The name of the token from a login, with variables such as `${auth_method_name}`.
         "TokenNameFormat" token_name_format: String,

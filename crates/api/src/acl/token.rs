@@ -20,7 +20,7 @@ shape! {
         "ExpirationTTL" expiration_ttl: OptionalDuration as GoDuration,
         /// When the token expires, in RFC 3339.
         "ExpirationTime" expiration_time: Option<String>,
-        /// Stored and without effect, because a cluster has one region. It cannot be changed.
+        /// If true, the token is valid in all regions. It cannot be changed.
         "Global" global: bool,
         "Hash" hash: Option<String>,
         "ModifyIndex" modify_index: u64,

@@ -32,7 +32,7 @@ shape! {
         "Consul" consul: Option<Consul>,
         /// Where the payload of a dispatch is written.
         "DispatchPayload" dispatch_payload: Option<DispatchPayload>,
-        /// What runs the task: `docker`, `exec`, `raw_exec`, `java` or `qemu`. A task must name one.
+        /// What runs the task: `docker`, `podman`, `exec`, `raw_exec`, `java` or `qemu`. A task must name one.
         "Driver" driver: Option<String>,
         /// Environment variables of the task.
         "Env" env: Dict,

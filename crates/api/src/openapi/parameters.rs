@@ -49,7 +49,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     (
         "global",
         Boolean,
-        "It has no effect on a job, because there is one region. In a list of tokens, true selects the global ones.",
+        "If true, stop a multiregion job in all its regions. In a list of tokens, true selects the global ones.",
     ),
     ("history", Boolean, "If true, add the samples of the last hour."),
     ("id", Text, "The id of a server."),
@@ -115,7 +115,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ),
     ("purge", Boolean, "If true, also delete the job and its versions."),
     ("report", Boolean, "If true, answer with what has changed, as the dry run does."),
-    ("region", Text, "The region. It must be the cluster's own."),
+    ("region", Text, "The region that answers. A request for another region is forwarded."),
     ("related", Boolean, "If true, include the evaluations before and after this one."),
     (
         "reschedule",

@@ -37,7 +37,7 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
     ),
     shown(
         &["client.artifact.gcs_timeout", "client.artifact.hg_timeout"],
-        "artifacts come over HTTP, from git, from S3 or from files, and other sources are refused",
+        "artifacts from GCS and Mercurial are not built",
     ),
     dropped(&["client.bridge_network_subnet_ipv6"], "IPv6 bridges are not built"),
     dropped(
@@ -73,7 +73,7 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
             "consul.task_identity",
             "client.template.use_client_consul_token",
         ],
-        "the agent registers services and reads for templates with consul.token, and no task logs in to Consul",
+        "logins to Consul are not built, and the agent uses consul.token for services and templates",
     ),
     dropped(
         &["limits.rpc_default_write_burst", "limits.rpc_default_write_rate"],

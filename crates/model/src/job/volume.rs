@@ -35,7 +35,8 @@ wire! {
     VolumeMount {
         /// The path in the task.
         "Destination" destination: String,
-        /// Whether later mounts below the volume are shared: `private`, `host-to-task` or `bidirectional`.
+        /// Whether later mounts below the volume are shared: `private`, `host-to-task` or `bidirectional`. The
+        /// drivers `exec` and `java` refuse the last, except for CSI plugins.
         "PropagationMode" propagation_mode: String,
         /// If true, the task cannot write to the volume.
         "ReadOnly" read_only: bool,

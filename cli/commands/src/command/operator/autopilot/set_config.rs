@@ -11,7 +11,7 @@ flags! {
     #[derive(Debug, Default)]
     struct AutopilotSetConfig {
         general: General,
-        /// Remove dead servers when a new server joins
+        /// Remove servers that have been silent for -server-stabilization-time
         cleanup_dead_servers: Option<GoBool> = value("bool"),
         /// Maximum number of log entries that a healthy server may lag behind
         max_trailing_logs: Option<GoUint> = value("n"),
@@ -19,7 +19,7 @@ flags! {
         min_quorum: Option<GoUint> = value("n"),
         /// Maximum time that a healthy server may go without contact to the leader
         last_contact_threshold: Option<GoDuration> = value("duration"),
-        /// Time that a server must be healthy before it becomes a voter
+        /// Silence after which a server counts as dead
         server_stabilization_time: Option<GoDuration> = value("duration"),
         /// Stored for compatibility; has no effect
         enable_redundancy_zones: Option<GoBool> = value("bool"),
