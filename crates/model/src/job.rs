@@ -248,7 +248,7 @@ impl Job {
     }
 
     pub fn group(&self, name: &str) -> Option<&TaskGroup> {
-        self.task_groups.named(name)
+        self.task_groups.named(name).map(|group| &**group)
     }
 
     /// True for a periodic or parameterized job, which only launches children and has no allocations itself.

@@ -374,3 +374,19 @@ fn a_wrong_node_secret_is_refused() {
     let outcome = cluster.apply(Command::RegisterNode { node: Box::new(node), seed });
     assert_eq!(outcome, Outcome::Refused(Refusal::WrongNodeSecret));
 }
+
+#[test]
+fn versions_share_the_groups_that_they_have_not_changed() {
+    let (mut cluster, mut job) = (Cluster::new(), job("a"));
+    job.task_groups.push(TaskGroup { name: "other".into(), ..job.task_groups[0].clone() });
+    for count in [2, 3] {
+        job.task_groups[1].count = count;
+        // A job that comes from the log shares nothing.
+        cluster.register(model::codec::decode(&model::codec::encode(&job)).unwrap(), None);
+    }
+    for state in [State::from_rows(cluster.state.rows()).unwrap(), cluster.state] {
+        let versions = state.job_versions(&key("a"));
+        let is_shared = |at: usize| std::ptr::eq(&versions[0].task_groups[at], &versions[1].task_groups[at]);
+        assert_eq!([is_shared(0), is_shared(1)], [true, false]);
+    }
+}

@@ -56,7 +56,7 @@ pub(crate) fn live(cluster: &mut Cluster<'_>, mut job: Job) -> Played {
     cluster.meter.phase = "update in place: ";
     job.priority += 1;
     // A request shares nothing with the stored version.
-    job.task_groups = job.task_groups.to_vec().into();
+    job.task_groups = job.task_groups.iter().cloned().collect();
     register(cluster, &job)?;
     cluster.meter.phase = "replace: ";
     register(cluster, &changed(&job))?;

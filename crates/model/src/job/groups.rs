@@ -1,8 +1,11 @@
-//! The groups of a job: a list that finds a name without a search, and that copies of the job share.
+//! The groups of a job: a list that finds a name without a search. Copies of the job share the list, and its versions
+//! share the groups that they have not changed.
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::ops::{Deref, DerefMut};
+use std::iter::Map;
+use std::ops::{Index, IndexMut};
+use std::slice;
 use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -13,41 +16,82 @@ use super::TaskGroup;
 /// Up to this many groups, a search costs less than an index.
 const SEARCHED_MAX: usize = 8;
 
-/// Used and encoded as a `Vec`. A change copies the list first if another job shares it.
+type Iter<'a> = Map<slice::Iter<'a, Arc<TaskGroup>>, fn(&Arc<TaskGroup>) -> &TaskGroup>;
+type IterMut<'a> = Map<slice::IterMut<'a, Arc<TaskGroup>>, fn(&mut Arc<TaskGroup>) -> &mut TaskGroup>;
+
+/// Used and encoded as a `Vec`. A change first copies what another job shares.
 #[derive(Clone, Default)]
 pub struct Groups(Arc<Indexed>);
 
 #[derive(Clone, Default)]
 struct Indexed {
-    list: Vec<TaskGroup>,
+    list: Vec<Arc<TaskGroup>>,
     /// Made at the first lookup after a change.
     places: OnceLock<BTreeMap<String, usize>>,
 }
 
 impl Groups {
+    pub fn len(&self) -> usize {
+        self.0.list.len()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.list.is_empty()
+    }
+
+    #[inline]
+    pub fn iter(&self) -> Iter<'_> {
+        self.0.list.iter().map(|group| group)
+    }
+
+    /// Each group that this yields is shared no longer.
+    pub fn iter_mut(&mut self) -> IterMut<'_> {
+        self.list_mut().iter_mut().map(Arc::make_mut)
+    }
+
+    pub fn push(&mut self, group: TaskGroup) {
+        self.list_mut().push(Arc::new(group));
+    }
+
+    /// Gives up the memory of each group that `other` has too, under the same name and equal in all else.
+    pub fn share_with(&mut self, other: &Groups) {
+        if self == other {
+            return *self = other.clone();
+        }
+        for group in self.list_mut() {
+            if let Some(same) = other.named(&group.name).filter(|same| **same == *group) {
+                *group = Arc::clone(same);
+            }
+        }
+    }
+
     /// The first group of this name.
-    pub(super) fn named(&self, name: &str) -> Option<&TaskGroup> {
+    pub(super) fn named(&self, name: &str) -> Option<&Arc<TaskGroup>> {
         if self.len() <= SEARCHED_MAX {
-            return self.iter().find(|group| group.name == name);
+            return self.0.list.iter().find(|group| group.name == name);
         }
         let index = || self.iter().enumerate().rev().map(|(at, group)| (group.name.clone(), at)).inserted();
-        self.get(*self.0.places.get_or_init(index).get(name)?)
+        self.0.list.get(*self.0.places.get_or_init(index).get(name)?)
+    }
+
+    fn list_mut(&mut self) -> &mut Vec<Arc<TaskGroup>> {
+        let indexed = Arc::make_mut(&mut self.0);
+        indexed.places.take();
+        &mut indexed.list
     }
 }
 
-impl Deref for Groups {
-    type Target = Vec<TaskGroup>;
+impl Index<usize> for Groups {
+    type Output = TaskGroup;
 
-    fn deref(&self) -> &Vec<TaskGroup> {
-        &self.0.list
+    fn index(&self, at: usize) -> &TaskGroup {
+        &self.0.list[at]
     }
 }
 
-impl DerefMut for Groups {
-    fn deref_mut(&mut self) -> &mut Vec<TaskGroup> {
-        let own = Arc::make_mut(&mut self.0);
-        own.places.take();
-        &mut own.list
+impl IndexMut<usize> for Groups {
+    fn index_mut(&mut self, at: usize) -> &mut TaskGroup {
+        Arc::make_mut(&mut self.list_mut()[at])
     }
 }
 
@@ -59,19 +103,20 @@ impl PartialEq for Groups {
 
 impl From<Vec<TaskGroup>> for Groups {
     fn from(list: Vec<TaskGroup>) -> Groups {
-        Groups(Arc::new(Indexed { list, places: OnceLock::new() }))
+        list.into_iter().collect()
     }
 }
 
 impl FromIterator<TaskGroup> for Groups {
     fn from_iter<I: IntoIterator<Item = TaskGroup>>(groups: I) -> Groups {
-        Vec::from_iter(groups).into()
+        let list = groups.into_iter().map(Arc::new).collect();
+        Groups(Arc::new(Indexed { list, places: OnceLock::new() }))
     }
 }
 
 impl<'a> IntoIterator for &'a Groups {
     type Item = &'a TaskGroup;
-    type IntoIter = std::slice::Iter<'a, TaskGroup>;
+    type IntoIter = Iter<'a>;
 
     fn into_iter(self) -> Self::IntoIter {
         self.iter()
@@ -80,7 +125,7 @@ impl<'a> IntoIterator for &'a Groups {
 
 impl<'a> IntoIterator for &'a mut Groups {
     type Item = &'a mut TaskGroup;
-    type IntoIter = std::slice::IterMut<'a, TaskGroup>;
+    type IntoIter = IterMut<'a>;
 
     fn into_iter(self) -> Self::IntoIter {
         self.iter_mut()
@@ -101,7 +146,8 @@ impl Serialize for Groups {
 
 impl<'de> Deserialize<'de> for Groups {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Groups, D::Error> {
-        Vec::deserialize(deserializer).map(Groups::from)
+        let list = Vec::deserialize(deserializer)?;
+        Ok(Groups(Arc::new(Indexed { list, places: OnceLock::new() })))
     }
 }
 
@@ -116,7 +162,7 @@ mod tests {
         let before: Groups = (0..20).map(group).collect();
         assert_eq!(count(&before, "g7"), Some(7));
         let mut after = before.clone();
-        after.remove(0);
+        after[0].name = "other".into();
         assert_eq!(
             [count(&after, "g7"), count(&after, "g0"), count(&before, "g0")],
             [Some(7), None, Some(0)]

@@ -14,7 +14,8 @@ use crate::table::Table;
 impl Tx<'_> {
     /// Stores the version that follows `before`, with its place among the releases. Every new version of a job that the
     /// servers make comes through here.
-    pub(super) fn put_next_version(&mut self, before: &Job, job: Job, is_same_release: bool) {
+    pub(super) fn put_next_version(&mut self, before: &Job, mut job: Job, is_same_release: bool) {
+        job.task_groups.share_with(&before.task_groups);
         // A stopped version begins no release, because no revert returns to it.
         let continues_release = is_same_release
             && (before.continues_release || !before.stop)

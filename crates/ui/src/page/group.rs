@@ -13,7 +13,8 @@ use crate::part::{allocations, form};
 use crate::{Context, Interrupt, Page, url};
 
 pub(crate) fn table(cx: &Context, job: &Job) -> Markup {
-    Table::new("groups", &job.task_groups, |group| group.name.clone())
+    let groups = Vec::from_iter(&job.task_groups);
+    Table::new("groups", &groups, |group| group.name.clone())
         .column("Name", |group| {
             link(&group.name, &format!("{}/{}", url::job(&job.key()), url::encode(&group.name)))
         })

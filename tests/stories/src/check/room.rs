@@ -72,7 +72,7 @@ fn is_new_and_free(state: &State, job: &Job) -> bool {
     if state.quota_of(&job.namespace).is_some() || !state.may_schedule(&job.key()) {
         return false;
     }
-    let [group] = &job.task_groups[..] else { return false };
+    let [group] = Vec::from_iter(&job.task_groups)[..] else { return false };
     !(job.stop || on_every_node(job))
         && (job.version == 0 && job.hold.is_none() && job.rollout_id.is_nil())
         && (group.count > 0 && group.constraints.is_empty() && group.volumes.is_empty())

@@ -23,7 +23,7 @@ impl State {
         versions.order_by(|(one, _), (other, _)| one.cmp(other));
         current.order_by(|(one, _), (other, _)| one.cmp(other));
         summaries.order_by(|(one, _), (other, _)| one.cmp(other));
-        share_names(&mut versions);
+        share_between(&mut versions);
         let mut known = versions.iter().peekable();
         let mut summaries = summaries.into_iter().peekable();
         let mut entries = Vec::with_capacity(current.len());
@@ -76,14 +76,15 @@ impl State {
     }
 }
 
-/// Makes all versions of a job share one copy of its key.
-fn share_names(versions: &mut [(VersionKey, Arc<Job>)]) {
-    let mut last = JobKey::default();
-    for ((key, _, _), _) in versions {
-        if *key == last {
-            *key = last;
+/// Makes the versions of a job share one copy of its key, and of each group that stays the same.
+fn share_between(versions: &mut [(VersionKey, Arc<Job>)]) {
+    for at in 1..versions.len() {
+        if let [((known, ..), before), ((key, ..), job)] = &mut versions[at - 1..=at]
+            && key == known
+        {
+            key.clone_from(known);
+            Arc::make_mut(job).task_groups.share_with(&before.task_groups);
         }
-        last = key.clone();
     }
 }
 
