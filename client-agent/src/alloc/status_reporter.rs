@@ -76,7 +76,7 @@ impl StatusReporter {
             services,
             client_status,
             client_description: description.to_owned(),
-            task_states: tasks.states().clone(),
+            task_states: tasks.states().iter().map(|(name, state)| (name.clone(), state.clone())).collect(),
             healthy: row.health.healthy,
             judged_again: row.health.judged_again,
             deployment_id: row.health.deployment_id,

@@ -1,5 +1,6 @@
 //! An allocation: one instance of a task group on one node, with its desired and its reported state.
 
+mod desired;
 mod empty;
 mod leaving;
 mod pacing;
@@ -7,11 +8,11 @@ mod standing;
 mod task_event;
 pub mod task_state;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub use desired::DesiredAlloc;
 pub use leaving::Leaving;
 pub use pacing::{AskedMove, Pacing, Restart, RestartReport};
 pub use task_event::{EventFacts, TaskEvent};
@@ -226,7 +227,7 @@ pub struct AllocUpdate {
     pub id: AllocId,
     pub client_status: ClientStatus,
     pub client_description: String,
-    pub task_states: BTreeMap<String, TaskState>,
+    pub task_states: ByName<TaskState>,
     /// Its health, once decided.
     pub healthy: Option<bool>,
     /// A task restarted after a healthy verdict, so `healthy` replaces that verdict.

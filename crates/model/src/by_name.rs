@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::marker::PhantomData;
 use std::ops::Index;
 use std::sync::Arc;
 
+use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// Values sorted by name, encoded as any other map.
@@ -18,6 +20,10 @@ impl<V> ByName<V> {
     pub fn get(&self, name: &str) -> Option<&V> {
         let at = self.0.binary_search_by(|(own, _)| own.as_str().cmp(name)).ok()?;
         Some(&self.0[at].1)
+    }
+
+    pub fn len(&self) -> usize {
+        self.0.len()
     }
 
     pub fn is_empty(&self) -> bool {
@@ -54,6 +60,11 @@ impl<V: Clone> ByName<V> {
         *self = self.0.iter().cloned().chain([(name, value)]).collect();
     }
 
+    /// Like [`ByName::iter_mut`], without the names.
+    pub fn values_mut(&mut self) -> impl Iterator<Item = &mut V> {
+        self.iter_mut().map(|(_, value)| value)
+    }
+
     /// The entries for changing. They are copied first if another map shares them.
     pub fn iter_mut(&mut self) -> impl Iterator<Item = (&String, &mut V)> {
         Arc::make_mut(&mut self.0).iter_mut().map(|(name, value)| (&*name, value))
@@ -69,11 +80,13 @@ impl<V> Default for ByName<V> {
 /// Of two entries with one name, the later stays.
 impl<V> FromIterator<(String, V)> for ByName<V> {
     fn from_iter<I: IntoIterator<Item = (String, V)>>(entries: I) -> Self {
-        let entries: Vec<_> = entries.into_iter().collect();
-        match entries.len() {
-            0 => ByName::default(),
-            _ if entries.is_sorted_by(|(one, _), (next, _)| one < next) => ByName(entries.into()),
-            _ => ByName(BTreeMap::from_iter(entries).into_iter().collect()),
+        let mut entries = entries.into_iter();
+        let Some(first) = entries.next() else { return ByName::default() };
+        let Some(second) = entries.next() else { return ByName(Arc::new([first])) };
+        let entries: Vec<_> = [first, second].into_iter().chain(entries).collect();
+        match entries.is_sorted_by(|(one, _), (next, _)| one < next) {
+            true => ByName(entries.into()),
+            false => ByName(BTreeMap::from_iter(entries).into_iter().collect()),
         }
     }
 }
@@ -106,7 +119,21 @@ impl<V: Serialize> Serialize for ByName<V> {
 
 impl<'de, V: Deserialize<'de>> Deserialize<'de> for ByName<V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Ok(BTreeMap::deserialize(deserializer)?.into_iter().collect())
+        deserializer.deserialize_map(Entries(PhantomData))
+    }
+}
+
+struct Entries<V>(PhantomData<V>);
+
+impl<'de, V: Deserialize<'de>> Visitor<'de> for Entries<V> {
+    type Value = ByName<V>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a map")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<ByName<V>, A::Error> {
+        std::iter::from_fn(|| map.next_entry().transpose()).collect()
     }
 }
 

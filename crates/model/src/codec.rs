@@ -12,9 +12,19 @@ mod tests;
 mod token;
 mod writer;
 
+use std::cell::Cell;
+
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
+
+/// A thread keeps no larger buffer.
+const BUFFER_BYTES_MAX: usize = 32 << 10;
+
+thread_local! {
+    /// A value is written here and then copied once. A new vector would be copied each time that it grows.
+    static BUFFER: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
+}
 
 /// The bytes are not a valid encoding of the expected type.
 #[derive(Debug, thiserror::Error)]
@@ -30,10 +40,20 @@ pub fn digest(bytes: &[u8]) -> [u8; 32] {
 }
 
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(256);
+    let mut buffer = BUFFER.take();
     value
-        .serialize(writer::Writer { to: &mut bytes })
+        .serialize(writer::Writer { to: &mut buffer })
         .expect("model types are representable in MessagePack, and writing to a Vec cannot fail");
+    finished(buffer)
+}
+
+fn finished(mut buffer: Vec<u8>) -> Vec<u8> {
+    if buffer.capacity() > BUFFER_BYTES_MAX {
+        return buffer;
+    }
+    let bytes = buffer.clone();
+    buffer.clear();
+    BUFFER.set(buffer);
     bytes
 }
 

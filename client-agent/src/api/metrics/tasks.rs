@@ -34,7 +34,7 @@ pub(super) fn collect(responder: &Responder, usage: &BTreeMap<AllocId, Value>, s
     for (id, listing) in responder.registry.all() {
         let (alloc, update) = (listing.alloc.borrow().clone(), listing.update.borrow().clone());
         let (job, id_text) = (job_labels(&alloc.namespace, &alloc.job.name, &alloc.job.parent_id), id.text());
-        for (task, state) in &update.task_states {
+        for (task, state) in update.task_states.iter() {
             let own = [("alloc_id", id_text.as_str()), ("task_group", &alloc.task_group), ("task", task)];
             let meta = scrape.settings().task_meta.as_ref().map(|keys| meta_labels(&alloc, task, keys));
             // Later labels win, so metadata cannot make a series look like that of another job.

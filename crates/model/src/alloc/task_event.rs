@@ -3,6 +3,7 @@
 //! Almost every task reports the same few events, and they differ only in their times. So an event is a time and a
 //! pointer, and decoding points equal events at one copy. Otherwise they would take a quarter of a server's memory.
 
+use std::borrow::Cow;
 use std::cell::RefCell;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::{Deref, DerefMut};
@@ -71,56 +72,67 @@ impl DerefMut for TaskEvent {
     }
 }
 
-/// The encoded form: one flat record, with borrowed texts when it is written.
+/// The encoded form: one flat record with borrowed texts.
 #[derive(Serialize, Deserialize, Default)]
 #[serde(rename = "TaskEvent", default)]
-struct Stored<Text: Default> {
-    kind: Text,
+struct Stored<'a> {
+    #[serde(borrow)]
+    kind: Cow<'a, str>,
     time_ns: i64,
-    message: Text,
-    display_message: Text,
+    #[serde(borrow)]
+    message: Cow<'a, str>,
+    #[serde(borrow)]
+    display_message: Cow<'a, str>,
     details: ByName<String>,
     fails_task: bool,
     exit_code: i64,
     signal: i64,
 }
 
+impl Stored<'_> {
+    fn has(&self, facts: &EventFacts) -> bool {
+        let EventFacts { kind, message, display_message, details, fails_task, exit_code, signal } = facts;
+        [&self.kind, &self.message, &self.display_message] == [kind, message, display_message]
+            && (&self.details, &self.fails_task, &self.exit_code, &self.signal)
+                == (details, fails_task, exit_code, signal)
+    }
+
+    fn into_facts(self) -> Arc<EventFacts> {
+        let Stored { kind, time_ns: _, message, display_message, details, fails_task, exit_code, signal } =
+            self;
+        let [kind, message, display_message] = [kind, message, display_message].map(Cow::into_owned);
+        Arc::new(EventFacts { kind, message, display_message, details, fails_task, exit_code, signal })
+    }
+}
+
 impl Serialize for TaskEvent {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let EventFacts {
-            ref kind,
-            ref message,
-            ref display_message,
-            ref details,
-            fails_task,
-            exit_code,
-            signal,
-        } = *self.facts;
-        let (time_ns, details) = (self.time_ns, details.clone());
-        Stored::<&str> { kind, time_ns, message, display_message, details, fails_task, exit_code, signal }
+        let EventFacts { fails_task, exit_code, signal, .. } = *self.facts;
+        let [kind, message, display_message] =
+            [&self.kind, &self.message, &self.display_message].map(Cow::from);
+        let (time_ns, details) = (self.time_ns, self.details.clone());
+        Stored { kind, time_ns, message, display_message, details, fails_task, exit_code, signal }
             .serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for TaskEvent {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let Stored { kind, time_ns, message, display_message, details, fails_task, exit_code, signal } =
-            Stored::<String>::deserialize(deserializer)?;
-        let facts = EventFacts { kind, message, display_message, details, fails_task, exit_code, signal };
-        Ok(TaskEvent { time_ns, facts: shared(facts) })
+        Stored::deserialize(deserializer)
+            .map(|stored| TaskEvent { time_ns: stored.time_ns, facts: shared(stored) })
     }
 }
 
-/// The remembered copy of these facts, or else a new one that is remembered from now on.
-fn shared(facts: EventFacts) -> Arc<EventFacts> {
-    if facts.display_message.len() > SHARED_MESSAGE_BYTES_MAX {
-        return Arc::new(facts);
+/// The remembered copy of the event's facts, or else a new one that is remembered from now on.
+fn shared(event: Stored<'_>) -> Arc<EventFacts> {
+    if event.display_message.len() > SHARED_MESSAGE_BYTES_MAX {
+        return event.into_facts();
     }
     let mut hasher = DefaultHasher::new();
-    (&facts.kind, &facts.display_message).hash(&mut hasher);
+    (&event.kind, &event.display_message).hash(&mut hasher);
     RECENT.with_borrow_mut(|recent| match &mut recent[hasher.finish() as usize % REMEMBERED] {
-        Some(known) if **known == facts => Arc::clone(known),
-        slot => Arc::clone(slot.insert(Arc::new(facts))),
+        Some(known) if event.has(known) => Arc::clone(known),
+        slot => Arc::clone(slot.insert(event.into_facts())),
     })
 }
 

@@ -26,6 +26,9 @@ impl ser::Error for WriteError {
     }
 }
 
+/// The marker of a text with fewer than 32 bytes, whose length is in the low bits.
+const SHORT_TEXT: u8 = 0xa0;
+
 type Written = Result<(), WriteError>;
 
 /// A struct being written. Its header is patched once the number of non-blank fields is known.
@@ -44,10 +47,18 @@ fn infallible<T, E: std::fmt::Debug>(written: Result<T, E>) -> Written {
     written.map(drop).map_err(|error| WriteError::Custom(format!("{error:?}")))
 }
 
+/// Nearly all texts are short names, and `rmp` takes three times as long for them.
+fn put_text(to: &mut Vec<u8>, text: &str) -> Written {
+    let Ok(length @ ..32) = u8::try_from(text.len()) else { return infallible(encode::write_str(to, text)) };
+    to.push(SHORT_TEXT | length);
+    to.extend_from_slice(text.as_bytes());
+    Ok(())
+}
+
 impl<'a> Writer<'a> {
     fn variant(&mut self, name: &str) -> Written {
         infallible(encode::write_map_len(self.to, 1))?;
-        infallible(encode::write_str(self.to, name))
+        put_text(self.to, name)
     }
 
     /// Always uses MAP16. It costs two extra bytes, but patching the count never moves data.
@@ -96,7 +107,7 @@ impl<'a> Serializer for Writer<'a> {
     }
 
     fn serialize_str(self, value: &str) -> Written {
-        infallible(encode::write_str(self.to, value))
+        put_text(self.to, value)
     }
 
     fn serialize_bytes(self, value: &[u8]) -> Written {
@@ -221,7 +232,7 @@ elements! {
 impl Fields<'_> {
     fn field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Written {
         self.count += 1;
-        infallible(encode::write_str(self.to, name))?;
+        put_text(self.to, name)?;
         value.serialize(Writer { to: self.to })
     }
 
