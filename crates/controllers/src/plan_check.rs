@@ -59,10 +59,8 @@ pub fn trim(state: &State, plan: &mut Plan) -> Vec<NodeId> {
     let stopped: BTreeSet<_> =
         plan.stops.iter().map(|stop| &stop.alloc_id).chain(preempted).copied().inserted();
     let mut by_node: BTreeMap<NodeId, Vec<AllocatedResources>> = BTreeMap::new();
-    for placement in &plan.placements {
-        let job = state.job_of_placement(plan, placement);
-        if let Some(group) = job.and_then(|job| job.group(&placement.task_group)) {
-            let resources = AllocatedResources::of_group(group, &placement.given);
+    for (placement, resources) in plan.placements.iter().zip(state.resources_of(plan)) {
+        if let Some(resources) = resources {
             by_node.entry(placement.node_id).or_default().push(resources);
         }
     }

@@ -260,15 +260,19 @@ impl<'a> Tx<'a> {
         self.touch_table(Table::JobSummaries);
     }
 
-    /// Counts an allocation's new status. Unlike [`Self::change_summary`], it copies the summary once for a command.
-    fn count_in_summary(&mut self, key: &JobKey, from: Option<ClientStatus>, alloc: &Allocation) {
+    /// Follows an allocation's write in its job's tally and summary. Unlike [`Self::change_summary`], it copies the
+    /// summary once for a command.
+    fn count_in_job(&mut self, key: &JobKey, old: Option<&Allocation>, alloc: &Allocation) {
+        let from = old.map(|old| old.client_status);
         let incarnation = self.state.jobs.change(key, |record| {
-            let entry =
-                record.entry.as_mut().filter(|own| own.summary.groups.contains_key(&alloc.task_group))?;
+            record.tally.count_alloc(old, Some(alloc));
+            let entry = record.entry.as_mut().filter(|entry| {
+                from != Some(alloc.client_status) && entry.summary.groups.contains_key(&alloc.task_group)
+            })?;
             let summary = Arc::make_mut(&mut entry.summary);
             summary.groups.get_mut(&alloc.task_group)?.shift(from, alloc.client_status);
-            summary.modify_index = self.index;
-            Some(entry.job.create_index)
+            let is_first = std::mem::replace(&mut summary.modify_index, self.index) != self.index;
+            is_first.then_some(entry.job.create_index)
         });
         if let Some(incarnation) = incarnation {
             self.dirty.push(RowKey::summary(key, incarnation));
@@ -322,11 +326,7 @@ impl<'a> Tx<'a> {
         }
         let (key, alloc) = (alloc.job_key(), Arc::new(alloc));
         let old = self.state.store_alloc(alloc.clone());
-        self.state.jobs.count_alloc(&key, old.as_deref(), Some(&alloc));
-        let from = old.as_ref().map(|old| old.client_status);
-        if from != Some(alloc.client_status) {
-            self.count_in_summary(&key, from, &alloc);
-        }
+        self.count_in_job(&key, old.as_deref(), &alloc);
         self.follow_alloc(old.as_deref(), &alloc);
         self.follow_claims(old.as_deref(), &alloc);
         if matches!(alloc.client_status, ClientStatus::Lost | ClientStatus::Unknown)
@@ -344,7 +344,9 @@ impl<'a> Tx<'a> {
         }
         self.dirty.push(RowKey::alloc(&alloc));
         self.touch_table(Table::Allocs);
-        self.touched.push(key);
+        if self.touched.last() != Some(&key) {
+            self.touched.push(key);
+        }
         self.events.push(Event::Alloc { alloc, desired_changed: new || desired_changed, freed });
     }
 

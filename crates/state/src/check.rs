@@ -21,6 +21,9 @@ impl State {
     pub fn check(&self) -> Result<(), String> {
         self.check_rows()?;
         self.check_capacity()?;
+        if !self.allocs.equals_recount() {
+            return Err("the indexes of allocations differ from a recount".to_owned());
+        }
         self.check_quotas()?;
         self.check_references()?;
         self.check_records()?;

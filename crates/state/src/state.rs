@@ -21,6 +21,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use imbl::OrdMap;
+use model::alloc::DesiredAlloc;
 use model::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId, Seed};
 use model::job::{JobSubmission, ScalingEvents};
 use model::plan::{Placement, Plan};
@@ -236,6 +237,11 @@ impl State {
         self.allocs.rows.get(id)
     }
 
+    /// The allocation, if it is on this node. In a large cluster this is quicker than [`State::alloc`].
+    pub fn alloc_on(&self, node: NodeId, id: AllocId) -> Option<&Arc<Allocation>> {
+        self.allocs.on_node(node, id)
+    }
+
     /// All allocations, oldest first.
     pub fn allocs(&self) -> impl Iterator<Item = &Arc<Allocation>> {
         self.allocs.rows.all()
@@ -254,6 +260,11 @@ impl State {
     /// The allocations that a node's agent is told of, by id.
     pub fn allocs_for_agent(&self, node: NodeId) -> impl Iterator<Item = &Arc<Allocation>> {
         self.allocs.of_node(node).filter(|alloc| !alloc.is_withheld())
+    }
+
+    /// What the servers want of each of [`State::allocs_for_agent`]. It reads none of them.
+    pub fn desired_allocs(&self, node: NodeId) -> impl Iterator<Item = (AllocId, DesiredAlloc)> {
+        self.allocs.desired_on(node)
     }
 
     /// The allocations that a node's drain is still waiting for.

@@ -8,7 +8,7 @@ use model::csi::Trouble;
 use model::csi::grant::{Grant, NodeVolumes, Verdict};
 use sorting::SliceOrder;
 
-use super::DesiredAlloc;
+use super::{DesiredAlloc, to_message};
 use crate::v1::DesiredSet;
 
 /// Grants beyond this many bytes tell their allocations to wait.
@@ -21,7 +21,7 @@ pub(super) fn message(
     allocs: &BTreeMap<AllocId, DesiredAlloc>,
     volumes: NodeVolumes,
 ) -> DesiredSet {
-    let allocs = allocs.iter().map(|(id, alloc)| alloc.to_message(*id)).collect();
+    let allocs = allocs.iter().map(|(id, alloc)| to_message(*id, *alloc)).collect();
     let volumes = encode(&NodeVolumes { grants: fitted(volumes.grants), ..volumes }).into();
     DesiredSet { index, allocs, volumes, ..DesiredSet::default() }
 }

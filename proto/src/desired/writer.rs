@@ -6,7 +6,7 @@ use model::AllocId;
 use model::codec::encode;
 use model::csi::grant::rows::{self, Rows};
 
-use super::{Desired, DesiredAlloc, whole};
+use super::{Desired, DesiredAlloc, to_message, whole};
 use crate::parts::parts;
 use crate::v1::DesiredSet;
 
@@ -84,7 +84,7 @@ fn message(changes: Vec<Change>) -> DesiredSet {
     let mut message = DesiredSet { is_change: true, has_more: true, ..DesiredSet::default() };
     for change in changes {
         match change {
-            Change::Alloc((id, Some(alloc))) => message.allocs.push(alloc.to_message(id)),
+            Change::Alloc((id, Some(alloc))) => message.allocs.push(to_message(id, alloc)),
             Change::Alloc((id, None)) => message.removed.push(id.text()),
             Change::Volume(encoded) => message.volume_changes.push(encoded.into()),
         }

@@ -50,8 +50,19 @@ impl ResourceAmount {
         fixed.plus(before.max(main).max(after))
     }
 
+    /// The minimum in each dimension.
+    #[inline]
+    pub fn min(self, other: ResourceAmount) -> ResourceAmount {
+        ResourceAmount {
+            cpu: self.cpu.min(other.cpu),
+            memory_mb: self.memory_mb.min(other.memory_mb),
+            disk_mb: self.disk_mb.min(other.disk_mb),
+        }
+    }
+
     /// The maximum in each dimension.
-    fn max(self, other: ResourceAmount) -> ResourceAmount {
+    #[inline]
+    pub fn max(self, other: ResourceAmount) -> ResourceAmount {
         ResourceAmount {
             cpu: self.cpu.max(other.cpu),
             memory_mb: self.memory_mb.max(other.memory_mb),
@@ -59,6 +70,7 @@ impl ResourceAmount {
         }
     }
 
+    #[inline]
     pub fn plus(self, other: ResourceAmount) -> ResourceAmount {
         ResourceAmount {
             cpu: self.cpu.saturating_add(other.cpu),
@@ -67,6 +79,7 @@ impl ResourceAmount {
         }
     }
 
+    #[inline]
     pub fn minus(self, other: ResourceAmount) -> ResourceAmount {
         ResourceAmount {
             cpu: self.cpu.saturating_sub(other.cpu),
@@ -76,6 +89,7 @@ impl ResourceAmount {
     }
 
     /// The first dimension in which `wanted` exceeds this amount, in Nomad's order.
+    #[inline]
     pub fn lacking(self, wanted: ResourceAmount) -> Option<Dimension> {
         if wanted.cpu > self.cpu {
             Some(Dimension::Cpu)

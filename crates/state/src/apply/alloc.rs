@@ -20,8 +20,7 @@ impl Tx<'_> {
         let mut back = Vec::new();
         let mut decisions = Vec::new();
         for update in updates {
-            let Some(old) = self.state.alloc(update.id).filter(|alloc| alloc.node_id == node_id).cloned()
-            else {
+            let Some(old) = self.state.alloc_on(node_id, update.id).cloned() else {
                 continue;
             };
             let alloc = self.reported(&old, update);
@@ -47,8 +46,8 @@ impl Tx<'_> {
             }
             let newly_failed = alloc.client_status == ClientStatus::Failed && !old.client_status.terminal();
             // Without a reschedule policy, as in system jobs, there is no replacement to evaluate.
-            let again = alloc.group().is_some_and(|group| group.reschedule_policy.is_some());
-            if newly_failed && again && alloc.desired_status == DesiredStatus::Run {
+            let again = || alloc.group().is_some_and(|group| group.reschedule_policy.is_some());
+            if newly_failed && again() && alloc.desired_status == DesiredStatus::Run {
                 failed.push(alloc.clone());
             }
             self.put_alloc(alloc, false);
@@ -200,9 +199,8 @@ fn with_update(old: &Allocation, update: &AllocUpdate) -> Allocation {
         alloc.client_status = update.client_status;
         alloc.client_description = update.client_description.as_str().into();
     }
-    if !update.task_states.is_empty() && !alloc.task_states.iter().eq(&update.task_states) {
-        let states = update.task_states.iter().map(|(task, state)| (task.clone(), state.clone()));
-        alloc.task_states = states.collect();
+    if !update.task_states.is_empty() {
+        alloc.task_states = update.task_states.clone();
     }
     alloc
 }

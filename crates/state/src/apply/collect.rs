@@ -133,7 +133,7 @@ impl Tx<'_> {
                 continue;
             };
             self.state.drop_alloc(id);
-            self.state.jobs.count_alloc(&alloc.job_key(), Some(&alloc), None);
+            self.state.jobs.change(&alloc.job_key(), |record| record.tally.count_alloc(Some(&alloc), None));
             self.dirty.push(RowKey::alloc(&alloc));
             self.touch_table(Table::Allocs);
             self.touch_table_for_watchers(Table::AllocRemovals);

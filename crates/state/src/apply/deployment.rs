@@ -10,7 +10,9 @@ use model::{
 use super::Tx;
 use crate::Rule;
 use crate::command::Seed;
+use crate::event::Event;
 use crate::outcome::{Outcome, Refusal};
+use crate::table::Table;
 
 impl Tx<'_> {
     pub(super) fn end_deployment(
@@ -154,9 +156,13 @@ impl Tx<'_> {
         ids.sort_unstable();
         ids.dedup();
         for id in ids {
-            if let Some(deployment) = self.state.deployment(id) {
-                self.put_deployment(Deployment::clone(deployment));
-            }
+            let Some(row) = self.state.deployments.get_mut(id) else { continue };
+            // Unless an event of this command holds it, it is still the copy that was made for the first change.
+            let deployment = Arc::make_mut(row);
+            (deployment.modify_index, deployment.modify_time_ns) = (self.index, self.now_ns);
+            self.dirty.push(crate::RowKey::deployment(row));
+            self.events.push(Event::Deployment(row.clone()));
+            self.touch_table(Table::Deployments);
         }
     }
 }

@@ -3,7 +3,7 @@
 //! The scheduler used an older snapshot, and `plan_check` is only a pre-check. Placements that no longer fit are
 //! dropped, and the outcome names their nodes so that the worker retries.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::alloc::{DeploymentHealth, Leaving, alloc_name};
@@ -12,12 +12,12 @@ use model::id::{AllocId, NodeId};
 use model::injected_faults::{self, Bug};
 use model::plan::{InPlaceUpdate, Mark, Placement, Plan, PlannedStop};
 use model::{AllocatedResources, Allocation, ClientStatus, DesiredStatus, Evaluation, Job, PlanResult};
+use smallvec::SmallVec;
 use sorting::Inserted;
 
 use super::Tx;
 use super::succession::Stopping;
 use crate::Rule;
-use crate::event::Event;
 use crate::outcome::Outcome;
 use crate::table::Table;
 
@@ -45,7 +45,8 @@ impl Tx<'_> {
             result.stale = true;
             return Outcome::Plan(result);
         }
-        let fitting = self.fitting_nodes(plan, &mut result);
+        let resources = self.state.resources_of(plan);
+        result.trimmed = self.nodes_that_refuse(plan, &resources);
         if plan.all_at_once && !result.trimmed.is_empty() {
             return Outcome::Plan(result);
         }
@@ -71,14 +72,13 @@ impl Tx<'_> {
             for update in &plan.in_place {
                 self.update_in_place(plan, update, &job);
             }
-            for placement in plan.placements.iter().filter(|placement| fitting.contains(&placement.node_id)) {
-                if let Some(own) = self.state.job_of_placement(plan, placement).cloned() {
-                    self.place(
-                        plan,
-                        placement,
-                        if Arc::ptr_eq(&own, &job) { &in_use } else { &own },
-                        &stopping,
-                    );
+            for (placement, resources) in plan.placements.iter().zip(resources) {
+                let older = placement.older_version.filter(|version| *version != job.version);
+                let older = older.and_then(|_| self.state.job_of_placement(plan, placement)).cloned();
+                if let Some(resources) =
+                    resources.filter(|_| result.trimmed.binary_search(&placement.node_id).is_err())
+                {
+                    self.place(plan, placement, older.as_ref().unwrap_or(&in_use), resources, &stopping);
                     result.placed += 1;
                 }
             }
@@ -128,51 +128,27 @@ impl Tx<'_> {
             || !plan.running_deployment.is_nil() && !running
     }
 
-    /// Returns the nodes on which all placements still fit, and adds the others to `result.trimmed`.
-    fn fitting_nodes(&self, plan: &Plan, result: &mut PlanResult) -> BTreeSet<NodeId> {
+    /// The nodes on which not all placements still fit, in order. `resources` has those of each placement.
+    fn nodes_that_refuse(&self, plan: &Plan, resources: &[Option<AllocatedResources>]) -> Vec<NodeId> {
         let preempted = plan.placements.iter().flat_map(|placement| &placement.preempted);
         let stopped: BTreeSet<AllocId> =
             plan.stops.iter().map(|stop| &stop.alloc_id).chain(preempted).copied().inserted();
-        let mut by_node: BTreeMap<NodeId, Vec<&Placement>> = BTreeMap::new();
-        for placement in &plan.placements {
-            by_node.entry(placement.node_id).or_default().push(placement);
-        }
-        let mut fitting = BTreeSet::new();
-        for (node_id, placements) in by_node {
-            let takes = || self.node_takes(node_id, plan, &placements, &stopped);
-            if injected_faults::is_active(Bug::PlanOnOldSnapshot) || takes() {
-                fitting.insert(node_id);
-            } else {
-                result.trimmed.push(node_id);
-            }
-        }
-        fitting
-    }
-
-    fn node_takes(
-        &self,
-        node_id: NodeId,
-        plan: &Plan,
-        placements: &[&Placement],
-        stopped: &BTreeSet<AllocId>,
-    ) -> bool {
-        let Some(node) = self.state.node(node_id) else {
-            return false;
+        let mut all: Vec<_> = plan.placements.iter().map(|placement| placement.node_id).zip(0..).collect();
+        all.sort_unstable();
+        let takes = |on_node: &[(NodeId, usize)]| {
+            let Some(node) = self.state.node(on_node[0].0).filter(|node| node.ready()) else { return false };
+            let placements: SmallVec<[_; 4]> = on_node.iter().map(|(_, at)| &plan.placements[*at]).collect();
+            let new = || on_node.iter().filter_map(|(_, at)| resources[*at].as_ref());
+            placements.iter().all(|placement| self.state.alloc(placement.alloc_id).is_none())
+                && new().count() == placements.len()
+                && self.state.node_takes(node, &stopped, new()).is_ok()
+                && !self.volume_is_taken(node, plan, &placements, &stopped)
+                && !self.claim_is_taken(node, plan, &placements, &stopped)
         };
-        if !node.ready() || placements.iter().any(|placement| self.state.alloc(placement.alloc_id).is_some())
-        {
-            return false;
-        }
-        let wanted = |placement: &&Placement| {
-            let job = self.state.job_of_placement(plan, placement)?;
-            Some(AllocatedResources::of_group(job.group(&placement.task_group)?, &placement.given))
-        };
-        let Some(new) = placements.iter().map(wanted).collect::<Option<Vec<_>>>() else {
-            return false;
-        };
-        self.state.node_takes(node, stopped, new.iter()).is_ok()
-            && !self.volume_is_taken(node, plan, placements, stopped)
-            && !self.claim_is_taken(node, plan, placements, stopped)
+        let by_node = all.chunk_by(|one, next| one.0 == next.0);
+        let refusing =
+            by_node.filter(|on_node| !injected_faults::is_active(Bug::PlanOnOldSnapshot) && !takes(on_node));
+        refusing.map(|on_node| on_node[0].0).collect()
     }
 
     fn stop_alloc(&mut self, stop: &PlannedStop) {
@@ -263,7 +239,14 @@ impl Tx<'_> {
         self.put_alloc(alloc, true);
     }
 
-    fn place(&mut self, plan: &Plan, placement: &Placement, job: &std::sync::Arc<Job>, stopping: &Stopping) {
+    fn place(
+        &mut self,
+        plan: &Plan,
+        placement: &Placement,
+        job: &Arc<Job>,
+        resources: AllocatedResources,
+        stopping: &Stopping,
+    ) {
         let Some(group) = job.group(&placement.task_group) else {
             return;
         };
@@ -284,7 +267,7 @@ impl Tx<'_> {
             job_version: job.version,
             job: job.clone(),
             task_group: group.name.clone(),
-            resources: AllocatedResources::of_group(group, &placement.given),
+            resources,
             deployment_id: placement.deployment_id,
             deployment_status: (!placement.deployment_id.is_nil())
                 .then(|| DeploymentHealth { canary, ..DeploymentHealth::default() }),
@@ -295,7 +278,6 @@ impl Tx<'_> {
             trace: self.trace.into(),
             ..Allocation::default()
         };
-        self.share_resources(&mut alloc);
         self.withhold(&mut alloc, stopping);
         for preempted in &placement.preempted {
             self.preempt(*preempted, alloc.id);
@@ -309,17 +291,6 @@ impl Tx<'_> {
         self.claim_volumes(&alloc, sticky.map(|(name, _)| name));
         self.count_placed(&alloc);
         self.put_alloc(alloc, true);
-    }
-
-    /// Allocations of one group mostly get equal resources, so they keep one copy. A plan places group by group.
-    fn share_resources(&self, alloc: &mut Allocation) {
-        let before = self.events.iter().rev().find_map(|event| match event {
-            Event::Alloc { alloc, .. } => Some(alloc),
-            _ => None,
-        });
-        if let Some(before) = before {
-            alloc.resources.tasks.share_with(&before.resources.tasks);
-        }
     }
 
     /// The reschedule history of a new allocation. An update or a migration starts with none, except at level 0.

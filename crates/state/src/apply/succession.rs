@@ -21,12 +21,8 @@ impl Tx<'_> {
     /// Call this after the plan's stops are applied.
     pub(super) fn stopping(&self, plan: &Plan) -> Stopping {
         let mut stopping = Stopping::default();
-        let tally = self.state.jobs.tally(&plan.job);
-        let possible = !plan.placements.is_empty() && tally.allocs > tally.allocs_live;
-        if possible && self.has_rule(Rule::OneProcessForEachName) {
-            for alloc in
-                self.state.allocs_of_job(&plan.job).filter(|alloc| alloc.terminal() && alloc.occupies())
-            {
+        if !plan.placements.is_empty() && self.has_rule(Rule::OneProcessForEachName) {
+            for alloc in self.state.allocs.stopping_of(&plan.job) {
                 stopping.0.entry(alloc.name.clone()).or_default().push(alloc.clone());
             }
         }

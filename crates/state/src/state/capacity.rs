@@ -6,6 +6,7 @@ use std::sync::Arc;
 use model::id::{AllocId, NodeId};
 use model::job::VolumeRequest;
 use model::node::DynamicVolume;
+use model::plan::{Placement, Plan};
 use model::resources::fit::{self, Dimension};
 use model::resources::used::Used;
 use model::{AllocatedResources, Allocation, Node};
@@ -24,6 +25,30 @@ impl State {
         self.capacity.classes.iter().map(|(name, class)| (&**name, class))
     }
 
+    /// The resources of each of a plan's placements; `None` where its group is unknown. Placements of one group mostly get
+    /// equal resources, and then share them.
+    pub fn resources_of(&self, plan: &Plan) -> Vec<Option<AllocatedResources>> {
+        let mut all: Vec<Option<AllocatedResources>> = Vec::with_capacity(plan.placements.len());
+        for (at, placement) in plan.placements.iter().enumerate() {
+            let before = at.checked_sub(1).and_then(|at| Some((&plan.placements[at], all[at].as_ref()?)));
+            let is_alike = |other: &Placement| {
+                (&other.task_group, other.older_version, &other.given)
+                    == (&placement.task_group, placement.older_version, &placement.given)
+            };
+            let resources = match before {
+                Some((other, resources)) if is_alike(other) => Some(resources.clone()),
+                _ => self.job_of_placement(plan, placement).and_then(|job| {
+                    let mut resources =
+                        AllocatedResources::of_group(job.group(&placement.task_group)?, &placement.given);
+                    before.inspect(|(_, other)| resources.tasks.share_with(&other.tasks));
+                    Some(resources)
+                }),
+            };
+            all.push(resources);
+        }
+        all
+    }
+
     /// Checks that all of `new` fit on a node once the allocations in `leaving` are gone.
     pub fn node_takes<'a>(
         &self,
@@ -34,7 +59,7 @@ impl State {
         let mut used = self.used_of_node(node.id).cloned().unwrap_or_default();
         if !leaving.is_empty() {
             let ids = self.allocs.ids_of_node(node.id).filter(|id| leaving.contains(id));
-            for alloc in ids.filter_map(|id| self.alloc(id)).filter(|alloc| alloc.occupies()) {
+            for alloc in ids.filter_map(|id| self.alloc_on(node.id, id)).filter(|alloc| alloc.occupies()) {
                 used.remove(&alloc.resources);
             }
         }
@@ -63,8 +88,7 @@ impl State {
     /// Writes an allocation and returns its previous value.
     pub(crate) fn store_alloc(&mut self, alloc: Arc<Allocation>) -> Option<Arc<Allocation>> {
         let old = self.allocs.put(alloc.clone());
-        let node = self.nodes.by_id.get(&alloc.node_id);
-        self.capacity.change_alloc(node.map(|node| &**node), old.as_deref(), Some(&alloc));
+        self.capacity.change_alloc(&self.nodes, old.as_deref(), Some(&alloc));
         self.charge_quota(old.as_deref(), Some(&alloc));
         self.index_claims(old.as_deref(), Some(&alloc));
         old
@@ -72,8 +96,7 @@ impl State {
 
     pub(crate) fn drop_alloc(&mut self, id: AllocId) -> Option<Arc<Allocation>> {
         let old = self.allocs.remove(id)?;
-        let node = self.nodes.by_id.get(&old.node_id);
-        self.capacity.change_alloc(node.map(|node| &**node), Some(&old), None);
+        self.capacity.change_alloc(&self.nodes, Some(&old), None);
         self.charge_quota(Some(&old), None);
         self.index_claims(Some(&old), None);
         Some(old)

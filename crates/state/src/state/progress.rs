@@ -60,11 +60,12 @@ impl State {
                 injected_faults::is_active(Bug::EndedCountsAsHealthy) && alloc.verdict() == Some(true);
             let node = if alloc.job.kind == JobType::System { alloc.node_id } else { NodeId::NIL };
             if planted || alloc.serves() && counts(alloc) {
-                // A canary may share its name with an allocation that was updated in place.
+                // A canary may share its name with an allocation that was updated in place. The index spares most
+                // comparisons of names.
+                let name = (alloc.index(), &alloc.name, node);
                 let healthy = progress.0.entry(&alloc.task_group).or_default();
-                healthy.all += i64::from(seen.insert((&alloc.name, node)) || planted);
-                healthy.canaries +=
-                    i64::from(alloc.is_canary() && (canaries.insert((&alloc.name, node)) || planted));
+                healthy.all += i64::from(seen.insert(name) || planted);
+                healthy.canaries += i64::from(alloc.is_canary() && (canaries.insert(name) || planted));
             }
         }
         progress

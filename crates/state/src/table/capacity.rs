@@ -1,6 +1,8 @@
 //! An index of each node's usage and of the ready nodes by class, so that the scheduler need not scan all nodes and
 //! allocations. It is updated on every write and rebuilt on load, never stored.
 
+mod by_load;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -10,23 +12,38 @@ use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
 use model::{Allocation, Node};
 
+use self::by_load::ByLoad;
+pub use self::by_load::{BLOCK_NODES_MAX, Block, Blocks};
+use super::nodes::Nodes;
+
 /// The figures that the scheduler needs to shortlist a node without reading it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Slot {
     /// The node's total capacity for tasks.
     pub room: ResourceAmount,
-    pub used: ResourceAmount,
+    /// What its allocations leave of that. It is negative on an overcommitted node.
+    pub free: ResourceAmount,
 }
 
 /// The ready nodes of one computed class.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Class {
     nodes: OrdMap<NodeId, Slot>,
+    by_load: ByLoad,
 }
 
 impl Class {
     pub fn nodes(&self) -> impl Iterator<Item = (NodeId, &Slot)> {
         self.nodes.iter().map(|(id, slot)| (*id, slot))
+    }
+
+    pub fn slot(&self, node: NodeId) -> Option<&Slot> {
+        self.nodes.get(&node)
+    }
+
+    /// The nodes in blocks of similar load. The cost follows the number of nodes that have changed since the last call.
+    pub fn blocks(&self) -> Blocks {
+        self.by_load.blocks_of(&self.nodes)
     }
 
     pub fn len(&self) -> usize {
@@ -70,12 +87,7 @@ impl Capacity {
     }
 
     /// Updates the index after an allocation was written or removed.
-    pub(crate) fn change_alloc(
-        &mut self,
-        node: Option<&Node>,
-        old: Option<&Allocation>,
-        new: Option<&Allocation>,
-    ) {
+    pub(crate) fn change_alloc(&mut self, nodes: &Nodes, old: Option<&Allocation>, new: Option<&Allocation>) {
         let old = old.filter(|alloc| alloc.occupies());
         let new = new.filter(|alloc| alloc.occupies());
         let same = old.map(|alloc| &alloc.resources) == new.map(|alloc| &alloc.resources);
@@ -89,12 +101,13 @@ impl Capacity {
         if let Some(new) = new {
             used.add(&new.resources);
         }
-        let class = node.filter(|node| node.ready()).map(|node| node.computed_class.as_str());
+        let class =
+            nodes.by_id.get(&node_id).filter(|node| node.ready()).map(|node| node.computed_class.as_str());
         if let Some(slot) = class
             .and_then(|class| self.classes.get_mut(class))
             .and_then(|class| class.nodes.get_mut(&node_id))
         {
-            slot.used = used.room;
+            slot.free = slot.room.minus(used.room);
         }
         if *used == Used::default() {
             self.used.remove(&node_id);
@@ -115,7 +128,8 @@ impl Capacity {
         }
         if let Some(new) = new {
             let used = self.used.get(&new.id).map_or(ResourceAmount::default(), |used| used.room);
-            let slot = Slot { room: ResourceAmount::of_node(new), used };
+            let room = ResourceAmount::of_node(new);
+            let slot = Slot { room, free: room.minus(used) };
             let class = new.computed_class.as_str();
             if !self.classes.contains_key(class) {
                 self.classes.insert(class.into(), Class::default());

@@ -33,6 +33,15 @@ pub(crate) struct Tally {
     pub(crate) deployments_active: u64,
 }
 
+impl Tally {
+    /// Follows the write or the removal of an allocation.
+    pub(crate) fn count_alloc(&mut self, old: Option<&Allocation>, new: Option<&Allocation>) {
+        let live = |alloc: Option<&Allocation>| u64::from(alloc.is_some_and(|alloc| !alloc.terminal()));
+        self.allocs = self.allocs + u64::from(new.is_some()) - u64::from(old.is_some());
+        self.allocs_live = self.allocs_live + live(new) - live(old);
+    }
+}
+
 /// Allocations of a job by group and client status: `JobSummary` of the API.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -295,14 +304,6 @@ impl Jobs {
 
     pub(crate) fn tally(&self, key: &JobKey) -> Tally {
         self.records.get(key).map(|record| record.tally).unwrap_or_default()
-    }
-
-    pub(crate) fn count_alloc(&mut self, key: &JobKey, old: Option<&Allocation>, new: Option<&Allocation>) {
-        let live = |alloc: Option<&Allocation>| u64::from(alloc.is_some_and(|alloc| !alloc.terminal()));
-        self.change(key, |Record { tally, .. }| {
-            tally.allocs = tally.allocs + u64::from(new.is_some()) - u64::from(old.is_some());
-            tally.allocs_live = tally.allocs_live + live(new) - live(old);
-        });
     }
 
     /// Updates a job's record after an evaluation was written or removed.

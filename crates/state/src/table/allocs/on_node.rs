@@ -1,0 +1,119 @@
+//! The allocations of one node, with what its agent is told of each.
+//!
+//! A plan adds one allocation to each of many nodes, and every snapshot has its own lists. So a change copies only the
+//! few recent entries, and the long list is copied when those are merged into it.
+
+use std::sync::Arc;
+
+use model::Allocation;
+use model::alloc::DesiredAlloc;
+use model::id::AllocId;
+use smallvec::SmallVec;
+
+const RECENT_MAX: usize = 12;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub(crate) id: AllocId,
+    pub(crate) create_index: u64,
+    /// `None` while the allocation is withheld from its node.
+    pub(crate) desired: Option<DesiredAlloc>,
+}
+
+/// Both lists are sorted by id. A recent entry replaces a settled one of the same id.
+#[derive(Debug, Clone, Default)]
+pub(super) struct OnNode {
+    settled: Arc<Vec<Entry>>,
+    recent: SmallVec<[Entry; RECENT_MAX]>,
+}
+
+impl Entry {
+    pub(crate) fn of(alloc: &Allocation) -> Entry {
+        let desired = (!alloc.is_withheld()).then(|| DesiredAlloc::of(alloc));
+        Entry { id: alloc.id, create_index: alloc.create_index, desired }
+    }
+}
+
+impl OnNode {
+    pub(super) fn get(&self, id: AllocId) -> Option<&Entry> {
+        [&self.recent[..], &self.settled[..]].into_iter().find_map(|list| Some(&list[find(list, id).ok()?]))
+    }
+
+    /// All entries, by id.
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Entry> {
+        let (mut settled, mut recent) = (&self.settled[..], &self.recent[..]);
+        std::iter::from_fn(move || match (settled.first(), recent.first()) {
+            (Some(old), new) if new.is_none_or(|new| old.id < new.id) => settled.split_off_first(),
+            (old, new) => {
+                if old.zip(new).is_some_and(|(old, new)| old.id == new.id) {
+                    settled.split_off_first();
+                }
+                recent.split_off_first()
+            }
+        })
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.settled.is_empty() && self.recent.is_empty()
+    }
+
+    pub(super) fn put(&mut self, entry: Entry) {
+        if self.recent.len() == RECENT_MAX {
+            let mut merged = Vec::with_capacity(self.settled.len() + RECENT_MAX);
+            merged.extend(self.iter());
+            *self = OnNode { settled: Arc::new(merged), recent: SmallVec::new() };
+        }
+        match find(&self.recent, entry.id) {
+            Ok(at) => self.recent[at] = entry,
+            Err(at) => self.recent.insert(at, entry),
+        }
+    }
+
+    pub(super) fn remove(&mut self, id: AllocId) {
+        if let Ok(at) = find(&self.recent, id) {
+            self.recent.remove(at);
+        }
+        if let Ok(at) = find(&self.settled, id) {
+            Arc::make_mut(&mut self.settled).remove(at);
+        }
+    }
+}
+
+/// From entries in the order of their ids.
+impl FromIterator<Entry> for OnNode {
+    fn from_iter<I: IntoIterator<Item = Entry>>(entries: I) -> OnNode {
+        OnNode { settled: Arc::new(entries.into_iter().collect()), recent: SmallVec::new() }
+    }
+}
+
+fn find(list: &[Entry], id: AllocId) -> Result<usize, usize> {
+    list.binary_search_by_key(&id, |entry| entry.id)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use model::id::Seed;
+
+    use super::*;
+
+    #[test]
+    fn it_holds_what_an_ordered_map_would() {
+        let (mut list, mut map) = (OnNode::default(), BTreeMap::new());
+        for step in 0..2_000 {
+            let [number, kind, ..] = *Seed(uuid::Uuid::nil()).uuid(step).as_bytes();
+            let id = AllocId(uuid::Uuid::from_u128(u128::from(number % 60)));
+            let (before, expected) = (list.clone(), map.clone());
+            if kind % 4 == 0 {
+                list.remove(id);
+                map.remove(&id);
+            } else {
+                list.put(Entry { id, create_index: step, desired: None });
+                map.insert(id, Entry { id, create_index: step, desired: None });
+            }
+            assert!(list.iter().eq(map.values()) && list.get(id) == map.get(&id), "step {step}");
+            assert!(before.iter().eq(expected.values()), "step {step} has changed a snapshot");
+        }
+    }
+}
