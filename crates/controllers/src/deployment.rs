@@ -15,7 +15,7 @@ use state::{Command, DeploymentAction, Operation, State};
 
 /// An effect that has changed nothing is repeated after this time, and a deployment that waits is examined again.
 const AGAIN_NS: i64 = 1_000_000_000;
-/// The same for a deployment that seems complete, and may only wait for an evaluation.
+/// The same for a deployment that seems complete, and may only wait for an evaluation, or for its last effect.
 const SOON_NS: i64 = 20_000_000;
 
 /// A deployment change for the leader to write.
@@ -32,6 +32,13 @@ pub enum DeploymentEffect {
 }
 
 impl DeploymentEffect {
+    pub fn deployment(&self) -> DeploymentId {
+        match self {
+            DeploymentEffect::End { update, .. } => update.id,
+            DeploymentEffect::Promote(id) => *id,
+        }
+    }
+
     /// The command that carries the effect out.
     pub fn command(self, tenure: u64, seed: Seed) -> Command {
         match self {
@@ -95,16 +102,23 @@ impl Deployments {
     }
 
     /// Returns the effects that are due, and repeats each until it is applied. `state` must be the one that the last
-    /// noted change led to: in a newer one, a deadline may have been renewed.
-    pub fn tick(&mut self, state: &State, now_ns: i64) -> Vec<DeploymentEffect> {
+    /// noted change led to: in a newer one, a deadline may have been renewed. A deployment whose last effect
+    /// `is_under_way` is not judged, because that reads all of its allocations.
+    pub fn tick(
+        &mut self,
+        state: &State,
+        now_ns: i64,
+        is_under_way: impl Fn(DeploymentId) -> bool,
+    ) -> Vec<DeploymentEffect> {
         let mut effects = Vec::new();
         while let Some(&(due_ns, id)) = self.due.first().filter(|(due_ns, _)| *due_ns <= now_ns) {
             self.due.remove(&(due_ns, id));
             let Some(active) = self.active.get_mut(&id) else { continue };
             let overdue =
                 active.deadlines.iter().map(|deadline| deadline.is_some_and(|at_ns| at_ns <= now_ns));
-            let effect = verdict::verdict(state, &active.deployment, overdue);
-            let soon = effect.is_none() && verdict::may_succeed(&active.deployment);
+            let waits = is_under_way(id);
+            let effect = if waits { None } else { verdict::verdict(state, &active.deployment, overdue) };
+            let soon = waits || effect.is_none() && verdict::may_succeed(&active.deployment);
             let again_ns = now_ns.saturating_add(if soon { SOON_NS } else { AGAIN_NS });
             active.due_ns = Some(again_ns);
             self.due.insert((again_ns, id));

@@ -27,7 +27,7 @@ fn failing(deployments: &mut Deployments, now_s: i64) -> Vec<DeploymentId> {
         }
         other => panic!("{other:?}"),
     };
-    deployments.tick(&State::new(), now_s * SECOND).into_iter().map(id).collect()
+    deployments.tick(&State::new(), now_s * SECOND, |_| false).into_iter().map(id).collect()
 }
 
 #[test]
@@ -38,6 +38,15 @@ fn a_counter_alone_makes_no_success() {
     deployments.note(&Arc::new(counted), 90 * SECOND, 90 * SECOND);
     assert_eq!(failing(&mut deployments, 99), []);
     assert_eq!(failing(&mut deployments, 100).len(), 1);
+}
+
+#[test]
+fn an_effect_is_not_repeated_while_it_is_under_way() {
+    let mut deployments = Deployments::default();
+    deployments.note(&open(1, 10, 100), 90 * SECOND, 90 * SECOND);
+    assert_eq!(failing(&mut deployments, 100).len(), 1);
+    assert_eq!(deployments.tick(&State::new(), 105 * SECOND, |_| true), []);
+    assert_eq!(failing(&mut deployments, 106).len(), 1);
 }
 
 #[test]

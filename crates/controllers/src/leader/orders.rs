@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::id::{JobKey, NodeId, Seed};
+use model::id::{DeploymentId, JobKey, NodeId, Seed};
 use model::node::{Eligibility, NodeEvent};
 use model::{Node, NodeStatus};
 use state::{Command, JobOperation, MoveSteps, Operation, State};
@@ -37,6 +37,7 @@ impl Order {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Topic {
     Node(NodeId),
+    Deployment(DeploymentId),
     Drains,
     Moves,
     Launch(JobKey),
@@ -50,9 +51,13 @@ impl Leader {
         while let Some(evals) = evaluations::settle(&mut self.blocked, &mut self.workers.broker, now.ms()) {
             self.orders.push(Order { command: Command::UpdateEvals { tenure, evals }, topic: None });
         }
-        for effect in self.deployments.tick(state, now.ticks_ns) {
-            let command = effect.command(tenure, self.next_seed());
-            self.orders.push(Order { command, topic: None });
+        let under_way = &self.under_way;
+        let is_under_way =
+            |id| under_way.get(&Topic::Deployment(id)).is_some_and(|shown_from| *shown_from > state.index());
+        for effect in self.deployments.tick(state, now.ticks_ns, is_under_way) {
+            let (topic, seed) = (Topic::Deployment(effect.deployment()), self.next_seed());
+            self.under_way.remove(&topic);
+            self.order(topic, effect.command(tenure, seed));
         }
         std::mem::take(&mut self.orders)
     }

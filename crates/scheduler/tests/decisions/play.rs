@@ -250,7 +250,7 @@ impl Play {
             for deployment in self.cluster.state.deployments() {
                 self.watched.note(deployment, self.cluster.now_ns, self.cluster.now_ns);
             }
-            let effects = self.watched.tick(&self.cluster.state, self.cluster.now_ns);
+            let effects = self.watched.tick(&self.cluster.state, self.cluster.now_ns, |_| false);
             if effects.is_empty() {
                 return;
             }
