@@ -114,7 +114,7 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
     let told = funnel.through_constraints(job, group);
     let lacks_drivers = told.contains_key(MISSING_DRIVERS);
     let mut stack = Stack::new(state, job, &[], seed);
-    stack.enter_group(group);
+    stack.enter_group(group, 1);
     // With `per_alloc`, the nodes depend on which allocation is missing.
     let live = state.allocs_of_job(&key).filter(|alloc| alloc.task_group == group.name && !alloc.terminal());
     let taken: BTreeSet<u64> = live.filter_map(|own| own.index()).inserted();
@@ -128,8 +128,8 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
         (choice.is_some(), choice.and_then(|choice| quota_rule(state, job, group, &choice.given)));
     let best =
         stack.placed().filter(|_| over_quota.is_none()).map(|metric| metric.scores).unwrap_or_default();
-    let allowed = || open().filter(|(node, _)| !stack.is_excluded_by_siblings(*node));
-    let nearest = if found { Vec::new() } else { nearest(state, group, allowed()) };
+    let is_allowed = |(node, _): &(NodeId, _)| !stack.is_excluded_by_siblings(*node);
+    let nearest = if found { Vec::new() } else { nearest(state, group, open().filter(is_allowed)) };
     let room = stack.leave_group().unwrap_or_default();
     funnel.by_count(&room.constraint_filtered, &told);
     funnel.by_count(&room.dimension_exhausted, &BTreeMap::new());

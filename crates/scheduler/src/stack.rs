@@ -15,6 +15,8 @@ mod reasons;
 mod request;
 mod score;
 mod settings;
+mod tie_break;
+mod unlisted;
 mod volumes;
 
 use std::collections::BTreeMap;
@@ -27,7 +29,6 @@ use state::State;
 
 use crate::feasible::device::Devices;
 use cluster_view::ClusterView;
-use feasible_nodes::FeasibleNodes;
 use group_placement::GroupPlacement;
 
 pub use crate::feasible::MISSING_DRIVERS;
@@ -105,18 +106,18 @@ impl<'a> Stack<'a> {
         }
     }
 
-    /// Starts placing one of the job's task groups and finds its feasible nodes.
-    pub fn enter_group(&mut self, group: &TaskGroup) {
+    /// Starts placing one of the job's task groups and finds its feasible nodes. `placements` is how many are expected. It
+    /// changes no result: for many, all nodes are ranked at once, and for few only those that may be the best.
+    pub fn enter_group(&mut self, group: &TaskGroup, placements: usize) {
         self.current = None;
         let Some(group) = self.cluster.job().group(&group.name) else { return };
-        let nodes = FeasibleNodes::new(&self.cluster, group);
+        let nodes = self.current.insert(GroupPlacement::new(&self.cluster, group, placements)).nodes();
         // What a volume waits for may happen on any node.
         self.escaped |= nodes.checker().escapes_class() || group.csi_claims(0).next().is_some();
         for (index, class) in self.cluster.classes().iter().enumerate() {
             *self.eligible.entry(class.name.to_owned()).or_default() |=
                 nodes.reason_against_class(index).is_none();
         }
-        self.current = Some(GroupPlacement::new(&self.cluster, nodes));
     }
 
     /// Chooses the best node for one more allocation of the entered group and reserves its resources.
@@ -131,13 +132,14 @@ impl<'a> Stack<'a> {
     }
 
     /// True if a node meets the entered group's constraints.
-    pub(crate) fn is_candidate(&self, node: NodeId) -> bool {
-        self.current.as_ref().is_some_and(|current| current.is_candidate(&self.cluster, node))
+    pub(crate) fn is_candidate(&mut self, node: NodeId) -> bool {
+        self.current.as_mut().is_some_and(|current| current.nodes().find(&self.cluster, node).is_some())
     }
 
     /// Whether `distinct_hosts` or `distinct_property` keeps the present group from the node.
-    pub(crate) fn is_excluded_by_siblings(&self, node: NodeId) -> bool {
-        self.current.as_ref().is_some_and(|current| current.is_excluded_by_siblings(&self.cluster, node))
+    pub(crate) fn is_excluded_by_siblings(&mut self, node: NodeId) -> bool {
+        let Some(nodes) = self.current.as_mut().map(GroupPlacement::nodes) else { return false };
+        nodes.find(&self.cluster, node).is_some_and(|at| nodes.excluded_by_siblings(at))
     }
 
     pub(crate) fn job(&self) -> &'a Job {

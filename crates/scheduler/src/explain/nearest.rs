@@ -41,9 +41,8 @@ pub(super) fn nearest<'a>(
 /// Each dimension that a node lacks, how much is missing, and how much the node has in all.
 fn shortages(
     asked: ResourceAmount,
-    Slot { room, used }: &Slot,
+    Slot { room, free }: &Slot,
 ) -> impl Iterator<Item = (&'static str, i64, i64)> {
-    let free = room.minus(*used);
     let dimensions = [
         ("cpu", asked.cpu - free.cpu, room.cpu),
         ("memory", asked.memory_mb - free.memory_mb, room.memory_mb),

@@ -92,7 +92,8 @@ impl<'a> PlanBuilder<'a> {
             self.place_as_before(job, changes, as_before, &stopped);
             stack.reserve(&self.plan, placed);
             let Some(group) = job.group(&changes.name) else { continue };
-            stack.enter_group(group);
+            // The nodes of the allocations that stay have to be read too.
+            stack.enter_group(group, wanted.len().max(group.count.unsigned_abs() as usize));
             for wanted in wanted {
                 let replaced = self.replaced(&wanted);
                 match replaced.and_then(|id| self.stuck.get(&id).copied()) {
@@ -136,7 +137,7 @@ impl<'a> PlanBuilder<'a> {
             let Some(group) = job.group(&changes.name) else { continue };
             let mut stack = Stack::new(state, job, stopped, self.context.seed);
             stack.reserve(&self.plan, 0);
-            stack.enter_group(group);
+            stack.enter_group(group, same_version.len());
             for wanted in same_version {
                 // `place` records a failure. The predecessor is gone either way.
                 let _ = self.place(&mut stack, group, changes, wanted.clone());

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use model::{Job, Node, TaskGroup};
 
-use super::candidates::Membership;
 use crate::feasible::constraint::escapes;
 use crate::feasible::distinct::{Property, Scope, properties};
 use crate::feasible::target::resolve;
@@ -63,7 +62,10 @@ impl<'a> AttributeGroups<'a> {
     }
 
     /// Returns the index of the node's attribute group, adding the group if it is new.
-    fn attribute_group(&mut self, node: &Node) -> usize {
+    pub(super) fn of_node(&mut self, node: &Node) -> usize {
+        if self.is_empty() {
+            return 0;
+        }
         let values = self.values_of(node);
         if let Some(&attribute_group) = self.by_values.get(&values) {
             return attribute_group;
@@ -72,10 +74,6 @@ impl<'a> AttributeGroups<'a> {
         self.values.push(values.clone());
         self.by_values.insert(values, attribute_group);
         attribute_group
-    }
-
-    pub(super) fn membership(&mut self, class: usize, node: &Node) -> Membership {
-        Membership { class, attribute_group: if self.is_empty() { 0 } else { self.attribute_group(node) } }
     }
 
     /// Counts an existing allocation of the job.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::{Index, IndexMut, Range};
 
 use model::Node;
-use model::id::{NodeId, Seed};
+use model::id::NodeId;
 use model::resources::fit::ResourceAmount;
 use state::table::capacity::{Class, Slot};
 
@@ -18,9 +18,10 @@ pub(super) struct NodeClass<'a> {
 
 /// A feasible node. Keep this small: there can be one for every node of the cluster.
 #[derive(Debug, Clone)]
-pub(super) struct Candidate<'a> {
+pub(super) struct Candidate {
     pub(super) id: NodeId,
-    slot: &'a Slot,
+    /// The node's total capacity.
+    pub(super) room: ResourceAmount,
     pub(super) free: ResourceAmount,
     /// Decides between nodes of equal score.
     pub(super) tie_break: u64,
@@ -38,26 +39,21 @@ pub(super) struct Candidate<'a> {
     pub(super) stamp: u32,
 }
 
-impl<'a> Candidate<'a> {
-    pub(super) fn new(id: NodeId, slot: &'a Slot, membership: Membership, affinity: f64, seed: Seed) -> Self {
+impl Candidate {
+    pub(super) fn new(id: NodeId, slot: Slot, traits: Traits, tie_break: u64) -> Self {
         Candidate {
             id,
-            slot,
-            free: slot.room.minus(slot.used),
-            tie_break: tie_break(id, seed),
-            affinity,
-            class: membership.class as u32,
-            attribute_group: membership.attribute_group as u32,
+            room: slot.room,
+            free: slot.free,
+            tie_break,
+            affinity: traits.affinity,
+            class: traits.class as u32,
+            attribute_group: traits.attribute_group as u32,
             colocated: 0,
             occupied: false,
             exhausted: false,
             stamp: 0,
         }
-    }
-
-    /// The node's total capacity.
-    pub(super) fn capacity(&self) -> ResourceAmount {
-        self.slot.room
     }
 
     pub(super) fn class(&self) -> usize {
@@ -69,11 +65,13 @@ impl<'a> Candidate<'a> {
     }
 }
 
-/// Indexes of a node's class and attribute group. Both are below the number of nodes, so they fit into `u32`.
+/// What a node's attributes mean for one task group. The indexes are below the number of nodes, so they fit into `u32`.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Membership {
+pub(super) struct Traits {
     pub(super) class: usize,
     pub(super) attribute_group: usize,
+    /// Affinity score; 0 when no affinity applies.
+    pub(super) affinity: f64,
 }
 
 /// CPU, memory and disk that one allocation needs.
@@ -84,29 +82,31 @@ enum Asks {
     Each(Vec<ResourceAmount>),
 }
 
-/// A pseudo-random number that is fixed for a node within one evaluation.
-fn tie_break(id: NodeId, seed: Seed) -> u64 {
-    let (high, low) = id.0.as_u64_pair();
-    let (seed_high, seed_low) = seed.0.as_u64_pair();
-    (high ^ seed_high).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(29) ^ low ^ seed_low
-}
-
-/// Candidates ordered by class, then by node id.
-pub(super) struct Candidates<'a> {
-    list: Vec<Candidate<'a>>,
+pub(super) struct Candidates {
+    list: Vec<Candidate>,
     asks: Asks,
+    /// The places of the classes that were added whole.
     ranges: BTreeMap<usize, Range<usize>>,
+    /// The places of the nodes that were added one by one.
+    singles: BTreeMap<NodeId, usize>,
 }
 
-impl<'a> Candidates<'a> {
+impl Candidates {
     /// Reserves space for `most` candidates. `ask` is `None` when the need depends on the node.
     pub(super) fn new(most: usize, ask: Option<ResourceAmount>) -> Self {
         let asks = ask.map_or_else(|| Asks::Each(Vec::with_capacity(most)), Asks::One);
-        Candidates { list: Vec::with_capacity(most), asks, ranges: BTreeMap::new() }
+        Candidates { list: Vec::with_capacity(most), asks, ranges: BTreeMap::new(), singles: BTreeMap::new() }
+    }
+
+    /// Adds one candidate of a class that is not added whole. Returns false if it is there already.
+    pub(super) fn add(&mut self, candidate: Candidate) -> bool {
+        let is_new = *self.singles.entry(candidate.id).or_insert(self.list.len()) == self.list.len();
+        self.list.extend(is_new.then_some(candidate));
+        is_new
     }
 
     /// Adds the candidates of a class, which must be sorted by id.
-    pub(super) fn extend(&mut self, class: usize, candidates: impl Iterator<Item = Candidate<'a>>) {
+    pub(super) fn extend(&mut self, class: usize, candidates: impl Iterator<Item = Candidate>) {
         let first = self.list.len();
         self.list.extend(candidates);
         self.ranges.insert(class, first..self.list.len());
@@ -127,8 +127,12 @@ impl<'a> Candidates<'a> {
         }
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Candidate<'a>> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Candidate> {
         self.list.iter()
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.list.len()
     }
 
     /// True when CPU, memory and disk suffice.
@@ -136,24 +140,23 @@ impl<'a> Candidates<'a> {
         self.list[at].free.lacking(self.ask(at)).is_none()
     }
 
-    /// The index of a node; `None` if it is not a candidate.
-    pub(super) fn find(&self, classes: &[NodeClass<'_>], node: &Node) -> Option<usize> {
-        let class = find_class(classes, node)?;
-        let range = self.ranges.get(&class)?.clone();
-        let at = self.list[range.clone()].binary_search_by(|own| own.id.cmp(&node.id)).ok()?;
+    /// The index of a node of this class; `None` if it is not a candidate.
+    pub(super) fn find(&self, class: usize, node: NodeId) -> Option<usize> {
+        let Some(range) = self.ranges.get(&class) else { return self.singles.get(&node).copied() };
+        let at = self.list[range.clone()].binary_search_by(|own| own.id.cmp(&node)).ok()?;
         Some(range.start + at)
     }
 }
 
-impl<'a> Index<usize> for Candidates<'a> {
-    type Output = Candidate<'a>;
+impl Index<usize> for Candidates {
+    type Output = Candidate;
 
     fn index(&self, at: usize) -> &Self::Output {
         &self.list[at]
     }
 }
 
-impl IndexMut<usize> for Candidates<'_> {
+impl IndexMut<usize> for Candidates {
     fn index_mut(&mut self, at: usize) -> &mut Self::Output {
         &mut self.list[at]
     }

@@ -1,21 +1,28 @@
 //! The nodes that are feasible for one task group, kept up to date as its allocations are placed.
 //!
-//! Throughout the stack, `at` is an index into these candidates.
+//! A node is *listed* as a candidate when a search needs it, or at once if most will be needed. Throughout the stack, `at`
+//! is an index into these candidates.
 
 use model::id::NodeId;
 use model::resources::Assigned;
 use model::resources::fit::{Dimension, ResourceAmount};
 use model::resources::used::Used;
 use model::{AllocMetric, Node, TaskGroup};
+use state::table::capacity::{BLOCK_NODES_MAX, Slot};
 
 use super::attribute_groups::AttributeGroups;
-use super::candidates::{Candidate, Candidates};
+use super::candidates::{Candidate, Candidates, Traits, find_class};
 use super::cluster_view::ClusterView;
 use super::metric::count_filtered;
 use super::request::GroupRequest;
+use super::tie_break::TieBreak;
+use super::unlisted::Unlisted;
 use crate::feasible::Checker;
 use crate::feasible::distinct::{self, DISTINCT_HOSTS, Scope};
 use crate::rank::affinity::Affinities;
+
+/// With at most this many nodes for each allocation to place, listing all at once is quicker.
+const NODES_PER_PLACEMENT: usize = 32;
 
 pub(super) struct FeasibleNodes<'a> {
     group: &'a TaskGroup,
@@ -25,34 +32,40 @@ pub(super) struct FeasibleNodes<'a> {
     has_affinities: bool,
     distinct_hosts: Option<Scope>,
     class_reasons: Vec<Option<String>>,
-    candidates: Candidates<'a>,
+    candidates: Candidates,
+    unlisted: Unlisted,
+    tie_break: TieBreak,
     metric: AllocMetric,
     port_seed: u64,
 }
 
 impl<'a> FeasibleNodes<'a> {
-    pub(super) fn new(cluster: &ClusterView<'a>, group: &'a TaskGroup) -> Self {
+    /// `placements` is how many are expected. It changes the cost of the searches, and not their results.
+    pub(super) fn new(cluster: &ClusterView<'a>, group: &'a TaskGroup, placements: usize) -> Self {
         let limits_allocs = cluster.classes().iter().any(|class| class.node.max_allocs > 0);
         let request = GroupRequest::of(group, cluster.settings().oversubscribed, limits_allocs);
         let uniform_need = (!request.depends_on_node()).then(|| request.need_on(None));
-        let node_count = cluster.classes().iter().map(|class| class.members.len()).sum();
+        let node_count: usize = cluster.classes().iter().map(|class| class.members.len()).sum();
+        let lists_all = node_count / NODES_PER_PLACEMENT <= placements;
         let mut nodes = FeasibleNodes {
             group,
+            unlisted: Unlisted::new(request.need_on(None)),
+            tie_break: TieBreak::new(cluster.seed(), node_count),
             checker: Checker::new(cluster.job(), group),
             request,
             attribute_groups: AttributeGroups::of(cluster.job(), group),
             has_affinities: false,
             distinct_hosts: distinct::hosts(cluster.job(), group),
             class_reasons: Vec::new(),
-            candidates: Candidates::new(node_count, uniform_need),
+            candidates: Candidates::new(if lists_all { node_count } else { 0 }, uniform_need),
             metric: cluster.base_metric(),
             port_seed: cluster.seed().0.as_u64_pair().0,
         };
-        nodes.add_candidates(cluster);
+        nodes.add_classes(cluster, lists_all);
         for (&id, used) in cluster.changed() {
             if let Some(at) = nodes.find(cluster, id) {
                 let candidate = &mut nodes.candidates[at];
-                candidate.free = candidate.capacity().minus(used.room);
+                candidate.free = candidate.room.minus(used.room);
             }
         }
         nodes.count_siblings(cluster);
@@ -67,8 +80,16 @@ impl<'a> FeasibleNodes<'a> {
         &self.checker
     }
 
-    pub(super) fn candidates(&self) -> &Candidates<'a> {
+    pub(super) fn candidates(&self) -> &Candidates {
         &self.candidates
+    }
+
+    pub(super) fn unlisted(&self) -> &Unlisted {
+        &self.unlisted
+    }
+
+    pub(super) fn tie_break(&self) -> TieBreak {
+        self.tie_break
     }
 
     pub(super) fn attribute_groups(&self) -> &AttributeGroups<'a> {
@@ -88,8 +109,35 @@ impl<'a> FeasibleNodes<'a> {
         self.distinct_hosts.is_some()
     }
 
-    pub(super) fn find(&self, cluster: &ClusterView<'_>, node: NodeId) -> Option<usize> {
-        self.candidates.find(cluster.classes(), cluster.state().node(node)?)
+    /// The index of a feasible node, which is listed if it was not.
+    pub(super) fn find(&mut self, cluster: &ClusterView<'_>, node: NodeId) -> Option<usize> {
+        self.find_node(cluster, cluster.state().node(node)?)
+    }
+
+    pub(super) fn find_node(&mut self, cluster: &ClusterView<'_>, node: &Node) -> Option<usize> {
+        let class = find_class(cluster.classes(), node)?;
+        self.candidates.find(class, node.id).or_else(|| {
+            let traits = self.unlisted.traits_of(class)?;
+            self.list(node.id, *cluster.classes()[class].members.slot(node.id)?, traits);
+            Some(self.candidates.len() - 1)
+        })
+    }
+
+    /// Lists the nodes of the block with this number.
+    pub(super) fn list_block(&mut self, number: usize) {
+        if let Some((block, traits)) = self.unlisted.take(number) {
+            block.nodes.iter().for_each(|(id, slot)| self.list(*id, *slot, traits));
+        }
+    }
+
+    pub(super) fn list_all(&mut self) {
+        (0..self.unlisted.block_count()).for_each(|number| self.list_block(number));
+    }
+
+    fn list(&mut self, id: NodeId, slot: Slot, traits: Traits) {
+        if self.candidates.add(Candidate::new(id, slot, traits, self.tie_break.of(id))) {
+            self.unlisted.forget(traits.class, slot);
+        }
     }
 
     pub(super) fn reason_against_class(&self, class: usize) -> Option<&String> {
@@ -145,7 +193,7 @@ impl<'a> FeasibleNodes<'a> {
     /// Records a placement that leaves the node with this usage. Returns whether another one may fit there.
     pub(super) fn place(&mut self, at: usize, used: ResourceAmount, preempted: bool) -> bool {
         let candidate = &mut self.candidates[at];
-        candidate.free = candidate.capacity().minus(used);
+        candidate.free = candidate.room.minus(used);
         candidate.colocated += 1;
         candidate.occupied |= self.distinct_hosts.is_some();
         candidate.exhausted &= !preempted;
@@ -157,11 +205,17 @@ impl<'a> FeasibleNodes<'a> {
     }
 
     /// Checks each class once. Single nodes are read only when a rule can differ within a class.
-    fn add_candidates(&mut self, cluster: &ClusterView<'a>) {
-        let (affinities, seed) = (Affinities::of(cluster.job(), self.group), cluster.seed());
+    fn add_classes(&mut self, cluster: &ClusterView<'a>, lists_all: bool) {
+        let (affinities, tie_break) = (Affinities::of(cluster.job(), self.group), self.tie_break);
+        let traits = |groups: &mut AttributeGroups<'a>, class: usize, node: &Node| Traits {
+            class,
+            attribute_group: groups.of_node(node),
+            affinity: affinities.score(node).unwrap_or(0.0),
+        };
         self.has_affinities = !affinities.is_empty();
         let escapes = self.checker.escapes_class();
         let per_node = self.request.depends_on_node()
+            || self.checker.devices().has_affinities()
             || affinities.escape_class()
             || self.attribute_groups.escape_class();
         for (index, class) in cluster.classes().iter().enumerate() {
@@ -179,17 +233,19 @@ impl<'a> FeasibleNodes<'a> {
                         continue;
                     }
                     self.candidates.ask_next(self.request.need_on(Some(node)));
-                    let affinity = affinities.score(node).unwrap_or(0.0);
-                    let membership = self.attribute_groups.membership(index, node);
-                    found.push(Candidate::new(id, slot, membership, affinity, seed));
+                    let traits = traits(&mut self.attribute_groups, index, node);
+                    found.push(Candidate::new(id, *slot, traits, tie_break.of(id)));
                 }
                 self.candidates.extend(index, found.into_iter());
             } else {
-                let affinity = affinities.score(class.node).unwrap_or(0.0);
-                let membership = self.attribute_groups.membership(index, class.node);
-                let members = class.members.nodes();
-                let found = members.map(|(id, slot)| Candidate::new(id, slot, membership, affinity, seed));
-                self.candidates.extend(index, found);
+                let traits = traits(&mut self.attribute_groups, index, class.node);
+                if lists_all || class.members.len() <= BLOCK_NODES_MAX {
+                    let candidate =
+                        |(id, slot): (_, &Slot)| Candidate::new(id, *slot, traits, tie_break.of(id));
+                    self.candidates.extend(index, class.members.nodes().map(candidate));
+                } else {
+                    self.unlisted.add(class.members, traits);
+                }
             }
             self.class_reasons.push(class_reason);
         }
@@ -207,7 +263,7 @@ impl<'a> FeasibleNodes<'a> {
             if !self.attribute_groups.is_empty() {
                 self.attribute_groups.count(node, same_group);
             }
-            if let Some(at) = self.candidates.find(cluster.classes(), node) {
+            if let Some(at) = self.find_node(cluster, node) {
                 let candidate = &mut self.candidates[at];
                 candidate.colocated += u32::from(same_group);
                 candidate.occupied |= match self.distinct_hosts {

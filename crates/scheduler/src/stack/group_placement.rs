@@ -18,6 +18,9 @@ use super::volumes::VolumeRules;
 use super::{Choice, PlacementHints, Refused};
 use crate::rank::{part, preempt};
 
+/// Number of nodes whose scores appear in an allocation's metrics.
+const SCORES_MAX: usize = 5;
+
 pub(super) struct GroupPlacement<'a> {
     nodes: FeasibleNodes<'a>,
     volumes: Option<VolumeRules<'a>>,
@@ -29,8 +32,11 @@ pub(super) struct GroupPlacement<'a> {
 }
 
 impl<'a> GroupPlacement<'a> {
-    pub(super) fn new(cluster: &ClusterView<'a>, nodes: FeasibleNodes<'a>) -> Self {
-        let volumes = VolumeRules::of(cluster, nodes.group());
+    pub(super) fn new(cluster: &ClusterView<'a>, group: &'a TaskGroup, placements: usize) -> Self {
+        let volumes = VolumeRules::of(cluster, group);
+        // With volumes, each search reads all candidates in their order.
+        let nodes =
+            FeasibleNodes::new(cluster, group, if volumes.is_some() { usize::MAX } else { placements });
         GroupPlacement { nodes, volumes, ranking: None, preemption: None, metrics: GroupMetrics::default() }
     }
 
@@ -38,12 +44,8 @@ impl<'a> GroupPlacement<'a> {
         self.nodes.group()
     }
 
-    pub(super) fn is_candidate(&self, cluster: &ClusterView<'a>, node: NodeId) -> bool {
-        self.nodes.find(cluster, node).is_some()
-    }
-
-    pub(super) fn is_excluded_by_siblings(&self, cluster: &ClusterView<'a>, node: NodeId) -> bool {
-        self.nodes.find(cluster, node).is_some_and(|at| self.nodes.excluded_by_siblings(at))
+    pub(super) fn nodes(&mut self) -> &mut FeasibleNodes<'a> {
+        &mut self.nodes
     }
 
     pub(super) fn metrics(&mut self) -> &mut GroupMetrics {
@@ -87,16 +89,15 @@ impl<'a> GroupPlacement<'a> {
         {
             return Ok(choice);
         }
-        let metric = reasons::after_failure(cluster, &self.nodes);
+        let metric = reasons::after_failure(cluster, &mut self.nodes);
         let refused = if metric.nodes_exhausted > 0 { Refused::Exhausted } else { Refused::Filtered };
         Err(self.metrics.record_failure(self.nodes.group(), metric, refused))
     }
 
     fn select_best(&mut self, cluster: &mut ClusterView<'a>, avoid: &[NodeId]) -> Option<Choice> {
-        let (ranking, exhaustion) =
-            self.ranking.get_or_insert_with(|| Scorer::new(cluster, &self.nodes).rank());
+        let (ranking, exhaustion) = self.ranking.get_or_insert_with(|| Ranking::new(cluster, &self.nodes));
         let (at, given) = loop {
-            let at = Scorer::new(cluster, &self.nodes).take_best(ranking, avoid)?.at;
+            let at = ranking.take(cluster, &mut self.nodes, avoid)?.at;
             match self.nodes.try_fit(cluster, at) {
                 Some(given) => break (at, given),
                 // Only preemption frees capacity while a group is placed, so the node is not tried again.
@@ -104,7 +105,11 @@ impl<'a> GroupPlacement<'a> {
             }
         };
         self.metrics.record_placement(|| {
-            let scores = Scorer::new(cluster, &self.nodes).top_scores(ranking, at, avoid);
+            let next: Vec<_> =
+                (1..SCORES_MAX).map_while(|_| ranking.take(cluster, &mut self.nodes, avoid)).collect();
+            next.iter().for_each(|best| ranking.put_back(*best));
+            let best = std::iter::once(at).chain(next.iter().map(|best| best.at));
+            let scores = best.map(|at| Scorer::new(cluster, &self.nodes).explain(at, avoid)).collect();
             Some(AllocMetric { scores, ..reasons::after_success(cluster, &self.nodes, exhaustion) })
         });
         Some(self.commit(cluster, at, given, &[]))
@@ -114,8 +119,8 @@ impl<'a> GroupPlacement<'a> {
     fn select_on(&mut self, cluster: &mut ClusterView<'a>, id: NodeId) -> Result<Choice, Refused> {
         let node = cluster.state().node(id).ok_or(Refused::Filtered)?;
         let class = find_class(cluster.classes(), node).ok_or(Refused::Filtered)?;
+        let found = self.nodes.find_node(cluster, node);
         let nodes = &self.nodes;
-        let found = nodes.candidates().find(cluster.classes(), node);
         let reason = match found {
             Some(at) => self.reason_against(cluster, at, node, 0),
             None => {
@@ -218,8 +223,10 @@ impl<'a> GroupPlacement<'a> {
             return None;
         }
         loop {
-            let at =
-                self.preemption.get_or_insert_with(|| PreemptionQueue::new(cluster, &self.nodes)).pop()?;
+            let at = self
+                .preemption
+                .get_or_insert_with(|| PreemptionQueue::new(cluster, &mut self.nodes))
+                .pop()?;
             // Placements since the queue was built may have ruled the node out.
             if let Some(choice) = self.preempt_on(cluster, at) {
                 if let Some(queue) = &mut self.preemption {
@@ -242,7 +249,7 @@ impl<'a> GroupPlacement<'a> {
         self.metrics.record_placement(|| {
             let mut score = Scorer::new(cluster, &self.nodes).explain(at, &[]);
             score.scores.insert(part::PREEMPTION.to_owned(), preempt::score(&victims));
-            Some(AllocMetric { scores: vec![score], ..reasons::after_failure(cluster, &self.nodes) })
+            Some(AllocMetric { scores: vec![score], ..reasons::after_failure(cluster, &mut self.nodes) })
         });
         Some(self.commit(cluster, at, given, &victims))
     }
@@ -259,7 +266,7 @@ impl<'a> GroupPlacement<'a> {
         let used = cluster.place(node_id, self.group(), &given, preempted);
         let may_fit_more = self.nodes.place(at, used, !preempted.is_empty());
         if may_fit_more && let Some((ranking, _)) = &mut self.ranking {
-            ranking.put(self.nodes.candidates(), at, Scorer::new(cluster, &self.nodes).local(at));
+            ranking.put(cluster, &self.nodes, at);
         }
         Choice { node_id, given, preempted: preempted.iter().map(|alloc| alloc.id).collect() }
     }

@@ -20,7 +20,8 @@ struct Entry {
 }
 
 impl PreemptionQueue {
-    pub(super) fn new<'a>(cluster: &ClusterView<'a>, nodes: &FeasibleNodes<'a>) -> Self {
+    pub(super) fn new<'a>(cluster: &ClusterView<'a>, nodes: &mut FeasibleNodes<'a>) -> Self {
+        nodes.list_all();
         let entries = nodes.candidates().iter().enumerate().filter_map(|(at, _)| entry(cluster, nodes, at));
         let mut queue = PreemptionQueue(entries.collect());
         queue.sort();
@@ -80,7 +81,7 @@ fn entry<'a>(cluster: &ClusterView<'a>, nodes: &FeasibleNodes<'a>, at: usize) ->
         .iter()
         .fold(ResourceAmount::default(), |sum, alloc| sum.plus(ResourceAmount::of_alloc(&alloc.resources)));
     let before = candidate.free.minus(nodes.candidates().ask(at));
-    let fit = |free| binpack::score(cluster.settings().algorithm, candidate.capacity(), free);
+    let fit = |free| binpack::score(cluster.settings().algorithm, candidate.room, free);
     let mut local = Scorer::new(cluster, nodes).local(at);
     local.sum += fit(before.plus(freed)) - fit(before);
     let spread = nodes.attribute_groups().spread_score(candidate.attribute_group());

@@ -2,20 +2,25 @@
 //!
 //! There is one heap per attribute group and number of score parts. Spreads add the same to all nodes of a heap, so it
 //! can be ordered by the sum of the node-local parts. A placement then moves one entry, and the best node is at the top
-//! of one of the heaps. Entries start with a cheap upper bound and get their exact sum when they reach the top.
+//! of one of the heaps. Entries start with a cheap upper bound and get their exact sum when they reach the top. A
+//! block of unlisted nodes is one entry, and is replaced by its nodes when it reaches the top.
 
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
-use std::collections::binary_heap::PeekMut;
 
 use model::id::NodeId;
 
-use super::attribute_groups::AttributeGroups;
-use super::candidates::{Candidate, Candidates};
+use super::candidates::Candidate;
+use super::cluster_view::ClusterView;
+use super::feasible_nodes::FeasibleNodes;
+use super::reasons::Exhaustion;
+use super::score::Scorer;
 use crate::rank::RESCHEDULE_PENALTY;
 
 /// Maximum number of node-local score parts: fit, anti-affinity, affinity, devices.
 const PARTS_MAX: usize = 4;
+/// The mark of an entry that stands for a block.
+const BLOCK: u32 = u32::MAX;
 
 /// The score parts that depend only on the node itself.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -39,6 +44,7 @@ impl LocalScore {
 struct Entry {
     sum: f64,
     tie_break: u64,
+    /// The index of the candidate, or the number of the block.
     at: u32,
     /// The candidate's stamp shifted left by one. The low bit is set when `sum` is exact instead of an upper bound.
     /// Packing both keeps an entry at three words.
@@ -46,17 +52,13 @@ struct Entry {
 }
 
 impl Entry {
-    fn new(candidate: &Candidate<'_>, at: usize, local: LocalScore, exact: bool) -> Self {
+    fn new(candidate: &Candidate, at: usize, local: LocalScore, exact: bool) -> Self {
         let mark = candidate.stamp << 1 | u32::from(exact);
         Entry { sum: local.sum, tie_break: candidate.tie_break, at: at as u32, mark }
     }
 
     fn at(&self) -> usize {
         self.at as usize
-    }
-
-    fn outdated(&self, candidates: &Candidates<'_>) -> bool {
-        candidates[self.at()].stamp != self.mark >> 1
     }
 
     fn exact(&self) -> bool {
@@ -84,30 +86,10 @@ impl PartialEq for Entry {
 
 impl Eq for Entry {}
 
-#[derive(Default)]
 pub(super) struct Ranking {
     heaps: Vec<[BinaryHeap<Entry>; PARTS_MAX]>,
-}
-
-/// Collects entries first, because building a heap in one pass is cheaper than pushing each entry.
-#[derive(Default)]
-pub(super) struct RankingBuilder {
-    lists: Vec<[Vec<Entry>; PARTS_MAX]>,
-}
-
-impl RankingBuilder {
-    /// Adds a candidate with an upper bound of its score.
-    pub(super) fn add(&mut self, candidate: &Candidate, at: usize, local: LocalScore) {
-        while self.lists.len() <= candidate.attribute_group() {
-            self.lists.push(Default::default());
-        }
-        self.lists[candidate.attribute_group()][local.parts - 1]
-            .push(Entry::new(candidate, at, local, false));
-    }
-
-    pub(super) fn build(self) -> Ranking {
-        Ranking { heaps: self.lists.into_iter().map(|lists| lists.map(BinaryHeap::from)).collect() }
-    }
+    /// The candidates from this index on were listed after the ranking last looked.
+    seen: usize,
 }
 
 /// An entry from the top of a heap, with its final score.
@@ -129,13 +111,48 @@ impl Best {
 }
 
 impl Ranking {
-    /// Inserts a changed candidate with its exact score.
-    pub(super) fn put(&mut self, candidates: &Candidates, at: usize, local: LocalScore) {
-        let candidate = &candidates[at];
-        while self.heaps.len() <= candidate.attribute_group() {
-            self.heaps.push(Default::default());
+    /// Ranks the nodes that have enough capacity and counts those that do not.
+    pub(super) fn new<'a>(cluster: &ClusterView<'a>, nodes: &FeasibleNodes<'a>) -> (Ranking, Exhaustion) {
+        let (scorer, candidates) = (Scorer::new(cluster, nodes), nodes.candidates());
+        let mut exhaustion = nodes.unlisted().exhaustion();
+        // Building a heap in one pass is cheaper than pushing each entry.
+        let mut lists: Vec<[Vec<Entry>; PARTS_MAX]> = Vec::new();
+        for (at, candidate) in candidates.iter().enumerate() {
+            if candidates.has_capacity(at) && !candidate.occupied {
+                let local = scorer.at_most(at);
+                of(&mut lists, candidate.attribute_group(), local)
+                    .push(Entry::new(candidate, at, local, false));
+            } else if !candidate.occupied {
+                exhaustion.count(candidate.class(), candidate.free, candidates.ask(at), 1);
+            }
         }
-        self.heaps[candidate.attribute_group()][local.parts - 1].push(Entry::new(candidate, at, local, true));
+        for (number, block, traits) in nodes.unlisted().promising() {
+            let (local, tie_break) = scorer.at_most_in(block, traits);
+            let entry = Entry { sum: local.sum, tie_break, at: number as u32, mark: BLOCK };
+            of(&mut lists, traits.attribute_group, local).push(entry);
+        }
+        let heaps = lists.into_iter().map(|lists| lists.map(BinaryHeap::from)).collect();
+        (Ranking { heaps, seen: candidates.len() }, exhaustion)
+    }
+
+    /// Inserts a changed candidate with its exact score.
+    pub(super) fn put<'a>(&mut self, cluster: &ClusterView<'a>, nodes: &FeasibleNodes<'a>, at: usize) {
+        if at < self.seen {
+            let (candidate, local) = (&nodes.candidates()[at], Scorer::new(cluster, nodes).local(at));
+            of(&mut self.heaps, candidate.attribute_group(), local)
+                .push(Entry::new(candidate, at, local, true));
+        }
+    }
+
+    fn add_newly_listed<'a>(&mut self, cluster: &ClusterView<'a>, nodes: &FeasibleNodes<'a>) {
+        let (scorer, candidates) = (Scorer::new(cluster, nodes), nodes.candidates());
+        for at in std::mem::replace(&mut self.seen, candidates.len())..candidates.len() {
+            if candidates.has_capacity(at) && !candidates[at].occupied {
+                let (candidate, local) = (&candidates[at], scorer.at_most(at));
+                of(&mut self.heaps, candidate.attribute_group(), local)
+                    .push(Entry::new(candidate, at, local, false));
+            }
+        }
     }
 
     /// Reinserts an entry that was taken but not used.
@@ -143,26 +160,26 @@ impl Ranking {
         self.heaps[best.heap.0][best.heap.1].push(best.entry);
     }
 
-    /// Removes and returns the best candidate. Nodes in `avoid` get the reschedule penalty. `exact` computes a
-    /// candidate's local score.
-    pub(super) fn take(
+    /// Removes and returns the best candidate. Nodes in `avoid` get the reschedule penalty.
+    pub(super) fn take<'a>(
         &mut self,
-        candidates: &Candidates,
-        attribute_groups: &AttributeGroups<'_>,
+        cluster: &ClusterView<'a>,
+        nodes: &mut FeasibleNodes<'a>,
         avoid: &[NodeId],
-        exact: &dyn Fn(usize) -> LocalScore,
     ) -> Option<Best> {
+        self.add_newly_listed(cluster, nodes);
         let mut avoided: Vec<Best> = Vec::new();
         let plain = loop {
-            let Some(best) = self.top(candidates, attribute_groups, exact) else {
+            let Some(best) = self.top(cluster, nodes) else {
                 break None;
             };
             self.heaps[best.heap.0][best.heap.1].pop();
-            if !avoid.contains(&candidates[best.at].id) {
+            if !avoid.contains(&nodes.candidates()[best.at].id) {
                 break Some(best);
             }
             let local = LocalScore { sum: best.entry.sum, parts: best.heap.1 + 1 };
-            let score = local.mean_with(&[attribute_groups.spread_score(best.heap.0), RESCHEDULE_PENALTY]);
+            let spread = nodes.attribute_groups().spread_score(best.heap.0);
+            let score = local.mean_with(&[spread, RESCHEDULE_PENALTY]);
             avoided.push(Best { score, ..best });
         };
         let mut winner = plain;
@@ -181,14 +198,10 @@ impl Ranking {
         winner
     }
 
-    fn top(
-        &mut self,
-        candidates: &Candidates,
-        attribute_groups: &AttributeGroups<'_>,
-        exact: &dyn Fn(usize) -> LocalScore,
-    ) -> Option<Best> {
+    fn top<'a>(&mut self, cluster: &ClusterView<'a>, nodes: &mut FeasibleNodes<'a>) -> Option<Best> {
         let mut top: Option<Best> = None;
-        for (attribute_group, heaps) in self.heaps.iter_mut().enumerate() {
+        for attribute_group in 0..self.heaps.len() {
+            let attribute_groups = nodes.attribute_groups();
             if !attribute_groups.is_empty() && attribute_groups.excludes(attribute_group) {
                 continue;
             }
@@ -197,8 +210,8 @@ impl Ranking {
                 continue;
             }
             let spread = attribute_groups.spread_score(attribute_group);
-            for (number, heap) in heaps.iter_mut().enumerate() {
-                let Some(entry) = exact_top(heap, candidates, exact) else { continue };
+            for number in 0..PARTS_MAX {
+                let Some(entry) = self.exact_top(cluster, nodes, (attribute_group, number)) else { continue };
                 let local = LocalScore { sum: entry.sum, parts: number + 1 };
                 let score = local.mean_with(&[spread]);
                 let best = Best {
@@ -216,23 +229,38 @@ impl Ranking {
         }
         top
     }
-}
 
-/// Returns the top entry, after dropping outdated entries and replacing upper bounds with exact sums.
-fn exact_top(
-    heap: &mut BinaryHeap<Entry>,
-    candidates: &Candidates,
-    exact: &dyn Fn(usize) -> LocalScore,
-) -> Option<Entry> {
-    loop {
-        let mut top = heap.peek_mut()?;
-        if top.outdated(candidates) {
-            PeekMut::pop(top);
-        } else if top.exact() {
-            return Some(*top);
-        } else {
-            top.sum = exact(top.at()).sum;
-            top.mark |= 1;
+    /// Returns a heap's top entry, after dropping outdated entries and replacing upper bounds with exact sums.
+    #[inline]
+    fn exact_top<'a>(
+        &mut self,
+        cluster: &ClusterView<'a>,
+        nodes: &mut FeasibleNodes<'a>,
+        (attribute_group, number): (usize, usize),
+    ) -> Option<Entry> {
+        loop {
+            let heap = &mut self.heaps[attribute_group][number];
+            let top = *heap.peek()?;
+            if top.mark == BLOCK {
+                heap.pop();
+                nodes.list_block(top.at());
+                self.add_newly_listed(cluster, nodes);
+            } else if nodes.candidates()[top.at()].stamp != top.mark >> 1 {
+                heap.pop();
+            } else if top.exact() {
+                return Some(top);
+            } else {
+                let sum = Scorer::new(cluster, nodes).local(top.at()).sum;
+                *heap.peek_mut()? = Entry { sum, mark: top.mark | 1, ..top };
+            }
         }
     }
+}
+
+/// The list or heap for an attribute group and the parts of a score.
+fn of<T: Default>(all: &mut Vec<[T; PARTS_MAX]>, attribute_group: usize, local: LocalScore) -> &mut T {
+    while all.len() <= attribute_group {
+        all.push(Default::default());
+    }
+    &mut all[attribute_group][local.parts - 1]
 }

@@ -7,15 +7,13 @@ use model::injected_faults::{self, Bug};
 use model::metric::NodeScore;
 use model::operator::SchedulerAlgorithm;
 use model::resources::fit::ResourceAmount;
+use state::table::capacity::{Block, Slot};
 
+use super::candidates::{Candidate, Traits};
 use super::cluster_view::ClusterView;
 use super::feasible_nodes::FeasibleNodes;
-use super::ranking::{Best, LocalScore, Ranking, RankingBuilder};
-use super::reasons::Exhaustion;
+use super::ranking::LocalScore;
 use crate::rank::{RESCHEDULE_PENALTY, anti_affinity, binpack, part};
-
-/// Number of nodes whose scores appear in an allocation's metrics.
-const SCORES_MAX: usize = 5;
 
 pub(super) struct Scorer<'s, 'a> {
     cluster: &'s ClusterView<'a>,
@@ -27,50 +25,37 @@ impl<'s, 'a> Scorer<'s, 'a> {
         Scorer { cluster, nodes }
     }
 
-    /// Ranks the candidates that have enough capacity and counts those that do not.
-    pub(super) fn rank(&self) -> (Ranking, Exhaustion) {
-        let candidates = self.nodes.candidates();
-        let mut exhaustion = Exhaustion::new(self.cluster.classes().len());
-        let mut ranking = RankingBuilder::default();
-        for (at, candidate) in candidates.iter().enumerate() {
-            if candidates.has_capacity(at) && !candidate.occupied {
-                ranking.add(candidate, at, self.local_with(at, binpack::at_most));
-            } else if !candidate.occupied {
-                exhaustion.count(candidate.class(), candidate.free, candidates.ask(at));
-            }
-        }
-        (ranking.build(), exhaustion)
-    }
-
-    pub(super) fn take_best(&self, ranking: &mut Ranking, avoid: &[NodeId]) -> Option<Best> {
-        ranking.take(self.nodes.candidates(), self.nodes.attribute_groups(), avoid, &|at| self.local(at))
-    }
-
     pub(super) fn local(&self, at: usize) -> LocalScore {
-        self.local_with(at, binpack::score)
+        self.local_with(&self.nodes.candidates()[at], self.nodes.candidates().ask(at), binpack::score)
     }
 
-    /// The scores of the chosen node and of the next best ones, which stay in the ranking.
-    pub(super) fn top_scores(
-        &self,
-        ranking: &mut Ranking,
-        chosen: usize,
-        avoid: &[NodeId],
-    ) -> Vec<NodeScore> {
-        let mut scores = vec![self.explain(chosen, avoid)];
-        let others: Vec<Best> = (1..SCORES_MAX).map_while(|_| self.take_best(ranking, avoid)).collect();
-        for other in others {
-            scores.push(self.explain(other.at, avoid));
-            ranking.put_back(other);
+    /// A cheap upper bound of [`Self::local`].
+    pub(super) fn at_most(&self, at: usize) -> LocalScore {
+        self.local_with(&self.nodes.candidates()[at], self.nodes.candidates().ask(at), binpack::at_most)
+    }
+
+    /// A score and a tie break that no unlisted node of the block beats.
+    pub(super) fn at_most_in(&self, block: &Block, traits: Traits) -> (LocalScore, u64) {
+        let (Block { nodes, least, most }, need) = (block, self.nodes.unlisted().need());
+        let best = |slot| Candidate::new(NodeId::NIL, slot, traits, 0);
+        let scored = |Slot { room, free }: &Slot| [room.cpu, room.memory_mb, free.cpu, free.memory_mb];
+        // Equal nodes are common. Only their exact score lets the tie break choose between their blocks.
+        if scored(least) == scored(most) {
+            let tie_break = self.nodes.tie_break().at_most(nodes[0].0, nodes[nodes.len() - 1].0);
+            return (self.local_with(&best(*most), need, binpack::score), tie_break);
         }
-        scores
+        let slot = match self.cluster.settings().algorithm {
+            SchedulerAlgorithm::Binpack => Slot { room: most.room, free: least.free.max(need) },
+            SchedulerAlgorithm::Spread => Slot { room: least.room.max(most.free), free: most.free },
+        };
+        (self.local_with(&best(slot), need, binpack::at_most), u64::MAX)
     }
 
     /// The parts of a candidate's score, under Nomad's names.
     pub(super) fn explain(&self, at: usize, avoid: &[NodeId]) -> NodeScore {
         let candidate = &self.nodes.candidates()[at];
         let free = candidate.free.minus(self.nodes.candidates().ask(at));
-        let fit = binpack::score(self.cluster.settings().algorithm, candidate.capacity(), free);
+        let fit = binpack::score(self.cluster.settings().algorithm, candidate.room, free);
         let colocation = anti_affinity::score(candidate.colocated, self.nodes.group().count).unwrap_or(0.0);
         let penalty = if avoid.contains(&candidate.id) { RESCHEDULE_PENALTY } else { 0.0 };
         let spread = self.nodes.attribute_groups().spread_score(candidate.attribute_group());
@@ -94,12 +79,11 @@ impl<'s, 'a> Scorer<'s, 'a> {
 
     fn local_with(
         &self,
-        at: usize,
+        candidate: &Candidate,
+        need: ResourceAmount,
         fit: impl Fn(SchedulerAlgorithm, ResourceAmount, ResourceAmount) -> f64,
     ) -> LocalScore {
-        let candidate = &self.nodes.candidates()[at];
-        let free = candidate.free.minus(self.nodes.candidates().ask(at));
-        let sum = fit(self.cluster.settings().algorithm, candidate.capacity(), free);
+        let sum = fit(self.cluster.settings().algorithm, candidate.room, candidate.free.minus(need));
         let mut score = LocalScore { sum, parts: 1 };
         let mut add = |part: f64| {
             score.sum += part;

@@ -15,19 +15,28 @@ use uuid::Uuid;
 pub(crate) struct Cluster {
     pub(crate) state: State,
     minted: u64,
+    /// Check the state after each command.
+    is_checked: bool,
 }
 
 impl Cluster {
     pub(crate) fn new() -> Self {
-        let mut cluster = Cluster { state: State::new(), minted: 0 };
+        let mut cluster = Cluster { state: State::new(), minted: 0, is_checked: true };
         cluster.apply(Command::BeginTenure { tenure: 1 });
         cluster
+    }
+
+    /// For hundreds of nodes, where checking the state after each command would take most of the time.
+    pub(crate) fn unchecked() -> Self {
+        Cluster { is_checked: false, ..Cluster::new() }
     }
 
     pub(crate) fn apply(&mut self, command: Command) -> Outcome {
         let now_ns = 1_000 + self.state.index() as i64;
         let outcome = self.state.apply(Envelope { trace: String::new(), now_ns, command }).outcome;
-        self.state.check().unwrap();
+        if self.is_checked {
+            self.state.check().unwrap();
+        }
         outcome
     }
 
@@ -113,7 +122,7 @@ impl Cluster {
     ) -> (Vec<Result<Choice, Refused>>, Vec<NodeScore>) {
         let mut stack = Stack::new(&self.state, job, &[], seed());
         let group = &job.task_groups[0];
-        stack.enter_group(group);
+        stack.enter_group(group, count);
         let found = (0..count).map(|_| stack.select(group, hints)).collect();
         let scores = stack.placed().map(|metric| metric.scores).unwrap_or_default();
         (found, scores)

@@ -4,6 +4,7 @@
 mod cluster;
 mod constraint;
 mod deterministic;
+mod few_nodes_ranked;
 mod oracle;
 mod preemption;
 mod preferences;

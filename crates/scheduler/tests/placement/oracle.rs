@@ -22,14 +22,14 @@ impl Dice {
         (self.0 >> 33) % end
     }
 
-    fn once_in(&mut self, times: u64) -> bool {
+    pub(crate) fn once_in(&mut self, times: u64) -> bool {
         self.below(times) == 0
     }
 }
 
 const RACK: &str = "${meta.rack}";
 
-fn random_node(dice: &mut Dice) -> Node {
+pub(crate) fn random_node(dice: &mut Dice) -> Node {
     let mut node = Node { datacenter: "dc1".into(), node_pool: "default".into(), ..Node::default() };
     if !dice.once_in(8) {
         node.meta.insert("rack".into(), format!("r{}", dice.below(3)));
@@ -66,7 +66,7 @@ fn sized(name: &str, dice: &mut Dice) -> TaskGroup {
     group
 }
 
-fn random_job(id: &str, dice: &mut Dice) -> Job {
+pub(crate) fn random_job(id: &str, dice: &mut Dice) -> Job {
     let mut group = sized("g", dice);
     group.count = 1 + dice.below(6) as i64;
     let condition = |dice: &mut Dice| (RACK.to_owned(), format!("r{}", dice.below(3)));
@@ -302,7 +302,7 @@ fn stack_agrees_with_oracle_on_random_clusters() {
         let algorithm = cluster.state.scheduler_configuration().algorithm;
         let mut seen = Seen { cluster: &cluster, job, placed: Vec::new() };
         let mut stack = Stack::new(&cluster.state, job, &[], seed());
-        stack.enter_group(seen.group());
+        stack.enter_group(seen.group(), 1);
         for _ in 0..job.task_groups[0].count {
             let places: Vec<_> =
                 cluster.state.nodes().filter_map(|node| Some((node, seen.resources(node)?))).collect();
