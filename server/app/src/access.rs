@@ -12,7 +12,7 @@ mod refusals;
 mod requester;
 mod resolve;
 pub(crate) mod rule;
-pub(crate) mod signed;
+pub mod signed;
 
 use std::sync::Arc;
 use std::time::Duration;

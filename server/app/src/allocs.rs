@@ -1,8 +1,9 @@
 //! Allocation writes: status updates from client agents, and stops.
 
+use bytes::Bytes;
 use model::alloc::DesiredTransition;
 use model::id::{AllocId, EvalId, JobKey, NodeId};
-use model::{AllocUpdate, EvalStatus, Evaluation, TaskGroup, Trigger};
+use model::{EvalStatus, Evaluation, TaskGroup, Trigger};
 use proto::v1::UpdateAllocsRequest;
 use state::{Command, Outcome};
 use transport::Lane;
@@ -23,15 +24,16 @@ fn delays_shutdown(group: &TaskGroup) -> bool {
 }
 
 impl App {
-    /// Writes an agent's updates through the leader. Retries are safe, because `apply` skips known updates.
+    /// Writes an agent's encoded updates through the leader, which alone decodes them. Retries are safe, because `apply`
+    /// skips known updates.
     pub async fn update_allocs(
         &self,
         node_id: NodeId,
         secret_hash: &str,
-        updates: Vec<AllocUpdate>,
+        updates: Vec<Bytes>,
     ) -> Result<u64, CommandError> {
         if self.leads() {
-            return self.update_allocs_here(node_id, secret_hash, updates).await;
+            return self.update_allocs_here(node_id, secret_hash, &updates).await;
         }
         let Some(mut leader) = self.leader_client(Lane::Requests) else {
             return Err(CommandError::NotLeader);
@@ -39,7 +41,7 @@ impl App {
         let message = UpdateAllocsRequest {
             node_id: node_id.to_string(),
             secret_hash: secret_hash.to_owned(),
-            updates: updates.iter().map(|update| model::codec::encode(update).into()).collect(),
+            updates,
         };
         match leader.update_allocs(message).await {
             Ok(reply) => from_reply(reply.into_inner()),
@@ -105,12 +107,14 @@ impl App {
         &self,
         node_id: NodeId,
         secret_hash: &str,
-        updates: Vec<AllocUpdate>,
+        updates: &[Bytes],
     ) -> Result<u64, CommandError> {
         let known = self.state().node(node_id).is_some_and(|node| node.secret_hash == secret_hash);
         if !known {
             return Err(CommandError::Refused("node secret does not match".to_owned()));
         }
+        let updates: Result<_, _> = updates.iter().map(|update| model::codec::decode(update)).collect();
+        let updates = updates.map_err(|error| CommandError::Refused(error.to_string()))?;
         let committed = self.propose(Command::UpdateAllocs { node_id, updates, seed: self.seed() }).await?;
         match committed.outcome {
             Outcome::Refused(refusal) => Err(CommandError::Refused(refusal.to_string())),

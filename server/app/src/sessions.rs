@@ -21,6 +21,9 @@ use crate::access::signed::SessionSigner;
 /// Frames of one response buffered for a slow reader before the agent gets backpressure.
 const FRAMES: usize = 64;
 
+/// The messages on their way to an agent. They are boxed, because even an empty queue has room for 32 of them.
+pub type AgentQueue = mpsc::Sender<Box<ServerMessage>>;
+
 /// Sessions by node, and their pending requests.
 #[derive(Default)]
 pub struct Sessions {
@@ -67,7 +70,7 @@ struct Session {
     wake: Arc<Notify>,
     signer: Option<Arc<SessionSigner>>,
     ended: CancellationToken,
-    to_agent: mpsc::Sender<ServerMessage>,
+    to_agent: AgentQueue,
 }
 
 /// Held by a session's task. Dropping it unregisters the session.
@@ -87,7 +90,7 @@ impl Sessions {
         app: &Arc<App>,
         node: NodeId,
         signer: Option<Arc<SessionSigner>>,
-        to_agent: mpsc::Sender<ServerMessage>,
+        to_agent: AgentQueue,
     ) -> SessionGuard {
         let number = app.sessions.next.fetch_add(1, Ordering::Relaxed);
         let wake = Arc::new(Notify::new());
@@ -231,8 +234,9 @@ pub struct AgentRequest<'a> {
     pub(crate) conversation: bool,
 }
 
-fn message(body: server_message::Body) -> ServerMessage {
-    ServerMessage { traceparent: runtime::trace::current_traceparent(), body: Some(body) }
+/// A message in the current trace.
+pub fn message(body: server_message::Body) -> Box<ServerMessage> {
+    Box::new(ServerMessage { traceparent: runtime::trace::current_traceparent(), body: Some(body) })
 }
 
 /// An agent's streaming response. Dropping it cancels the request.
@@ -242,7 +246,7 @@ pub struct AgentResponse<'a> {
     pub(crate) frames: mpsc::Receiver<HttpChunkFrame>,
     window: Arc<Semaphore>,
     /// Weak, because the agent learns of its session's end only when the last sender is gone.
-    to_agent: mpsc::WeakSender<ServerMessage>,
+    to_agent: mpsc::WeakSender<Box<ServerMessage>>,
 }
 
 impl AgentResponse<'_> {
@@ -255,7 +259,7 @@ impl AgentResponse<'_> {
 pub(crate) struct ExecInput {
     request: u64,
     window: Arc<Semaphore>,
-    to_agent: mpsc::WeakSender<ServerMessage>,
+    to_agent: mpsc::WeakSender<Box<ServerMessage>>,
 }
 
 impl ExecInput {

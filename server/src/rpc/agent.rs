@@ -4,6 +4,7 @@ mod admit;
 mod answer;
 mod bodies;
 mod desired;
+mod encoded_jobs;
 mod inventory;
 mod messages;
 mod refusals;
@@ -12,7 +13,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::{Stream, StreamExt};
+use futures::{Stream, StreamExt, TryFutureExt};
 use proto::v1::agent_message::Body as FromAgent;
 use proto::v1::node_agent_server::NodeAgent;
 use proto::v1::server_message::Body as ToAgent;
@@ -22,13 +23,14 @@ use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
-use self::admit::admit;
+use self::admit::{Agent, admit};
 use self::desired::push_desired;
 use self::refusals::RefusalLog;
 use super::template_data::Subscriptions;
 use app::App;
+use app::access::signed::SessionSigner;
 use app::metrics::timers;
-use app::sessions::Sessions;
+use app::sessions::{AgentQueue, SessionGuard, Sessions};
 
 /// Maximum number of messages queued for an agent.
 const QUEUE: usize = 64;
@@ -77,7 +79,7 @@ impl AgentService {
                 tracing::debug!(%status, "agent session failed");
             }
         });
-        Ok(Response::new(ReceiverStream::new(receiver).map(Ok).boxed()))
+        Ok(Response::new(ReceiverStream::new(receiver).map(|message| Ok(*message)).boxed()))
     }
 
     async fn answer(
@@ -93,50 +95,11 @@ async fn run_session(
     app: Arc<App>,
     refusals: &RefusalLog,
     mut messages: Streaming<AgentMessage>,
-    to_agent: mpsc::Sender<ServerMessage>,
+    to_agent: AgentQueue,
 ) -> Result<(), Status> {
-    let first = tokio::time::timeout(HELLO_LIMIT, messages.message()).await;
-    let hello = match first.map_err(|_| Status::deadline_exceeded("no hello"))?? {
-        Some(AgentMessage { body: Some(FromAgent::Hello(hello)), .. }) => hello,
-        _ => return Err(Status::invalid_argument("the first message of a session must be Hello")),
-    };
-    let epoch = app.raft.epoch();
-    // After a backup is restored into a new cluster, agents keep their old cluster id.
-    let known_cluster = Some(hello.cluster_id.clone()).filter(|id| !id.is_empty());
-    let agent = match admit(&app, hello.clone()).await {
-        Ok(agent) => agent,
-        Err(refused) => {
-            refusals.write(&hello, &refused.reason, app.clock.ticks());
-            return send(&to_agent, ToAgent::Refused(refused)).await;
-        }
-    };
-    let signer = app
-        .access()
-        .session_signer(agent.node_id)
-        .await
-        .map_err(|error| Status::unavailable(format!("{error:?}")))?;
-    let owed = Box::pin(inventory::owed(&app, &agent, &hello)).await?;
-    let welcome = Welcome {
-        consul_url: app.options.consul_url.clone(),
-        access: signer.as_ref().map(|signer| signer.access.clone()),
-        cluster_id: known_cluster.or_else(|| app.raft.cluster_id()).unwrap_or_default(),
-        epoch: epoch.clone(),
-        heartbeat_ttl_ms: app.options.heartbeats.ttl_ms,
-        index: app.state().index(),
-        servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
-        answers: true,
-        signs: true,
-        wants_inventory: owed.is_some(),
-    };
-    send(&to_agent, ToAgent::Welcome(welcome)).await?;
-    let session_guard = Sessions::enter(&app, agent.node_id, signer.clone(), to_agent.clone());
-    if app.raft.epoch() != epoch {
-        return Err(Status::unavailable("a snapshot was restored meanwhile"));
-    }
-    tracing::info!(node = %agent.node_id, "agent session opened");
-    if let Some(restored_index) = owed {
-        Box::pin(inventory::receive(&app, &agent, restored_index, &mut messages, &to_agent)).await?;
-    }
+    // Boxed, so that thousands of open sessions keep no room for their openings.
+    let opened = Box::pin(open(&app, refusals, &mut messages, &to_agent)).await?;
+    let Some((agent, signer, session_guard)) = opened else { return Ok(()) };
     let pushing = push_desired(&app, &agent, &session_guard, &to_agent);
     let subscriptions = Subscriptions::default();
     let answering = subscriptions.answer(&app, agent.node_id, &to_agent);
@@ -152,8 +115,58 @@ async fn run_session(
     ended
 }
 
-pub(super) async fn send(to_agent: &mpsc::Sender<ServerMessage>, body: ToAgent) -> Result<(), Status> {
-    let traceparent = runtime::trace::current_traceparent();
-    let message = ServerMessage { traceparent, body: Some(body) };
-    to_agent.send(message).await.map_err(|_| Status::cancelled("the agent disconnected"))
+/// Admits the agent and takes its inventory, if it owes one. `None` if it was refused.
+async fn open(
+    app: &Arc<App>,
+    refusals: &RefusalLog,
+    messages: &mut Streaming<AgentMessage>,
+    to_agent: &AgentQueue,
+) -> Result<Option<(Agent, Option<Arc<SessionSigner>>, SessionGuard)>, Status> {
+    let first = tokio::time::timeout(HELLO_LIMIT, messages.message()).await;
+    let hello = match first.map_err(|_| Status::deadline_exceeded("no hello"))?? {
+        Some(AgentMessage { body: Some(FromAgent::Hello(hello)), .. }) => hello,
+        _ => return Err(Status::invalid_argument("the first message of a session must be Hello")),
+    };
+    let epoch = app.raft.epoch();
+    // After a backup is restored into a new cluster, agents keep their old cluster id.
+    let known_cluster = Some(hello.cluster_id.clone()).filter(|id| !id.is_empty());
+    let agent = match admit(app, hello.clone()).await {
+        Ok(agent) => agent,
+        Err(refused) => {
+            refusals.write(&hello, &refused.reason, app.clock.ticks());
+            return send(to_agent, ToAgent::Refused(refused)).await.map(|()| None);
+        }
+    };
+    let signer = app
+        .access()
+        .session_signer(agent.node_id)
+        .await
+        .map_err(|error| Status::unavailable(format!("{error:?}")))?;
+    let owed = inventory::owed(app, &agent, &hello).await?;
+    let welcome = Welcome {
+        consul_url: app.options.consul_url.clone(),
+        access: signer.as_ref().map(|signer| signer.access.clone()),
+        cluster_id: known_cluster.or_else(|| app.raft.cluster_id()).unwrap_or_default(),
+        epoch: epoch.clone(),
+        heartbeat_ttl_ms: app.options.heartbeats.ttl_ms,
+        index: app.state().index(),
+        servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
+        answers: true,
+        signs: true,
+        wants_inventory: owed.is_some(),
+    };
+    send(to_agent, ToAgent::Welcome(welcome)).await?;
+    let session_guard = Sessions::enter(app, agent.node_id, signer.clone(), to_agent.clone());
+    if app.raft.epoch() != epoch {
+        return Err(Status::unavailable("a snapshot was restored meanwhile"));
+    }
+    tracing::info!(node = %agent.node_id, "agent session opened");
+    if let Some(restored_index) = owed {
+        inventory::receive(app, &agent, restored_index, messages, to_agent).await?;
+    }
+    Ok(Some((agent, signer, session_guard)))
+}
+
+pub(super) fn send(to_agent: &AgentQueue, body: ToAgent) -> impl Future<Output = Result<(), Status>> {
+    to_agent.send(app::sessions::message(body)).map_err(|_| Status::cancelled("the agent disconnected"))
 }

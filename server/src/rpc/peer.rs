@@ -224,9 +224,9 @@ impl PeerService {
     ) -> Result<Response<WriteReply>, Status> {
         let message = request.into_inner();
         let node_id: NodeId = message.node_id.parse().map_err(malformed("node id"))?;
-        let updates: Result<Vec<_>, _> = message.updates.iter().map(|update| decode(update)).collect();
-        let updates = updates.map_err(malformed("update"))?;
-        Ok(Response::new(reply(self.app.update_allocs_here(node_id, &message.secret_hash, updates).await)))
+        Ok(Response::new(reply(
+            self.app.update_allocs_here(node_id, &message.secret_hash, &message.updates).await,
+        )))
     }
 
     async fn take_inventory(

@@ -18,14 +18,15 @@ use prost::Message;
 use proto::QUESTIONS_MAX;
 use proto::v1::data_question::About;
 use proto::v1::server_message::Body as ToAgent;
-use proto::v1::{Ask, DataQuestion, Instance, ServerMessage, Told, VariableFound};
+use proto::v1::{Ask, DataQuestion, Instance, Told, VariableFound};
 use state::{State, Table};
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::Notify;
 use tokio::time::Instant;
 use tonic::Status;
 
 use super::agent::send;
 use app::App;
+use app::sessions::AgentQueue;
 
 const TABLES: [Table; 4] = [Table::Nodes, Table::Acl, Table::Variables, Table::Services];
 /// Maximum size of one result, in bytes.
@@ -75,7 +76,18 @@ impl Subscriptions {
         &self,
         app: &Arc<App>,
         node: NodeId,
-        to_agent: &mpsc::Sender<ServerMessage>,
+        to_agent: &AgentQueue,
+    ) -> Result<(), Status> {
+        self.more.notified().await;
+        // Boxed, because most sessions never ask.
+        Box::pin(self.keep_answering(app, node, to_agent)).await
+    }
+
+    async fn keep_answering(
+        &self,
+        app: &Arc<App>,
+        node: NodeId,
+        to_agent: &AgentQueue,
     ) -> Result<(), Status> {
         // The agent may have received an allocation from a server that is ahead of this one.
         let mut behind = true;

@@ -1,7 +1,7 @@
 //! Bounds the work that this server spends on sending nodes their desired sets.
 //!
-//! A set is read from all of a node's allocations. Doing that for each change would cost the square of their number, and each
-//! change would make its own request, report and commit. While sessions wait their turn here, changes add up.
+//! Each set makes its own request, report and commit, and is compared with the whole set before it. While sessions wait
+//! their turn here, changes add up and share all that.
 
 use std::time::Duration;
 

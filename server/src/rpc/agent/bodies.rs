@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
+use bytes::Bytes;
 use model::codec::encode;
 use model::id::{AllocId, JobKey, NodeId};
 use model::{Allocation, Job};
@@ -12,14 +13,16 @@ use proto::v1::{Bodies, Want};
 use sorting::{Inserted, SliceOrder};
 use state::State;
 
+use super::encoded_jobs::EncodedJobs;
+
+static ENCODED_JOBS: LazyLock<EncodedJobs> = LazyLock::new(EncodedJobs::default);
+
 /// The versions of jobs that one session has been sent. An agent keeps a version while an allocation has it.
 #[derive(Default)]
 pub(super) struct SentJobs {
     /// By the hash of a version, the last allocation that was sent for it. An agent asks for a job that it lacks, so two
     /// equal hashes do no harm.
     holders: BTreeMap<u64, AllocId>,
-    /// How many were left when the outdated ones were last removed.
-    pruned_to: usize,
 }
 
 enum Body {
@@ -37,24 +40,25 @@ impl SentJobs {
     ) -> Box<dyn Iterator<Item = Bodies> + Send> {
         let mut bodies = wanted_jobs(state, node, want);
         let ids: BTreeSet<AllocId> = want.alloc_ids.iter().filter_map(|id| id.parse().ok()).inserted();
-        let mut allocs = Vec::from_iter(ids.into_iter().filter_map(|id| state.alloc(id)));
+        let mut allocs = Vec::from_iter(ids.into_iter().filter_map(|id| state.alloc_on(node, id)));
         // A successor looks for its predecessor when it arrives.
         allocs.order_by_key(|alloc| alloc.create_index);
-        let holds = |id: AllocId, version: u64| state.alloc(id).is_some_and(|own| hash(&own.job) == version);
-        for alloc in allocs.into_iter().filter(|alloc| alloc.node_id == node) {
+        let holds =
+            |id: AllocId, version: u64| state.alloc_on(node, id).is_some_and(|own| hash(&own.job) == version);
+        for alloc in allocs {
             let version = hash(&alloc.job);
             if !self.holders.insert(version, alloc.id).is_some_and(|holder| holds(holder, version)) {
                 bodies.push(Body::Job(alloc.job.clone()));
             }
             bodies.push(Body::Alloc(alloc.clone()));
         }
-        if self.holders.len() > 2 * self.pruned_to {
+        // Each allocation holds one version, so this removes at least half of them.
+        if self.holders.len() > 2 * state.desired_allocs(node).count() {
             self.holders.retain(|version, holder| holds(*holder, *version));
-            self.pruned_to = self.holders.len();
         }
         let encoded = bodies.into_iter().map(|body| match &body {
-            Body::Job(job) => (encode(&**job), body),
-            Body::Alloc(alloc) => (encode(&**alloc), body),
+            Body::Job(job) => (ENCODED_JOBS.of(job), body),
+            Body::Alloc(alloc) => (encode(&**alloc).into(), body),
         });
         Box::new(parts(encoded, |(bytes, _)| bytes.len()).map(message))
     }
@@ -79,12 +83,12 @@ fn hash(job: &Job) -> u64 {
     BuildHasherDefault::<DefaultHasher>::default().hash_one(version)
 }
 
-fn message(part: Vec<(Vec<u8>, Body)>) -> Bodies {
+fn message(part: Vec<(Bytes, Body)>) -> Bodies {
     let mut message = Bodies::default();
     for (bytes, body) in part {
         match body {
-            Body::Job(_) => message.jobs.push(bytes.into()),
-            Body::Alloc(_) => message.allocs.push(bytes.into()),
+            Body::Job(_) => message.jobs.push(bytes),
+            Body::Alloc(_) => message.allocs.push(bytes),
         }
     }
     message

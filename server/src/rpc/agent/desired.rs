@@ -1,13 +1,12 @@
 //! Tells an agent which allocations its node has.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::FutureExt;
 use model::id::NodeId;
-use proto::desired::{Desired, DesiredAlloc, Writer};
-use proto::v1::ServerMessage;
+use proto::desired::{Desired, Writer};
 use proto::v1::server_message::Body as ToAgent;
-use tokio::sync::mpsc;
 use tonic::Status;
 use tracing::Instrument;
 
@@ -15,7 +14,7 @@ use super::admit::Agent;
 use super::send;
 use app::App;
 use app::metrics::timers;
-use app::sessions::SessionGuard;
+use app::sessions::{AgentQueue, SessionGuard};
 
 /// Sends the desired set, and then its changes. The first one is read linearizably, so that a session with a lagging
 /// server never stops what another has just started.
@@ -23,9 +22,9 @@ pub(super) async fn push_desired(
     app: &Arc<App>,
     agent: &Agent,
     session_guard: &SessionGuard,
-    to_agent: &mpsc::Sender<ServerMessage>,
+    to_agent: &AgentQueue,
 ) -> Result<(), Status> {
-    app.raft.read_barrier().await.map_err(|error| Status::unavailable(error.to_string()))?;
+    Box::pin(app.raft.read_barrier()).await.map_err(|error| Status::unavailable(error.to_string()))?;
     let mut writer = Writer::new(agent.takes_changes);
     loop {
         let woken = session_guard.wake.notified();
@@ -53,10 +52,10 @@ fn desired(app: &App, node: NodeId) -> Result<(Desired, String), Status> {
         .node(node)
         .filter(|own| !own.owes_inventory)
         .ok_or_else(|| Status::not_found("the servers no longer know the node"))?;
-    let allocs: Vec<_> = state.allocs_for_agent(node).collect();
-    let newest = allocs.iter().max_by_key(|alloc| alloc.alloc_modify_index);
-    let trace = newest.map(|own| own.trace.to_string()).unwrap_or_default();
     // They come in order, so `collect` builds full nodes in one pass. The session keeps this map.
-    let allocs = allocs.iter().map(|alloc| (alloc.id, DesiredAlloc::of(alloc))).collect();
+    let allocs: BTreeMap<_, _> = state.desired_allocs(node).collect();
+    let newest = allocs.iter().max_by_key(|(_, alloc)| alloc.alloc_modify_index);
+    let trace =
+        newest.and_then(|(id, _)| state.alloc(*id)).map(|alloc| alloc.trace.to_string()).unwrap_or_default();
     Ok((Desired { index: state.index(), allocs, volumes: state.volumes_for_agent(node) }, trace))
 }

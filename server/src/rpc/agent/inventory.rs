@@ -5,14 +5,14 @@ use std::time::Duration;
 use model::codec::decode;
 use model::takeover::Inventory;
 use proto::v1::agent_message::Body as FromAgent;
-use proto::v1::{AgentMessage, Hello, ServerMessage};
-use tokio::sync::mpsc;
+use proto::v1::{AgentMessage, Hello};
 use tonic::{Status, Streaming};
 use transport::Lane;
 
 use super::admit::Agent;
 use crate::rpc::peer::malformed;
 use app::App;
+use app::sessions::AgentQueue;
 
 /// The index of the restore, if the agent has to send an inventory for it.
 pub(super) async fn owed(app: &App, agent: &Agent, hello: &Hello) -> Result<Option<u64>, Status> {
@@ -41,7 +41,7 @@ pub(super) async fn receive(
     agent: &Agent,
     restored_index: u64,
     messages: &mut Streaming<AgentMessage>,
-    to_agent: &mpsc::Sender<ServerMessage>,
+    to_agent: &AgentQueue,
 ) -> Result<(), Status> {
     let mut parts = Box::pin(take_parts(app, agent, restored_index, messages));
     let pause = Lane::Session.interval().min(Duration::from_millis(app.options.heartbeats.ttl_ms) / 3);
@@ -50,7 +50,7 @@ pub(super) async fn receive(
         match tokio::time::timeout(pause, &mut parts).await {
             Ok(result) => return result,
             // A full queue has enough to send.
-            Err(_) => drop(to_agent.try_send(ServerMessage::default())),
+            Err(_) => drop(to_agent.try_send(Box::default())),
         }
     }
 }

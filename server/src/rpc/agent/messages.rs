@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use futures::channel::mpsc::{Receiver, Sender, channel};
 use futures::{SinkExt, StreamExt};
+use model::Node;
 use model::codec::decode;
-use model::{AllocUpdate, Node};
 use proto::v1::agent_message::Body as FromAgent;
 use proto::v1::server_message::Body as ToAgent;
-use proto::v1::{AgentMessage, ServerMessage, StatusAck, StatusBatch};
-use tokio::sync::mpsc;
+use proto::v1::{AgentMessage, StatusAck, StatusBatch};
 use tonic::{Status, Streaming};
 use tracing::Instrument;
 
@@ -21,6 +20,7 @@ use crate::rpc::peer::malformed;
 use crate::rpc::template_data::Subscriptions;
 use app::App;
 use app::metrics::timers;
+use app::sessions::AgentQueue;
 
 /// A session is closed after this many heartbeat TTLs without a message.
 const SILENCE_TTLS: u32 = 10;
@@ -32,7 +32,7 @@ pub(super) async fn serve(
     app: &Arc<App>,
     agent: &Agent,
     messages: &mut Streaming<AgentMessage>,
-    to_agent: &mpsc::Sender<ServerMessage>,
+    to_agent: &AgentQueue,
     subscriptions: &Subscriptions,
 ) -> Result<(), Status> {
     let ((writes, queued_writes), (others, queued_others)) = (channel(WAITING), channel(WAITING));
@@ -71,7 +71,7 @@ async fn without_reading<T>(app: &App, agent: &Agent, mut work: impl Future<Outp
 struct Handler<'a> {
     app: &'a Arc<App>,
     agent: &'a Agent,
-    to_agent: &'a mpsc::Sender<ServerMessage>,
+    to_agent: &'a AgentQueue,
     subscriptions: &'a Subscriptions,
 }
 
@@ -128,7 +128,7 @@ impl Handler<'_> {
             FromAgent::Status(batch) => {
                 let span = tracing::info_span!("rpc.alloc_status", node = %agent.node_id.short());
                 runtime::trace::set_parent(&span, traceparent);
-                let ack = take_status(app, agent, batch).instrument(span).await?;
+                let ack = take_status(app, agent, batch).instrument(span).await;
                 send(to_agent, ToAgent::StatusAck(ack)).await?;
             }
             FromAgent::InputAck(ack) => app.sessions.acknowledged(agent.node_id, &ack),
@@ -159,19 +159,15 @@ async fn re_register(app: &Arc<App>, agent: &Agent, node: &[u8]) -> Result<(), S
     app.register_node(node).await.map_err(|error| Status::unavailable(error.to_string()))
 }
 
-async fn take_status(app: &Arc<App>, agent: &Agent, batch: StatusBatch) -> Result<StatusAck, Status> {
+async fn take_status(app: &Arc<App>, agent: &Agent, batch: StatusBatch) -> StatusAck {
     let _timing = timers::UPDATE_ALLOCS.start();
     let mut ack = StatusAck { batch: batch.batch, ..StatusAck::default() };
     // A batch of an agent of 0.2 can be too large for one command.
     for part in proto::parts::parts(batch.updates.into_iter(), |update| update.len()) {
-        let updates: Result<Vec<AllocUpdate>, _> = part.iter().map(|update| decode(update)).collect();
-        match app
-            .update_allocs(agent.node_id, &agent.secret_hash, updates.map_err(malformed("update"))?)
-            .await
-        {
+        match app.update_allocs(agent.node_id, &agent.secret_hash, part).await {
             Ok(index) => ack.index = index,
             Err(error) => ack.error = error.to_string(),
         }
     }
-    Ok(ack)
+    ack
 }
