@@ -1,6 +1,7 @@
 //! The state machine of one simulated agent. The session does the I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use model::{
     AllocId, AllocUpdate, Allocation, ClientStatus, DeploymentId, DesiredStatus, Job, JobType, Node, NodeId,
@@ -41,12 +42,17 @@ fn job_of(alloc: &Allocation) -> (String, u64, u64) {
 }
 
 fn events_of_start(time_ns: i64) -> Vec<TaskEvent> {
-    let event = |kind: &str, text: &str| TaskEvent::new(kind, time_ns, text.into());
-    let text = "Building Task Directory";
-    let mut setup = event("Task Setup", text);
-    setup.message = text.into();
-    setup.details.insert("message".into(), text.into());
-    vec![event("Received", "Task received by client"), setup, event("Started", "Task started by client")]
+    static EVENTS: LazyLock<[TaskEvent; 3]> = LazyLock::new(|| {
+        let event = |kind: &str, text: &str| TaskEvent::new(kind, 0, text.into());
+        let text = "Building Task Directory";
+        let mut setup = event("Task Setup", text);
+        setup.message = text.into();
+        setup.details.insert("message".into(), text.into());
+        [event("Received", "Task received by client"), setup, event("Started", "Task started by client")]
+    });
+    let mut events = EVENTS.to_vec();
+    events.iter_mut().for_each(|event| event.time_ns = time_ns);
+    events
 }
 
 impl Memory {
@@ -72,22 +78,25 @@ impl Memory {
         }
         Counters::count(&observations.counters.sets, 1);
         self.last_index = set.index;
-        let wanted = &set.allocs;
-        let gone: Vec<_> = self.allocs.keys().filter(|id| !wanted.contains_key(id)).copied().collect();
+        // Both are in order. A search for each allocation would take processor time from the servers.
+        let (mut known, mut gone, mut ending, mut news) =
+            (self.allocs.iter().peekable(), vec![], vec![], vec![]);
+        for (id, alloc) in &set.allocs {
+            gone.extend(std::iter::from_fn(|| known.next_if(|(other, _)| *other < id)).map(|(id, _)| *id));
+            let before = known.next_if(|(other, _)| *other == id).map(|(_, before)| before);
+            ending.extend(before.filter(|before| !alloc.run && !before.status.terminal()).map(|_| *id));
+            if before.is_none_or(|before| before.alloc_modify_index < alloc.alloc_modify_index) {
+                news.push(id.to_string());
+            }
+        }
+        gone.extend(known.map(|(id, _)| *id));
         for id in gone {
             self.allocs.remove(&id);
             self.outbox.remove(&id);
             observations.runs(id, false);
         }
-        for (id, alloc) in wanted {
-            if !alloc.run {
-                self.end(*id, observations, now_ns);
-            }
-        }
-        let news = wanted.iter().filter(|(id, alloc)| {
-            self.allocs.get(id).is_none_or(|known| known.alloc_modify_index < alloc.alloc_modify_index)
-        });
-        news.map(|(id, _)| id.to_string()).collect()
+        ending.into_iter().for_each(|id| self.end(id, observations, now_ns));
+        news
     }
 
     pub(super) fn job(&mut self, job: &Job) {
@@ -134,7 +143,7 @@ impl Memory {
         if starts || moved {
             self.report(alloc.id, now_ns);
         }
-        starts && self.batch_jobs.contains(&job_of(alloc))
+        starts && !self.batch_jobs.is_empty() && self.batch_jobs.contains(&job_of(alloc))
     }
 
     /// Ends an allocation's tasks.

@@ -209,10 +209,12 @@ impl<'a> Session<'a> {
         let mut memory = self.memory.lock();
         for bytes in &bodies.jobs {
             let mut jobs = self.shared.jobs.lock();
-            if !jobs.contains_key(&bytes[..]) {
-                jobs.extend(decode::<Job>(bytes).ok().map(|job| (bytes.to_vec(), Arc::new(job))));
+            if let Some(job) = jobs.get(&bytes[..]) {
+                memory.job(job);
+            } else if let Ok(job) = decode::<Job>(bytes) {
+                memory.job(&job);
+                jobs.insert(bytes.to_vec(), Arc::new(job));
             }
-            jobs.get(&bytes[..]).inspect(|job| memory.job(job));
         }
         let node = memory.node.id;
         for alloc in bodies.allocs.iter().filter_map(|bytes| decode::<Allocation>(bytes).ok()) {
