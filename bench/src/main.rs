@@ -8,6 +8,7 @@
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 mod acl;
+mod counts;
 mod failover;
 mod latency;
 mod machine;
@@ -161,6 +162,8 @@ enum Benchmark {
     Volumes(volumes::Plan),
     /// Queues: what 100,000 waiting children cost another job.
     Queue(queue::Plan),
+    /// Counts: what a registration, an allocation, a drain and a lost node cause in each process. Needs the quick build.
+    Counts(counts::Plan),
     /// Soak test: server memory under an hour of constant load.
     Soak(soak::Plan),
     /// The full suite, on servers started on loopback; with --nomad, beside Nomad in alternating turns.
@@ -200,6 +203,7 @@ async fn main() -> anyhow::Result<()> {
         Benchmark::Policies(plan) => report.add(policies::run(&plan).await?),
         Benchmark::Volumes(plan) => report.add(volumes::run(&plan).await?),
         Benchmark::Queue(plan) => report.add(queue::run(&plan).await?),
+        Benchmark::Counts(plan) => counts::run(&plan).await?,
         Benchmark::Soak(plan) => report.add(soak::run(&plan).await?),
         Benchmark::Suite(plan) => suite::run(&plan, &mut report).await?,
     }

@@ -4,14 +4,13 @@
 
 mod agent;
 mod command;
+mod counts;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-/// A server allocates hundreds of thousands of small objects in short-lived threads. The system allocator would request
-/// each page from the kernel separately.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: memory::Allocator = memory::Allocator;
 
 fn main() -> ExitCode {
     let words: Vec<OsString> = std::env::args_os().skip(1).collect();
@@ -24,6 +23,10 @@ fn main() -> ExitCode {
         && !plant(&name)
     {
         eprintln!("there is no bug {name} in this build");
+        return ExitCode::FAILURE;
+    }
+    if let Err(error) = counts::serve() {
+        eprintln!("cannot listen on DROVER_COUNTS: {error}");
         return ExitCode::FAILURE;
     }
     commands::run(&command::root(), words)

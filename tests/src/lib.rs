@@ -6,6 +6,7 @@ pub mod agent_process;
 pub mod browser;
 pub mod chaos;
 pub mod cluster;
+pub mod counts;
 pub mod csi;
 pub mod fault;
 pub mod history;

@@ -5,6 +5,7 @@ mod arch;
 mod chaos;
 mod commands;
 mod contract;
+mod costs;
 mod failover;
 mod fuzz;
 mod lifecycle;
