@@ -57,7 +57,7 @@ pub struct Secrets {
 }
 
 impl Keystore {
-    /// `dir` is created when the first key is written.
+    /// `dir` is created when the first key is written. Its parent must exist.
     pub fn new(dir: PathBuf) -> Self {
         Keystore { dir, loaded: Mutex::default(), writing: Arc::default() }
     }
@@ -113,7 +113,9 @@ impl Keystore {
     }
 
     fn keep(&self, secrets: Secrets) -> io::Result<Arc<Secrets>> {
-        std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.dir)?;
+        // Without its parents: a key that is finished after a development agent's end must not bring its directory back.
+        let made = std::fs::DirBuilder::new().mode(0o700).create(&self.dir);
+        made.or_else(|error| if self.dir.is_dir() { Ok(()) } else { Err(error) })?;
         let path = self.path(&secrets.id);
         let path = path.ok_or_else(|| io::Error::other("invalid root key id"))?;
         durable_file::write(&path, &secrets.file, 0o600)?;
@@ -246,6 +248,10 @@ mod tests {
         store.store(made.file().to_vec()).unwrap();
         assert_eq!(store.get(&made.id).unwrap().public(), made.public());
         assert!(store.get("../x").is_none());
+        Keystore::new(there.path().join("removed/keystore"))
+            .store(made.file().to_vec())
+            .map(drop)
+            .unwrap_err();
         let token = made.token(&serde_json::json!({ "sub": "x" })).unwrap();
         let (signed, signature) = token.rsplit_once('.').unwrap();
         let signature = rsa::pkcs1v15::Signature::try_from(&*URL_SAFE_NO_PAD.decode(signature).unwrap());
