@@ -3,6 +3,7 @@
 //! A plan adds one allocation to each of many nodes, and every snapshot has its own lists. So a change copies only the
 //! few recent entries, and the long list is copied when those are merged into it.
 
+use std::fmt;
 use std::sync::Arc;
 
 use model::Allocation;
@@ -21,7 +22,7 @@ pub(crate) struct Entry {
 }
 
 /// Both lists are sorted by id. A recent entry replaces a settled one of the same id.
-#[derive(Debug, Clone, Default)]
+#[derive(Clone, Default)]
 pub(super) struct OnNode {
     settled: Arc<Vec<Entry>>,
     recent: SmallVec<[Entry; RECENT_MAX]>,
@@ -76,6 +77,13 @@ impl OnNode {
         if let Ok(at) = find(&self.settled, id) {
             Arc::make_mut(&mut self.settled).remove(at);
         }
+    }
+}
+
+/// Which list holds an entry depends on the history, and equal states must look equal.
+impl fmt::Debug for OnNode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.iter()).finish()
     }
 }
 

@@ -1,14 +1,16 @@
 //! The nodes of a class in blocks of similar load, so that the scheduler can judge a block without reading its nodes.
 //!
-//! Apply does not maintain this order, because only the leader needs it. Whoever asks brings the last order up to date
-//! from the difference between two snapshots. How the nodes are cut into blocks therefore depends on who has asked
-//! before, and no decision may depend on it.
+//! Apply does not maintain this order, because only the leader needs it. Each request brings the last order up to date
+//! from the difference between two snapshots. How the nodes are cut into blocks therefore depends on earlier
+//! requests, and no decision may depend on it.
 
+use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 use model::id::NodeId;
+use sorting::SliceOrder;
 
 use super::Slot;
 
@@ -31,7 +33,7 @@ pub struct Block {
 }
 
 /// The last order that was asked for. All snapshots of a class share it.
-#[derive(Debug, Clone, Default)]
+#[derive(Clone, Default)]
 pub(super) struct ByLoad(Arc<Mutex<(OrdMap<NodeId, Slot>, Blocks)>>);
 
 impl ByLoad {
@@ -61,6 +63,12 @@ impl PartialEq for ByLoad {
 
 impl Eq for ByLoad {}
 
+impl fmt::Debug for ByLoad {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ByLoad")
+    }
+}
+
 /// Nodes of about one size with about as much free CPU are neighbours, by their free memory.
 fn place((id, Slot { room, free }): &(NodeId, Slot)) -> ([u32; 3], [i64; 4], NodeId) {
     // The exponent of a float and two more bits make four steps for each doubling.
@@ -71,7 +79,7 @@ fn place((id, Slot { room, free }): &(NodeId, Slot)) -> ([u32; 3], [i64; 4], Nod
 
 fn sorted(nodes: &OrdMap<NodeId, Slot>) -> Vec<Arc<Block>> {
     let mut all: Vec<_> = nodes.iter().map(|(id, slot)| (*id, *slot)).collect();
-    all.sort_by_cached_key(place);
+    all.order_by_cached_key(place);
     all.chunks(BLOCK_NODES_MAX * 3 / 4).map(Block::of).collect()
 }
 
