@@ -56,6 +56,15 @@ pub(crate) fn run(nodes: &[usize], allocs: usize, time: Duration) -> anyhow::Res
                 figures.push(if nodes == MUST_AT { figure.must(must) } else { figure });
             }
         }
+        // Of 10,000 nodes, the first size ranks blocks and the second all nodes.
+        for count in [3, 20] {
+            let evaluation_us = 1e6 * count as f64 / measure(&state, time, count, &|_| ())?.placed;
+            figures.push(Figure::cost(
+                format!("{nodes} nodes, an evaluation that places {count}"),
+                evaluation_us,
+                "us",
+            ));
+        }
         let rates = measure(&state, time, 300, &|job| job.task_groups[0].networks.clear())?;
         let what = format!("{nodes} nodes, the best of all for each of 300: placements");
         figures.push(Figure::rate(what, rates.placed, "/s").must(MUST_RANKING_ALL));

@@ -21,8 +21,9 @@ use crate::feasible::Checker;
 use crate::feasible::distinct::{self, DISTINCT_HOSTS, Scope};
 use crate::rank::affinity::Affinities;
 
-/// With at most this many nodes for each allocation to place, listing all at once is quicker.
-const NODES_PER_PLACEMENT: usize = 32;
+/// With fewer nodes than this for each allocation to place, listing all at once is quicker. Each placement may list a
+/// block, and that takes several times as long for each node.
+const NODES_PER_PLACEMENT: usize = 512;
 
 pub(super) struct FeasibleNodes<'a> {
     group: &'a TaskGroup,
@@ -46,7 +47,7 @@ impl<'a> FeasibleNodes<'a> {
         let request = GroupRequest::of(group, cluster.settings().oversubscribed, limits_allocs);
         let uniform_need = (!request.depends_on_node()).then(|| request.need_on(None));
         let node_count: usize = cluster.classes().iter().map(|class| class.members.len()).sum();
-        let lists_all = node_count / NODES_PER_PLACEMENT <= placements;
+        let lists_all = node_count / NODES_PER_PLACEMENT < placements;
         let mut nodes = FeasibleNodes {
             group,
             unlisted: Unlisted::new(request.need_on(None)),

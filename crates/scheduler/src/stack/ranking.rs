@@ -3,7 +3,7 @@
 //! There is one heap per attribute group and number of score parts. Spreads add the same to all nodes of a heap, so it
 //! can be ordered by the sum of the node-local parts. A placement then moves one entry, and the best node is at the top
 //! of one of the heaps. Entries start with a cheap upper bound and get their exact sum when they reach the top. A
-//! block of unlisted nodes is one entry, and is replaced by its nodes when it reaches the top.
+//! block of unlisted nodes is one entry. At the top it first gets a closer bound, and is then replaced by its nodes.
 
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
@@ -21,6 +21,8 @@ use crate::rank::RESCHEDULE_PENALTY;
 const PARTS_MAX: usize = 4;
 /// The mark of an entry that stands for a block.
 const BLOCK: u32 = u32::MAX;
+/// The same after its nodes were read for a closer bound, which costs far less than listing them.
+const READ_BLOCK: u32 = BLOCK - 1;
 
 /// The score parts that depend only on the node itself.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -242,6 +244,13 @@ impl Ranking {
             let heap = &mut self.heaps[attribute_group][number];
             let top = *heap.peek()?;
             if top.mark == BLOCK {
+                heap.pop();
+                let best = nodes
+                    .unlisted()
+                    .block(top.at())
+                    .and_then(|(block, traits)| Scorer::new(cluster, nodes).best_in(block, traits));
+                heap.extend(best.map(|sum| Entry { sum: sum.min(top.sum), mark: READ_BLOCK, ..top }));
+            } else if top.mark == READ_BLOCK {
                 heap.pop();
                 nodes.list_block(top.at());
                 self.add_newly_listed(cluster, nodes);

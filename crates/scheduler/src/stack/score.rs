@@ -51,6 +51,14 @@ impl<'s, 'a> Scorer<'s, 'a> {
         (self.local_with(&best(slot), need, binpack::at_most), u64::MAX)
     }
 
+    /// A close upper bound of the best local sum in a block, from reading its nodes. `None` if none has enough capacity.
+    pub(super) fn best_in(&self, block: &Block, traits: Traits) -> Option<f64> {
+        let need = self.nodes.unlisted().need();
+        let fitting = block.nodes.iter().filter(|(_, slot)| slot.free.lacking(need).is_none());
+        let candidates = fitting.map(|(id, slot)| Candidate::new(*id, *slot, traits, 0));
+        candidates.map(|candidate| self.local_with(&candidate, need, binpack::at_most).sum).reduce(f64::max)
+    }
+
     /// The parts of a candidate's score, under Nomad's names.
     pub(super) fn explain(&self, at: usize, avoid: &[NodeId]) -> NodeScore {
         let candidate = &self.nodes.candidates()[at];

@@ -47,9 +47,14 @@ impl Unlisted {
 
     /// The blocks in which a node may have enough capacity, with their numbers.
     pub(super) fn promising(&self) -> impl Iterator<Item = (usize, &Block, Traits)> {
-        let blocks = self.blocks.iter().enumerate();
-        let closed = blocks.filter_map(|(number, own)| own.as_ref().map(|own| (number, &*own.0, own.1)));
+        let closed = (0..self.blocks.len())
+            .filter_map(|number| self.block(number).map(|(block, traits)| (number, block, traits)));
         closed.filter(|(_, block, _)| block.most.free.lacking(self.need).is_none())
+    }
+
+    /// The block with this number, unless its nodes are listed.
+    pub(super) fn block(&self, number: usize) -> Option<(&Block, Traits)> {
+        self.blocks[number].as_ref().map(|(block, traits)| (&**block, *traits))
     }
 
     pub(super) fn need(&self) -> ResourceAmount {
