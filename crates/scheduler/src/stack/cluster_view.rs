@@ -98,6 +98,11 @@ impl<'a> ClusterView<'a> {
         &self.classes
     }
 
+    /// How many nodes those classes have.
+    pub(super) fn node_count(&self) -> usize {
+        self.classes.iter().map(|class| class.members.len()).sum()
+    }
+
     /// The node counts that all placement metrics of the job start from.
     pub(super) fn base_metric(&self) -> AllocMetric {
         self.base_metric.clone()

@@ -21,10 +21,6 @@ use crate::feasible::Checker;
 use crate::feasible::distinct::{self, DISTINCT_HOSTS, Scope};
 use crate::rank::affinity::Affinities;
 
-/// With fewer nodes than this for each allocation to place, listing all at once is quicker. Each placement may list a
-/// block, and that takes several times as long for each node.
-const NODES_PER_PLACEMENT: usize = 512;
-
 pub(super) struct FeasibleNodes<'a> {
     group: &'a TaskGroup,
     checker: Checker<'a>,
@@ -41,13 +37,13 @@ pub(super) struct FeasibleNodes<'a> {
 }
 
 impl<'a> FeasibleNodes<'a> {
-    /// `placements` is how many are expected. It changes the cost of the searches, and not their results.
-    pub(super) fn new(cluster: &ClusterView<'a>, group: &'a TaskGroup, placements: usize) -> Self {
+    /// With `lists_all`, every feasible node becomes a candidate at once. That changes the cost of the searches, and not
+    /// their results.
+    pub(super) fn new(cluster: &ClusterView<'a>, group: &'a TaskGroup, lists_all: bool) -> Self {
         let limits_allocs = cluster.classes().iter().any(|class| class.node.max_allocs > 0);
         let request = GroupRequest::of(group, cluster.settings().oversubscribed, limits_allocs);
         let uniform_need = (!request.depends_on_node()).then(|| request.need_on(None));
-        let node_count: usize = cluster.classes().iter().map(|class| class.members.len()).sum();
-        let lists_all = node_count / NODES_PER_PLACEMENT < placements;
+        let node_count = cluster.node_count();
         let mut nodes = FeasibleNodes {
             group,
             unlisted: Unlisted::new(request.need_on(None)),

@@ -20,6 +20,9 @@ use crate::rank::{part, preempt};
 
 /// Number of nodes whose scores appear in an allocation's metrics.
 const SCORES_MAX: usize = 5;
+/// With fewer nodes than this for each allocation to place, listing all at once is quicker. Each placement may list a
+/// block, and that takes several times as long for each node.
+const NODES_PER_PLACEMENT: usize = 512;
 
 pub(super) struct GroupPlacement<'a> {
     nodes: FeasibleNodes<'a>,
@@ -35,8 +38,8 @@ impl<'a> GroupPlacement<'a> {
     pub(super) fn new(cluster: &ClusterView<'a>, group: &'a TaskGroup, placements: usize) -> Self {
         let volumes = VolumeRules::of(cluster, group);
         // With volumes, each search reads all candidates in their order.
-        let nodes =
-            FeasibleNodes::new(cluster, group, if volumes.is_some() { usize::MAX } else { placements });
+        let lists_all = volumes.is_some() || cluster.node_count() / NODES_PER_PLACEMENT < placements;
+        let nodes = FeasibleNodes::new(cluster, group, lists_all);
         GroupPlacement { nodes, volumes, ranking: None, preemption: None, metrics: GroupMetrics::default() }
     }
 
