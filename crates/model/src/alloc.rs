@@ -208,6 +208,11 @@ impl Allocation {
         !self.client_status.terminal()
     }
 
+    /// True if the servers have stopped the allocation, and its node has not yet reported the end.
+    pub fn is_stopping(&self) -> bool {
+        self.terminal() && self.occupies()
+    }
+
     /// The number in brackets at the end of its name.
     pub fn index(&self) -> Option<u64> {
         let open = self.name.rfind('[')?;

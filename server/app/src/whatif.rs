@@ -196,7 +196,7 @@ impl Simulation<'_> {
         let stopping = self
             .state
             .allocs()
-            .filter(|own| own.terminal() && own.occupies() && own.client_status != ClientStatus::Unknown);
+            .filter(|alloc| alloc.is_stopping() && alloc.client_status != ClientStatus::Unknown);
         let stopping: Vec<_> = stopping.map(|own| (own.id, own.node_id)).collect();
         for &(id, node_id) in &stopping {
             let updates =

@@ -165,7 +165,7 @@ impl Play {
 
     /// Simulates client agents finishing the requested stops.
     fn stopped(&mut self) {
-        let stopping = |alloc: &&Arc<Allocation>| alloc.terminal() && alloc.occupies();
+        let stopping = |alloc: &&Arc<Allocation>| alloc.is_stopping();
         let stopping: Vec<_> = self.cluster.state.allocs().filter(stopping).cloned().collect();
         for alloc in stopping {
             self.cluster.report(AllocUpdate { client_status: ClientStatus::Complete, ..update(&alloc) });

@@ -36,7 +36,7 @@ impl Tx<'_> {
         }
         let everywhere = matches!(alloc.job.kind, JobType::System | JobType::Sysbatch);
         let renamed = self.state.alloc(alloc.previous_allocation).filter(|own| own.name != alloc.name);
-        let renamed = renamed.filter(|own| own.terminal() && own.occupies());
+        let renamed = renamed.filter(|alloc| alloc.is_stopping());
         let before = stopping.0.get(&alloc.name).into_iter().flatten().chain(renamed);
         // A canary has run beside the others of its name, so one that cannot be reached must not hold them up.
         let before = before.filter(|own| !own.is_canary() || own.id == alloc.previous_allocation);

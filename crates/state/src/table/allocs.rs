@@ -70,7 +70,7 @@ impl Allocs {
             self.by_eval.insert((alloc.eval_id, alloc.id));
         }
         let paced = old.pacing.is_some() || alloc.pacing.is_some();
-        if paced || (is_stopping(&old), &old.awaits) != (is_stopping(&alloc), &alloc.awaits) {
+        if paced || (old.is_stopping(), &old.awaits) != (alloc.is_stopping(), &alloc.awaits) {
             self.forget_changing(&old);
             self.index_changing(&alloc);
         }
@@ -84,7 +84,7 @@ impl Allocs {
     }
 
     fn index_changing(&mut self, alloc: &Allocation) {
-        self.stopping.extend(is_stopping(alloc).then(|| (alloc.job_key(), alloc.id)));
+        self.stopping.extend(alloc.is_stopping().then(|| (alloc.job_key(), alloc.id)));
         self.by_awaited.extend(alloc.awaits.iter().map(|before| (*before, alloc.id)));
         if alloc.occupies() && (alloc.surges() || alloc.asked_move().is_some()) {
             self.moving.insert((alloc.job_key(), alloc.id));
@@ -95,7 +95,7 @@ impl Allocs {
     }
 
     fn forget_changing(&mut self, alloc: &Allocation) {
-        if is_stopping(alloc) {
+        if alloc.is_stopping() {
             self.stopping.remove(&(alloc.job_key(), alloc.id));
         }
         if alloc.pacing.is_some() {
@@ -182,8 +182,4 @@ impl Allocs {
     pub(crate) fn of_eval(&self, eval: EvalId) -> impl Iterator<Item = &Arc<Allocation>> {
         self.by_eval.range((eval, FIRST)..=(eval, LAST)).filter_map(|(_, id)| self.rows.get(*id))
     }
-}
-
-fn is_stopping(alloc: &Allocation) -> bool {
-    alloc.terminal() && alloc.occupies()
 }
