@@ -155,7 +155,6 @@ impl Leader {
 
     /// Lets the timers run. Call it about ten times a second, unless the leader [is idle](Leader::is_idle).
     pub fn on_tick(&mut self, state: &State, now: Now) {
-        self.under_way.retain(|_, shown_from| *shown_from > state.index());
         self.workers.broker.tick(now.ms(), now.wall_ns);
         self.blocked.tick(now.ms());
         self.order_what_time_brings(state, now);

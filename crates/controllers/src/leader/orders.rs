@@ -51,12 +51,10 @@ impl Leader {
         while let Some(evals) = evaluations::settle(&mut self.blocked, &mut self.workers.broker, now.ms()) {
             self.orders.push(Order { command: Command::UpdateEvals { tenure, evals }, topic: None });
         }
-        let under_way = &self.under_way;
-        let is_under_way =
-            |id| under_way.get(&Topic::Deployment(id)).is_some_and(|shown_from| *shown_from > state.index());
+        self.end_topics_shown_in(state);
+        let is_under_way = |id| self.under_way.contains_key(&Topic::Deployment(id));
         for effect in self.deployments.tick(state, now.ticks_ns, is_under_way) {
             let (topic, seed) = (Topic::Deployment(effect.deployment()), self.next_seed());
-            self.under_way.remove(&topic);
             self.order(topic, effect.command(tenure, seed));
         }
         std::mem::take(&mut self.orders)
@@ -67,7 +65,12 @@ impl Leader {
         self.under_way.insert(topic, index);
     }
 
+    fn end_topics_shown_in(&mut self, state: &State) {
+        self.under_way.retain(|_, shown_from| *shown_from > state.index());
+    }
+
     pub(super) fn order_what_time_brings(&mut self, state: &State, now: Now) {
+        self.end_topics_shown_in(state);
         let tenure = self.tenure;
         for effect in self.heartbeats.tick(now.ms(), |node| is_given_up(state, node)) {
             self.order_status(effect);
@@ -136,5 +139,5 @@ impl Leader {
 fn is_given_up(state: &State, node: NodeId) -> bool {
     let out_of_service = |node: &Arc<Node>| node.eligibility == Eligibility::Ineligible;
     state.node(node).is_some_and(out_of_service)
-        && state.allocs_of_node(node).any(|alloc| alloc.terminal() && alloc.occupies())
+        && state.allocs_of_node(node).any(|alloc| alloc.is_stopping())
 }
