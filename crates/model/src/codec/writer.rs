@@ -47,7 +47,7 @@ fn infallible<T, E: std::fmt::Debug>(written: Result<T, E>) -> Written {
     written.map(drop).map_err(|error| WriteError::Custom(format!("{error:?}")))
 }
 
-/// Nearly all texts are short names, and `rmp` takes three times as long for them.
+/// Nearly all texts are short names, whose marker is one byte and needs none of `rmp`'s checks.
 fn put_text(to: &mut Vec<u8>, text: &str) -> Written {
     let Ok(length @ ..32) = u8::try_from(text.len()) else { return infallible(encode::write_str(to, text)) };
     to.push(SHORT_TEXT | length);
