@@ -26,7 +26,7 @@ pub(crate) fn empty_object(schema: &Schema) -> Object {
     if output::fields(fields.max(5)).is_err() {
         return object;
     }
-    for attribute in schema.attributes {
+    for attribute in schema.attributes.iter().filter(|attribute| !attribute.extension) {
         let value = match (attribute.null, attribute.kind) {
             (true, _) | (_, Kind::Texts | Kind::Ports | Kind::TextMap) => Json::Null,
             (_, Kind::Text) => Json::from(""),
@@ -35,7 +35,7 @@ pub(crate) fn empty_object(schema: &Schema) -> Object {
         };
         object.insert(attribute.json.to_owned(), value);
     }
-    for sub in schema.blocks {
+    for sub in schema.blocks.iter().filter(|sub| !sub.extension) {
         object.insert(sub.json.to_owned(), Json::Null);
     }
     for label in schema.labels {

@@ -38,6 +38,8 @@ pub(crate) struct Attribute {
     /// If set, an omitted or null attribute becomes null. Otherwise it becomes empty, zero or false.
     pub(crate) null: bool,
     pub(crate) required: bool,
+    /// Nomad does not have it, so the JSON has it only if the file sets it.
+    pub(crate) extension: bool,
     /// What the key means, if its field in the API does not say it.
     pub(crate) about: &'static str,
 }
@@ -77,6 +79,8 @@ pub(crate) struct Sub {
     pub(crate) name: &'static str,
     pub(crate) json: &'static str,
     pub(crate) form: Form,
+    /// Nomad does not have it, so the JSON has it only if the file does.
+    pub(crate) extension: bool,
     /// What the block means, if its field in the API does not say it.
     pub(crate) about: &'static str,
 }
@@ -109,7 +113,7 @@ pub(crate) enum Form {
 }
 
 pub(crate) const fn attribute(name: &'static str, json: &'static str, kind: Kind) -> Attribute {
-    Attribute { name, json, kind, null: false, required: false, about: "" }
+    Attribute { name, json, kind, null: false, required: false, extension: false, about: "" }
 }
 
 impl Attribute {
@@ -121,12 +125,20 @@ impl Attribute {
         Self { required: true, ..self }
     }
 
+    pub(crate) const fn extension(self) -> Self {
+        Self { extension: true, ..self }
+    }
+
     pub(crate) const fn about(self, about: &'static str) -> Self {
         Self { about, ..self }
     }
 }
 
 impl Sub {
+    pub(crate) const fn extension(self) -> Self {
+        Self { extension: true, ..self }
+    }
+
     pub(crate) const fn about(self, about: &'static str) -> Self {
         Self { about, ..self }
     }
@@ -157,5 +169,5 @@ pub(crate) const fn texts(name: &'static str, json: &'static str) -> Attribute {
 }
 
 pub(crate) const fn sub(name: &'static str, json: &'static str, form: Form) -> Sub {
-    Sub { name, json, form, about: "" }
+    Sub { name, json, form, extension: false, about: "" }
 }

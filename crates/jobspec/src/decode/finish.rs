@@ -17,13 +17,6 @@ fn default(object: &mut Object, name: &str, value: Json) {
     }
 }
 
-/// Removes the members that Nomad does not have, unless the file sets them.
-pub(crate) fn drop_unset_extensions(object: &mut Object) {
-    object.retain(|name, value| {
-        !value.is_null() || !["DependsOn", "MaxRunning", "Surge"].contains(&name.as_str())
-    });
-}
-
 pub(crate) fn dependency(object: &mut Object) {
     default(object, "Condition", json!("healthy"));
     object.retain(|_, value| !value.is_null());
@@ -105,7 +98,6 @@ fn inherit_secrets(tasks: Option<&mut Json>, secrets: Option<&Json>) {
 }
 
 pub(crate) fn group(object: &mut Object) {
-    drop_unset_extensions(object);
     let secrets = object.remove("secret");
     inherit_secrets(object.get_mut("Tasks"), secrets.as_ref());
     let vault = object.remove("vault");
@@ -114,7 +106,6 @@ pub(crate) fn group(object: &mut Object) {
 }
 
 pub(crate) fn job(object: &mut Object) {
-    drop_unset_extensions(object);
     let label = object.remove("label").unwrap_or_default();
     let vault = object.remove("vault");
     let secrets = object.remove("secret");
@@ -138,7 +129,6 @@ fn group_of(task: Json) -> Json {
     let mut group = empty_object(&GROUP);
     group.remove("vault");
     group.remove("secret");
-    drop_unset_extensions(&mut group);
     group.insert("Name".to_owned(), task.get("Name").map(output::copy).unwrap_or_default());
     group.insert("Tasks".to_owned(), Json::Array(vec![task]));
     Json::Object(group)

@@ -28,9 +28,8 @@ pub(crate) const MIGRATE: Schema = Schema {
         text("health_check", "HealthCheck").null(),
         duration("min_healthy_time", "MinHealthyTime").null(),
         duration("healthy_deadline", "HealthyDeadline").null(),
-        flag("surge", "Surge").null(),
+        flag("surge", "Surge").null().extension(),
     ],
-    finish: crate::decode::finish::drop_unset_extensions,
     ..EMPTY
 };
 
@@ -148,7 +147,7 @@ pub(crate) const GROUP: Schema = Schema {
         sub("affinity", "Affinities", Form::Affinity),
         sub("task", "Tasks", Form::Many(&TASK)),
         sub("spread", "Spreads", Form::Many(&SPREAD)),
-        sub("depends_on", "DependsOn", Form::Many(&DEPENDENCY)),
+        sub("depends_on", "DependsOn", Form::Many(&DEPENDENCY)).extension(),
         sub("volume", "Volumes", Form::Keyed(&VOLUME)),
         sub("restart", "RestartPolicy", Form::One(&RESTART)),
         sub("disconnect", "Disconnect", Form::One(&DISCONNECT)),

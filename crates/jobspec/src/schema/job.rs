@@ -32,9 +32,8 @@ const PARAMETERIZED: Schema = Schema {
         text("payload", "Payload"),
         texts("meta_required", "MetaRequired"),
         texts("meta_optional", "MetaOptional"),
-        int("max_running", "MaxRunning").null(),
+        int("max_running", "MaxRunning").null().extension(),
     ],
-    finish: crate::decode::finish::drop_unset_extensions,
     ..EMPTY
 };
 
@@ -98,7 +97,7 @@ pub(crate) const JOB: Schema = Schema {
         sub("update", "Update", Form::One(&UPDATE)),
         sub("multiregion", "Multiregion", Form::One(&MULTIREGION)),
         sub("spread", "Spreads", Form::Many(&SPREAD)),
-        sub("depends_on", "DependsOn", Form::Many(&DEPENDENCY)),
+        sub("depends_on", "DependsOn", Form::Many(&DEPENDENCY)).extension(),
         sub("periodic", "Periodic", Form::One(&PERIODIC)),
         sub("parameterized", "ParameterizedJob", Form::One(&PARAMETERIZED)),
         sub("reschedule", "Reschedule", Form::One(&RESCHEDULE)),

@@ -89,9 +89,9 @@ fn of_sub(sub: &Sub) -> KeyOutline {
         Form::TextsMap => "block of lists of strings",
         Form::Free => "block of any keys",
     };
-    let condition = |own: &[Attribute]| BlockOutline {
+    let condition = |attributes: &[Attribute]| BlockOutline {
         label: None,
-        keys: CONDITION.iter().chain(own).map(of_attribute).collect(),
+        keys: CONDITION.iter().chain(attributes).map(of_attribute).collect(),
     };
     let block = match sub.form {
         Form::Constraint => Some(condition(CONSTRAINT)),
