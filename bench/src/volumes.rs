@@ -49,7 +49,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
     let mut cluster = Cluster::start(&plan.bin, &plan.dir, 1, 2).await?;
     let storage = Storage::new(cluster.dir(), &plan.plugin)?;
     cluster.put(0, "/v1/jobs", &storage.plugin_job(PLUGIN, "monolith")).await?;
-    until(&cluster, &format!("/v1/plugin/csi/{PLUGIN}"), |plugin| plugin["NodesHealthy"] == 2).await;
+    cluster.until(0, &format!("/v1/plugin/csi/{PLUGIN}"), |plugin| plugin["NodesHealthy"] == 2).await;
     let start = start_of_a_task(&cluster, &storage, plan.turns).await?;
     let moved = loss_of_a_node(&mut cluster, &storage).await?;
     Ok(vec![start, moved, idle_volumes(&cluster, plan).await?])
@@ -86,11 +86,11 @@ async fn start_ms(cluster: &Cluster, job: &Value) -> anyhow::Result<f64> {
     let path = format!("/v1/job/{}", job["Job"]["ID"].as_str().context("a job has an id")?);
     let (began_us, allocs) = (now_us(), format!("{path}/allocations"));
     cluster.put(0, "/v1/jobs", job).await?;
-    let running = until(cluster, &allocs, |all| all[0]["ClientStatus"] == "running").await;
+    let running = cluster.until(0, &allocs, |all| all[0]["ClientStatus"] == "running").await;
     let started = running[0]["TaskStates"]["main"]["Events"].as_array().and_then(|events| events.last());
     let started_ns = started.and_then(|event| event["Time"].as_i64()).context("the task has an event")?;
     cluster.delete(0, &path).await?;
-    until(cluster, &allocs, |all| all[0]["ClientStatus"] == "complete").await;
+    cluster.until(0, &allocs, |all| all[0]["ClientStatus"] == "complete").await;
     Ok((started_ns / 1000 - began_us) as f64 / 1e3)
 }
 
@@ -98,7 +98,7 @@ async fn loss_of_a_node(cluster: &mut Cluster, storage: &Storage) -> anyhow::Res
     create(cluster, "moved").await?;
     cluster.put(0, "/v1/jobs", &user_job("moved", "moved", MODE, "true")).await?;
     let old =
-        &until(cluster, "/v1/job/moved/allocations", |all| all[0]["ClientStatus"] == "running").await[0];
+        &cluster.until(0, "/v1/job/moved/allocations", |all| all[0]["ClientStatus"] == "running").await[0];
     let agent = if old["NodeName"] == "client1" { 1 } else { 2 };
     cluster.kill(agent)?;
     let node = format!("/v1/node/{}", old["NodeID"].as_str().context("an allocation has a node")?);
@@ -150,10 +150,6 @@ async fn idle_ms_per_second(cluster: &Cluster, seconds: u64) -> anyhow::Result<f
 async fn create(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     let body = json!({ "Volumes": [volume(name, PLUGIN, MODE)] });
     cluster.put(0, &format!("/v1/volume/csi/{name}/create"), &body).await.map(drop)
-}
-
-async fn until(cluster: &Cluster, path: &str, holds: impl Fn(&Value) -> bool) -> Value {
-    eventually(path, async || cluster.get(0, path).await.ok().filter(&holds)).await
 }
 
 fn now_us() -> i64 {

@@ -4,6 +4,7 @@ mod acl;
 mod machine;
 mod proxied;
 mod setup;
+mod waits;
 
 use std::fs;
 use std::net::SocketAddr;
@@ -409,25 +410,6 @@ impl Cluster {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         bail!("no leader within {TIMEOUT:?}; logs are in {}", self.dir.path().display())
-    }
-
-    /// Waits until `count` nodes are ready.
-    ///
-    /// # Errors
-    /// On timeout.
-    pub async fn await_ready_nodes(&self, count: usize) -> anyhow::Result<()> {
-        let deadline = Instant::now() + TIMEOUT;
-        let asked = self.running_servers().first().copied().unwrap_or(0);
-        while Instant::now() < deadline {
-            let nodes = self.get(asked, "/v1/nodes").await.unwrap_or_default();
-            let ready =
-                nodes.as_array().into_iter().flatten().filter(|node| node["Status"] == "ready").count();
-            if ready >= count {
-                return Ok(());
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-        bail!("{count} nodes were not ready within {TIMEOUT:?}")
     }
 
     /// Resident memory of the largest server, MiB.

@@ -14,7 +14,7 @@ use crate::cluster::{Cluster, Setup, Times};
 /// What one process has done: allocations of memory, their bytes, and how often its threads went to sleep.
 pub type Counts = [f64; 3];
 
-/// A cluster of the quick build, whose processes count their allocations. Heartbeats are rare, so that they add little.
+/// A cluster of the quick build, whose processes count their allocations. It has the default timers.
 pub struct Counted {
     pub cluster: Cluster,
     agents: usize,
@@ -35,13 +35,9 @@ impl Counted {
                 false => drop(cluster.add_client_with("", &[("DROVER_COUNTS", socket)])?),
             }
         }
-        let leader = cluster.leader().await?;
+        cluster.leader().await?;
         cluster.await_ready_nodes(clients).await?;
-        eventually("the first root key", async || {
-            let keys = cluster.get(leader, "/v1/operator/keyring/keys").await.ok()?;
-            keys.get(0).map(drop)
-        })
-        .await;
+        cluster.await_formed().await;
         Ok(Counted { cluster, agents: servers + clients })
     }
 

@@ -4,7 +4,6 @@ use std::path::Path;
 
 use anyhow::ensure;
 use tests::cluster::Cluster;
-use tests::eventually::eventually;
 use tests::reserve::free_ports;
 
 /// With its defaults, Nomad asks other machines for updates and cloud metadata, and looks for a Consul.
@@ -95,18 +94,4 @@ limits {{
 {own}"#
         ))
     }
-}
-
-/// Waits until every server votes and the first root key exists, whose making takes a core for a while.
-pub(super) async fn await_formed(cluster: &Cluster) {
-    eventually("the cluster has formed", async || {
-        let raft = cluster.get(0, "/v1/operator/raft/configuration").await?;
-        let voters =
-            raft["Servers"].as_array().into_iter().flatten().filter(|server| server["Voter"] == true);
-        ensure!(voters.count() == cluster.addresses().len(), "{raft}");
-        let keys = cluster.get(0, "/v1/operator/keyring/keys").await?;
-        ensure!(keys[0].is_object(), "there is no root key");
-        anyhow::Ok(())
-    })
-    .await;
 }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 
-use super::program::{Program, await_formed};
+use super::program::Program;
 use super::{Plan, idle};
 use crate::machine::Disk;
 use crate::report::Figure;
@@ -32,8 +32,8 @@ pub(super) async fn run(program: Program<'_>, plan: &Plan, disk: &Disk) -> anyho
     let version = own["member"]["Tags"]["build"].as_str().context("a server has a version")?.to_owned();
 
     let mut three = program.start(&plan.dir, 3).await?;
-    await_formed(&single).await;
-    await_formed(&three).await;
+    single.await_formed().await;
+    three.await_formed().await;
     figures.extend(idle::run(&single, &three).await?);
     drop(single);
 
@@ -46,7 +46,7 @@ pub(super) async fn run(program: Program<'_>, plan: &Plan, disk: &Disk) -> anyho
     drop(three);
 
     three = program.start(&plan.dir, 3).await?;
-    await_formed(&three).await;
+    three.await_formed().await;
     figures.push(failover::run(&mut three).await?);
     Ok(Turn { version, figures })
 }

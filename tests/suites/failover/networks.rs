@@ -32,7 +32,7 @@ impl Site {
     /// Returns the leader, once all servers vote.
     async fn form(&mut self) -> usize {
         (0..SERVERS).for_each(|server| self.spawn(server));
-        self.until(0, HEALTH, |health| health["FailureTolerance"] == 1).await;
+        self.cluster.until(0, HEALTH, |health| health["FailureTolerance"] == 1).await;
         self.cluster.leader().await.unwrap()
     }
 
@@ -46,14 +46,6 @@ impl Site {
         self.links.slow(between(&[End::Server(away)], &[0, 1, 2]), 1);
         self.spawn(away);
         away
-    }
-
-    async fn until(&self, server: usize, path: &str, holds: impl Fn(&Value) -> bool) -> Value {
-        eventually(path, async || match self.cluster.get(server, path).await {
-            Ok(answer) if holds(&answer) => Ok(answer),
-            other => Err(other),
-        })
-        .await
     }
 }
 
@@ -82,13 +74,14 @@ async fn far_servers_on_slow_links_form_a_cluster_take_large_jobs_and_catch_up()
         let mut servers = health["Servers"].as_array().unwrap().iter();
         servers.find(|server| server["Name"] == format!("server{away}.global")).unwrap().clone()
     };
-    let health = site.until(leader, HEALTH, |health| of_away(health)["Progress"] == "not gaining").await;
+    let health =
+        site.cluster.until(leader, HEALTH, |health| of_away(health)["Progress"] == "not gaining").await;
     assert!(of_away(&health)["Warning"].as_str().unwrap().contains("does not answer"), "{health}");
     assert!(of_away(&health)["EntriesBehind"].as_u64() > Some(0), "{health}");
 
     site.spawn(away);
-    site.until(away, "/v1/jobs?stale", |jobs| jobs[0]["ID"] == "large").await;
-    let health = site.until(leader, HEALTH, |health| of_away(health)["Progress"] == "current").await;
+    site.cluster.until(away, "/v1/jobs?stale", |jobs| jobs[0]["ID"] == "large").await;
+    let health = site.cluster.until(leader, HEALTH, |health| of_away(health)["Progress"] == "current").await;
     assert_ne!(of_away(&health)["RoundTrip"], "0s", "{health}");
     assert_eq!(term(&site).await, first_term);
 }
@@ -109,7 +102,7 @@ async fn a_node_leaves_a_leader_that_is_cut_off_and_a_followed_log_goes_on() {
     let talker = job::raw_exec("talker", "service", 1, "/bin/sh", &["-c", &script]);
     site.cluster.put(leader, "/v1/jobs", &talker).await.unwrap();
     let runs = |allocs: &Value| allocs[0]["ClientStatus"] == "running";
-    let alloc = site.until(leader, "/v1/job/talker/allocations", runs).await[0]["ID"].clone();
+    let alloc = site.cluster.until(leader, "/v1/job/talker/allocations", runs).await[0]["ID"].clone();
     let logs = format!(
         "/v1/client/fs/logs/{}?task=main&type=stdout&follow=true&plain=true",
         alloc.as_str().unwrap()
@@ -121,14 +114,14 @@ async fn a_node_leaves_a_leader_that_is_cut_off_and_a_followed_log_goes_on() {
     let watch = tokio::spawn(site.cluster.client().get(watch).send());
     let events = site.cluster.address(leader) + "/v1/event/stream";
     let events = tokio::spawn(site.cluster.client().get(events).send().await.unwrap().text());
-    site.until(leader, "/v1/job/talker/allocations", runs).await;
+    site.cluster.until(leader, "/v1/job/talker/allocations", runs).await;
 
     site.links.heal();
     site.links.cut(between(&[End::Server(leader)], &rest));
-    site.until(leader, "/v1/agent/self", |own| own["stats"]["nomad"]["leader"] == "false").await;
+    site.cluster.until(leader, "/v1/agent/self", |own| own["stats"]["nomad"]["leader"] == "false").await;
     let later = job::raw_exec("later", "service", 1, "/bin/sleep", &["600"]);
     eventually("a write without the old leader", || site.cluster.put(rest[0], "/v1/jobs", &later)).await;
-    site.until(rest[0], "/v1/job/later/allocations", runs).await;
+    site.cluster.until(rest[0], "/v1/job/later/allocations", runs).await;
 
     let allocs = site.cluster.get(rest[0], "/v1/job/talker/allocations").await.unwrap();
     assert!(allocs[0]["ID"] == alloc && runs(&allocs) && allocs[1].is_null(), "{allocs}");
@@ -153,13 +146,17 @@ async fn a_node_is_not_marked_down_while_its_inventory_is_on_its_way() {
     let template = serde_json::json!({ "EmbeddedTmpl": "x".repeat(1_600_000), "DestPath": "local/x" });
     large["Job"]["TaskGroups"][0]["Tasks"][0]["Templates"] = Value::from([template]);
     site.cluster.put(leader, "/v1/jobs", &large).await.unwrap();
-    site.until(leader, "/v1/job/large/allocations", |allocs| allocs[0]["ClientStatus"] == "running").await;
+    site.cluster
+        .until(leader, "/v1/job/large/allocations", |allocs| allocs[0]["ClientStatus"] == "running")
+        .await;
 
     let (client, url) = (site.cluster.client(), site.cluster.address(leader) + "/v1/operator/snapshot");
     let backup = client.get(&url).send().await.unwrap().bytes().await.unwrap();
     site.links.slow(between(&[End::Clients], &[0, 1, 2]), 1);
     client.put(&url).body(backup).send().await.unwrap().error_for_status().unwrap();
-    site.until(leader, "/v1/operator/snapshot/status", |status| status["AwaitedNodes"][0].is_null()).await;
+    site.cluster
+        .until(leader, "/v1/operator/snapshot/status", |status| status["AwaitedNodes"][0].is_null())
+        .await;
     assert_eq!(site.cluster.nodes_marked_down(), 0);
 }
 
@@ -168,7 +165,7 @@ async fn a_follower_that_is_catching_up_passes_reads_to_the_leader() {
     let mut site = Site::prepare(Times::USUAL).await;
     let leader = site.form().await;
     let away = site.fall_behind(leader).await;
-    site.until(away, "/v1/job/last/summary", |summary| summary["JobID"] == "last").await;
+    site.cluster.until(away, "/v1/job/last/summary", |summary| summary["JobID"] == "last").await;
     let own = site.cluster.get(away, "/v1/job/last/summary?stale").await;
     assert!(own.is_err(), "the read has waited for the whole transfer: {own:?}");
 }
@@ -184,8 +181,10 @@ async fn a_follower_that_is_too_far_behind_to_know_a_token_passes_its_requests_o
     site.cluster.bootstrap_acls().await.unwrap();
     let leader = site.cluster.leader().await.unwrap();
     let away = site.fall_behind(leader).await;
-    site.until(away, "/v1/acl/token/self", |token| token["Type"] == "management").await;
-    site.until(away, "/v1/operator/raft/configuration", |own| own["Servers"][2].is_object()).await;
+    site.cluster.until(away, "/v1/acl/token/self", |token| token["Type"] == "management").await;
+    site.cluster.until(away, "/v1/operator/raft/configuration", |own| own["Servers"][2].is_object()).await;
     let of_away = |server: &Value| server["EntriesBehind"].as_u64() > Some(0);
-    site.until(away, HEALTH, |health| health["Servers"].as_array().unwrap().iter().any(of_away)).await;
+    site.cluster
+        .until(away, HEALTH, |health| health["Servers"].as_array().unwrap().iter().any(of_away))
+        .await;
 }

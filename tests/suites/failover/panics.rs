@@ -23,17 +23,10 @@ async fn submit(cluster: &Cluster, id: &str) {
     eventually("a registration", || cluster.put(SERVER, "/v1/jobs", &job)).await;
 }
 
-async fn until(cluster: &Cluster, agent: usize, path: &str, holds: impl Fn(&Value) -> bool) {
-    eventually(path, async || match cluster.get(agent, path).await {
-        Ok(answer) if holds(&answer) => Ok(()),
-        other => Err(other),
-    })
-    .await;
-}
-
 async fn next_job_runs(cluster: &Cluster, id: &str) {
     submit(cluster, id).await;
-    until(cluster, SERVER, &format!("/v1/job/{id}/allocations"), |all| all[0]["ClientStatus"] == "complete")
+    cluster
+        .until(SERVER, &format!("/v1/job/{id}/allocations"), |all| all[0]["ClientStatus"] == "complete")
         .await;
 }
 
@@ -47,13 +40,13 @@ async fn a_panic_in_the_scheduler_fails_only_its_evaluation() {
     }
     let says_why =
         |own: &Value| own["Halted"].as_str().is_some_and(|why| why.contains("internal error (planted)"));
-    until(&cluster, SERVER, "/v1/job/panic32/explain", says_why).await;
+    cluster.until(SERVER, "/v1/job/panic32/explain", says_why).await;
     cluster
         .put(SERVER, "/v1/job/panic32/scale", &serde_json::json!({"Count": 0, "Target": {"Group": "g"}}))
         .await
         .unwrap();
     let is_told = |own: &Value| own["Waits"].to_string().contains("internal error (planted)");
-    until(&cluster, SERVER, "/v1/job/panic32/explain", is_told).await;
+    cluster.until(SERVER, "/v1/job/panic32/explain", is_told).await;
     next_job_runs(&cluster, "next").await;
 }
 
@@ -66,7 +59,8 @@ async fn a_task_that_can_start_again_is_logged_and_counted_and_does() {
         restart(&mut cluster, agent, &format!("panic-in-{task}"));
         let is_its =
             |own: &Value| own["Name"] == "nomad.runtime.task_panics" && own["Labels"]["task"] == task;
-        until(&cluster, agent, "/v1/metrics", |all| all["Counters"].as_array().unwrap().iter().any(is_its))
+        cluster
+            .until(agent, "/v1/metrics", |all| all["Counters"].as_array().unwrap().iter().any(is_its))
             .await;
         let line = format!("starts again task=\"{task}\"");
         eventually(&line, async || cluster.log(agent).contains(&line).then_some(()).ok_or(())).await;

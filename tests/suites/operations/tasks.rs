@@ -38,10 +38,5 @@ pub(crate) async fn processes(cluster: &Cluster, job: &str, alive: &[bool]) {
 
 /// Waits until the first running server's response satisfies `holds`.
 pub(crate) async fn until(cluster: &Cluster, path: &str, holds: impl Fn(&Value) -> bool) -> Value {
-    eventually(path, async || {
-        let answer = cluster.get(cluster.running_servers()[0], path).await?;
-        anyhow::ensure!(holds(&answer), "{answer}");
-        Ok(answer)
-    })
-    .await
+    cluster.until(cluster.running_servers()[0], path, holds).await
 }

@@ -10,7 +10,7 @@ use tests::csi::{self, Storage};
 use tests::eventually::eventually;
 use tests::fault::process::{self, Signal};
 
-use crate::operations::{bin, tasks};
+use crate::operations::bin;
 
 pub(super) const ONE_WRITER: &str = "single-node-writer";
 /// Leaves a file with the allocation's id in the volume, and adds a line to it at each start.
@@ -56,7 +56,7 @@ impl Site {
     }
 
     pub(super) async fn until(&self, path: &str, holds: impl Fn(&Value) -> bool) -> Value {
-        tasks::until(&self.cluster, path, holds).await
+        self.cluster.until(self.server(), path, holds).await
     }
 
     pub(super) async fn healthy(&self, plugin: &str, nodes: usize) -> Value {
