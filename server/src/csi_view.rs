@@ -52,11 +52,12 @@ pub(crate) fn volume(state: &State, volume: &model::csi::Volume) -> Volume {
 /// A plugin with its jobs and allocations in the namespaces that `shows` accepts.
 pub(crate) fn plugin(state: &State, id: &str, shows: impl Fn(&str) -> bool) -> Plugin {
     let plugin = state.plugin(id);
-    let by_node =
-        |own: &Instances| own.by_node.iter().map(|(node, info)| (node.text(), info.clone())).inserted();
-    let by_job = |own: &Instances| {
+    let by_node = |instances: &Instances| {
+        instances.by_node.iter().map(|(node, info)| (node.text(), info.clone())).inserted()
+    };
+    let by_job = |instances: &Instances| {
         let mut jobs: BTreeMap<String, BTreeMap<_, _>> = BTreeMap::new();
-        for (key, expected) in own.by_job.iter().filter(|(key, _)| shows(key.namespace())) {
+        for (key, expected) in instances.by_job.iter().filter(|(key, _)| shows(key.namespace())) {
             let (id, namespace) = (key.id().to_owned(), key.namespace().to_owned());
             let job = PluginJob { expected: *expected, id: id.clone(), namespace: namespace.clone() };
             jobs.entry(namespace).or_default().insert(id, job);

@@ -34,7 +34,9 @@ pub async fn failures(client: &ApiClient, job_id: &str, version: u64) -> Vec<Fai
 /// The sentences of one kind of notice about a job.
 pub async fn notices(client: &ApiClient, job_id: &str, kind: &str) -> Vec<String> {
     let all = explanation(client, job_id).await.notices.into_iter();
-    all.filter(|own| own.kind == kind).map(|own| crate::output::visible(&own.text).into_owned()).collect()
+    all.filter(|notice| notice.kind == kind)
+        .map(|notice| crate::output::visible(&notice.text).into_owned())
+        .collect()
 }
 
 async fn explanation(client: &ApiClient, job_id: &str) -> JobExplanation {

@@ -120,7 +120,7 @@ impl Cluster {
     pub(super) async fn stop(mut self) {
         let restarted: Vec<_> = [&mut self.servers, &mut self.clients]
             .into_iter()
-            .flat_map(|own| own.extract_if(.., Process::runs_without_the_demo))
+            .flat_map(|processes| processes.extract_if(.., Process::runs_without_the_demo))
             .collect();
         self.clients.iter_mut().for_each(Process::terminate);
         for client in &mut self.clients {
@@ -142,7 +142,7 @@ impl Cluster {
         }
         let path: PathBuf = self.dir.path().to_owned();
         if !restarted.is_empty() {
-            let names = Vec::from_iter(restarted.iter().map(|own| own.name.as_str())).join(" and ");
+            let names = Vec::from_iter(restarted.iter().map(|process| process.name.as_str())).join(" and ");
             let dir = self.dir.keep();
             Console::plain().error(format!(
                 "You have started {names} yourself, so end that, and then remove {}.",

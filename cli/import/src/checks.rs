@@ -39,7 +39,7 @@ pub(super) fn evidence(cluster: &str, job: &Job, group: &TaskGroup) -> Evidence 
 pub(super) fn is_judged_by_checks(job: &Job, group: &TaskGroup) -> bool {
     text(&job.kind) == "system"
         || (text(&job.kind) == "service"
-            && group.migrate.as_ref().is_some_and(|own| text(&own.health_check) == "checks"))
+            && group.migrate.as_ref().is_some_and(|migrate| text(&migrate.health_check) == "checks"))
 }
 
 /// True if a node's list has checks and all pass. It is empty before they are set up.

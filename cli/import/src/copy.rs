@@ -75,8 +75,9 @@ impl Import<'_> {
             }
             self.copy_all(kind, &target, [&theirs, &ours], &mut record, &mut report).await?;
             // Nomad collects a job that has moved, and an expired token.
-            let is_live = |own: &Listed| own.job.as_ref().map_or(!own.stub.has_expired(), |job| job.stop);
-            let gone = ours.iter().filter(|(name, own)| !theirs.contains_key(name) && is_live(own));
+            let is_live =
+                |listed: &Listed| listed.job.as_ref().map_or(!listed.stub.has_expired(), |job| job.stop);
+            let gone = ours.iter().filter(|(name, listed)| !theirs.contains_key(name) && is_live(listed));
             for (name, _) in gone.filter(|(name, _)| record.get(kind, name).is_some()) {
                 report.note(
                     kind,

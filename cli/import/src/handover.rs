@@ -151,7 +151,7 @@ impl Handover<'_> {
         let used = volumes::of_job(self.to, self.name, present).await?;
         let attached = volumes::attached(self.from, self.name, old).await?;
         if let Some(volume) =
-            attached.iter().find(|own| used.iter().any(|other| other.external_id == own.external_id))
+            attached.iter().find(|volume| used.iter().any(|other| other.external_id == volume.external_id))
         {
             return Err(Error::Unfit(format!(
                 "it has the volume {:?} in both clusters, and a stop in one would detach it under the other; stop it in \

@@ -34,12 +34,12 @@ pub(super) async fn variables(
     let (all, mut found): (BTreeSet<_>, _) =
         (theirs.keys().chain(ours.keys()).inserted(), Differences::default());
     // A template can compute a path.
-    let may_read_any = templates(job).any(|own| own.contains("nomadVar"));
+    let may_read_any = templates(job).any(|template| template.contains("nomadVar"));
     for variable in all {
         let (theirs, ours, entry) =
             (theirs.get(variable), ours.get(variable), record.get(Kind::Variable, variable));
-        let on_nomad = theirs.map(|own| own.index) != entry.map(|entry| entry.nomad);
-        let on_drover = ours.map(|own| own.index) != entry.map(|entry| entry.drover);
+        let on_nomad = theirs.map(|listed| listed.index) != entry.map(|entry| entry.nomad);
+        let on_drover = ours.map(|listed| listed.index) != entry.map(|entry| entry.drover);
         if !on_nomad && !on_drover {
             continue;
         }
@@ -63,7 +63,7 @@ pub(super) async fn services(cluster: &Cluster, name: &Name, job: &Job) -> Resul
             .find(&format!("/v1/service/{}", path_segment(service)), &name.query())
             .await?
             .unwrap_or_default();
-        let owners = instances.iter().map(|own| own.job_id.as_str()).filter(|id| *id != name.key);
+        let owners = instances.iter().map(|instance| instance.job_id.as_str()).filter(|id| *id != name.key);
         notes.extend(owners.map(|owner| format!(
                 "it reads the service {service:?} of job {owner:?}, and finds none while they are in different \
                  clusters; move that job first, and this one in the same command")));
@@ -92,7 +92,7 @@ fn reads(name: &Name, job: &Job, variable: &Name) -> bool {
         namespace == variable.namespace
             && if prefix == "nomad/jobs" { prefix == path } else { is_below(prefix) }
     };
-    let secrets = job::tasks(job).flat_map(|task| &task.secrets).map(|own| own.path.as_str());
+    let secrets = job::tasks(job).flat_map(|task| &task.secrets).map(|secret| secret.path.as_str());
     is_meant(&format!("nomad/jobs/{}", name.key))
         || arguments(job, "nomadVar").flatten().chain(secrets).any(is_meant)
 }
@@ -105,17 +105,18 @@ fn looked_up(job: &Job) -> BTreeSet<&str> {
 
 /// For each call of a function in the job's templates, the quoted texts that follow it or are piped into it.
 fn arguments<'a>(job: &'a Job, function: &'a str) -> impl Iterator<Item = impl Iterator<Item = &'a str>> {
-    let calls =
-        templates(job).flat_map(move |own| own.match_indices(function).map(|(at, _)| own.split_at(at)));
+    let calls = templates(job)
+        .flat_map(move |template| template.match_indices(function).map(|(at, _)| template.split_at(at)));
     calls.map(|(before, after)| {
-        let piped = before.trim_end().strip_suffix('|').and_then(|own| own.rsplit(['{', '|']).next());
+        let piped =
+            before.trim_end().strip_suffix('|').and_then(|pipeline| pipeline.rsplit(['{', '|']).next());
         let parts = after.split(['}', '|']).next().into_iter().chain(piped);
         parts.flat_map(|part| part.split(['"', '`']).skip(1).step_by(2))
     })
 }
 
 fn templates(job: &Job) -> impl Iterator<Item = &str> {
-    job::tasks(job).flat_map(|task| &task.templates).map(|own| own.embedded_tmpl.as_str())
+    job::tasks(job).flat_map(|task| &task.templates).map(|template| template.embedded_tmpl.as_str())
 }
 
 #[cfg(test)]

@@ -67,7 +67,7 @@ impl Submission {
 /// The job without what belongs to the cluster that showed it.
 pub(super) fn portable(job: &Value, stop: bool) -> Value {
     let mut fields = job.as_object().cloned().unwrap_or_default();
-    fields.retain(|field, _| !OF_THE_CLUSTER.split(' ').any(|own| own == field));
+    fields.retain(|field, _| !OF_THE_CLUSTER.split(' ').any(|known| known == field));
     fields.insert("Stop".to_owned(), stop.into());
     for group in fields.get_mut("TaskGroups").and_then(Value::as_array_mut).into_iter().flatten() {
         if let Some(constraints) = group.get_mut("Constraints").and_then(Value::as_array_mut) {
@@ -95,8 +95,12 @@ fn drop_implied(constraints: &mut Vec<Value>) {
     constraints.retain(|constraint| constraint["LTarget"] != "${attr.drover.feature_level}");
     // Nomad implies these only for a group that does not ask for a version itself.
     for (target, bound) in [("${attr.consul.version}", ">= 1.8.0"), ("${attr.vault.version}", ">= 0.6.1")] {
-        if constraints.iter().any(|own| own["LTarget"] == target && own["RTarget"] != bound) {
-            constraints.retain(|own| own["LTarget"] != target || own["RTarget"] != bound);
+        if constraints
+            .iter()
+            .any(|constraint| constraint["LTarget"] == target && constraint["RTarget"] != bound)
+        {
+            constraints
+                .retain(|constraint| constraint["LTarget"] != target || constraint["RTarget"] != bound);
         }
     }
 }
@@ -142,7 +146,7 @@ pub(super) async fn mixed_versions(
     let version = job.version.unwrap_or(0);
     let allocs: Vec<AllocStub> = cluster.list(&name.job_path("/allocations"), &name.query()).await?;
     let mut running =
-        allocs.iter().filter(|own| own.client_status == "running" && own.desired_status == "run");
+        allocs.iter().filter(|alloc| alloc.client_status == "running" && alloc.desired_status == "run");
     Ok(running.find(|alloc| alloc.job_version != version).map(|alloc| {
         format!(
             "its version on {} is {1}, but version {2} still runs; finish, promote or revert its deployment first, or \

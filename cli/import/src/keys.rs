@@ -73,7 +73,7 @@ pub(super) fn of_nomad(job: &Whole<Job>) -> Vec<String> {
                  older form", text(&group.name))));
     }
     let with_policies =
-        job::tasks(job).filter(|task| task.vault.as_ref().is_some_and(|own| !own.policies.is_empty()));
+        job::tasks(job).filter(|task| task.vault.as_ref().is_some_and(|vault| !vault.policies.is_empty()));
     notes.extend(with_policies.map(|task| format!(
             "task {:?}: vault.policies has no effect on Drover; give those policies to a role in Vault, and name it \
              in vault.role", text(&task.name))));
@@ -91,7 +91,7 @@ pub(super) fn strip_drovers(job: &mut Value) -> BTreeSet<&'static str> {
         found.extend(take(&mut group["Migrate"], "Surge").map(|_| "migrate.surge"));
         for template in each(group, "Tasks")
             .flat_map(|task| each(task, "Templates"))
-            .filter(|own| own["ChangeMode"] == "rolling")
+            .filter(|template| template["ChangeMode"] == "rolling")
         {
             template["ChangeMode"] = json!("restart");
             found.insert("change_mode = \"rolling\"");

@@ -24,10 +24,11 @@ impl Object<'_> {
     pub(super) fn facts(&self) -> Facts {
         let is_built_in = self.kind == Kind::Scheduler
             || self.kind == Kind::Namespace && self.name.key == model::id::DEFAULT_NAMESPACE;
-        let is_pristine = is_built_in && self.present.is_some_and(|own| own.stub.create_index == own.index);
+        let is_pristine =
+            is_built_in && self.present.is_some_and(|present| present.stub.create_index == present.index);
         Facts {
             nomad: self.listed.index,
-            drover: self.present.map(|own| own.index),
+            drover: self.present.map(|present| present.index),
             recorded: self.recorded,
             is_pristine,
         }
@@ -44,7 +45,7 @@ impl Object<'_> {
                 return Some(Outcome { route: route.to_owned(), ..Outcome::of(Action::LeftOut) });
             }
             // Not even `-force` stops a job that runs in Drover.
-            if self.present.and_then(|own| own.job.as_ref()).is_some_and(|own| !own.stop) {
+            if self.present.and_then(|present| present.job.as_ref()).is_some_and(|job| !job.stop) {
                 let route = if stub.stop { "it has moved" } else { "it runs in both" };
                 let outcome = Outcome { route: route.to_owned(), ..Outcome::of(Action::Kept) };
                 return Some(if stub.stop {

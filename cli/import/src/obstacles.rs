@@ -141,7 +141,10 @@ pub(super) fn cautions(job: &Job) -> impl Iterator<Item = &'static str> {
             "it is a CSI plugin, which both clusters need until the jobs that use its volumes have moved",
         ),
         (
-            job::groups(job).iter().flat_map(|group| &group.scaling).any(|own| own.enabled == Some(false)),
+            job::groups(job)
+                .iter()
+                .flat_map(|group| &group.scaling)
+                .any(|scaling| scaling.enabled == Some(false)),
             "a scaling policy is disabled and stays so; if the job's file enables it, `job run` that file",
         ),
         (job::groups(job).iter().any(keeps), "the data of its ephemeral_disk does not move with it"),

@@ -16,7 +16,7 @@ pub(super) async fn remains(cluster: &Cluster, name: &Name, job: &Job) -> Result
     let not_ended =
         |left, what| (left > 0).then(|| format!("{left} of its {what} have not ended on {}", cluster.name));
     if job::launches_children(job) {
-        if job.periodic.as_ref().is_none_or(|own| own.prohibit_overlap != Some(true))
+        if job.periodic.as_ref().is_none_or(|periodic| periodic.prohibit_overlap != Some(true))
             && job::exclusive(job).is_none()
             && volumes::attached(cluster, name, job).await?.is_empty()
         {

@@ -39,8 +39,9 @@ pub(super) async fn attached(cluster: &Cluster, name: &Name, job: &Job) -> Resul
     for volume in of_job(cluster, name, job).await? {
         let path = format!("/v1/plugin/csi/{}", path_segment(volume.plugin_id.as_str()));
         let plugin: Option<Plugin> = cluster.find(&path, &[]).await?;
-        let healthy = plugin.iter().flat_map(|plugin| plugin.controllers.values()).filter(|own| own.healthy);
-        let attaches = healthy.map(|own| own.controller.as_ref().is_some_and(|can| can.attach)).max();
+        let healthy =
+            plugin.iter().flat_map(|plugin| plugin.controllers.values()).filter(|info| info.healthy);
+        let attaches = healthy.map(|info| info.controller.as_ref().is_some_and(|can| can.attach)).max();
         attached.extend(
             attaches.unwrap_or(plugin.is_none_or(|plugin| plugin.controller_required)).then_some(volume),
         );

@@ -171,12 +171,14 @@ pub(super) fn remark(kind: Kind, object: &Value) -> Result<Option<String>, Error
         Kind::AuthMethod
             if decode::<AuthMethod>(object)?
                 .config
-                .is_some_and(|own| own.oidc_client_secret == "redacted") =>
+                .is_some_and(|config| config.oidc_client_secret == "redacted") =>
         {
             "Nomad does not give out its OIDC client secret; set it with `drover acl auth-method update`"
         }
         Kind::CsiVolume
-            if decode::<Volume>(object)?.mount_options.is_some_and(|own| !own.mount_flags.is_empty()) =>
+            if decode::<Volume>(object)?
+                .mount_options
+                .is_some_and(|options| !options.mount_flags.is_empty()) =>
         {
             "Nomad does not give out its mount flags, nor any secrets; add them with `drover volume register`"
         }

@@ -252,7 +252,8 @@ fn log_errors<T>((settings, wrong): (T, Vec<impl std::fmt::Display>)) -> T {
 /// The directories of CNI plugins and networks, with defaults applied.
 fn cni(client: &Client) -> CniSettings {
     let usual = CniSettings::default();
-    let or = |own: &String, usual: String| if own.is_empty() { usual } else { own.clone() };
+    let or =
+        |configured: &String, usual: String| if configured.is_empty() { usual } else { configured.clone() };
     CniSettings {
         plugins: match client.cni_path.as_str() {
             "" => usual.plugins,
@@ -284,8 +285,8 @@ fn is_on(option: Option<&String>) -> bool {
 }
 
 fn host_volumes(client: &Client) -> BTreeMap<String, HostVolume> {
-    let volume = |(name, own): (&String, &config::HostVolume)| {
-        let volume = HostVolume { name: name.clone(), path: own.path.clone(), read_only: own.read_only };
+    let volume = |(name, block): (&String, &config::HostVolume)| {
+        let volume = HostVolume { name: name.clone(), path: block.path.clone(), read_only: block.read_only };
         (name.clone(), volume)
     };
     client.host_volume.iter().map(volume).inserted()
@@ -302,12 +303,12 @@ fn networks(client: &Client) -> ((String, BTreeMap<String, HostNetwork>), Vec<St
         })
     };
     let interface = render("network_interface", &client.network_interface);
-    let network = |(name, own): (&String, &config::HostNetwork)| {
+    let network = |(name, block): (&String, &config::HostNetwork)| {
         let network = HostNetwork {
             name: name.clone(),
-            cidr: render("host_network.cidr", &own.cidr),
-            interface: render("host_network.interface", &own.interface),
-            reserved_ports: own.reserved_ports.clone(),
+            cidr: render("host_network.cidr", &block.cidr),
+            interface: render("host_network.interface", &block.interface),
+            reserved_ports: block.reserved_ports.clone(),
         };
         (name.clone(), network)
     };

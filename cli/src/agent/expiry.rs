@@ -32,8 +32,11 @@ impl Ends {
     /// The seconds until each end. They are negative after it.
     fn left(&self) -> impl Iterator<Item = (&'static str, i64)> {
         let now = runtime::Clock::system().now_ns() / 1_000_000_000;
-        let ends =
-            self.0.expiry().into_iter().flat_map(|own| [("cert", own.certificate), ("ca", own.authority)]);
+        let ends = self
+            .0
+            .expiry()
+            .into_iter()
+            .flat_map(|expiry| [("cert", expiry.certificate), ("ca", expiry.authority)]);
         ends.filter_map(move |(which, end)| Some((which, end? - now)))
     }
 }

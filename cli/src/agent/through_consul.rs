@@ -57,7 +57,7 @@ impl ThroughConsul {
                 error = error.or(self.directory.register(&entry).await.err());
             }
             let looking =
-                server.filter(|own| self.config.server_joins_through_consul() && !own.knows_leader());
+                server.filter(|server| self.config.server_joins_through_consul() && !server.knows_leader());
             if let Some(server) = looking {
                 error = error.or(self.join(&self.addresses.rpc_advertise, server).await.err());
             }

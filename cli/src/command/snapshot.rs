@@ -41,7 +41,7 @@ fn has_root_keys(file: &str) -> bool {
 fn opens(key: &key::Key, file: &str) -> bool {
     let sealed = open(file).ok().and_then(|archive| archive.sealed_keys().ok()).unwrap_or_default();
     server::SnapshotKey::new(key.text.as_bytes())
-        .is_ok_and(|key| sealed.iter().any(|own| key.open(own).is_some()))
+        .is_ok_and(|key| sealed.iter().any(|sealed_key| key.open(sealed_key).is_some()))
 }
 
 fn open(file: &str) -> Result<SnapshotArchive, Failure> {

@@ -53,10 +53,10 @@ async fn until_drained(context: &AllocContext, ignores_system_jobs: bool) -> boo
 }
 
 fn runs_any(context: &AllocContext, ignores_system_jobs: bool) -> bool {
-    context.registry.all().into_iter().any(|(_, own)| {
-        let stays =
-            ignores_system_jobs && matches!(own.alloc.borrow().job.kind, JobType::System | JobType::Sysbatch);
-        !stays && !own.update.borrow().client_status.terminal()
+    context.registry.all().into_iter().any(|(_, listing)| {
+        let stays = ignores_system_jobs
+            && matches!(listing.alloc.borrow().job.kind, JobType::System | JobType::Sysbatch);
+        !stays && !listing.update.borrow().client_status.terminal()
     })
 }
 

@@ -61,8 +61,9 @@ impl AllocRegistry {
 
     /// True if a task of the allocation is known to have begun here.
     pub(crate) fn has_begun(&self, id: AllocId) -> bool {
-        self.get(id)
-            .is_some_and(|own| own.update.borrow().task_states.values().any(model::TaskState::has_begun))
+        self.get(id).is_some_and(|listing| {
+            listing.update.borrow().task_states.values().any(model::TaskState::has_begun)
+        })
     }
 
     /// An allocation that has not ended and mounts the host volume of this name.

@@ -140,6 +140,6 @@ fn up_since_ns(tasks: &TaskSet) -> Option<i64> {
             .states()
             .get(&role.name)
             .filter(|_| tasks.is_up(&role.name))
-            .map(|own| latest.max(own.started_at_ns))
+            .map(|state| latest.max(state.started_at_ns))
     })
 }

@@ -244,8 +244,8 @@ impl TaskSet {
             let Some(sender) = self.controls.get(&task) else { continue };
             sender.try_send(control).map_err(|_| format!("task {task:?} is not responding"))?;
             self.orders.remove(&task);
-            let runs = self.rolling.get(&task).filter(|own| own.runs);
-            self.old_processes.extend(runs.map(|own| (task, own.generation)));
+            let runs = self.rolling.get(&task).filter(|rolling| rolling.runs);
+            self.old_processes.extend(runs.map(|rolling| (task, rolling.generation)));
         }
         Ok(())
     }

@@ -22,15 +22,15 @@ impl Predecessors {
     /// Finds the predecessors that still run on this node. All are older, so no two allocations wait for each other.
     pub(super) fn of(alloc: &Allocation, line: &[AllocId], registry: &AllocRegistry) -> Self {
         let before = line.iter().chain(&alloc.preempted_allocations).copied();
-        let replaced = before.filter_map(|id| registry.get(id)).map(|own| (own, has_ended as IsOver));
+        let replaced = before.filter_map(|id| registry.get(id)).map(|listing| (listing, has_ended as IsOver));
         // A plan may give what one allocation leaves to any of those that it places.
-        let holders = registry.all().into_iter().map(|(_, own)| own).filter(|own| {
-            let other = own.alloc.borrow();
+        let holders = registry.all().into_iter().map(|(_, listing)| listing).filter(|listing| {
+            let other = listing.alloc.borrow();
             other.create_index < alloc.create_index && alloc.resources.collide_with(&other.resources)
         });
-        let all = replaced.chain(holders.map(|own| (own, runs_no_task as IsOver)));
-        let running = all.filter(|(own, is_over)| !is_over(&own.update.borrow()));
-        Predecessors(running.map(|(own, is_over)| (own.update.clone(), is_over)).collect())
+        let all = replaced.chain(holders.map(|listing| (listing, runs_no_task as IsOver)));
+        let running = all.filter(|(listing, is_over)| !is_over(&listing.update.borrow()));
+        Predecessors(running.map(|(listing, is_over)| (listing.update.clone(), is_over)).collect())
     }
 
     pub(super) fn all_ended(&self) -> bool {

@@ -84,8 +84,11 @@ impl Withdrawal {
         let mut due = Vec::new();
         for (task, departure) in tasks.departures() {
             let (generation, delay_ns) = (departure.generation, own_delay_ns(&alloc, task));
-            let since =
-                known.tasks.get(task).filter(|own| own.0 == generation).map_or(now, |own| own.1.min(now));
+            let since = known
+                .tasks
+                .get(task)
+                .filter(|noted| noted.0 == generation)
+                .map_or(now, |noted| noted.1.min(now));
             row.tasks.extend((delay_ns > 0).then(|| (task.clone(), (generation, since))));
             if self.ended.get(task) != Some(&generation) && !tasks.is_still_needed(task) {
                 due.push((task, generation, since.max(group_left_ns).saturating_add(delay_ns)));

@@ -85,7 +85,7 @@ impl Resolver {
         let found = match Asked::parse(&host.to_string().to_ascii_lowercase()) {
             Some(asked) => {
                 let question = Question::new(host.clone(), kind, CLASS::IN.into(), false);
-                self.resolve(&asked, &question).await.map(|own| own.entries)
+                self.resolve(&asked, &question).await.map(|answer| answer.entries)
             }
             None => {
                 let found = forward::addresses(host, kind, self.mint.below(1 << 16) as u16).await;

@@ -40,7 +40,8 @@ impl DeviceFinder {
         *node.devices.lock() = Arc::new(inventory);
         if node.now().resources.devices != groups {
             let instances = || groups.iter().flat_map(|group| &group.instances);
-            let unhealthy: Vec<_> = instances().filter(|own| !own.healthy).map(|own| &own.id).collect();
+            let unhealthy: Vec<_> =
+                instances().filter(|instance| !instance.healthy).map(|instance| &instance.id).collect();
             tracing::info!(devices = instances().count(), ?unhealthy, "the node's devices changed");
             node.change(|node| node.resources.devices = groups);
         }

@@ -49,7 +49,8 @@ pub(super) fn attribute(provider: &str) -> String {
 
 /// True if a job may give a plugin an environment variable of this name.
 pub(crate) fn may_set(name: &str) -> bool {
-    let is_reserved = |own: &str| own.strip_suffix('*').map_or(own == name, |start| name.starts_with(start));
+    let is_reserved =
+        |pattern: &str| pattern.strip_suffix('*').map_or(pattern == name, |start| name.starts_with(start));
     name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte))
         && !RESERVED.split_whitespace().any(is_reserved)
 }
@@ -64,7 +65,7 @@ impl SecretPlugins {
         let mut found = self.found.lock().await;
         let before = std::mem::take(&mut *found);
         for name in
-            plugin_program::names(&self.dir).into_iter().filter(|own| !BUILT_IN.contains(&own.as_str()))
+            plugin_program::names(&self.dir).into_iter().filter(|name| !BUILT_IN.contains(&name.as_str()))
         {
             match self.version(&name).await {
                 Ok(version) => drop(found.insert(name, version)),
@@ -104,7 +105,7 @@ impl SecretPlugins {
         let answer = self.call(name, &["fingerprint"], Vec::new()).await?;
         let version = answer["version"]
             .as_str()
-            .filter(|own| answer["type"] == "secrets" && (1..=64).contains(&own.len()));
+            .filter(|version| answer["type"] == "secrets" && (1..=64).contains(&version.len()));
         version.map(str::to_owned).ok_or(PluginError::Answer("the type secrets and a version"))
     }
 

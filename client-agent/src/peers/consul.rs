@@ -119,8 +119,12 @@ impl Api {
     fn new(url: String, settings: &Settings) -> Result<Self, String> {
         let (reached_at, tls) = environment::connection(&url, settings, |name| std::env::var(name).ok());
         let client = JsonClient::new(&reached_at, tls)?;
-        let or = |own: &str, name| {
-            if own.is_empty() { std::env::var(name).unwrap_or_default() } else { own.to_owned() }
+        let or = |configured: &str, name| {
+            if configured.is_empty() {
+                std::env::var(name).unwrap_or_default()
+            } else {
+                configured.to_owned()
+            }
         };
         let authorization = match or(&settings.auth, "CONSUL_HTTP_AUTH") {
             none if none.is_empty() => none,

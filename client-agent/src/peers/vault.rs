@@ -63,7 +63,12 @@ impl Vault {
 
     /// The Vault namespace of a task; empty for none.
     pub(crate) fn namespace(&self, block: &model::job::Vault) -> String {
-        block.namespace.as_ref().filter(|own| !own.is_empty()).unwrap_or(&self.settings.namespace).clone()
+        block
+            .namespace
+            .as_ref()
+            .filter(|namespace| !namespace.is_empty())
+            .unwrap_or(&self.settings.namespace)
+            .clone()
     }
 }
 

@@ -59,7 +59,9 @@ pub(crate) async fn provide(context: &TaskContext, site: &TaskSite) -> Result<()
 pub(crate) fn provide_kept(site: &TaskSite) -> Result<bool, String> {
     let kept = kept(&site.dirs);
     let now = now_ns() / 1_000_000_000;
-    let is_seen = |name: &str| wanted(&site.task).any(|own| own.name == name && (own.env || own.file));
+    let is_seen = |name: &str| {
+        wanted(&site.task).any(|identity| identity.name == name && (identity.env || identity.file))
+    };
     if kept.is_empty() || kept.iter().any(|old| (1..=now).contains(&old.expires_at) && is_seen(&old.name)) {
         return Ok(false);
     }

@@ -34,7 +34,9 @@ impl Scope {
         let variables = Variables::of_node(&node, inputs.node.region(), budget).with_secrets(&secrets);
         let place = Place { variables, tokens: &tokens(inputs, site), dirs, root, inner_ip: &network.ip };
         let mut env = task_env(&inputs.env, alloc, task, &place);
-        env.extend(alloc.resources.tasks.get(&task.name).and_then(|own| visible_cards(&own.devices)));
+        env.extend(
+            alloc.resources.tasks.get(&task.name).and_then(|resources| visible_cards(&resources.devices)),
+        );
         if let Some(plugin) =
             PluginSite::of(&inputs.csi.dirs, site, root).filter(|_| !task.env.contains_key(ENDPOINT))
         {

@@ -91,7 +91,7 @@ fn unknown_key(task: &Task, values: &BTreeMap<String, String>) -> Option<String>
     task.templates.0.iter_mut().for_each(|template| template.embedded_tmpl.clear());
     let is_unknown = |key: &str| {
         let block = key.split('.').next().unwrap_or_default();
-        !values.contains_key(key) && task.secrets.iter().any(|own| own.name == block)
+        !values.contains_key(key) && task.secrets.iter().any(|secret| secret.name == block)
     };
     let texts = serde_json::to_string(&task).ok()?;
     named(&texts).find(|name| name.strip_prefix("secret.").is_some_and(is_unknown)).map(str::to_owned)

@@ -22,7 +22,8 @@ pub(crate) fn messages(site: &TaskSite) -> Vec<String> {
 
 fn of_task(task: &Task) -> Vec<Key> {
     let labelled = task.volume_mounts.iter().any(|mount| !mount.selinux_label.is_empty());
-    let for_service = task.identity.iter().chain(&task.identities).any(|own| !own.service_name.is_empty());
+    let for_service =
+        task.identity.iter().chain(&task.identities).any(|identity| !identity.service_name.is_empty());
     let near_devices = task.resources.numa.as_ref().is_some_and(|numa| !numa.devices.is_empty());
     vec![
         (near_devices, "numa.devices", "NUMA is not supported"),

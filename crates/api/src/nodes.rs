@@ -270,7 +270,7 @@ impl From<&model::Node> for Node {
 fn host_volumes(node: &model::Node) -> BTreeMap<String, Value> {
     let id = |name: &str| node.dynamic_volumes.get(name).map_or("", |volume| &volume.id);
     let volume = |volume: &model::node::HostVolume| json!({ "ID": id(&volume.name), "Name": volume.name, "Path": volume.path, "ReadOnly": volume.read_only });
-    node.host_volumes.iter().map(|(name, own)| (name.clone(), volume(own))).inserted()
+    node.host_volumes.iter().map(|(name, host_volume)| (name.clone(), volume(host_volume))).inserted()
 }
 
 fn drivers(node: &model::Node) -> BTreeMap<String, Driver> {

@@ -142,7 +142,7 @@ fn responses(row: &Operation, about: &About, registry: &mut SchemaRegistry) -> M
     }
     for (status, _) in row.other {
         let all: Vec<_> =
-            row.other.iter().filter(|(own, _)| own == status).map(|(_, content)| *content).collect();
+            row.other.iter().filter(|(code, _)| code == status).map(|(_, content)| *content).collect();
         let other = json!({ "description": "The reason.", "content": contents(&all, registry) });
         responses.insert(status.to_string(), other);
     }

@@ -114,7 +114,7 @@ fn rebuilt(quota: &Quota) -> Vec<QuotaLimit> {
     let abroad: Vec<_> = quota.elsewhere.keys().map(|region| quota.in_region(region)).collect();
     let in_regions = abroad.iter().chain([quota]);
     let mut limits: Vec<_> =
-        in_regions.filter_map(|quota| shown(quota, |_, own| limits::as_written(own))).collect();
+        in_regions.filter_map(|quota| shown(quota, |_, amounts| limits::as_written(amounts))).collect();
     limits.order_by(|one, other| one.region.cmp(&other.region));
     limits
 }

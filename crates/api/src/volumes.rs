@@ -73,7 +73,11 @@ impl VolumeClaim {
             modify_index: index,
             namespace: claim.namespace.clone(),
             task_group_name: claim.group().to_owned(),
-            volume_id: node.dynamic_volumes.get(&claim.volume).map(|own| own.id.clone()).unwrap_or_default(),
+            volume_id: node
+                .dynamic_volumes
+                .get(&claim.volume)
+                .map(|volume| volume.id.clone())
+                .unwrap_or_default(),
             volume_name: claim.volume.clone(),
         }
     }

@@ -24,16 +24,17 @@ pub fn answer(opened: &[(&Variable, BTreeMap<String, String>)], key: &str, query
         items.iter().map(move |(item, value)| (format!("{}/{item}", variable.path), (*variable, value)))
     });
     let found: BTreeMap<_, _> =
-        all.filter(|(own, _)| own == key || is_prefix(query) && own.starts_with(key)).inserted();
+        all.filter(|(path, _)| path == key || is_prefix(query) && path.starts_with(key)).inserted();
     let Some((_, first)) = found.values().next() else { return ConsulResponse::text(404, "") };
     if query.has("keys") {
-        let end = |own: &str, separator: &str| {
-            Some(key.len() + own[key.len()..].find(separator)? + separator.len())
+        let end = |path: &str, separator: &str| {
+            Some(key.len() + path[key.len()..].find(separator)? + separator.len())
         };
-        let length =
-            |own: &str| query.get("separator").and_then(|separator| end(own, separator)).unwrap_or(own.len());
+        let length = |path: &str| {
+            query.get("separator").and_then(|separator| end(path, separator)).unwrap_or(path.len())
+        };
         return ConsulResponse::json(json!(
-            found.keys().map(|own| &own[..length(own)]).inserted::<BTreeSet<_>>()
+            found.keys().map(|path| &path[..length(path)]).inserted::<BTreeSet<_>>()
         ));
     }
     if query.has("raw") && !is_prefix(query) {

@@ -91,7 +91,7 @@ pub fn bytes(text: &str) -> Option<u64> {
     let (number, unit) =
         text.split_at(text.find(|c| !matches!(c, '0'..='9' | '.' | ',')).unwrap_or(text.len()));
     let power =
-        |letter: &u8| b"kmgtpe".iter().zip(1..).find_map(|(own, power)| (own == letter).then_some(power));
+        |letter: &u8| b"kmgtpe".iter().zip(1..).find_map(|(unit, power)| (unit == letter).then_some(power));
     let unit = match unit.strip_suffix('b').unwrap_or(unit).trim_start().as_bytes() {
         [] => 1,
         [letter] => 1000_u128.pow(power(letter)?),

@@ -129,7 +129,7 @@ impl Config {
 fn advertises_ipv6(advertise: &str) -> bool {
     let text = advertised("advertise", advertise, None, 0).unwrap_or_default();
     // A machine's own name often stands for loopback, which says nothing about how others reach it.
-    let counts = |own: &SocketAddr| !own.ip().is_loopback() || text.parse::<SocketAddr>().is_ok();
+    let counts = |address: &SocketAddr| !address.ip().is_loopback() || text.parse::<SocketAddr>().is_ok();
     let given: Vec<_> = text.to_socket_addrs().into_iter().flatten().filter(counts).collect();
     if given.is_empty() {
         own_ip().is_some_and(|ip| ip.is_ipv6())

@@ -67,7 +67,7 @@ impl Findings {
                 ConfigError::Invalid { .. } if removed && is_blank => {}
                 ref error @ (ConfigError::Invalid { ref key, .. }
                 | ConfigError::UnknownKey { block: ref key, .. })
-                    if removed && TOLERATED.iter().any(|own| key.starts_with(own)) =>
+                    if removed && TOLERATED.iter().any(|prefix| key.starts_with(prefix)) =>
                 {
                     self.tolerated.push(error.to_string());
                 }

@@ -36,7 +36,7 @@ fn block(items: Vec<hcl1::Item>, lists: &[&str], is_text: bool) -> Value {
     let mut block = BTreeMap::new();
     for hcl1::Item { at, key, labels, node } in items {
         let line = at.line;
-        let is_text = is_text || TEXTS.iter().any(|own| own.eq_ignore_ascii_case(&key));
+        let is_text = is_text || TEXTS.iter().any(|known| known.eq_ignore_ascii_case(&key));
         let mut node = Node { line, ..convert(node, lists, is_text) };
         // `plugin "x" { … }` means the same as `plugin = { x = { … } }`.
         for label in labels.into_iter().rev() {

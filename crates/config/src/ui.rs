@@ -33,7 +33,10 @@ pub struct ContentSecurityPolicy {
 /// Refuses what would end the directive, or make the whole header invalid.
 fn sources<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Vec<String>, D::Error> {
     let sources = Vec::<String>::deserialize(from)?;
-    match sources.iter().find(|own| own.contains(|c: char| !c.is_ascii_graphic() || c == ';' || c == ',')) {
+    match sources
+        .iter()
+        .find(|source| source.contains(|c: char| !c.is_ascii_graphic() || c == ';' || c == ','))
+    {
         Some(wrong) => Err(serde::de::Error::custom(format!("{wrong:?} is not one site"))),
         None => Ok(sources),
     }

@@ -43,10 +43,9 @@ pub fn policy_of<'a>(job: &Job, group: &'a TaskGroup) -> Option<&'a ScalingPolic
     // A new count would run finished work again.
     let is_finished = matches!(job.kind, JobType::Batch | JobType::Sysbatch) && job.status == JobStatus::Dead;
     let is_scalable = !job.launches_children() && job.parent_id.is_empty() && !is_finished;
-    group
-        .scaling
-        .as_ref()
-        .filter(|own| is_scalable && own.enabled != Some(false) && own.policy.contains_key("check"))
+    group.scaling.as_ref().filter(|scaling| {
+        is_scalable && scaling.enabled != Some(false) && scaling.policy.contains_key("check")
+    })
 }
 
 /// The allocations of a group that run and are meant to.

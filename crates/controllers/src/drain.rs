@@ -113,8 +113,10 @@ fn of_service(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -
         is_drained(alloc)
             || !cancelled.contains(&alloc.id) && moves::target(state, job, alloc) == moves::Target::Free
     };
-    let leaving =
-        job.task_groups.iter().flat_map(|own| group::leaving(state, job, own, &allocs, &is_due, now_ns));
+    let leaving = job
+        .task_groups
+        .iter()
+        .flat_map(|task_group| group::leaving(state, job, task_group, &allocs, &is_due, now_ns));
     let (drained, asked): (Vec<_>, Vec<_>) =
         leaving.partition(|id| state.alloc(*id).is_some_and(|alloc| is_drained(alloc)));
     steps.begin.extend(asked);

@@ -51,7 +51,7 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
     // A drain follows each allocation that it has moved to that allocation's successors.
     let draining = state.nodes().filter(|node| node.drain.is_some());
     let moving: BTreeSet<_> =
-        draining.flat_map(|node| state.allocs_of_node(node.id)).map(|own| own.job_key()).inserted();
+        draining.flat_map(|node| state.allocs_of_node(node.id)).map(|alloc| alloc.job_key()).inserted();
     let followed = |alloc: &Allocation| !moving.is_empty() && moving.contains(&alloc.job_key());
     let needed =
         |alloc: &Allocation| state.needs_alloc(alloc) || followed(alloc) || state.is_disk_awaited(alloc);

@@ -92,7 +92,9 @@ impl Leader {
             under_way: BTreeMap::new(),
         };
         state.evals().for_each(|eval| leader.note_eval(eval, now));
-        state.deployments().for_each(|own| leader.deployments.note(own, now.wall_ns, now.ticks_ns));
+        state
+            .deployments()
+            .for_each(|deployment| leader.deployments.note(deployment, now.wall_ns, now.ticks_ns));
         leader
     }
 

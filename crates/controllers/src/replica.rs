@@ -31,8 +31,9 @@ pub fn plan(state: &State, told: &Told, open: impl Fn(&SharedKey, Shared) -> Str
     };
     let claims: BTreeMap<_, _> =
         told.iter().filter_map(|(key, original)| Some((claim(&original.as_ref()?.object)?, key))).inserted();
-    let is_claimed =
-        |key, own: &Shared| claim(own).and_then(|own| claims.get(&own)).is_some_and(|by| *by != key);
+    let is_claimed = |key, object: &Shared| {
+        claim(object).and_then(|claimed| claims.get(&claimed)).is_some_and(|by| *by != key)
+    };
     for (key, original) in told {
         match (state.shared(key), original) {
             (None, None) => {}

@@ -72,9 +72,11 @@ impl Volumes {
                 self.to_look_at.extend(state.claims_on(&key).map(|(alloc, _)| (key.clone(), alloc.node_id)));
             }
             Event::Plugin { id, node }
-                if state.node(*node).is_some_and(|own| own.csi_controllers.contains_key(id)) =>
+                if state.node(*node).is_some_and(|node| node.csi_controllers.contains_key(id)) =>
             {
-                self.look_at_all(state, |key| state.csi_volume(key).is_some_and(|own| own.plugin_id == *id));
+                self.look_at_all(state, |key| {
+                    state.csi_volume(key).is_some_and(|volume| volume.plugin_id == *id)
+                });
             }
             Event::Plugin { node, .. } => self.look_at_node(state, *node),
             Event::Node(node) | Event::NodeRemoved(node)
@@ -133,7 +135,7 @@ impl Volumes {
             self.pauses.entry(place.clone()).and_modify(|pause| pause.forget_unless(step_of(state, &place)));
             let pauses = self.pauses.get(&place).is_some_and(|pause| pause.until_ms.is_some());
             let is_unknown =
-                state.csi_volume(&place.0).is_some_and(|own| !state.knows_attachments(&own.plugin_id));
+                state.csi_volume(&place.0).is_some_and(|volume| !state.knows_attachments(&volume.plugin_id));
             if is_unknown || self.busy.contains_key(&place) {
                 continue;
             }

@@ -18,7 +18,7 @@ pub struct ByName<V>(Arc<[(String, V)]>);
 
 impl<V> ByName<V> {
     pub fn get(&self, name: &str) -> Option<&V> {
-        let at = self.0.binary_search_by(|(own, _)| own.as_str().cmp(name)).ok()?;
+        let at = self.0.binary_search_by(|(key, _)| key.as_str().cmp(name)).ok()?;
         Some(&self.0[at].1)
     }
 

@@ -56,8 +56,9 @@ impl ServiceRegistration {
 
     /// Its weight in DNS while it has this health.
     pub fn weight(&self, health: Health) -> u16 {
-        let weight =
-            |own: &Details| if health == Health::Passing { own.passing_weight } else { own.warning_weight };
+        let weight = |details: &Details| {
+            if health == Health::Passing { details.passing_weight } else { details.warning_weight }
+        };
         self.details.as_ref().map_or(1, weight).max(1)
     }
 

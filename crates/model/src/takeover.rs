@@ -94,7 +94,7 @@ pub struct Mounted {
 impl Found {
     /// True unless it has ended or was told to stop.
     pub fn goes_on(&self) -> bool {
-        !self.alloc.terminal() && self.report.as_ref().is_none_or(|own| !own.client_status.terminal())
+        !self.alloc.terminal() && self.report.as_ref().is_none_or(|report| !report.client_status.terminal())
     }
 }
 

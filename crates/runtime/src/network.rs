@@ -40,9 +40,10 @@ pub fn has_device(name: &str) -> bool {
 
 /// The address that other machines most likely reach, for a host without an IPv4 default route.
 pub fn likeliest_ip() -> Option<IpAddr> {
-    let rank =
-        |own: &Address| (!own.default, is_local_device(&own.device), !own.is_private(), own.ip().is_ipv6());
-    addresses().ok()?.into_iter().filter(Address::is_reachable).min_by_key(rank).map(|own| own.ip())
+    let rank = |address: &Address| {
+        (!address.default, is_local_device(&address.device), !address.is_private(), address.ip().is_ipv6())
+    };
+    addresses().ok()?.into_iter().filter(Address::is_reachable).min_by_key(rank).map(|address| address.ip())
 }
 
 fn addresses() -> Result<Vec<Address>, String> {
@@ -53,10 +54,10 @@ fn addresses() -> Result<Vec<Address>, String> {
     };
     let listed =
         nix::ifaddrs::getifaddrs().map_err(|error| format!("cannot list the interfaces: {error}"))?;
-    let found = listed.filter_map(|own| {
-        let net = IpNet::with_netmask(ip(own.address?)?, ip(own.netmask?)?).ok()?;
-        let default = default.as_ref() == Some(&own.interface_name);
-        Some(Address { device: own.interface_name, net, flags: own.flags, default })
+    let found = listed.filter_map(|interface| {
+        let net = IpNet::with_netmask(ip(interface.address?)?, ip(interface.netmask?)?).ok()?;
+        let default = default.as_ref() == Some(&interface.interface_name);
+        Some(Address { device: interface.interface_name, net, flags: interface.flags, default })
     });
     Ok(found.collect())
 }

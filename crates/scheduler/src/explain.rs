@@ -95,18 +95,18 @@ pub fn explain(state: &State, job: &Job) -> Vec<GroupExplanation> {
 
 fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> GroupExplanation {
     let key = job.key();
-    let alive = state.allocs_of_job(&key).filter(|own| {
-        let is_relieved = own.surges() && state.relief_of(own).is_some_and(|relief| !relief.terminal());
-        own.task_group == group.name && !own.terminal() && !is_relieved
+    let alive = state.allocs_of_job(&key).filter(|alloc| {
+        let is_relieved = alloc.surges() && state.relief_of(alloc).is_some_and(|relief| !relief.terminal());
+        alloc.task_group == group.name && !alloc.terminal() && !is_relieved
     });
     let alive = i64::try_from(alive.count()).unwrap_or(i64::MAX);
-    let done = state.allocs_of_job(&key).filter(|own| {
+    let done = state.allocs_of_job(&key).filter(|alloc| {
         let finished =
-            own.client_status == ClientStatus::Complete && own.desired_status == DesiredStatus::Run;
+            alloc.client_status == ClientStatus::Complete && alloc.desired_status == DesiredStatus::Run;
         // A new version of a batch job is new work.
         let counts =
-            own.job_create_index == job.create_index && (job.kind != JobType::Batch || own.is_of(job));
-        own.task_group == group.name && counts && finished
+            alloc.job_create_index == job.create_index && (job.kind != JobType::Batch || alloc.is_of(job));
+        alloc.task_group == group.name && counts && finished
     });
     let done = if batch(job) { i64::try_from(done.count()).unwrap_or(i64::MAX) } else { 0 };
     let mut funnel = Funnel::of_ready_nodes(state);
@@ -117,7 +117,7 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
     stack.enter_group(group, 1);
     // With `per_alloc`, the nodes depend on which allocation is missing.
     let live = state.allocs_of_job(&key).filter(|alloc| alloc.task_group == group.name && !alloc.terminal());
-    let taken: BTreeSet<u64> = live.filter_map(|own| own.index()).inserted();
+    let taken: BTreeSet<u64> = live.filter_map(|alloc| alloc.index()).inserted();
     let index = (0..group.count.unsigned_abs()).find(|index| !taken.contains(index)).unwrap_or(0);
     // Room on a node that has its allocation already is of no use to a system job.
     let served = served_nodes(state, job, group);
@@ -152,11 +152,16 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
 /// The nodes on which a group that runs everywhere has an allocation that is alive or has done its work.
 fn served_nodes(state: &State, job: &Job, group: &TaskGroup) -> BTreeSet<NodeId> {
     let everywhere = matches!(job.kind, JobType::System | JobType::Sysbatch);
-    let serves = |own: &Allocation| {
-        let is_done = own.client_status == ClientStatus::Complete && own.desired_status == DesiredStatus::Run;
-        own.task_group == group.name && (!own.terminal() || batch(job) && is_done)
+    let serves = |alloc: &Allocation| {
+        let is_done =
+            alloc.client_status == ClientStatus::Complete && alloc.desired_status == DesiredStatus::Run;
+        alloc.task_group == group.name && (!alloc.terminal() || batch(job) && is_done)
     };
-    state.allocs_of_job(&job.key()).filter(|own| everywhere && serves(own)).map(|own| own.node_id).inserted()
+    state
+        .allocs_of_job(&job.key())
+        .filter(|alloc| everywhere && serves(alloc))
+        .map(|alloc| alloc.node_id)
+        .inserted()
 }
 
 /// The quota and its limits, if they allow no further allocation of the group on any node.

@@ -71,7 +71,7 @@ impl<'a> Checker<'a> {
 
     fn reason(&self, node: &Node, counts: &dyn Fn(&Condition<'a>) -> bool) -> Option<String> {
         let broken = |conditions: &[Condition<'a>]| {
-            let broken = conditions.iter().find(|own| counts(own) && !own.holds(node));
+            let broken = conditions.iter().find(|condition| counts(condition) && !condition.holds(node));
             broken.map(Condition::text)
         };
         broken(&self.first)

@@ -169,8 +169,8 @@ impl<'a> PlanBuilder<'a> {
             .plan
             .stops
             .iter()
-            .filter(|own| own.client_status.is_some())
-            .map(|own| own.alloc_id)
+            .filter(|stop| stop.client_status.is_some())
+            .map(|stop| stop.alloc_id)
             .inserted();
         self.plan.marks.retain(|mark| !lost.contains(&mark.alloc_id));
         // As in Nomad, annotations omit system job groups without changes.

@@ -75,26 +75,35 @@ pub fn plan(state: &State, wanted: impl Fn(&Job) -> bool) -> Rebalancing {
 /// Why the group's allocations may not be moved now.
 fn obstacle(state: &State, job: &Job, group: &TaskGroup) -> Option<&'static str> {
     let key = job.key();
-    let deployment = state.latest_deployment(&key).filter(|own| own.is_of(job)).map(|own| own.status);
+    let deployment = state
+        .latest_deployment(&key)
+        .filter(|deployment| deployment.is_of(job))
+        .map(|deployment| deployment.status);
     let mut live = state.allocs_of_job(&key).filter(|alloc| !alloc.terminal());
-    let is_short = (state.allocs_of_job(&key).filter(|own| own.task_group == group.name && !own.terminal()))
-        .count()
-        < group.count.unsigned_abs() as usize;
-    let has_data =
-        group.volumes.values().any(|own| own.kind == model::csi::KIND || !own.read_only || own.per_alloc);
+    let is_short =
+        (state.allocs_of_job(&key).filter(|alloc| alloc.task_group == group.name && !alloc.terminal()))
+            .count()
+            < group.count.unsigned_abs() as usize;
+    let has_data = group
+        .volumes
+        .values()
+        .any(|volume| volume.kind == model::csi::KIND || !volume.read_only || volume.per_alloc);
     let surges = group.asks_for_surge() && group.surge_warning().is_none();
     Some(match () {
         () if has_data => "it has a volume that is writable or of a CSI plugin",
         () if group.ephemeral_disk.sticky && !group.ephemeral_disk.migrate => "its disk is sticky",
-        () if group.migrate.as_ref().is_some_and(|own| own.max_parallel == 0) => {
+        () if group.migrate.as_ref().is_some_and(|migrate| migrate.max_parallel == 0) => {
             "its migrate block allows no move"
         }
         () if deployment == Some(DeploymentStatus::Failed) => "its deployment has failed",
         () if deployment.is_some_and(DeploymentStatus::active) || job.hold.is_some() => {
             "it is being deployed"
         }
-        () if live.any(|own| {
-            own.is_moving() || own.asked_move().is_some() || state.is_on_draining_node(own) || !own.is_of(job)
+        () if live.any(|alloc| {
+            alloc.is_moving()
+                || alloc.asked_move().is_some()
+                || state.is_on_draining_node(alloc)
+                || !alloc.is_of(job)
         }) =>
         {
             "allocations of the job are moving or being updated"

@@ -63,7 +63,7 @@ impl Policy {
             Action::Import(_, import) => Some(import),
             _ => None,
         });
-        imports.any(|own| any.contains(&own))
+        imports.any(|import| any.contains(&import))
     }
 
     /// An estimate of the memory that it holds. It grows as evaluations compile regular expressions.

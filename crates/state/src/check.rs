@@ -47,7 +47,8 @@ impl State {
             return Err("the indexes of claims and plugins differ from a recount".to_owned());
         }
         // What was taken over after a restore may use a volume that the backup lacks.
-        let is_placed = |key: &&_| self.claims_on(key).any(|(own, _)| own.create_index > self.restored_index);
+        let is_placed =
+            |key: &&_| self.claims_on(key).any(|(alloc, _)| alloc.create_index > self.restored_index);
         let mut used =
             self.claimed_volumes().filter(is_placed).chain(self.attachments().map(|(key, ..)| key));
         match used.find(|key| self.csi_volume(key).is_none_or(|volume| volume.deleting)) {
@@ -95,7 +96,7 @@ impl State {
     fn check_deployments(&self) -> Result<(), String> {
         let mut active = self
             .deployments()
-            .filter(|own| own.status.active() && self.has_rule(Rule::DeploymentsCountWhatRuns));
+            .filter(|deployment| deployment.status.active() && self.has_rule(Rule::DeploymentsCountWhatRuns));
         match active.find(|deployment| self.recounted(deployment).is_some()) {
             Some(deployment) => {
                 Err(format!("the counters of deployment {} differ from a recount", deployment.id))
@@ -112,7 +113,8 @@ impl State {
             }
         }
         let runs = |id: &AllocId| self.alloc(*id).is_some_and(|before| before.occupies());
-        if let Some(alloc) = self.allocs().find(|own| own.is_withheld() && !own.awaits.iter().any(runs)) {
+        if let Some(alloc) = self.allocs().find(|alloc| alloc.is_withheld() && !alloc.awaits.iter().any(runs))
+        {
             return Err(format!("allocation {} waits for others that have all ended", alloc.id));
         }
         let clocked = |key: &JobKey| self.job(key).is_some_and(|job| job.has_active_schedule());

@@ -142,12 +142,14 @@ impl State {
     pub fn shared(&self, SharedKey(kind, name): &SharedKey) -> Option<Shared> {
         match kind {
             SharedKind::SentinelPolicy => {
-                self.sentinel_policy(name).map(|own| Shared::SentinelPolicy((**own).clone()))
+                self.sentinel_policy(name).map(|policy| Shared::SentinelPolicy((**policy).clone()))
             }
-            SharedKind::Quota => self.quota(name).map(|own| Shared::Quota((**own).clone())),
-            SharedKind::Namespace => self.namespace(name).map(|own| Shared::Namespace((**own).clone())),
+            SharedKind::Quota => self.quota(name).map(|quota| Shared::Quota((**quota).clone())),
+            SharedKind::Namespace => {
+                self.namespace(name).map(|namespace| Shared::Namespace((**namespace).clone()))
+            }
             SharedKind::NodePool if NodePool::is_built_in(name) => None,
-            SharedKind::NodePool => self.node_pool(name).map(|own| Shared::NodePool((**own).clone())),
+            SharedKind::NodePool => self.node_pool(name).map(|pool| Shared::NodePool((**pool).clone())),
             SharedKind::Token if self.acl.tokens.get(name).is_some_and(|token| !token.global) => None,
             kind => self.acl.get(kind.of_acl()?, name).map(Shared::Acl),
         }

@@ -34,7 +34,7 @@ pub struct Rlimits(BTreeMap<String, (u64, u64)>);
 /// An entry of `client.task_rlimits` that cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum RlimitError {
-    #[error("client.task_rlimits has no limit {0:?}; the names are {names}", names = SETTABLE.map(|own| own.0).join(", "))]
+    #[error("client.task_rlimits has no limit {0:?}; the names are {names}", names = SETTABLE.map(|limit| limit.0).join(", "))]
     Name(String),
     #[error(
         "client.task_rlimits.{0} must be a number, \"unlimited\", or \"SOFT:HARD\" with SOFT at most HARD"
@@ -48,7 +48,7 @@ impl Rlimits {
             |text: &str| if text.trim() == "unlimited" { Some(UNLIMITED) } else { text.trim().parse().ok() };
         let mut limits = BTreeMap::new();
         for (name, text) in written {
-            if SETTABLE.iter().all(|own| own.0 != name) {
+            if SETTABLE.iter().all(|limit| limit.0 != name) {
                 return Err(RlimitError::Name(name.clone()));
             }
             let (soft, hard) = text.split_once(':').unwrap_or((text, text));
@@ -63,7 +63,7 @@ impl Rlimits {
         let settable =
             SETTABLE.map(|(name, resource, usual)| (resource, self.0.get(name).copied().unwrap_or(usual)));
         for (resource, (soft, hard)) in
-            settable.into_iter().chain(LIFTED.map(|own| (own, (UNLIMITED, UNLIMITED))))
+            settable.into_iter().chain(LIFTED.map(|resource| (resource, (UNLIMITED, UNLIMITED))))
         {
             if setrlimit(resource, soft, hard).is_err()
                 && let Ok((_, most)) = getrlimit(resource)
@@ -90,7 +90,7 @@ mod tests {
     fn limits_are_read_or_refused_by_name() {
         let read = |name: &str, text: &str| {
             Rlimits::read(&[(name.to_owned(), text.to_owned())].into())
-                .map(|own| own.0[name])
+                .map(|limits| limits.0[name])
                 .map_err(|error| error.to_string())
         };
         assert_eq!(read("nofile", "100"), Ok((100, 100)));

@@ -17,7 +17,9 @@ impl Expiry {
         let (chain, authorities) = (parsed(chain), parsed(authorities));
         let end = |one: &X509Certificate<'_>| one.validity().not_after.timestamp();
         // During a rotation the file has another authority too, whose end does not matter to this certificate.
-        let issuers = authorities.iter().filter(|one| chain.iter().any(|own| own.issuer() == one.subject()));
+        let issuers = authorities
+            .iter()
+            .filter(|one| chain.iter().any(|certificate| certificate.issuer() == one.subject()));
         Expiry {
             certificate: chain.iter().map(end).min(),
             authority: issuers.map(end).min().or_else(|| authorities.iter().map(end).min()),

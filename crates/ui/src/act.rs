@@ -72,7 +72,7 @@ pub fn act(cx: &Context) -> Result<Option<String>, Interrupt> {
 }
 
 pub(crate) fn notice(action: &str) -> Option<&'static str> {
-    NOTICES.iter().find(|(own, _)| *own == action).map(|(_, text)| *text)
+    NOTICES.iter().find(|(name, _)| *name == action).map(|(_, text)| *text)
 }
 
 /// Makes a call, and stays on the page.

@@ -19,7 +19,7 @@ const FILES: [(&str, &str, &str); 10] = [
 
 /// The content type and the text of a file.
 pub fn get(name: &str) -> Option<(&'static str, &'static str)> {
-    FILES.iter().find(|(own, ..)| *own == name).map(|(_, content_type, text)| (*content_type, *text))
+    FILES.iter().find(|(file, ..)| *file == name).map(|(_, content_type, text)| (*content_type, *text))
 }
 
 /// A hash of all files. It is part of their URLs, so that browsers may keep them for ever.

@@ -111,7 +111,7 @@ fn below_job(cx: &Context, job: &Job, rest: &[&str]) -> Result<Page, Interrupt> 
 
 fn below_allocation(cx: &Context, alloc: &Allocation, rest: &[&str]) -> Result<Page, Interrupt> {
     let (task, rest) = match rest {
-        [task, rest @ ..] if *task != "fs" && allocation::tasks(alloc).any(|own| own == *task) => {
+        [task, rest @ ..] if *task != "fs" && allocation::tasks(alloc).any(|name| name == *task) => {
             (Some(*task), rest)
         }
         _ => (None, rest),

@@ -164,11 +164,11 @@ impl Jobs<'_> {
         let state = self.app.state();
         let Some(job) = state.job(&new.key()) else { return Vec::new() };
         let rounds = std::cell::LazyCell::new(|| state.rounds(job));
-        let texts = new.task_groups.iter().filter(|own| own.has_rolling_templates()).filter_map(|group| {
+        let texts = new.task_groups.iter().filter(|group| group.has_rolling_templates()).filter_map(|group| {
             let count = group.count;
-            job.group(&group.name).filter(|own| count < own.count && own.has_rolling_templates())?;
+            job.group(&group.name).filter(|current| count < current.count && current.has_rolling_templates())?;
             let mut broken = rounds.get(group.name.as_str())?.stopped_by.iter();
-            let kept = broken.find(|own| !own.terminal() && own.index() < Some(count.unsigned_abs()))?;
+            let kept = broken.find(|alloc| !alloc.terminal() && alloc.index() < Some(count.unsigned_abs()))?;
             Some(format!(
                 "a count of {count} stops working allocations and keeps {}, which has stopped a rolling restart",
                 kept.name

@@ -57,7 +57,7 @@ impl Keys<'_> {
         }
         let mut unreadable = 0;
         for (id, variables) in by_key {
-            if !id.is_empty() && !brought.iter().any(|own| own.id == id) && self.key(id).await.is_none() {
+            if !id.is_empty() && !brought.iter().any(|key| key.id == id) && self.key(id).await.is_none() {
                 unreadable += variables;
             }
         }

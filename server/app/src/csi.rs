@@ -107,7 +107,7 @@ impl Csi<'_> {
         };
         let answer = answer.and_then(|body| decode(&body).map_err(|error| error.to_string()));
         answer.unwrap_or_else(|why| {
-            let name = self.app.state().node(node).map_or_else(|| node.text(), |own| own.name.clone());
+            let name = self.app.state().node(node).map_or_else(|| node.text(), |node| node.name.clone());
             Err(Trouble::new(&format!("asking node {name}"), why))
         })
     }

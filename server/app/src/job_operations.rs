@@ -45,7 +45,7 @@ impl Jobs<'_> {
             let mut warnings =
                 [caller.read_of_jobs(&job.namespace, job.warnings(self.oversubscribes())), failed].concat();
             let runs_already =
-                |own: &&std::sync::Arc<Job>| own.hold.is_none() && own.same_specification(&job);
+                |current: &&std::sync::Arc<Job>| current.hold.is_none() && current.same_specification(&job);
             if let Some(present) = self.app.state().job(key).filter(runs_already) {
                 warnings.push(format!(
                     "The present version {} is the same as version {}.",
@@ -118,8 +118,8 @@ impl Jobs<'_> {
             let in_force = state.version_in_force(current);
             for group in &mut job.task_groups {
                 // A lower count is not in force before its promotion.
-                let earlier = in_force.as_ref().and_then(|own| own.group(&group.name));
-                group.count = group.count.max(earlier.map_or(0, |own| own.count));
+                let earlier = in_force.as_ref().and_then(|job| job.group(&group.name));
+                group.count = group.count.max(earlier.map_or(0, |earlier| earlier.count));
                 let Some(scaling) = &group.scaling else { continue };
                 group.count = group.count.min(scaling.max.unwrap_or(i64::MAX)).max(scaling.min.unwrap_or(0));
             }

@@ -33,10 +33,12 @@ impl Jobs<'_> {
     pub async fn begin_moves(self, agreed: Vec<Move>) -> Result<Rebalance, ApiError> {
         let state = self.app.state();
         let planned = runtime::task::spawn_blocking(move || {
-            let jobs: BTreeSet<_> = agreed.iter().map(|own| (&own.namespace, &own.job_id)).inserted();
-            let ends: BTreeSet<_> = agreed.iter().map(|own| (&own.alloc_id, &own.to_node_id)).inserted();
+            let jobs: BTreeSet<_> =
+                agreed.iter().map(|planned| (&planned.namespace, &planned.job_id)).inserted();
+            let ends: BTreeSet<_> =
+                agreed.iter().map(|planned| (&planned.alloc_id, &planned.to_node_id)).inserted();
             let mut plan = rebalance::plan(&state, |job| jobs.contains(&(&job.namespace, &job.id)));
-            plan.moves.retain(|own| ends.contains(&(&own.alloc.id.text(), &own.to.text())));
+            plan.moves.retain(|planned| ends.contains(&(&planned.alloc.id.text(), &planned.to.text())));
             plan
         });
         let plan = planned.await.map_err(|error| ApiError::Internal(error.to_string()))?;

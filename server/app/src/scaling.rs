@@ -104,7 +104,7 @@ impl Jobs<'_> {
             ));
         }
         // A new count makes a version that is deployed at once, without the other regions.
-        if state.deployments_of_job(key).any(|own| own.is_of(job) && own.awaits_turn) {
+        if state.deployments_of_job(key).any(|deployment| deployment.is_of(job) && deployment.awaits_turn) {
             return refuse(format!(
                 "version {} has failed before this region's turn, and scaling would deploy it; revert the job or run it again",
                 job.version

@@ -198,7 +198,7 @@ impl Sessions {
     pub fn redeem(&self, request: u64, ticket: &str) -> Option<(NodeId, CancellationToken)> {
         let mut inner = self.inner.lock();
         let pending = inner.answers.get_mut(&request)?;
-        pending.ticket.take_if(|own| own == ticket)?;
+        pending.ticket.take_if(|held| held == ticket)?;
         pending.session = pending.session.filter(|_| pending.takes_input);
         Some((pending.node, pending.wanted.token().clone()))
     }

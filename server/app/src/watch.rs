@@ -112,7 +112,7 @@ fn nodes_with_new_grants(batch: &raft::Batch) -> BTreeSet<NodeId> {
     for (_, event) in &batch.events {
         match event {
             Event::Volume { volume, .. } => {
-                nodes.extend(state.claims_on(&volume.key()).map(|(own, _)| own.node_id))
+                nodes.extend(state.claims_on(&volume.key()).map(|(alloc, _)| alloc.node_id))
             }
             Event::VolumeUse { volume, node } => {
                 nodes.insert(*node);

@@ -197,13 +197,13 @@ impl Simulation<'_> {
             .state
             .allocs()
             .filter(|alloc| alloc.is_stopping() && alloc.client_status != ClientStatus::Unknown);
-        let stopping: Vec<_> = stopping.map(|own| (own.id, own.node_id)).collect();
+        let stopping: Vec<_> = stopping.map(|alloc| (alloc.id, alloc.node_id)).collect();
         for &(id, node_id) in &stopping {
             let updates =
                 vec![AllocUpdate { id, client_status: ClientStatus::Complete, ..AllocUpdate::default() }];
             self.apply(Command::UpdateAllocs { node_id, updates, seed: self.app.seed() })?;
         }
-        Ok(stopping.iter().any(|(id, _)| self.state.alloc(*id).is_none_or(|own| !own.occupies())))
+        Ok(stopping.iter().any(|(id, _)| self.state.alloc(*id).is_none_or(|alloc| !alloc.occupies())))
     }
 
     fn process(&mut self, eval: &Evaluation) -> Result<(), ApiError> {
@@ -231,7 +231,9 @@ impl Simulation<'_> {
             let Some(alloc) = before.alloc(*id) else { continue };
             moves.insert(*id, Move { from: alloc.node_id.text(), why: why.clone(), ..move_of(alloc) });
         }
-        for alloc in self.placed.iter().filter_map(|id| self.state.alloc(*id)).filter(|own| !own.terminal()) {
+        for alloc in
+            self.placed.iter().filter_map(|id| self.state.alloc(*id)).filter(|alloc| !alloc.terminal())
+        {
             let to = alloc.node_id.text();
             match moves.get_mut(&alloc.previous_allocation) {
                 Some(moved) => moved.to = to,

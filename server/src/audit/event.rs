@@ -72,7 +72,7 @@ fn job_of(
         } else {
             JobNames::of(&request.body)
         };
-        let namespace = job.request_namespace.filter(|own| !own.is_empty()).or(job.namespace);
+        let namespace = job.request_namespace.filter(|namespace| !namespace.is_empty()).or(job.namespace);
         Some((namespace.filter(|_| request.namespace().is_none()).unwrap_or_default(), job.id?))
     };
     match parameter {

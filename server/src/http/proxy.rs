@@ -140,7 +140,7 @@ async fn ask(state: &ProxyState, request: Request) -> Result<Response, ApiError>
         "/v1/agent/schedulers/config" if request.method != http::Method::GET => {
             Err(ApiError::BadRequest("Server only endpoint".into()))
         }
-        path if OWN.iter().any(|own| path.starts_with(own)) => {
+        path if OWN.iter().any(|prefix| path.starts_with(prefix)) => {
             let answer = own(state, request.clone()).await;
             let answer = match answer.status {
                 // The allocation may be on another node, which a server can reach.

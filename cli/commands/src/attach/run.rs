@@ -95,7 +95,7 @@ impl Run {
         };
         self.stage = if job.status == "dead" { Stage::Dead } else { Stage::Alive };
         self.dependency_has_failed =
-            job.notices.iter().any(|own| own.kind == "dependency" && own.outlook == "stopped");
+            job.notices.iter().any(|notice| notice.kind == "dependency" && notice.outlook == "stopped");
         self.wanted = job.groups.iter().map(|group| group.wanted).sum();
         self.done = job.groups.iter().map(|group| group.done.min(group.wanted)).sum();
         let held = job.groups.iter().filter(|group| self.stage == Stage::Alive && is_held(group));

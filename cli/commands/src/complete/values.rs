@@ -144,7 +144,7 @@ fn beside(prefix: &str, endings: &[&str]) -> Vec<String> {
     let before = &prefix[..prefix.len() - name.len()];
     let entries = std::fs::read_dir(at).into_iter().flatten().flatten();
     let offered = entries.filter_map(|entry| {
-        let name = entry.file_name().into_string().ok().filter(|own| own.starts_with(name))?;
+        let name = entry.file_name().into_string().ok().filter(|file_name| file_name.starts_with(name))?;
         if entry.path().is_dir() {
             return Some(format!("{before}{name}/"));
         }

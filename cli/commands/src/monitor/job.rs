@@ -32,7 +32,7 @@ pub async fn watch(client: &ApiClient, console: Console, id: &str) -> Result<u8,
     let (allocs, _) =
         client.get_typed::<Vec<AllocStub>>(&format!("{path}/allocations"), &[]).await.map_err(failed)?;
     let failures =
-        allocs.iter().filter(|own| matches!(own.client_status.as_str(), "failed" | "lost")).count();
+        allocs.iter().filter(|alloc| matches!(alloc.client_status.as_str(), "failed" | "lost")).count();
     say(format!("Job {id:?} has ended; {failures} of its {} allocations failed", allocs.len()));
     Ok(if failures > 0 { ALLOC_FAILURE } else { 0 })
 }

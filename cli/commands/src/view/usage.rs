@@ -69,7 +69,7 @@ fn disk(disk: &DiskStats) -> String {
 /// A column for each measured figure. `None` without any.
 fn table(figures: &[(&str, String)], measured: Option<&[String]>) -> Option<String> {
     let measured = measured?;
-    let shown = figures.iter().filter(|(name, _)| measured.iter().any(|own| own == name));
+    let shown = figures.iter().filter(|(name, _)| measured.iter().any(|figure| figure == name));
     let (names, values): (Vec<&str>, Vec<&str>) = shown.map(|(name, value)| (*name, value.as_str())).unzip();
     (!names.is_empty()).then(|| output::list(&[names, values]))
 }

@@ -61,7 +61,7 @@ fn try_key(args: &SnapshotInspect) -> Result<KeyTrial, Failure> {
 /// The time and the cluster, if the file has them.
 fn origin(info: &SnapshotInfo) -> (Option<String>, Option<String>) {
     let whole_seconds = |ns: i64| api::time::rfc3339(ns - ns % 1_000_000_000);
-    info.origin.clone().map(|own| (whole_seconds(own.saved_ns), own.cluster_id)).unzip()
+    info.origin.clone().map(|origin| (whole_seconds(origin.saved_ns), origin.cluster_id)).unzip()
 }
 
 /// The metadata as JSON.

@@ -110,7 +110,7 @@ fn changes(report: &RestoreReport) -> String {
         let effect = if own.revoked { "was deleted, and works again".to_owned() } else { own.effect };
         rows.push([own.kind, own.namespace, own.id, effect, own.note]);
     }
-    let advice = match report.changes.iter().any(|own| own.kind == "token") {
+    let advice = match report.changes.iter().any(|change| change.kind == "token") {
         true => "\n\nAfter the restore, delete again each token that was revoked since the backup.",
         false => "",
     };

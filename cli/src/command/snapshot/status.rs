@@ -79,7 +79,7 @@ fn text(status: &RestoreStatus) -> String {
     if !status.kept.is_empty() {
         let mut rows = vec![["Namespace", "Job", "Version"].map(str::to_owned)];
         rows.extend(
-            status.kept.iter().cloned().map(|own| [own.namespace, own.job_id, own.version.to_string()]),
+            status.kept.iter().cloned().map(|kept| [kept.namespace, kept.job_id, kept.version.to_string()]),
         );
         text += "\n\nThese versions are newer than the backup. Each stays until you run or revert its job.\n";
         text += &output::list(&rows);

@@ -96,10 +96,13 @@ impl<'a> Checker<'a> {
 
     /// The other processes of the same allocation.
     fn siblings(&self, of: &'a Process) -> impl Iterator<Item = &'a Process> + use<'a> {
-        self.history.processes.iter().filter(move |own| own.alloc == of.alloc && !std::ptr::eq(*own, of))
+        self.history
+            .processes
+            .iter()
+            .filter(move |process| process.alloc == of.alloc && !std::ptr::eq(*process, of))
     }
 }
 
 fn lists(update: &AllocUpdate, service: &str) -> bool {
-    update.services.iter().flatten().any(|own| own.service_name == service)
+    update.services.iter().flatten().any(|entry| entry.service_name == service)
 }

@@ -94,7 +94,7 @@ fn line(fact: &Fact) -> String {
         let event = state.events.last().map_or("", |event| event.kind.as_str());
         format!("{name} {} ({event})", state.state.as_str())
     });
-    let services = Vec::from_iter(update.services.iter().flatten().map(|own| &own.service_name));
+    let services = Vec::from_iter(update.services.iter().flatten().map(|service| &service.service_name));
     format!(
         "    {alloc} {}: {}; {services:?}",
         update.client_status.as_str(),

@@ -30,7 +30,7 @@ pub(super) fn of(group: &Group) -> Arc<Job> {
             "ShutdownDelay": group.delay_ms * MS,
             "EphemeralDisk": {"Sticky": group.is_sticky},
             "Services": [{"Name": GROUP_SERVICE, "Checks": Vec::from_iter(group.has_check.then_some(check))}],
-            "Tasks": Vec::from_iter(group.tasks.iter().map(|own| task(own, &restart))),
+            "Tasks": Vec::from_iter(group.tasks.iter().map(|spec| task(spec, &restart))),
         }],
     });
     let job: api::job::Job = api::json::from_slice(job.to_string().as_bytes()).unwrap();

@@ -98,7 +98,9 @@ impl State {
     /// Ends the running processes of these tasks now.
     pub(super) fn end_processes(&mut self, chosen: impl Fn(&str) -> bool, exit_code: Option<i64>) {
         let now = now_ns();
-        for own in self.history.processes.iter_mut().filter(|own| own.runs_at(now) && chosen(own.task)) {
+        for own in
+            self.history.processes.iter_mut().filter(|process| process.runs_at(now) && chosen(process.task))
+        {
             (own.ends_ns, own.exit_code) = (now, exit_code);
         }
     }

@@ -82,7 +82,7 @@ impl Servers {
     }
 
     fn take(&mut self, update: &AllocUpdate) {
-        if let Some(alloc) = self.allocs.get_mut(&update.id).filter(|own| !own.client_status.terminal()) {
+        if let Some(alloc) = self.allocs.get_mut(&update.id).filter(|alloc| !alloc.client_status.terminal()) {
             alloc.client_status = update.client_status;
         }
     }

@@ -119,7 +119,7 @@ impl Teller {
         let (newest, (reply, _)) = (self.servers.borrow().placed, oneshot::channel());
         self.machine.read().note(Fact::Step(step, newest));
         let (why, listing) = (String::new(), agent.and_then(|agent| agent.registry.get(servers::id(newest))));
-        let ask = |command| drop(listing.map(|own| own.commands.try_send(command)));
+        let ask = |command| drop(listing.map(|listing| listing.commands.try_send(command)));
         match step {
             Step::Update => self.servers.send_modify(|servers| servers.update(&self.job)),
             Step::Stop => self.servers.send_modify(Servers::stop),
@@ -130,7 +130,9 @@ impl Teller {
                 ask(AllocCommand::Restart { task: task.map(str::to_owned), why, failure: false, reply });
             }
             Step::RestartAll => ask(AllocCommand::RestartAll { why, reply }),
-            Step::Crash(task) => self.machine.change(|state| state.end_processes(|own| own == task, Some(1))),
+            Step::Crash(task) => {
+                self.machine.change(|state| state.end_processes(|name| name == task, Some(1)))
+            }
             Step::CheckFails(fails) => self.machine.read().check_fails = fails,
             Step::DiskFull(full) => self.machine.read().is_full = full,
             Step::KillAgent(0) => self.machine.change(super::machine::State::kill_agent),

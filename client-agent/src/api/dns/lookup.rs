@@ -39,13 +39,14 @@ impl Lookups {
             Subject::Reverse(address) => (Lookup::Address(address.to_string()), None),
             Subject::Address(_) | Subject::Zone | Subject::Unknown => return Some(Vec::new()),
         };
-        let is =
-            |wanted: Option<&str>, own: &str| wanted.is_none_or(|wanted| wanted.eq_ignore_ascii_case(own));
+        let is = |wanted: Option<&str>, actual: &str| {
+            wanted.is_none_or(|wanted| wanted.eq_ignore_ascii_case(actual))
+        };
         let matches = |one: &&Instance| {
             one.status != Health::Critical.as_str()
                 && is(asked.datacenter, &one.datacenter)
                 && is(asked.namespace, &one.namespace)
-                && (tag.is_none() || one.tags.iter().any(|own| is(tag, own)))
+                && (tag.is_none() || one.tags.iter().any(|candidate| is(tag, candidate)))
         };
         let found: Vec<_> = self.fetch(lookup).await?.instances.iter().filter(matches).cloned().collect();
         if let Some(name) =

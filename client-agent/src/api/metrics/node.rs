@@ -21,10 +21,16 @@ pub(super) fn collect(node: &Node, registry: &AllocRegistry, labels: &Labels, sc
     }
     let mut gauge = |name: &str, value: f64| scrape.gauge(&format!("nomad.client.{name}"), labels, value);
     for status in ["blocked", "migrating", "pending", "running", "terminal"] {
-        gauge(&format!("allocations.{status}"), allocs.iter().filter(|own| **own == status).count() as f64);
+        gauge(
+            &format!("allocations.{status}"),
+            allocs.iter().filter(|other| **other == status).count() as f64,
+        );
     }
     for state in [TaskRunState::Pending, TaskRunState::Running, TaskRunState::Dead] {
-        gauge(&format!("tasks.{}", state.as_str()), tasks.iter().filter(|own| **own == state).count() as f64);
+        gauge(
+            &format!("tasks.{}", state.as_str()),
+            tasks.iter().filter(|other| **other == state).count() as f64,
+        );
     }
     for (name, room) in [("allocated", taken), ("unallocated", ResourceAmount::of_node(node).minus(taken))] {
         gauge(&format!("{name}.cpu"), room.cpu as f64);

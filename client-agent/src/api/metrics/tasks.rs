@@ -64,7 +64,7 @@ pub(super) fn collect(responder: &Responder, usage: &BTreeMap<AllocId, Value>, s
 /// The metadata of job, group and task, under names that Prometheus takes. An empty `allowed` allows every key.
 fn meta_labels<'a>(alloc: &'a Allocation, task: &str, allowed: &[String]) -> Vec<(String, &'a str)> {
     let Some(group) = alloc.group() else { return Vec::new() };
-    let of_task = group.tasks.iter().filter(|own| own.name == task).flat_map(|own| own.meta.iter());
+    let of_task = group.tasks.iter().filter(|spec| spec.name == task).flat_map(|spec| spec.meta.iter());
     let labels: BTreeMap<String, &str> = (alloc.job.meta.iter().chain(group.meta.iter()).chain(of_task))
         .filter(|(key, _)| allowed.is_empty() || allowed.contains(key))
         .filter(|(key, value)| {

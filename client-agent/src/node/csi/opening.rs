@@ -52,7 +52,7 @@ pub(crate) async fn describe(socket: &Socket, kind: &str) -> Result<Description,
         services
             .capabilities
             .iter()
-            .any(|ability| ability.expansion.is_some_and(|own| own.number == i32::from(when)))
+            .any(|ability| ability.expansion.is_some_and(|expansion| expansion.number == i32::from(when)))
     };
     let mut about = Description {
         provider: name.name,

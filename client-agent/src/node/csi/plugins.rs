@@ -154,9 +154,9 @@ impl Membership {
     /// True if this instance is the one that unmounts its plugin's volumes.
     pub(crate) fn gets_node_calls(&self) -> bool {
         let instances = self.plugins.instances.lock();
-        let own = instances.by_number.get(&self.number).filter(|own| own.fault.is_none());
+        let own = instances.by_number.get(&self.number).filter(|this| this.fault.is_none());
         let best = instances.best(|about| about.node.is_some());
-        own.is_some_and(|own| best.values().any(|(instance, _)| std::ptr::eq(*instance, own)))
+        own.is_some_and(|this| best.values().any(|(instance, _)| std::ptr::eq(*instance, this)))
     }
 
     fn change(&self, change: impl FnOnce(&mut Instance)) {

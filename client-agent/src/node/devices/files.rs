@@ -55,8 +55,9 @@ impl SpecFiles {
         self.faults.extend(error.map(|error| (dir.to_owned(), error.to_string())));
         let mut paths: Vec<_> = entries.into_iter().flatten().flatten().map(|entry| entry.path()).collect();
         paths.retain(|path| {
-            path.extension()
-                .is_some_and(|end| ["json", "yaml", "yml"].iter().any(|own| end.eq_ignore_ascii_case(own)))
+            path.extension().is_some_and(|end| {
+                ["json", "yaml", "yml"].iter().any(|extension| end.eq_ignore_ascii_case(extension))
+            })
         });
         paths.order();
         if let Some(first) = paths.get(FILES_MAX) {

@@ -123,7 +123,7 @@ impl Device {
     }
 
     fn is_ignored(&self, id: &str, settings: &Settings) -> bool {
-        let is_named = |name: &str| name == id || self.names.iter().any(|own| own == name);
+        let is_named = |name: &str| name == id || self.names.iter().any(|known| known == name);
         let matches = |entry: &String| match entry.split_once('=') {
             Some((kind, name)) => kind == self.kind && is_named(name),
             None => *entry == self.kind,
@@ -139,8 +139,10 @@ fn listed<'a>(specs: impl Iterator<Item = (&'a Path, &'a Spec)>) -> Vec<Device> 
     let mut kinds: BTreeMap<&str, BTreeMap<&str, Device>> = BTreeMap::new();
     for (dir, spec) in specs {
         let of_file = Arc::new(spec.container_edits.clone());
-        let devices =
-            spec.devices.iter().map(|own| (own.name.as_str(), Device::new(dir, spec, &of_file, own)));
+        let devices = spec
+            .devices
+            .iter()
+            .map(|device| (device.name.as_str(), Device::new(dir, spec, &of_file, device)));
         kinds.entry(&spec.kind).or_default().extend(devices);
     }
     let mut distinct: BTreeMap<_, Device> = BTreeMap::new();

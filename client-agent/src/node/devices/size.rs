@@ -42,7 +42,10 @@ impl Size {
 
     pub(super) fn with_devices_of(self, spec: &Spec) -> Size {
         let shared = ENTRY_BYTES + spec.kind.len() + described_bytes(&spec.annotations);
-        let each = spec.devices.iter().map(|own| shared + own.name.len() + described_bytes(&own.annotations));
+        let each = spec
+            .devices
+            .iter()
+            .map(|device| shared + device.name.len() + described_bytes(&device.annotations));
         Size { devices: spec.devices.len(), described_bytes: each.sum(), ..self }
     }
 

@@ -173,7 +173,8 @@ mod tests {
             "192.0.2.0/24",
             &[("eth0".to_owned(), vec![address("192.0.2.7"), address("198.51.100.1")])],
         );
-        let named: Vec<_> = chosen.iter().map(|own| (own.ip.as_str(), own.aliases.join(","))).collect();
+        let named: Vec<_> =
+            chosen.iter().map(|address| (address.ip.as_str(), address.aliases.join(","))).collect();
         let expected = [("10.213.0.1", "default,lan"), ("127.0.0.1", "default"), ("192.0.2.7", "wan")];
         assert_eq!(named, expected.map(|(ip, aliases)| (ip, aliases.to_owned())));
     }

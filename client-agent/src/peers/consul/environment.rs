@@ -10,8 +10,9 @@ pub(super) fn connection(
     variable: impl Fn(&str) -> Option<String>,
 ) -> (String, ClientTls) {
     let flag = |name| gotext::strconv::parse_bool(&variable(name)?.to_lowercase()).ok();
-    let or =
-        |own: &str, name| if own.is_empty() { variable(name).unwrap_or_default() } else { own.to_owned() };
+    let or = |configured: &str, name| {
+        if configured.is_empty() { variable(name).unwrap_or_default() } else { configured.to_owned() }
+    };
     let secure = !settings.address.contains("://") && flag("CONSUL_HTTP_SSL") == Some(true);
     let url = match url.strip_prefix("http://") {
         Some(host) if secure => format!("https://{host}"),

@@ -79,10 +79,13 @@ impl ServerDirectory {
         let path =
             format!("catalog/service/{}?stale&tag={TAG}&dc={}", segment(&self.service), segment(datacenter));
         let listed = self.send(&path, None).await?;
-        let ours =
-            listed.as_array().into_iter().flatten().filter(|own| own["ServiceMeta"]["region"] == self.region);
-        let address = |own: &Value| {
-            let (host, port) = (own["ServiceAddress"].as_str()?, own["ServicePort"].as_u64()?);
+        let ours = listed
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter(|entry| entry["ServiceMeta"]["region"] == self.region);
+        let address = |entry: &Value| {
+            let (host, port) = (entry["ServiceAddress"].as_str()?, entry["ServicePort"].as_u64()?);
             Some(gotext::host_port(host, port))
         };
         Ok(ours.filter_map(address).take(SERVERS_MAX).inserted())

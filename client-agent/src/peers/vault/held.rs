@@ -34,7 +34,7 @@ impl Held {
     }
 
     pub(super) fn outlasts_change_to(&self, token: &str) -> bool {
-        self.token.is_none_or(|own| own[..] == Sha256::digest(token)[..])
+        self.token.is_none_or(|digest| digest[..] == Sha256::digest(token)[..])
     }
 
     /// Returns when the secret has to be replaced. `unleased` is the configured age for one that names no end.

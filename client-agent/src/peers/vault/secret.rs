@@ -31,8 +31,9 @@ pub(crate) async fn follow(
 ) {
     let (mut token, mut place) = (access.token.clone(), None);
     let (began, mut has_value, mut repeated) = (Instant::now(), false, 0_u32);
-    let gives_up =
-        |repeated| settings.vault_retry.map_or(began.elapsed() > PATIENCE, |own| own.is_used_up(repeated));
+    let gives_up = |repeated| {
+        settings.vault_retry.map_or(began.elapsed() > PATIENCE, |retry| retry.is_used_up(repeated))
+    };
     let unleased = settings.vault_default_lease_duration.filter(|set| !set.is_zero());
     let current = token.borrow_and_update().clone();
     if let Some(held) = earlier.filter(|held| held.outlasts_change_to(&current)) {

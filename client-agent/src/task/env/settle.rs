@@ -30,7 +30,7 @@ pub(super) fn settle(env: &mut BTreeMap<String, String>, waiting: Vec<Waiting<'_
     let mut awaited = vec![0_usize; waiting.len()];
     for (at, one) in waiting.iter().enumerate() {
         // A self-reference means the previous value, as in `PATH = "${PATH}:/opt/bin"`.
-        for name in named(one.text).filter(|name| !one.names.iter().any(|own| own == name)) {
+        for name in named(one.text).filter(|name| !one.names.iter().any(|defined| defined == name)) {
             if let Some(variable) = open.get_mut(name) {
                 variable.readers.push(at);
                 awaited[at] += 1;

@@ -46,7 +46,7 @@ pub(super) async fn fetch(preparation: &Preparation, driver: &dyn Driver) -> Res
         let request =
             request(&preparation.site, &place, artifact, *number, preparation.context.artifacts.limits);
         !preparation.furnished
-            || request.is_ok_and(|own| own.destination.starts_with(&preparation.site.dirs.secrets))
+            || request.is_ok_and(|request| request.destination.starts_with(&preparation.site.dirs.secrets))
     };
     let due = artifacts.iter().enumerate().filter(is_due);
     let fetching: Vec<BoxFuture<'_, Result<(), HookFailure>>> =

@@ -169,16 +169,17 @@ impl Templates {
     }
 
     fn with_cause(&self, change: Change) -> Change {
-        let restarts = |own: &Template| {
-            matches!(own.change_mode, None | Some(ChangeMode::Restart | ChangeMode::Rolling))
+        let restarts = |template: &Template| {
+            matches!(template.change_mode, None | Some(ChangeMode::Restart | ChangeMode::Rolling))
         };
-        let follows_catalogue = self.templates.iter().zip(&self.queries).any(|(own, (queries, remotes))| {
-            let is_service =
-                |query: &Query| !matches!(query, Query::Variable { .. } | Query::Variables { .. });
-            let is_consuls =
-                |remote: &Remote| matches!(remote, Remote::Consul(read) if !read.route.starts_with("kv"));
-            restarts(own) && (queries.iter().any(is_service) || remotes.iter().any(is_consuls))
-        });
+        let follows_catalogue =
+            self.templates.iter().zip(&self.queries).any(|(template, (queries, remotes))| {
+                let is_service =
+                    |query: &Query| !matches!(query, Query::Variable { .. } | Query::Variables { .. });
+                let is_consuls =
+                    |remote: &Remote| matches!(remote, Remote::Consul(read) if !read.route.starts_with("kv"));
+                restarts(template) && (queries.iter().any(is_service) || remotes.iter().any(is_consuls))
+            });
         match change {
             Change::Restart { .. } => Change::Restart { follows_catalogue },
             Change::Rolling { .. } => Change::Rolling { follows_catalogue },
@@ -289,7 +290,7 @@ impl Templates {
             }
             self.queries[at] = (outcome.queries.clone(), outcome.remotes.clone());
             self.subscription
-                .follow(self.queries.iter().flat_map(|(own, _)| own).cloned().inserted())
+                .follow(self.queries.iter().flat_map(|(queries, _)| queries).cloned().inserted())
                 .map_err(|why| Fault::Permanent(format!("Template failed: {why}")))?;
             let remotes: BTreeSet<_> = self.queries.iter().flat_map(|(_, remote)| remote).inserted();
             self.remotes

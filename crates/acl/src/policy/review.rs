@@ -32,7 +32,9 @@ impl Review {
         if !level.is_empty() && block.scope.level(level).is_some_and(|granted| granted.is_empty()) {
             self.warn(body.at, format_args!("policy = {level:?} grants nothing in {key}"));
         }
-        for (at, word) in words.iter().filter(|(_, word)| NEEDLESS.iter().any(|own| own.name() == word)) {
+        for (at, word) in
+            words.iter().filter(|(_, word)| NEEDLESS.iter().any(|needless| needless.name() == word))
+        {
             self.warn(*at, format_args!("{word} has no effect, because no request needs it"));
         }
     }

@@ -187,11 +187,13 @@ shape! {
 impl AuthMethodConfig {
     /// The client assertion, unless it is absent or empty.
     pub fn assertion(&self) -> Option<&ClientAssertion> {
-        self.oidc_client_assertion.as_ref().filter(|own| **own != ClientAssertion::default())
+        self.oidc_client_assertion.as_ref().filter(|assertion| **assertion != ClientAssertion::default())
     }
 
     pub fn has_pem_key(&self) -> bool {
-        self.assertion().and_then(|own| own.private_key.as_ref()).is_some_and(|key| !key.pem_key.is_empty())
+        self.assertion()
+            .and_then(|assertion| assertion.private_key.as_ref())
+            .is_some_and(|key| !key.pem_key.is_empty())
     }
 
     /// The text for [`model::acl::AuthMethod::config`].

@@ -25,7 +25,7 @@ pub(super) struct Block {
 impl Block {
     /// True if the table says how this member is shown.
     pub(super) fn lists(&self, member: &str) -> bool {
-        self.fields.iter().chain(self.pointers).any(|(own, _)| *own == member)
+        self.fields.iter().chain(self.pointers).any(|(name, _)| *name == member)
             || self.objects.iter().any(|child| child.member == member)
             || [self.optional, self.maps, self.hidden].iter().any(|list| list.contains(&member))
     }

@@ -14,8 +14,10 @@ impl Job {
         let groups = self.task_groups.as_deref().unwrap_or_default();
         count("the job", "task groups", groups.len(), GROUPS_MAX)?;
         count("the job", "tasks", groups.iter().map(|group| tasks(group).len()).sum(), OF_JOB_MAX)?;
-        let ports =
-            groups.iter().flat_map(networks).map(|own| own.dynamic_ports.len() + own.reserved_ports.len());
+        let ports = groups
+            .iter()
+            .flat_map(networks)
+            .map(|network| network.dynamic_ports.len() + network.reserved_ports.len());
         count("the job", "ports", ports.sum(), OF_JOB_MAX)?;
         let all_services = || groups.iter().flat_map(services);
         count("the job", "services", all_services().count(), OF_JOB_MAX)?;
@@ -37,7 +39,8 @@ fn check_group(group: &TaskGroup) -> Result<(), String> {
     text("a restart mode", group.restart_policy.as_ref().and_then(|policy| policy.mode.as_deref()))?;
     tasks(group).iter().try_for_each(|task| text("a task's name", task.name.as_deref()))?;
     networks(group).try_for_each(|network| text("a network's mode", Some(&network.mode)))?;
-    let mut ports = networks(group).flat_map(|own| own.reserved_ports.iter().chain(&own.dynamic_ports));
+    let mut ports =
+        networks(group).flat_map(|network| network.reserved_ports.iter().chain(&network.dynamic_ports));
     ports.try_for_each(|port| text("a port's label", Some(&port.label)))?;
     services(group).try_for_each(|service| {
         text("a service's name", Some(&service.name))?;
@@ -52,9 +55,9 @@ fn policies(
     migrate: Option<&Migrate>,
     reschedule: Option<&Reschedule>,
 ) -> Result<(), String> {
-    text("a health_check", update.and_then(|own| own.health_check.as_deref()))?;
-    text("a health_check", migrate.and_then(|own| own.health_check.as_deref()))?;
-    text("a delay_function", reschedule.and_then(|own| own.delay_function.as_deref()))
+    text("a health_check", update.and_then(|update| update.health_check.as_deref()))?;
+    text("a health_check", migrate.and_then(|migrate| migrate.health_check.as_deref()))?;
+    text("a delay_function", reschedule.and_then(|policy| policy.delay_function.as_deref()))
 }
 
 fn tasks(group: &TaskGroup) -> &[Task] {
@@ -62,7 +65,8 @@ fn tasks(group: &TaskGroup) -> &[Task] {
 }
 
 fn networks(group: &TaskGroup) -> impl Iterator<Item = &Network> {
-    let of_tasks = tasks(group).iter().flat_map(|task| &task.resources).flat_map(|own| &own.networks);
+    let of_tasks =
+        tasks(group).iter().flat_map(|task| &task.resources).flat_map(|resources| &resources.networks);
     group.networks.iter().chain(of_tasks)
 }
 

@@ -14,7 +14,7 @@ impl Job {
     pub fn in_region(mut self, region: &str) -> Job {
         let mut listed =
             self.multiregion.iter().filter(|_| !self.was_read_back()).flat_map(|block| &block.regions);
-        let Some(own) = listed.find(|own| own.name == region).cloned() else { return self };
+        let Some(own) = listed.find(|entry| entry.name == region).cloned() else { return self };
         for group in self.task_groups.iter_mut().flatten().filter(|group| group.count == Some(0)) {
             group.count = own.count.or(Some(0));
         }

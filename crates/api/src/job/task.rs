@@ -138,7 +138,9 @@ impl Task {
             affinities: self.affinities,
             resources: self.resources.unwrap_or_default().into_model(),
             restart_policy: self.restart_policy.unwrap_or_default().into_model(group_restart),
-            lifecycle: self.lifecycle.map(|own| TaskLifecycle { hook: own.hook, sidecar: own.sidecar }),
+            lifecycle: self
+                .lifecycle
+                .map(|lifecycle| TaskLifecycle { hook: lifecycle.hook, sidecar: lifecycle.sidecar }),
             meta: self.meta.0,
             kill_timeout_ns: self.kill_timeout.map_or(DEFAULT_KILL_TIMEOUT_NS, |ns| ns.0),
             kill_signal: self.kill_signal.unwrap_or_default(),
@@ -197,7 +199,7 @@ impl From<&model::Task> for Task {
             lifecycle: task
                 .lifecycle
                 .as_ref()
-                .map(|own| Lifecycle { hook: own.hook.clone(), sidecar: own.sidecar }),
+                .map(|lifecycle| Lifecycle { hook: lifecycle.hook.clone(), sidecar: lifecycle.sidecar }),
             config: task.config.clone(),
             env: task.env.clone().into(),
             services: task.services.clone(),

@@ -206,9 +206,9 @@ impl From<&model::Node> for ReservedResources {
 fn device(device: &model::node::NodeDevice) -> NodeDevice {
     let model::node::NodeDevice { vendor, kind, name, attributes, instances } = device.clone();
     let attributes = attributes.into_iter().map(|(name, text)| (name, DeviceAttribute { text }));
-    let instances = instances.into_iter().map(|own| DeviceInstance {
-        id: own.id,
-        healthy: own.healthy,
+    let instances = instances.into_iter().map(|instance| DeviceInstance {
+        id: instance.id,
+        healthy: instance.healthy,
         ..DeviceInstance::default()
     });
     NodeDevice { attributes: attributes.inserted(), instances: instances.collect(), name, kind, vendor }

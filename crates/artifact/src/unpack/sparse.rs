@@ -32,7 +32,7 @@ pub(super) fn described(entry: &mut Entry<'_, impl Read>) -> io::Result<Option<D
     let records: Vec<(&str, &str)> = records
         .filter_map(|record| Some((record.key().ok()?.strip_prefix("GNU.sparse.")?, record.value().ok()?)))
         .collect();
-    let value = |key| records.iter().find(|(own, _)| *own == key).map(|(_, value)| *value);
+    let value = |key| records.iter().find(|(name, _)| *name == key).map(|(_, value)| *value);
     match (value("major"), value("name"), value("realsize").and_then(|size| size.parse().ok())) {
         _ if records.is_empty() => Ok(None),
         (Some("1"), Some(name), Some(size)) => Ok(Some(Described { name: name.into(), size })),

@@ -85,7 +85,7 @@ impl Check {
 /// Up beats hold, hold beats down, and in one direction the higher count wins. Within a named group of checks, holds
 /// count only if all hold.
 fn winner<'a>(votes: &'a [(&str, Vote)]) -> Option<&'a Vote> {
-    let moves = |group: &str| votes.iter().any(|(own, vote)| *own == group && vote.direction.is_ne());
+    let moves = |group: &str| votes.iter().any(|(voter, vote)| *voter == group && vote.direction.is_ne());
     let counted =
         votes.iter().filter(|(group, vote)| vote.direction.is_ne() || group.is_empty() || !moves(group));
     counted.map(|(_, vote)| vote).max_by_key(|vote| (vote.direction, vote.count))

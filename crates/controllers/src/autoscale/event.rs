@@ -41,7 +41,7 @@ pub fn next_event(
         Some(Pause::Stopped) => return None,
         // More notes would push out the event from which the cooldown is counted.
         Some(Pause::Cooldown { .. })
-            if past.iter().take(SCALING_EVENTS_MAX / 2).all(|own| own.count.is_none()) =>
+            if past.iter().take(SCALING_EVENTS_MAX / 2).all(|event| event.count.is_none()) =>
         {
             return None;
         }

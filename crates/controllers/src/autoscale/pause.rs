@@ -98,7 +98,7 @@ impl<'a> Survey<'a> {
     }
 
     fn has_stopped_round(&self, group: &str) -> bool {
-        self.job.group(group).is_some_and(|own| own.has_rolling_templates())
+        self.job.group(group).is_some_and(|found| found.has_rolling_templates())
             && self.rounds.get(group).is_some_and(|round| !round.stopped_by.is_empty())
     }
 }
@@ -107,7 +107,8 @@ fn has_finished_work(state: &State, job: &Job) -> bool {
     let is_done = |alloc: &Allocation| {
         alloc.client_status == ClientStatus::Complete && alloc.desired_status == DesiredStatus::Run
     };
-    job.kind == JobType::Batch && state.allocs_of_job(&job.key()).any(|own| own.is_of(job) && is_done(own))
+    job.kind == JobType::Batch
+        && state.allocs_of_job(&job.key()).any(|alloc| alloc.is_of(job) && is_done(alloc))
 }
 
 fn cooldown(state: &State, job: &Job, group: &str, policy: &Policy, now_ns: i64) -> Option<Pause> {
@@ -125,7 +126,9 @@ fn has_failed_update(state: &State, job: &Job) -> bool {
     let changed_a_count = |group: &model::TaskGroup| {
         events(state, job, &group.name).iter().any(|event| event.create_index == job.job_modify_index)
     };
-    state.latest_deployment(&key).is_some_and(|own| own.is_of(job) && own.status == DeploymentStatus::Failed)
+    state
+        .latest_deployment(&key)
+        .is_some_and(|deployment| deployment.is_of(job) && deployment.status == DeploymentStatus::Failed)
         && !job.task_groups.iter().any(changed_a_count)
         && state.allocs_of_job(&key).any(|alloc| !alloc.terminal() && alloc.job_version != job.version)
 }

@@ -84,8 +84,9 @@ impl Policy {
 
     /// The checks that the schedules allow at this time.
     pub(super) fn checks_at(&self, now_ns: i64) -> impl Iterator<Item = &Check> {
-        let is_open =
-            move |schedule: &Option<Schedule>| schedule.as_ref().is_none_or(|own| own.is_open(now_ns));
+        let is_open = move |schedule: &Option<Schedule>| {
+            schedule.as_ref().is_none_or(|schedule| schedule.is_open(now_ns))
+        };
         let applies = is_open(&self.schedule);
         self.checks.iter().filter(move |check| applies && is_open(&check.schedule))
     }

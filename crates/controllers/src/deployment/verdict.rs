@@ -49,18 +49,18 @@ pub(super) fn may_succeed(deployment: &Deployment) -> bool {
     deployment
         .task_groups
         .values()
-        .all(|own| !own.awaits_promotion() && own.healthy_allocs >= own.desired_total)
+        .all(|group| !group.awaits_promotion() && group.healthy_allocs >= group.desired_total)
 }
 
 /// Without a progress deadline or replacements, the first unhealthy allocation fails the deployment.
 fn has_failed(deployment: &Deployment) -> bool {
     let mut groups = deployment.task_groups.values();
-    groups.any(|own| own.unhealthy_allocs > 0 && (own.progress_deadline_ns == 0 || own.fails_at_once))
+    groups.any(|group| group.unhealthy_allocs > 0 && (group.progress_deadline_ns == 0 || group.fails_at_once))
 }
 
 /// A deployment promotes itself only if every group with canaries has `auto_promote`.
 fn may_promote(deployment: &Deployment) -> bool {
     let mut waiting = deployment.task_groups.values().filter(|group| group.awaits_promotion()).peekable();
     waiting.peek().is_some()
-        && waiting.all(|own| own.auto_promote && own.healthy_allocs >= own.desired_canaries)
+        && waiting.all(|group| group.auto_promote && group.healthy_allocs >= group.desired_canaries)
 }

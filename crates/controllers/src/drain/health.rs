@@ -43,7 +43,7 @@ fn is_being_judged(state: &State, alloc: &Allocation, overdue: bool) -> bool {
         return alloc
             .group()
             .and_then(|group| group.update.as_ref())
-            .is_some_and(|own| own.health_check != "manual");
+            .is_some_and(|update| update.health_check != "manual");
     }
     // A verdict that is overdue was given before the level rose, and dropped.
     let level = state.node(alloc.node_id).map(|node| node.feature_level().min(state.feature_level()));

@@ -21,12 +21,14 @@ pub(super) enum Target {
 
 /// Adds the job's surges that may end, and the moves that are given up. `allocs` are all of the job's.
 pub(super) fn settle(state: &State, job: &Job, allocs: &[&Allocation], now_ns: i64, steps: &mut MoveSteps) {
-    let bad_since = |own: &Allocation| {
-        let leaves_gap = own.awaits_rescheduling() && own.next_allocation.is_nil();
-        if leaves_gap { Some(own.modify_index) } else { own.went_wrong().then_some(own.create_index) }
+    let bad_since = |alloc: &Allocation| {
+        let leaves_gap = alloc.awaits_rescheduling() && alloc.next_allocation.is_nil();
+        if leaves_gap { Some(alloc.modify_index) } else { alloc.went_wrong().then_some(alloc.create_index) }
     };
-    let last_bad = allocs.iter().filter_map(|own| bad_since(own)).max().unwrap_or(0);
-    for alloc in allocs.iter().filter(|own| stays(own) && (own.surges() || own.asked_move().is_some())) {
+    let last_bad = allocs.iter().filter_map(|alloc| bad_since(alloc)).max().unwrap_or(0);
+    for alloc in
+        allocs.iter().filter(|alloc| stays(alloc) && (alloc.surges() || alloc.asked_move().is_some()))
+    {
         if let Some(relief) = alloc.surges().then(|| state.relief_of(alloc)).flatten() {
             steps.finish.extend(has_taken_over(state, job, relief, now_ns).then_some(alloc.id));
             // A drain goes on trying until its deadline. Without one, the allocation stays where it works.
@@ -69,7 +71,9 @@ pub(super) fn target(state: &State, job: &Job, alloc: &Allocation) -> Target {
     };
     // The plan counted on the room that its earlier moves leave.
     let goes_first = |other: &Allocation| {
-        other.asked_move().is_some_and(|own| own.index == asked.index && own.number < asked.number)
+        other
+            .asked_move()
+            .is_some_and(|planned| planned.index == asked.index && planned.number < asked.number)
     };
     if state.allocs_of_node(node.id).any(|other| other.occupies() && goes_first(other)) {
         return Target::Busy;

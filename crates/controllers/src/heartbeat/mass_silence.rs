@@ -49,7 +49,7 @@ impl Heartbeats {
             self.inherited.0.clear();
         }
         // Marked nodes still count. Otherwise the steps would end the doubt, and the rest would be marked at once.
-        let marked = self.mass_silence.as_ref().map_or(&self.inherited.0, |own| &own.marked);
+        let marked = self.mass_silence.as_ref().map_or(&self.inherited.0, |silence| &silence.marked);
         let marked = marked.intersection(&self.down).count();
         let (silent, all) = (waiting + marked, self.heard.len() + marked);
         if waiting == 0 || silent < LEAST_NODES || 2 * silent <= all {

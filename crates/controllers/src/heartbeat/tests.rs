@@ -88,7 +88,7 @@ fn a_mass_silence_does_not_protect_a_node_that_was_given_up() {
     let times = HeartbeatTimes { ttl_ms: 3_000, grace_ms: 7_000, failover_ms: 30_000 };
     let mut beats = Heartbeats::new(times, (0..100).map(node), [].into_iter(), 0);
     assert!(beats.tick(30_000, |_| false).is_empty() && beats.doubts_itself());
-    assert_eq!(beats.tick(30_100, |own| own == node(77)), [HeartbeatEffect::Down(node(77))]);
+    assert_eq!(beats.tick(30_100, |id| id == node(77)), [HeartbeatEffect::Down(node(77))]);
 }
 
 #[test]

@@ -99,11 +99,12 @@ impl Assignment {
     /// cannot decide that, because room may be freed while a worker is already under way.
     fn has_rival(&self, state: &State, context: &Context) -> bool {
         // A rival that has found no room since this assignment has left a blocked evaluation in its place.
-        let with_successors = |id: &EvalId| successors(state.eval(*id), |own| state.eval(own.blocked_eval));
-        self.rivals.iter().filter_map(|id| with_successors(id).find(|own| !own.terminal())).any(|rival| {
+        let with_successors = |id: &EvalId| successors(state.eval(*id), |eval| state.eval(eval.blocked_eval));
+        self.rivals.iter().filter_map(|id| with_successors(id).find(|eval| !eval.terminal())).any(|rival| {
             let key = rival.job_key();
-            let waits =
-                state.job_summary(&key).is_some_and(|own| own.groups.values().any(|own| own.queued > 0));
+            let waits = state
+                .job_summary(&key)
+                .is_some_and(|summary| summary.groups.values().any(|counts| counts.queued > 0));
             let is_due = match rival.status {
                 EvalStatus::Blocked => has_missed_room(state, rival),
                 status => status == EvalStatus::Pending,

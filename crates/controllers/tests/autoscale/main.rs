@@ -18,7 +18,9 @@ fn stored(content: &Value) -> ScalingPolicy {
 /// The same value as a job file gives it: each block a list, and each number a string.
 fn as_lists(value: &Value) -> Value {
     match value {
-        Value::Object(keys) => json!([keys.iter().map(|(key, own)| (key, as_lists(own))).collect::<Value>()]),
+        Value::Object(keys) => {
+            json!([keys.iter().map(|(key, value)| (key, as_lists(value))).collect::<Value>()])
+        }
         Value::Number(number) => number.to_string().into(),
         other => other.clone(),
     }
@@ -34,7 +36,7 @@ fn the_vectors_match() {
         let content = json!({ "check": given["checks"], "on_check_error": given["on_check_error"] });
         let points = |points: &Value| Ok(serde_json::from_value(points.clone()).unwrap());
         let metrics = case["metrics"].as_object().unwrap().iter();
-        let readings: Readings = metrics.map(|(name, own)| (name.clone(), points(own))).collect();
+        let readings: Readings = metrics.map(|(name, series)| (name.clone(), points(series))).collect();
         let current = case["current"].as_i64().unwrap();
         for content in [as_lists(&content)[0].clone(), content] {
             let stored =

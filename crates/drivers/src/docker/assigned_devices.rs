@@ -20,7 +20,8 @@ pub(super) fn add(
     settings: &Settings,
 ) -> Result<(), ContainerError> {
     let Some(needed) = edits.for_runtime.first() else { return apply(host, edits) };
-    let is_read = |dir: &Path| engine.cdi_spec_dirs.iter().flatten().any(|own| is_same(Path::new(own), dir));
+    let is_read =
+        |dir: &Path| engine.cdi_spec_dirs.iter().flatten().any(|spec_dir| is_same(Path::new(spec_dir), dir));
     if !edits.for_runtime.contains(&RuntimeEdit::NoFile) && edits.spec_dirs.iter().all(|dir| is_read(dir)) {
         let (driver, device_ids) = (Some("cdi".to_owned()), Some(edits.names.clone()));
         host.device_requests = Some(vec![DeviceRequest { driver, device_ids, ..DeviceRequest::default() }]);

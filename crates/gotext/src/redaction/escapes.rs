@@ -87,7 +87,8 @@ fn entity(text: &[u8]) -> Escape {
 
 /// An apostrophe between the single quotes of a shell.
 fn shell(text: &[u8]) -> Escape {
-    let spelling = [r"'\''", r#"'"'"'"#].into_iter().find(|own| text.starts_with(own.as_bytes()))?;
+    let spelling =
+        [r"'\''", r#"'"'"'"#].into_iter().find(|spelling| text.starts_with(spelling.as_bytes()))?;
     Some((vec![b'\''], spelling.len()))
 }
 

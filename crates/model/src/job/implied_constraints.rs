@@ -15,10 +15,14 @@ impl Job {
     /// Adds each group's implied constraints, unless they are already present.
     pub fn add_implied_constraints(&mut self) {
         for group in &mut self.task_groups {
-            let key = |own: &Constraint| (own.l_target.clone(), own.operand.clone(), own.r_target.clone());
+            let key = |constraint: &Constraint| {
+                (constraint.l_target.clone(), constraint.operand.clone(), constraint.r_target.clone())
+            };
             let implied = implied_by(group);
             let mut present: BTreeSet<_> = group.constraints.iter().map(key).inserted();
-            group.constraints.extend(implied.into_iter().filter(|own| present.insert(key(own))));
+            group
+                .constraints
+                .extend(implied.into_iter().filter(|constraint| present.insert(key(constraint))));
         }
     }
 }
@@ -37,7 +41,8 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
         let signals: Vec<_> = signals.into_iter().collect();
         wanted.push(constraint("${attr.os.signals}", "set_contains", signals.join(",")));
     }
-    let of_provider = |provider| services(group).filter(|own| own.provider == provider).collect::<Vec<_>>();
+    let of_provider =
+        |provider| services(group).filter(|service| service.provider == provider).collect::<Vec<_>>();
     let native = of_provider(ServiceProvider::Nomad);
     if !native.is_empty() {
         wanted.push(constraint("${attr.nomad.service_discovery}", "=", "true"));

@@ -154,9 +154,9 @@ fn default_config(image: &str) -> Free {
 
 /// Applies `sidecar_task` overrides. A block replaces the generated one, with ordinary task defaults; maps are merged.
 fn apply(task: &mut Task, changes: SidecarTask) {
-    let text = |given: String, own: &mut String| {
+    let text = |given: String, field: &mut String| {
         if !given.is_empty() {
-            *own = given;
+            *field = given;
         }
     };
     text(changes.name, &mut task.name);

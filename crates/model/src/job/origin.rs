@@ -56,6 +56,6 @@ impl Job {
     /// True if this version returns to an earlier one. It waits for no other job, because one reverts when things are
     /// broken.
     pub fn is_revert(&self) -> bool {
-        self.origin.as_ref().is_some_and(|own| matches!(own.cause, Cause::Revert | Cause::AutoRevert))
+        self.origin.as_ref().is_some_and(|origin| matches!(origin.cause, Cause::Revert | Cause::AutoRevert))
     }
 }

@@ -11,7 +11,8 @@ impl Job {
     /// this of the version that is to be stored. `count_max` is the servers' `job_max_count`.
     pub fn total_fault(&self, count_max: i64) -> Option<String> {
         let of_allocs = |each: &dyn Fn(&TaskGroup) -> usize| {
-            let groups = self.task_groups.iter().map(|own| own.count.max(0).saturating_mul(each(own) as i64));
+            let groups =
+                self.task_groups.iter().map(|group| group.count.max(0).saturating_mul(each(group) as i64));
             groups.fold(0, i64::saturating_add)
         };
         let count = of_allocs(&|_| 1);
@@ -53,29 +54,41 @@ impl Job {
 /// What every allocation stores, or what is computed for each.
 fn bytes_for_each_alloc(group: &TaskGroup) -> usize {
     let devices = group.tasks.iter().flat_map(|task| &task.resources.devices);
-    let volumes = group.volumes.iter().map(|(label, own)| {
-        let options = own.mount_options.iter().flat_map(|own| own.mount_flags.iter().chain([&own.fs_type]));
-        let texts = [label, &own.name, &own.source, &own.access_mode, &own.attachment_mode];
+    let volumes = group.volumes.iter().map(|(label, volume)| {
+        let options = volume
+            .mount_options
+            .iter()
+            .flat_map(|options| options.mount_flags.iter().chain([&options.fs_type]));
+        let texts = [label, &volume.name, &volume.source, &volume.access_mode, &volume.attachment_mode];
         texts.into_iter().map(String::len).sum::<usize>() + bytes(options.map(String::len))
     });
     bytes(group.tasks.iter().map(|task| task.name.len()))
         + bytes(crate::resources::ports::asked(group).map(|network| network.mode.len()))
         + bytes(ports(group).map(|port| port.label.len() + port.host_network.len()))
-        + bytes(devices.map(|own| own.name.len() + rule_bytes(&own.constraints, &own.affinities)))
+        + bytes(devices.map(|device| device.name.len() + rule_bytes(&device.constraints, &device.affinities)))
         + bytes(volumes)
         + tallied_bytes(&group.spreads, &group.constraints)
 }
 
 /// The rules that count allocations.
 fn tallied_bytes(spreads: &[Spread], constraints: &[Constraint]) -> usize {
-    let distinct =
-        constraints.iter().filter(|own| Operand::parse(&own.operand) == Some(Operand::DistinctProperty));
-    bytes(spreads.iter().map(|own| own.attribute.len())) + bytes(distinct.map(|own| own.l_target.len()))
+    let distinct = constraints
+        .iter()
+        .filter(|constraint| Operand::parse(&constraint.operand) == Some(Operand::DistinctProperty));
+    bytes(spreads.iter().map(|spread| spread.attribute.len()))
+        + bytes(distinct.map(|constraint| constraint.l_target.len()))
 }
 
 fn rule_bytes(constraints: &[Constraint], affinities: &[Affinity]) -> usize {
-    bytes(constraints.iter().map(|own| own.l_target.len() + own.operand.len() + own.r_target.len()))
-        + bytes(affinities.iter().map(|own| own.l_target.len() + own.operand.len() + own.r_target.len()))
+    bytes(
+        constraints.iter().map(|constraint| {
+            constraint.l_target.len() + constraint.operand.len() + constraint.r_target.len()
+        }),
+    ) + bytes(
+        affinities
+            .iter()
+            .map(|affinity| affinity.l_target.len() + affinity.operand.len() + affinity.r_target.len()),
+    )
 }
 
 fn bytes(entries: impl Iterator<Item = usize>) -> usize {
@@ -83,5 +96,6 @@ fn bytes(entries: impl Iterator<Item = usize>) -> usize {
 }
 
 fn ports(group: &TaskGroup) -> impl Iterator<Item = &PortAsk> {
-    crate::resources::ports::asked(group).flat_map(|own| own.reserved_ports.iter().chain(&own.dynamic_ports))
+    crate::resources::ports::asked(group)
+        .flat_map(|network| network.reserved_ports.iter().chain(&network.dynamic_ports))
 }

@@ -277,7 +277,8 @@ impl TaskGroup {
 
     fn validate_tasks(&self, faults: &mut Faults) {
         // Nomad also accepts a group that has a poststart task instead of a main task.
-        let lasting = |task: &Task| task.lifecycle.as_ref().is_none_or(|own| own.hook == "poststart");
+        let lasting =
+            |task: &Task| task.lifecycle.as_ref().is_none_or(|lifecycle| lifecycle.hook == "poststart");
         if !self.tasks.is_empty() && !self.tasks.iter().any(lasting) {
             faults.add(format!("Task group {} must have at least one main task", self.name));
         }

@@ -92,13 +92,16 @@ impl Job {
 
     /// True if a dependency asks for `meta`, which needs [`crate::FeatureLevel::RELEASE_0_3`].
     pub fn depends_on_meta(&self) -> bool {
-        self.dependencies().any(|own| own.meta.is_some())
+        self.dependencies().any(|dependency| dependency.meta.is_some())
     }
 
     /// True if the job needs [`crate::FeatureLevel::PACING`].
     pub fn is_paced(&self) -> bool {
         self.forced_ns != 0
-            || self.parameterized_job.as_ref().is_some_and(|own| own.max_running.is_some())
+            || self
+                .parameterized_job
+                .as_ref()
+                .is_some_and(|parameterized| parameterized.max_running.is_some())
             || self.dependencies().next().is_some()
             || self.task_groups.iter().any(|group| group.asks_for_surge() || group.has_rolling_templates())
     }

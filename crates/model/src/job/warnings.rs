@@ -36,7 +36,11 @@ impl Job {
             warnings
                 .push("auto_promote must be true for all groups to enable automatic promotion".to_owned());
         }
-        if self.periodic.as_ref().is_some_and(|own| own.spec.as_ref().is_some_and(|spec| !spec.is_empty())) {
+        if self
+            .periodic
+            .as_ref()
+            .is_some_and(|periodic| periodic.spec.as_ref().is_some_and(|spec| !spec.is_empty()))
+        {
             warnings.push(
                 "cron is deprecated and may be removed in a future release. Use crons instead".to_owned(),
             );
@@ -70,7 +74,7 @@ impl TaskGroup {
             ));
         }
         let has_canaries =
-            *kind == JobType::Service && self.update.as_ref().is_some_and(|own| own.canary > 0);
+            *kind == JobType::Service && self.update.as_ref().is_some_and(|update| update.canary > 0);
         for claim in self
             .csi_claims(0)
             .filter(|claim| has_canaries && !claim.request.per_alloc && !claim.goes_with(claim, true))
@@ -162,7 +166,7 @@ impl Task {
             }
         }
         for identity in
-            self.identity.iter().chain(&self.identities).filter(|own| own.extra_claims.has_values())
+            self.identity.iter().chain(&self.identities).filter(|identity| identity.extra_claims.has_values())
         {
             warnings.add(format!(
                 "Identity[{}] extra_claims has no effect as a map: list optional claims of the namespace",

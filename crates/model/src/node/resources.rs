@@ -118,6 +118,6 @@ impl Node {
         let mut same = self.resources.devices.iter().filter(|device| {
             (&device.vendor, &device.kind, &device.name) == (&wanted.vendor, &wanted.kind, &wanted.name)
         });
-        same.any(|device| device.instances.iter().any(|own| own.id == wanted.id))
+        same.any(|device| device.instances.iter().any(|instance| instance.id == wanted.id))
     }
 }

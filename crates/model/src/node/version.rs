@@ -20,7 +20,7 @@ impl Node {
     pub fn with_version_deferred(&self) -> Node {
         let mut node = self.clone();
         let own = node.attributes.insert(ATTRIBUTE.to_owned(), FORMER.to_owned());
-        node.attributes.extend(own.map(|own| (DEFERRED.to_owned(), own)));
+        node.attributes.extend(own.map(|version| (DEFERRED.to_owned(), version)));
         node
     }
 

@@ -208,7 +208,9 @@ impl Node {
         };
         // For each volume that is to be written, whether a writer has to be its only one.
         let mut written = std::collections::BTreeMap::<&str, bool>::new();
-        for (name, is_alone) in wanted.iter().filter_map(|(name, own)| Some((name, alone(name, own)?))) {
+        for (name, is_alone) in
+            wanted.iter().filter_map(|(name, request)| Some((name, alone(name, request)?)))
+        {
             *written.entry(name.as_str()).or_default() |= is_alone;
         }
         if written.is_empty() {

@@ -24,7 +24,7 @@ pub fn free<'a>(device: &'a NodeDevice, used: &'a Used) -> impl Iterator<Item = 
         name: device.name.clone(),
         id: id.clone(),
     };
-    working.map(move |own| instance(&own.id)).filter(|instance| !used.holds(instance))
+    working.map(move |found| instance(&found.id)).filter(|instance| !used.holds(instance))
 }
 
 #[cfg(test)]

@@ -182,7 +182,8 @@ pub fn admit(node: &Node, used: &mut Used, resources: &AllocatedResources) -> Re
     if !cores(resources).all(|core| free(core) && own_cores.insert(core)) {
         return Err(Dimension::Cores);
     }
-    let mut taken = instances(resources).filter(|own| !node.has_instance(own) || used.holds(own));
+    let mut taken =
+        instances(resources).filter(|instance| !node.has_instance(instance) || used.holds(instance));
     if let Some(instance) = taken.next() {
         return Err(Dimension::Devices(device_name(&instance)));
     }

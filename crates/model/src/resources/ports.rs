@@ -146,7 +146,9 @@ impl<'a> Search<'a> {
 fn reserved(node: &Node, network: &NodeNetwork, port: u16) -> bool {
     let named = network.aliases.iter().filter_map(|alias| node.host_networks.get(alias));
     node.reserved.ports.contains(&port)
-        || named.into_iter().any(|own| !own.reserved_ports.is_empty() && listed(&own.reserved_ports, port))
+        || named.into_iter().any(|host_network| {
+            !host_network.reserved_ports.is_empty() && listed(&host_network.reserved_ports, port)
+        })
 }
 
 /// True when a list such as `22,8500-8502` names a port.

@@ -130,7 +130,7 @@ mod tests {
             assert_eq!(fill(&mut lanes, urgency, 120, 1), 120);
         }
         let entry = lanes.take_entry();
-        let taken = Urgency::ALL.map(|urgency| entry.iter().filter(|own| **own == urgency).count());
+        let taken = Urgency::ALL.map(|urgency| entry.iter().filter(|taken| **taken == urgency).count());
         assert_eq!(taken, [120, 120, 16, 0, 0]);
     }
 

@@ -208,7 +208,7 @@ impl Gatherer {
             // A user learns that nothing happened, before the timeout would leave that open.
             let (now, patience) = (self.peers.clock.now(), self.timeout * 2 / 3);
             for urgency in [Urgency::Requests, Urgency::NewWork] {
-                self.queue.refuse(urgency, &ProposeError::Full, |own| now >= own.queued + patience);
+                self.queue.refuse(urgency, &ProposeError::Full, |proposal| now >= proposal.queued + patience);
             }
             let mut group = self.queue.with(Lanes::take_entry);
             // A caller that has gone was not told that its command happened, so the command may be dropped.
@@ -223,7 +223,7 @@ impl Gatherer {
     /// for two syncs.
     async fn linger(&self) {
         let deadline = Instant::now() + LINGER;
-        while self.queue.with(|lanes| lanes.may_linger(|own| own.envelope.command.is_background()))
+        while self.queue.with(|lanes| lanes.may_linger(|proposal| proposal.envelope.command.is_background()))
             && tokio::time::timeout_at(deadline, self.queue.filled.notified()).await.is_ok()
         {}
     }

@@ -73,7 +73,8 @@ impl LogFile {
         let age = if age.is_zero() { USUAL_AGE } else { age };
         self.rotation != Rotation::default()
             && open.bytes > 0
-            && ((1..=open.bytes).contains(&bytes) || open.created.elapsed().is_ok_and(|own| own >= age))
+            && ((1..=open.bytes).contains(&bytes)
+                || open.created.elapsed().is_ok_and(|elapsed| elapsed >= age))
     }
 
     /// Renames `name.log` to `name-<ns>.log` and removes the oldest of those.

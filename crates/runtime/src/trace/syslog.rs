@@ -30,7 +30,7 @@ pub struct SyslogTarget {
 
 /// The number of a facility such as `LOCAL0`, in any case.
 pub fn parse_facility(name: &str) -> Option<usize> {
-    FACILITIES.iter().position(|own| own.eq_ignore_ascii_case(name))
+    FACILITIES.iter().position(|facility| facility.eq_ignore_ascii_case(name))
 }
 
 pub(super) struct Syslog {

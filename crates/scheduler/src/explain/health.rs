@@ -57,7 +57,9 @@ impl Health {
         worst: impl FnOnce() -> Option<&'a Allocation>,
     ) -> Health {
         let has_volumes = job.task_groups.iter().any(|group| group.csi_claims(0).next().is_some());
-        if has_volumes && !volume_waits(state, state.allocs_of_job(&job.key()).map(|own| &**own)).is_empty() {
+        if has_volumes
+            && !volume_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc)).is_empty()
+        {
             return Health::WaitsForVolume;
         }
         if job.stop || job.launches_children() {

@@ -18,19 +18,26 @@ const FOLLOWED_MAX: usize = 8;
 pub fn holds(state: &State, job: &Job) -> Vec<Notice> {
     let mut notices: Vec<_> = restore(state, job).into_iter().chain(queue(state, job)).collect();
     notices.extend(job.hold.iter().flat_map(|hold| Search::new(state, job, usize::MAX).notices(hold)));
-    let has_pending_children = || state.job_summary(&job.key()).is_some_and(|own| own.children.pending > 0);
+    let has_pending_children =
+        || state.job_summary(&job.key()).is_some_and(|summary| summary.children.pending > 0);
     // Dependencies come after the queue, but one that has failed already makes the wait pointless.
     if job.is_queued() || has_queue(job) && has_pending_children() {
         let who = if job.is_queued() { "The job" } else { "Each child" };
         let mut search = Search::new(state, job, usize::MAX);
-        notices
-            .extend(job.dependencies().map(|own| search.notice(who, own)).find(|own| own.outlook == Stopped));
+        notices.extend(
+            job.dependencies()
+                .map(|dependency| search.notice(who, dependency))
+                .find(|notice| notice.outlook == Stopped),
+        );
     }
     if job.is_revert() && !job.stop && !job.launches_children() {
         let mut readiness = Readiness::default();
-        let skipped = job.dependencies().find(|own| readiness.unmet(state, &job.namespace, own).is_some());
-        let text = skipped
-            .map(|own| format!("Version {} is a revert, so it does not wait until {own}.", job.version));
+        let skipped = job
+            .dependencies()
+            .find(|dependency| readiness.unmet(state, &job.namespace, dependency).is_some());
+        let text = skipped.map(|dependency| {
+            format!("Version {} is a revert, so it does not wait until {dependency}.", job.version)
+        });
         notices.extend(text.map(|text| Notice::new("revert", Note, text)));
     }
     notices
@@ -65,13 +72,15 @@ impl<'a> Search<'a> {
     /// One notice for each of the first dependencies that `hold` waits for, and for a later one that is worse.
     fn notices(mut self, hold: &'a Hold) -> Vec<Notice> {
         let (first, later) = hold.awaited.split_at(hold.awaited.len().min(TOLD_MAX));
-        let mut told: Vec<_> = first.iter().map(|own| self.with_its_group(hold, own)).collect();
+        let mut told: Vec<_> = first.iter().map(|awaited| self.with_its_group(hold, awaited)).collect();
         let steps_left = self.steps_left;
-        let worst =
-            later.iter().map(|own| (self.notice("", own).outlook, own)).max_by_key(|(outlook, _)| *outlook);
-        let worse = worst.filter(|(worst, _)| told.iter().all(|own| own.outlook < *worst));
+        let worst = later
+            .iter()
+            .map(|awaited| (self.notice("", awaited).outlook, awaited))
+            .max_by_key(|(outlook, _)| *outlook);
+        let worse = worst.filter(|(worst, _)| told.iter().all(|notice| notice.outlook < *worst));
         self.steps_left = steps_left;
-        told.extend(worse.map(|(_, own)| self.with_its_group(hold, own)));
+        told.extend(worse.map(|(_, awaited)| self.with_its_group(hold, awaited)));
         told
     }
 

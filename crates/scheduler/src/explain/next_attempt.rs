@@ -106,9 +106,10 @@ fn forbids_replacing(alloc: &Allocation) -> bool {
 /// When an unknown allocation gets another beside it, if it does.
 fn stand_in(state: &State, job: &Job, alloc: &Allocation) -> Option<NextAttempt> {
     let group =
-        alloc.group().filter(|own| own.stop_on_client_after_ns().is_none() && !runs_everywhere(job))?;
+        alloc.group().filter(|group| group.stop_on_client_after_ns().is_none() && !runs_everywhere(job))?;
     let since_ns = alloc.unknown_since_ns()?;
-    let lacks_room = state.job_summary(&job.key())?.groups.get(&group.name).is_some_and(|own| own.queued > 0);
+    let lacks_room =
+        state.job_summary(&job.key())?.groups.get(&group.name).is_some_and(|counts| counts.queued > 0);
     match reschedule::decide(alloc, since_ns, since_ns) {
         RescheduleTime::Never => None,
         RescheduleTime::At(at_ns, _) if !lacks_room => Some(NextAttempt::Reschedule(at_ns)),
@@ -121,9 +122,10 @@ fn obstacle(state: &State, job: &Job, alloc: &Allocation) -> Option<NoAttempt> {
     if alloc.desired_transition.force_reschedule == Some(true) {
         return None;
     }
-    let failed =
-        state.deployment(alloc.deployment_id).is_some_and(|own| own.status == DeploymentStatus::Failed)
-            && super::waiting::gate(state, job) != state::Gate::Short;
+    let failed = state
+        .deployment(alloc.deployment_id)
+        .is_some_and(|deployment| deployment.status == DeploymentStatus::Failed)
+        && super::waiting::gate(state, job) != state::Gate::Short;
     if failed && (alloc.verdict() != Some(true) || runs_everywhere(job)) {
         return Some(NoAttempt::DeploymentFailed);
     }

@@ -28,14 +28,16 @@ pub enum Progress {
 pub fn progress(state: &State, job: &Job, groups: &[GroupExplanation], notices: &[Notice]) -> Progress {
     // Such a job has no allocations, and its notices say whether its queue is done.
     let is_queue = has_queue(job) && !job.stop;
-    let is_undecided =
-        state.evals_of_job(&job.key()).any(|own| own.status == EvalStatus::Pending && own.wait_until_ns == 0);
+    let is_undecided = state
+        .evals_of_job(&job.key())
+        .any(|eval| eval.status == EvalStatus::Pending && eval.wait_until_ns == 0);
     if (is_queue || groups.iter().all(|group| group.ready >= group.wanted))
-        && notices.iter().all(|own| own.outlook == Outlook::Note)
+        && notices.iter().all(|notice| notice.outlook == Outlook::Note)
     {
         return if is_undecided { Progress::UnderWay } else { Progress::Settled };
     }
-    let stopped = || notices.iter().find(|own| own.outlook == Outlook::Stopped).map(|own| own.text.clone());
+    let stopped =
+        || notices.iter().find(|notice| notice.outlook == Outlook::Stopped).map(|notice| notice.text.clone());
     halted(state, job).filter(|_| !is_queue).or_else(stopped).map_or(Progress::UnderWay, Progress::Halted)
 }
 

@@ -31,7 +31,7 @@ pub fn paced(state: &State, job: &Job) -> Vec<Notice> {
     let rounds = std::cell::LazyCell::new(|| state.rounds(job));
     for group in &job.task_groups {
         let own = group.has_rolling_templates().then(|| rounds.get(group.name.as_str())).flatten();
-        notices.extend(own.and_then(|own| round(state, own, &group.name)));
+        notices.extend(own.and_then(|current| round(state, current, &group.name)));
         notices.extend(group.surge_warning().map(|text| Notice::new("move", Note, text)));
     }
     notices
@@ -41,7 +41,7 @@ fn moves(state: &State, job: &Job) -> Vec<Notice> {
     let key = job.key();
     let live = || state.allocs_of_job(&key).filter(|alloc| !alloc.terminal());
     let mut notices: Vec<_> =
-        live().filter(|own| own.surges()).take(TOLD_MAX).map(|own| surge(state, job, own)).collect();
+        live().filter(|alloc| alloc.surges()).take(TOLD_MAX).map(|alloc| surge(state, job, alloc)).collect();
     let waiting = live().filter(|alloc| alloc.asked_move().is_some() && !alloc.is_moving()).count();
     notices.extend((waiting > 0).then(|| {
         let text = format!(
@@ -81,15 +81,16 @@ fn surge(state: &State, job: &Job, old: &Allocation) -> Notice {
 /// A move without a surge is over only when its replacement is healthy. A deployment speaks for its own allocations.
 fn arrival(state: &State, job: &Job) -> Option<Notice> {
     let key = (job.kind == JobType::Service).then(|| job.key())?;
-    let unproven = state.allocs_of_job(&key).filter(|own| {
+    let unproven = state.allocs_of_job(&key).filter(|alloc| {
         // Older agents give no verdict outside of deployments.
-        !own.terminal()
-            && own.verdict() != Some(true)
-            && own.restart().judged == 0
-            && state.alloc(own.previous_allocation).is_some_and(|old| old.terminal() && old.is_moving())
-            && state.node(own.node_id).is_some_and(|node| node.feature_level() >= FeatureLevel::PROMISES)
+        !alloc.terminal()
+            && alloc.verdict() != Some(true)
+            && alloc.restart().judged == 0
+            && state.alloc(alloc.previous_allocation).is_some_and(|old| old.terminal() && old.is_moving())
+            && state.node(alloc.node_id).is_some_and(|node| node.feature_level() >= FeatureLevel::PROMISES)
     });
-    let new = unproven.max_by_key(|own| own.verdict()).filter(|_| state.open_deployment(job).is_none())?;
+    let new =
+        unproven.max_by_key(|alloc| alloc.verdict()).filter(|_| state.open_deployment(job).is_none())?;
     let (outlook, how) = match new.verdict() {
         Some(_) => (Stopped, "is unhealthy there; `drover alloc stop` on it tries another"),
         None => (Passing, "has not been found healthy there yet"),
@@ -101,7 +102,9 @@ fn round(state: &State, round: &Round<'_>, name: &str) -> Option<Notice> {
     let waiting = counted(round.waiting.len(), "allocation");
     // One that a drain or an operator has replaced during a good turn only takes that turn again.
     let follows_trouble = |alloc: &Allocation| {
-        state.alloc(alloc.previous_allocation).is_none_or(|own| own.restart().suspect || own.went_wrong())
+        state
+            .alloc(alloc.previous_allocation)
+            .is_none_or(|previous| previous.restart().suspect || previous.went_wrong())
     };
     if let Some(alloc) = round.stopped_by.iter().find(|alloc| {
         alloc.terminal()

@@ -77,7 +77,7 @@ impl<'a> Condition<'a> {
     /// A node that reports 2.0 does all that it did when it reported [`version::FORMER`]. So it still meets what it met
     /// then, and its upgrade stops no job.
     fn holds_as_before(&self, node: &Node) -> bool {
-        node.attributes.get(version::ATTRIBUTE).is_some_and(|own| own.starts_with("2.0."))
+        node.attributes.get(version::ATTRIBUTE).is_some_and(|reported| reported.starts_with("2.0."))
             && self.compare(Some(version::FORMER.into()), resolve(self.r_target, node))
     }
 
@@ -98,8 +98,10 @@ impl<'a> Condition<'a> {
             return false;
         };
         match (operand, &self.right) {
-            (Operand::Regexp, Right::Pattern(known)) => known.as_ref().is_some_and(|own| own.is_match(&left)),
-            (_, Right::Versions(known)) => known.as_ref().is_some_and(|own| own.accept(&left)),
+            (Operand::Regexp, Right::Pattern(known)) => {
+                known.as_ref().is_some_and(|pattern| pattern.is_match(&left))
+            }
+            (_, Right::Versions(known)) => known.as_ref().is_some_and(|versions| versions.accept(&left)),
             _ => satisfies(&left, operand, &right),
         }
     }
@@ -107,9 +109,9 @@ impl<'a> Condition<'a> {
 
 /// The warning for a job with a constraint that the version of earlier releases meets, and `reported` does not.
 pub fn former_version_warning(job: &Job, reported: &str) -> Option<String> {
-    let on_version = job.all_constraints().filter(|own| own.l_target == version::TARGET);
-    let outdated = on_version.map(Condition::new).find(|own| {
-        let meets = |version: &str| own.compare(Some(version.into()), Some(own.r_target.into()));
+    let on_version = job.all_constraints().filter(|constraint| constraint.l_target == version::TARGET);
+    let outdated = on_version.map(Condition::new).find(|condition| {
+        let meets = |version: &str| condition.compare(Some(version.into()), Some(condition.r_target.into()));
         meets(version::FORMER) && !meets(reported)
     })?;
     Some(format!(

@@ -82,8 +82,8 @@ fn candidates<'a>(
     used: &'a Used,
 ) -> impl Iterator<Item = (&'a NodeDevice, Instance)> {
     let named = node.resources.devices.iter().filter(|device| devices::named(device, &ask.name));
-    let free = named.flat_map(|device| devices::free(device, used).map(move |own| (device, own)));
-    free.filter(|(device, own)| serves(device, &own.id, ask))
+    let free = named.flat_map(|device| devices::free(device, used).map(move |instance| (device, instance)));
+    free.filter(|(device, instance)| serves(device, &instance.id, ask))
 }
 
 /// The free instances that meet the most affinities, and their mean score. They are of one model if one has enough,
@@ -96,8 +96,9 @@ fn best_instances(
 ) -> Option<(f64, Vec<Instance>)> {
     let wanted = usize::try_from(ask.count.unwrap_or(1)).unwrap_or(usize::MAX);
     let named = || node.resources.devices.iter().filter(|device| devices::named(device, &ask.name));
-    let left = candidates(node, ask, used).filter(|(_, own)| !taken.contains(own));
-    let mut free: Vec<_> = left.map(|(device, own)| (preference(device, &own.id, ask), own)).collect();
+    let left = candidates(node, ask, used).filter(|(_, instance)| !taken.contains(instance));
+    let mut free: Vec<_> =
+        left.map(|(device, instance)| (preference(device, &instance.id, ask), instance)).collect();
     free.order_by(|(one, _), (other, _)| other.total_cmp(one));
     let best_of = |mixes_models: bool| {
         let mut by_kind = BTreeMap::<_, Vec<_>>::new();
@@ -130,13 +131,17 @@ fn allocated(instances: &[Instance]) -> impl Iterator<Item = AllocatedDevice> {
 }
 
 fn serves(device: &NodeDevice, id: &str, ask: &RequestedDevice) -> bool {
-    ask.constraints.iter().all(|own| holds(device, id, &own.l_target, &own.operand, &own.r_target))
+    ask.constraints
+        .iter()
+        .all(|constraint| holds(device, id, &constraint.l_target, &constraint.operand, &constraint.r_target))
 }
 
 /// Sum of the weights of the affinities that an instance meets.
 fn preference(device: &NodeDevice, id: &str, ask: &RequestedDevice) -> f64 {
-    let met =
-        ask.affinities.iter().filter(|own| holds(device, id, &own.l_target, &own.operand, &own.r_target));
+    let met = ask
+        .affinities
+        .iter()
+        .filter(|affinity| holds(device, id, &affinity.l_target, &affinity.operand, &affinity.r_target));
     met.map(weight).sum()
 }
 

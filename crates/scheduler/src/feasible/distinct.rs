@@ -44,8 +44,9 @@ impl Property<'_> {
 /// The scope of `distinct_hosts`, if it is set. The job's setting takes precedence.
 pub fn hosts(job: &Job, group: &TaskGroup) -> Option<Scope> {
     let wanted = |constraints: &[Constraint]| {
-        let mut own =
-            constraints.iter().filter(|own| Operand::parse(&own.operand) == Some(Operand::DistinctHosts));
+        let mut own = constraints
+            .iter()
+            .filter(|constraint| Operand::parse(&constraint.operand) == Some(Operand::DistinctHosts));
         own.any(switched_on)
     };
     if wanted(&job.constraints) {
@@ -62,12 +63,17 @@ fn switched_on(constraint: &Constraint) -> bool {
 /// The properties that a group's allocations must not share.
 pub fn properties<'a>(job: &'a Job, group: &'a TaskGroup) -> Vec<Property<'a>> {
     let of = |constraints: &'a [Constraint], scope| {
-        let own =
-            constraints.iter().filter(|own| Operand::parse(&own.operand) == Some(Operand::DistinctProperty));
-        own.map(move |own| Property {
-            target: &own.l_target,
+        let own = constraints
+            .iter()
+            .filter(|constraint| Operand::parse(&constraint.operand) == Some(Operand::DistinctProperty));
+        own.map(move |constraint| Property {
+            target: &constraint.l_target,
             // Registration rejects non-numeric limits.
-            allowed: if own.r_target.is_empty() { 1 } else { own.r_target.parse().unwrap_or(0) },
+            allowed: if constraint.r_target.is_empty() {
+                1
+            } else {
+                constraint.r_target.parse().unwrap_or(0)
+            },
             scope,
         })
     };

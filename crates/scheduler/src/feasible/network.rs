@@ -26,11 +26,11 @@ fn asked_ports(group: &TaskGroup) -> impl Iterator<Item = &PortAsk> {
 }
 
 fn has_mode(node: &Node, mode: &str) -> bool {
-    node.resources.networks.iter().any(|own| own.mode == mode)
+    node.resources.networks.iter().any(|network| network.mode == mode)
 }
 
 fn offers(node: &Node, network: &str) -> bool {
-    node.resources.networks.iter().any(|own| own.aliases.iter().any(|alias| alias == network))
+    node.resources.networks.iter().any(|candidate| candidate.aliases.iter().any(|alias| alias == network))
 }
 
 #[cfg(test)]

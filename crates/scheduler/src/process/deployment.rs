@@ -119,5 +119,7 @@ impl PlanBuilder<'_> {
 pub(super) fn rolled_out(state: &State, job: &Job) -> bool {
     let key = job.key();
     let mut deployments = state.deployments_of_job(&key);
-    job.stable || deployments.any(|own| own.is_of(job) && own.status == DeploymentStatus::Successful)
+    job.stable
+        || deployments
+            .any(|deployment| deployment.is_of(job) && deployment.status == DeploymentStatus::Successful)
 }

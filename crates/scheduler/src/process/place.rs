@@ -33,7 +33,8 @@ impl<'a> PlanBuilder<'a> {
                 // These fitted only in the room of those that failed in the first pass, so those may fit after all.
                 self.stuck.clear();
             }
-            let all = changes.iter().flat_map(|group| &group.wanted).filter_map(|own| self.replaced(own));
+            let all =
+                changes.iter().flat_map(|group| &group.wanted).filter_map(|request| self.replaced(request));
             match pass < PASSES_MAX {
                 true => self.stuck.extend(found_none),
                 // Too many passes: replace nothing in this evaluation.
@@ -53,15 +54,18 @@ impl<'a> PlanBuilder<'a> {
         if self.eval.failed_tg_allocs.is_empty() {
             return BTreeMap::new();
         }
-        let older = self.state.allocs_of_job(&self.plan.job).filter(|own| !own.terminal() && !own.is_of(job));
-        let updated: BTreeSet<&str> = older.map(|own| &*own.task_group).inserted();
-        let is_new = |own: &&PlacementRequest| own.urgency == Urgency::New && own.only.is_none();
+        let older =
+            self.state.allocs_of_job(&self.plan.job).filter(|alloc| !alloc.terminal() && !alloc.is_of(job));
+        let updated: BTreeSet<&str> = older.map(|alloc| &*alloc.task_group).inserted();
+        let is_new = |request: &&PlacementRequest| request.urgency == Urgency::New && request.only.is_none();
         let mut missing: BTreeMap<String, usize> = changes
             .iter()
             .filter(|group| updated.contains(group.name.as_str()))
             .map(|group| (group.name.clone(), group.wanted.iter().filter(is_new).count()))
             .inserted();
-        for placed in self.plan.placements.iter().filter(|own| own.previous.is_nil() && !own.canary) {
+        for placed in
+            self.plan.placements.iter().filter(|placement| placement.previous.is_nil() && !placement.canary)
+        {
             if let Some(count) = missing.get_mut(&placed.task_group) {
                 *count = count.saturating_sub(1);
             }
@@ -78,7 +82,8 @@ impl<'a> PlanBuilder<'a> {
 
     /// Runs one pass and returns the allocations whose replacement failed, with the cause.
     fn place_once(&mut self, job: &'a Job, changes: &mut [GroupChanges]) -> Vec<(AllocId, Refused)> {
-        let replaced = changes.iter().flat_map(|group| &group.wanted).filter_map(|own| self.replaced(own));
+        let replaced =
+            changes.iter().flat_map(|group| &group.wanted).filter_map(|request| self.replaced(request));
         let leaving = replaced.filter(|id| !self.stuck.contains_key(id));
         let stopped: Vec<AllocId> = self.plan.stops.iter().map(|stop| stop.alloc_id).chain(leaving).collect();
         let mut stack = Stack::new(self.state, job, &stopped, self.context.seed);
@@ -87,7 +92,7 @@ impl<'a> PlanBuilder<'a> {
         for changes in changes.iter_mut().filter(|group| !group.wanted.is_empty()) {
             let wanted = changes.wanted.clone();
             let (as_before, wanted): (Vec<_>, Vec<_>) =
-                wanted.into_iter().partition(|own| own.older_version.is_some());
+                wanted.into_iter().partition(|request| request.older_version.is_some());
             let placed = self.plan.placements.len();
             self.place_as_before(job, changes, as_before, &stopped);
             stack.reserve(&self.plan, placed);

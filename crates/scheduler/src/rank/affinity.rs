@@ -15,9 +15,9 @@ pub struct Affinities<'a> {
 
 impl<'a> Affinities<'a> {
     pub fn of(job: &'a Job, group: &'a TaskGroup) -> Self {
-        let read = |own: &'a Affinity| {
-            let condition = Condition::of(&own.l_target, &own.operand, &own.r_target);
-            (condition, own.weight.unwrap_or(DEFAULT_WEIGHT) as f64)
+        let read = |affinity: &'a Affinity| {
+            let condition = Condition::of(&affinity.l_target, &affinity.operand, &affinity.r_target);
+            (condition, affinity.weight.unwrap_or(DEFAULT_WEIGHT) as f64)
         };
         let all: Vec<_> = all_of(job, group).map(read).collect();
         let weights = all.iter().map(|(_, weight)| weight.abs()).sum();
@@ -43,7 +43,8 @@ impl<'a> Affinities<'a> {
 
 /// The largest weight of an affinity, whatever its sign; 0 if there is none.
 pub(super) fn strongest(job: &Job, group: &TaskGroup) -> f64 {
-    all_of(job, group).map(|own| own.weight.unwrap_or(DEFAULT_WEIGHT).abs()).max().unwrap_or(0) as f64
+    all_of(job, group).map(|affinity| affinity.weight.unwrap_or(DEFAULT_WEIGHT).abs()).max().unwrap_or(0)
+        as f64
 }
 
 fn all_of<'a>(job: &'a Job, group: &'a TaskGroup) -> impl Iterator<Item = &'a Affinity> {

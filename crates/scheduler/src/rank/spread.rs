@@ -114,7 +114,7 @@ impl<'a> Wanted<'a> {
     }
 
     fn of_value(&self, value: &str) -> Option<f64> {
-        let own = self.by_value.iter().find(|(own, _)| *own == value);
+        let own = self.by_value.iter().find(|(target, _)| *target == value);
         own.map(|(_, wanted)| *wanted).or(self.rest).filter(|wanted| *wanted > 0.0)
     }
 }
@@ -123,7 +123,7 @@ impl Goal<'_> {
     /// The target that a value counts for. All values without their own share one. In an even spread each value is a
     /// target.
     pub(crate) fn target<'v>(&self, value: &'v str) -> &'v str {
-        let is_named = |wanted: &Wanted<'_>| wanted.by_value.iter().any(|(own, _)| *own == value);
+        let is_named = |wanted: &Wanted<'_>| wanted.by_value.iter().any(|(target, _)| *target == value);
         if self.wanted.as_ref().is_none_or(is_named) { value } else { REST }
     }
 

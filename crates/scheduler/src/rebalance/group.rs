@@ -49,20 +49,22 @@ impl<'a> GroupBalance<'a> {
             false => Some("the job's datacenters or node pool".to_owned()),
         };
         let live: Vec<_> = state.allocs_of_job(&job.key()).filter(|alloc| !alloc.terminal()).collect();
-        let mut nodes =
-            live.iter().filter(|own| own.task_group == group.name).filter_map(|own| state.node(own.node_id));
+        let mut nodes = live
+            .iter()
+            .filter(|alloc| alloc.task_group == group.name)
+            .filter_map(|alloc| state.node(alloc.node_id));
         if goals.is_empty()
             && affinities.is_empty()
             && rules.is_empty()
-            && nodes.all(|own| against(own).is_none())
+            && nodes.all(|node| against(node).is_none())
         {
             return None;
         }
         let mut spreads: Vec<_> =
-            goals.iter().map(|own| Buckets::new(format!("the spread over {}", own.attribute))).collect();
+            goals.iter().map(|goal| Buckets::new(format!("the spread over {}", goal.attribute))).collect();
         let mut limits: Vec<_> = rules
             .iter()
-            .map(|own| Buckets::new(format!("the constraint of a distinct {}", own.target)))
+            .map(|rule| Buckets::new(format!("the constraint of a distinct {}", rule.target)))
             .collect();
         let mut site = |node: &'a Node| {
             let targets = goals.iter().zip(&mut spreads).map(|(goal, buckets)| {
@@ -103,7 +105,7 @@ impl<'a> GroupBalance<'a> {
             let open = self.allocs.keys().filter(|node| !self.settled.contains(node));
             let ranked = open
                 .map(|node| &self.sites[node])
-                .map(|own| ((self.broken(own).is_some(), self.burden(own)), own));
+                .map(|site| ((self.broken(site).is_some(), self.burden(site)), site));
             let (_, from) =
                 ranked.max_by(|(one, _), (other, _)| one.0.cmp(&other.0).then(one.1.total_cmp(&other.1)))?;
             if let Some(step) = self.best_from(board, from) {
@@ -137,13 +139,13 @@ impl<'a> GroupBalance<'a> {
     /// The rule that an allocation on this node breaks.
     fn broken<'s>(&'s self, site: &'s Site<'_>) -> Option<&'s str> {
         let exceeded =
-            self.limits.iter().zip(&site.limits).find(|(buckets, own)| buckets.excess(**own) > 0.0);
+            self.limits.iter().zip(&site.limits).find(|(buckets, bucket)| buckets.excess(**bucket) > 0.0);
         site.against.as_deref().or(exceeded.map(|(buckets, _)| buckets.name.as_str()))
     }
 
     /// Higher for a node on which the group's preferences want an allocation less.
     fn burden(&self, site: &Site<'_>) -> f64 {
-        self.spreads.iter().zip(&site.spreads).map(|(buckets, own)| buckets.excess(*own)).sum::<f64>()
+        self.spreads.iter().zip(&site.spreads).map(|(buckets, bucket)| buckets.excess(*bucket)).sum::<f64>()
             - site.affinity
     }
 
@@ -184,8 +186,8 @@ impl<'a> GroupBalance<'a> {
         }
         let gains = || {
             let spreads = self.spreads.iter().enumerate();
-            let spreads =
-                spreads.map(|(at, own)| (own.gain(from.spreads[at], to.spreads[at]), own.name.as_str()));
+            let spreads = spreads
+                .map(|(at, spread)| (spread.gain(from.spreads[at], to.spreads[at]), spread.name.as_str()));
             spreads.chain([(to.affinity - from.affinity, "the affinities")])
         };
         let (_, rule) = gains().find(|(gain, _)| *gain > LEAST_GAIN)?;

@@ -67,8 +67,10 @@ mod tests {
         ] {
             let letter =
                 |difference, outlook| if calls_for_canaries(stage, difference, outlook) { 'y' } else { 'n' };
-            let word = |own| {
-                String::from_iter([Outlook::Stays, Outlook::Ends, Outlook::Gone].map(|to| letter(own, to)))
+            let word = |difference| {
+                String::from_iter(
+                    [Outlook::Stays, Outlook::Ends, Outlook::Gone].map(|to| letter(difference, to)),
+                )
             };
             assert_eq!(differences.map(word).join(" "), row, "{stage:?}");
         }

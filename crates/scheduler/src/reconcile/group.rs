@@ -49,9 +49,9 @@ pub(super) fn reconcile<'a>(
     let has_work =
         group.count > 0 && (is_first || older.iter().any(|(_, outlook)| *outlook != Outlook::Gone));
     // These have no slot below the count now, but may get one later.
-    let beside = allocs.iter().map(|own| &***own).filter(|own| {
-        (own.surges() || own.client_status == ClientStatus::Unknown && !own.next_allocation.is_nil())
-            && !own.terminal()
+    let beside = allocs.iter().map(|alloc| &***alloc).filter(|alloc| {
+        (alloc.surges() || alloc.client_status == ClientStatus::Unknown && !alloc.next_allocation.is_nil())
+            && !alloc.terminal()
     });
     let beyond = surplus.values().filter_map(|occupant| occupant.outlook());
     for (alloc, outlook) in beside.map(|alloc| (alloc, Outlook::Stays)).chain(beyond) {
@@ -69,10 +69,10 @@ pub(super) fn reconcile<'a>(
     work.tend_canaries(canaries, &outdated, canaries_max);
     // A slot that an update may take is tended only once it is clear that the update does not. A new name without room
     // comes after the update, so that it takes neither its turn nor the room that it frees.
-    let empty = (0..).zip(&occupants).filter(|(_, own)| matches!(own, Occupant::Empty)).map(|own| own.0);
+    let empty = (0..).zip(&occupants).filter(|(_, slot)| matches!(slot, Occupant::Empty)).map(|slot| slot.0);
     let without_room: Vec<_> = empty.take(input.without_room.get(&group.name).map_or(0, |n| *n)).collect();
     let mut waits = vec![false; occupants.len()];
-    outdated.iter().map(|own| &own.0).chain(&without_room).for_each(|index| waits[*index as usize] = true);
+    outdated.iter().map(|slot| &slot.0).chain(&without_room).for_each(|index| waits[*index as usize] = true);
     for (index, occupant) in (0..).zip(&occupants).filter(|(index, _)| !waits[*index as usize]) {
         work.tend(index, *occupant, false);
     }
@@ -88,7 +88,7 @@ pub(super) fn reconcile<'a>(
     without_room.into_iter().for_each(|index| work.tend(index, Occupant::Empty, false));
     // The surplus is replaced in its own version.
     work.rollout.gate = work.rollout.gate.max(state::Gate::Canaries);
-    for (index, occupant) in surplus.into_iter().filter(|(_, own)| own.outlook().is_some()) {
+    for (index, occupant) in surplus.into_iter().filter(|(_, occupant)| occupant.outlook().is_some()) {
         work.tend(index, occupant, false);
     }
     // `tend` has counted those too that are updated in place.

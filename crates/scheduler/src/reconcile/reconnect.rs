@@ -23,7 +23,9 @@ pub(super) fn keeps_earlier(
 ) -> bool {
     let state = input.state;
     // A version in trouble displaces another only with an allocation that is healthy.
-    let in_trouble = input.deployment.is_some_and(|own| !own.status.advances() || own.has_unhealthy());
+    let in_trouble = input
+        .deployment
+        .is_some_and(|deployment| !deployment.status.advances() || deployment.has_unhealthy());
     let is_outdated = |alloc: &Allocation| {
         let excluded = |node: &Arc<Node>| !NodeFilter::new(state, job, group).node(node);
         let crowds = || !Staying::new(state, job).properties.take(group, alloc);

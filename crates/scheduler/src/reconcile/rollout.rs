@@ -45,7 +45,7 @@ impl<'a> Rollout<'a> {
         let has_work = has_work && self.max_parallel.is_some();
         changes.rolls_out = has_work && !self.gate.is_halted();
         changes.canaries =
-            self.progress.map_or(if has_work { canaries } else { 0 }, |own| own.desired_canaries);
+            self.progress.map_or(if has_work { canaries } else { 0 }, |progress| progress.desired_canaries);
         if self.progress.is_none() && changes.canaries > 0 && self.gate == Gate::Open {
             self.gate = Gate::Canaries;
         }
@@ -82,7 +82,7 @@ impl<'a> Rollout<'a> {
     /// True if the allocation or a predecessor in this deployment went wrong, and none has been healthy since.
     fn follows_a_crash(&self, last: &Allocation) -> bool {
         let line = std::iter::successors(Some(last), |alloc| {
-            self.input.state.alloc(alloc.previous_allocation).map(|own| &**own)
+            self.input.state.alloc(alloc.previous_allocation).map(|previous| &**previous)
         });
         for alloc in line.take_while(|alloc| self.owns(alloc)) {
             let restarted = alloc.task_states.values().any(|task| task.restarts > 0);

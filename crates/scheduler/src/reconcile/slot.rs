@@ -72,8 +72,9 @@ impl<'a> Slot<'a> {
             self.failed.push(alloc);
         } else if !alloc.leaving().is_some_and(Leaving::leaves_no_gap) {
             // One that is lost in this evaluation comes before all that had ended.
-            let recency = |own: &Allocation| (!own.terminal(), own.alloc_modify_index, own.create_index);
-            self.vacated = self.vacated.into_iter().chain([alloc]).max_by_key(|own| recency(own));
+            let recency =
+                |alloc: &Allocation| (!alloc.terminal(), alloc.alloc_modify_index, alloc.create_index);
+            self.vacated = self.vacated.into_iter().chain([alloc]).max_by_key(|alloc| recency(alloc));
         }
     }
 
@@ -140,7 +141,7 @@ impl<'a> Slot<'a> {
         };
         // An older allocation that has come back may displace the replacement. It then meets the surging one too.
         let kept = here.reduce(&mut choose).map(|kept| {
-            let newer = surging.into_iter().filter(|own| own.create_index > kept.create_index);
+            let newer = surging.into_iter().filter(|other| other.create_index > kept.create_index);
             newer.fold(kept, &mut choose)
         });
         let awaited = self.live.iter().rfind(|(_, presence)| *presence == Presence::Awaited);
@@ -153,8 +154,9 @@ impl<'a> Slot<'a> {
             _ => self.vacated.map_or(Occupant::Empty, Occupant::Vacated),
         };
         // A failed allocation that stayed `run` would be taken for the slot's last one later.
-        let superseded =
-            |alloc: &&&Allocation| kept.is_some() || newest_failed.is_some_and(|own| own.id != alloc.id);
+        let superseded = |alloc: &&&Allocation| {
+            kept.is_some() || newest_failed.is_some_and(|newest| newest.id != alloc.id)
+        };
         self.failed.iter().filter(superseded).for_each(|alloc| changes.stop(alloc, Leaving::NotNeeded));
         occupant
     }

@@ -143,7 +143,7 @@ impl Candidates {
     /// The index of a node of this class; `None` if it is not a candidate.
     pub(super) fn find(&self, class: usize, node: NodeId) -> Option<usize> {
         let Some(range) = self.ranges.get(&class) else { return self.singles.get(&node).copied() };
-        let at = self.list[range.clone()].binary_search_by(|own| own.id.cmp(&node)).ok()?;
+        let at = self.list[range.clone()].binary_search_by(|candidate| candidate.id.cmp(&node)).ok()?;
         Some(range.start + at)
     }
 }

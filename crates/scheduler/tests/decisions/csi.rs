@@ -74,7 +74,7 @@ impl Cluster {
 
     fn tell(&mut self, node: NodeId, news: AttachmentNews) {
         let volume = VolumeKey::new("default", "v");
-        let attachment = self.state.attachment(&volume, node).map_or(0, |own| own.create_index);
+        let attachment = self.state.attachment(&volume, node).map_or(0, |attachment| attachment.create_index);
         let changes = vec![AttachmentChange { volume, node, attachment, news }];
         self.apply(Command::Operate { operation: Operation::ChangeAttachments { tenure: 1, changes } });
         self.state.check().unwrap();
@@ -224,7 +224,9 @@ fn a_new_version_is_placed_despite_the_old_claim_and_waits_for_its_turn() {
     let mut changed = (**cluster.state.job(&key).unwrap()).clone();
     changed.task_groups[0].tasks[0].env.insert("RELEASE".into(), "2".into());
     cluster.register(changed);
-    let waits =
-        scheduler::explain::volume_waits(&cluster.state, cluster.state.allocs_of_job(&key).map(|own| &**own));
+    let waits = scheduler::explain::volume_waits(
+        &cluster.state,
+        cluster.state.allocs_of_job(&key).map(|alloc| &**alloc),
+    );
     assert!(matches!(&waits[..], [only] if only.contains("waiting for its turn")), "{waits:?}");
 }

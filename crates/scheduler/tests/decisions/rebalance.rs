@@ -30,7 +30,13 @@ fn relabel(cluster: &mut Cluster, id: NodeId, rack: &str) {
 fn listed(cluster: &Cluster) -> (Vec<String>, Vec<String>) {
     let plan = scheduler::rebalance::plan(&cluster.state, |_| true);
     let name = |node| &cluster.state.node(node).unwrap().name;
-    (plan.moves.iter().map(|own| format!("{} to {}", own.alloc.job_id, name(own.to))).collect(), plan.skipped)
+    (
+        plan.moves
+            .iter()
+            .map(|planned| format!("{} to {}", planned.alloc.job_id, name(planned.to)))
+            .collect(),
+        plan.skipped,
+    )
 }
 
 fn rack_is(rack: &str) -> Value {

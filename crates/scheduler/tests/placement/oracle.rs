@@ -148,10 +148,10 @@ impl Seen<'_> {
             let holds = match constraint.operand.as_str() {
                 "=" => rack == Some(&constraint.r_target),
                 "!=" => rack != Some(&constraint.r_target),
-                "distinct_hosts" => self.own_on(|own| own.id == node.id) == 0.0,
+                "distinct_hosts" => self.own_on(|other| other.id == node.id) == 0.0,
                 _ => {
                     let allowed: f64 = constraint.r_target.parse().unwrap();
-                    rack.is_some() && self.own_on(|own| own.meta.get("rack") == rack) < allowed
+                    rack.is_some() && self.own_on(|other| other.meta.get("rack") == rack) < allowed
                 }
             };
             if !holds {
@@ -160,7 +160,7 @@ impl Seen<'_> {
         }
         let there = self.on(node);
         let held =
-            |port: u16| there.iter().any(|resources| resources.ports.iter().any(|own| own.value == port));
+            |port: u16| there.iter().any(|resources| resources.ports.iter().any(|used| used.value == port));
         let mut given = Assigned {
             core_mhz: node.resources.cpu_shares / node.resources.cpu_cores,
             ..Assigned::default()
@@ -179,8 +179,9 @@ impl Seen<'_> {
             }
         }
         let wanted = self.group().tasks[0].resources.cores as usize;
-        let taken =
-            |core: &u16| there.iter().any(|own| own.tasks.values().any(|task| task.cores.contains(core)));
+        let taken = |core: &u16| {
+            there.iter().any(|resources| resources.tasks.values().any(|task| task.cores.contains(core)))
+        };
         let cores: Vec<u16> = (0..4).filter(|core| !taken(core)).take(wanted).collect();
         if cores.len() < wanted {
             return None;
@@ -197,7 +198,8 @@ impl Seen<'_> {
     }
 
     fn score(&self, node: &Node, resources: &AllocatedResources, algorithm: SchedulerAlgorithm) -> f64 {
-        let all = || self.on(node).into_iter().chain([resources]).flat_map(|own| own.tasks.values());
+        let all =
+            || self.on(node).into_iter().chain([resources]).flat_map(|resources| resources.tasks.values());
         let left = |used: i64, all: i64| 10f64.powf(1.0 - used as f64 / all as f64);
         let both = left(all().map(|task| task.cpu_shares).sum(), node.resources.cpu_shares)
             + left(all().map(|task| task.memory_mb).sum(), node.resources.memory_mb);
@@ -205,13 +207,13 @@ impl Seen<'_> {
             SchedulerAlgorithm::Binpack => (20.0 - both).clamp(0.0, 18.0) / 18.0,
             SchedulerAlgorithm::Spread => (both - 2.0).clamp(0.0, 18.0) / 18.0,
         }];
-        let beside = self.own_on(|own| own.id == node.id);
+        let beside = self.own_on(|other| other.id == node.id);
         if beside > 0.0 {
             parts.push(-(beside + 1.0) / self.group().count as f64);
         }
         let rack = node.meta.get("rack");
-        let met = |own: &Affinity| {
-            f64::from(rack == Some(&own.r_target)) * f64::signum(own.weight.unwrap_or(50) as f64)
+        let met = |affinity: &Affinity| {
+            f64::from(rack == Some(&affinity.r_target)) * f64::signum(affinity.weight.unwrap_or(50) as f64)
         };
         parts.extend(self.group().affinities.iter().map(met));
         for spread in &self.group().spreads {
@@ -222,7 +224,7 @@ impl Seen<'_> {
 
     /// How much the spread lacks an allocation on this node, if no affinity outweighs it.
     fn need(&self, node: &Node) -> f64 {
-        let outweighs = |own: &Affinity| own.weight.unwrap_or(50).abs() > 50;
+        let outweighs = |affinity: &Affinity| affinity.weight.unwrap_or(50).abs() > 50;
         let Some(spread) =
             self.group().spreads.first().filter(|_| !self.group().affinities.iter().any(outweighs))
         else {
@@ -230,7 +232,7 @@ impl Seen<'_> {
         };
         match (node.meta.get("rack"), spread.spread_target.first()) {
             (None, _) => f64::MIN,
-            (rack, None) => -self.own_on(|own| own.meta.get("rack") == rack),
+            (rack, None) => -self.own_on(|other| other.meta.get("rack") == rack),
             (Some(rack), Some(target)) => {
                 let (wanted, own) = self.of_target(target, rack);
                 f64::from(own + 1.0 <= wanted + 1e-9) + f64::from(own + 1e-9 < wanted)
@@ -242,12 +244,12 @@ impl Seen<'_> {
     fn of_target(&self, target: &SpreadTarget, rack: &String) -> (f64, f64) {
         let is_named = *rack == target.value;
         let own =
-            self.own_on(|node| node.meta.get("rack").is_some_and(|own| (*own == target.value) == is_named));
+            self.own_on(|node| node.meta.get("rack").is_some_and(|rack| (*rack == target.value) == is_named));
         (if is_named { 0.6 } else { 0.4 } * self.group().count as f64, own)
     }
 
     fn spread(&self, spread: &Spread, rack: Option<&String>) -> f64 {
-        let count = |rack: Option<&String>| self.own_on(|own| own.meta.get("rack") == rack);
+        let count = |rack: Option<&String>| self.own_on(|other| other.meta.get("rack") == rack);
         let racks = ["r0".to_owned(), "r1".to_owned(), "r2".to_owned()];
         let used: Vec<f64> =
             racks.iter().map(|rack| count(Some(rack))).filter(|count| *count > 0.0).collect();

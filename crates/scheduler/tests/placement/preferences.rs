@@ -46,7 +46,9 @@ fn racks(cluster: &Cluster, job: &Job) -> Vec<u64> {
     let (found, _) = cluster.place(job, job.task_groups[0].count as usize, &PlacementHints::default());
     found
         .into_iter()
-        .map(|own| cluster.state.node(own.unwrap().node_id).unwrap().meta["rack"].parse().unwrap())
+        .map(|placement| {
+            cluster.state.node(placement.unwrap().node_id).unwrap().meta["rack"].parse().unwrap()
+        })
         .collect()
 }
 
@@ -95,7 +97,8 @@ fn a_spread_reaches_its_targets_to_within_one_allocation() {
             targets.push(SpreadTarget { value: rack.to_string(), percent: dice.below(left + 1) as i64 });
             left -= targets[rack as usize].percent as u64;
         }
-        let percents: Vec<_> = targets.iter().map(|own| own.percent as f64).chain([left as f64]).collect();
+        let percents: Vec<_> =
+            targets.iter().map(|target| target.percent as f64).chain([left as f64]).collect();
         if named > 0 && dice.below(2) == 0 {
             targets.push(SpreadTarget { value: "*".into(), percent: left as i64 });
         }

@@ -89,8 +89,12 @@ fn devices_are_given_by_their_ids() {
     let decision = cluster.decide(&eval);
     let metric = decision.eval.failed_tg_allocs.get("g").unwrap();
     assert_eq!(metric.dimension_exhausted["devices: no devices match request"], 1);
-    let mut ids: Vec<_> =
-        decision.plan.placements.iter().map(|own| own.given.devices["t"][0].device_ids[0].clone()).collect();
+    let mut ids: Vec<_> = decision
+        .plan
+        .placements
+        .iter()
+        .map(|placement| placement.given.devices["t"][0].device_ids[0].clone())
+        .collect();
     ids.sort();
     assert_eq!(ids, ["x", "y"]);
     cluster.run_plan(decision.plan, decision.eval);

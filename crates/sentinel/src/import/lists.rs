@@ -69,7 +69,7 @@ fn sum(machine: &mut Machine<'_>, given: &[Value]) -> Result<Value> {
     let numbers = machine.heap.list(list_of(given[0])?);
     budget::steps(numbers.len() / 4)?;
     let add = |sum: f64, item: &Value| {
-        item.number().map(|own| sum + own).ok_or_else(|| wrong_type("numbers", *item))
+        item.number().map(|number| sum + number).ok_or_else(|| wrong_type("numbers", *item))
     };
     numbers.iter().try_fold(0.0, add).map(Value::Float)
 }

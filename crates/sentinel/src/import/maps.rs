@@ -78,7 +78,7 @@ fn lookup(heap: &mut Heap, given: &[Value]) -> Result<Option<Value>> {
 
 /// After `*`, the items that lack the rest of the path are left out.
 fn get(heap: &mut Heap, from: Value, path: &[Text]) -> Result<Option<Value>> {
-    let [part, rest @ ..] = path else { return Ok(Some(from).filter(|own| !own.is_undefined())) };
+    let [part, rest @ ..] = path else { return Ok(Some(from).filter(|value| !value.is_undefined())) };
     budget::steps(1 + part.len() / 32)?;
     let inner = match from {
         Value::Map(map) => heap.get(map, Value::Text(*part))?,

@@ -81,7 +81,8 @@ impl Tx<'_> {
     }
 
     fn take_verdict(&self, old: &Allocation, update: &AllocUpdate, alloc: &mut Allocation) {
-        let deploying = || self.state.deployment(old.deployment_id).is_some_and(|own| own.status.active());
+        let deploying =
+            || self.state.deployment(old.deployment_id).is_some_and(|deployment| deployment.status.active());
         let healthy = match old.verdict() {
             _ if !self.has_rule(Rule::VerdictsChange) => first_level::verdict(old, update),
             // A deployment must not rely on an allocation that has crashed, whatever was said of it before.

@@ -24,8 +24,10 @@ impl Tx<'_> {
         if *news == AttachmentNews::Suspected {
             return self.release_unrecorded(volume, *node);
         }
-        let Some(old) =
-            self.state.attachment(volume, *node).filter(|own| own.create_index == change.attachment)
+        let Some(old) = self
+            .state
+            .attachment(volume, *node)
+            .filter(|attachment| attachment.create_index == change.attachment)
         else {
             return;
         };
@@ -48,7 +50,7 @@ impl Tx<'_> {
 
     /// Has a volume detached from a node's machine, unless the state has an attachment there.
     pub(super) fn release_unrecorded(&mut self, key: &VolumeKey, node: NodeId) {
-        let both = self.state.csi_volume(key).filter(|own| !own.deleting).zip(self.state.node(node));
+        let both = self.state.csi_volume(key).filter(|volume| !volume.deleting).zip(self.state.node(node));
         let Some(new) = both.and_then(|(volume, node)| self.state.unrecorded_attachment(volume, node)) else {
             return;
         };
@@ -56,7 +58,7 @@ impl Tx<'_> {
         if !self
             .state
             .attachments_of(key)
-            .any(|(at, own)| at == node || own.external_node_id == new.external_node_id)
+            .any(|(at, other)| at == node || other.external_node_id == new.external_node_id)
         {
             self.set_attachment(key, node, Some(new));
         }
@@ -106,14 +108,14 @@ impl Tx<'_> {
             match self
                 .state
                 .attachment(&key, new.node_id)
-                .filter(|own| own.asked == Access::Write && !own.releasing)
+                .filter(|attachment| attachment.asked == Access::Write && !attachment.releasing)
             {
                 Some(own) if wrote_alone => {
                     let releasing = Attachment { releasing: true, trouble: None, ..own.clone() };
                     self.set_attachment(&key, new.node_id, Some(releasing));
                 }
                 // The rest of the node's inventory says who else needs the attachment.
-                _ if self.state.node(new.node_id).is_some_and(|own| own.is_awaited()) => {}
+                _ if self.state.node(new.node_id).is_some_and(|node| node.is_awaited()) => {}
                 _ => self.take_due_step(&key, new.node_id),
             }
         }
@@ -128,10 +130,14 @@ impl Tx<'_> {
             return;
         };
         let instance = |node: Option<&Node>, id: &String| {
-            node.map(|own| (own.status, own.csi_controllers.get(id).cloned(), own.csi_nodes.get(id).cloned()))
+            node.map(|node| {
+                (node.status, node.csi_controllers.get(id).cloned(), node.csi_nodes.get(id).cloned())
+            })
         };
-        let ids =
-            old.into_iter().chain(new).flat_map(|own| own.csi_controllers.keys().chain(own.csi_nodes.keys()));
+        let ids = old
+            .into_iter()
+            .chain(new)
+            .flat_map(|node| node.csi_controllers.keys().chain(node.csi_nodes.keys()));
         let changed: BTreeSet<_> = ids.filter(|id| instance(old, id) != instance(new, id)).inserted();
         for id in changed {
             self.touch_table(Table::Volumes);

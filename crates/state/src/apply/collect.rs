@@ -27,7 +27,7 @@ impl Tx<'_> {
         }
         let needed = |id: &AllocId| {
             self.has_rule(Rule::CollectionKeepsWhatDecides)
-                && self.state.alloc(*id).is_some_and(|own| self.state.needs_alloc(own))
+                && self.state.alloc(*id).is_some_and(|alloc| self.state.needs_alloc(alloc))
         };
         let allocs: Vec<AllocId> = what.allocs.iter().copied().filter(|id| !needed(id)).collect();
         self.collect_allocs(&allocs);

@@ -144,7 +144,9 @@ impl Tx<'_> {
             return;
         }
         let deployment = self.state.deployments.get_mut(alloc.deployment_id).map(Arc::make_mut);
-        if let Some(group) = deployment.and_then(|own| own.task_groups.get_mut(&alloc.task_group)) {
+        if let Some(group) =
+            deployment.and_then(|deployment| deployment.task_groups.get_mut(&alloc.task_group))
+        {
             change(group);
             self.recounted.push(alloc.deployment_id);
         }

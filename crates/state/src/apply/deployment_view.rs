@@ -22,7 +22,8 @@ impl Tx<'_> {
         if before == after || !self.has_rule(Rule::DeploymentsCountWhatRuns) {
             return;
         }
-        let Some(deployment) = self.state.deployment(new.deployment_id).filter(|own| own.status.active())
+        let Some(deployment) =
+            self.state.deployment(new.deployment_id).filter(|deployment| deployment.status.active())
         else {
             return;
         };
@@ -57,7 +58,7 @@ impl Tx<'_> {
         if deployment
             .task_groups
             .values()
-            .any(|own| own.awaits_promotion() && own.healthy_allocs < own.desired_canaries)
+            .any(|group| group.awaits_promotion() && group.healthy_allocs < group.desired_canaries)
         {
             return false;
         }
@@ -97,7 +98,7 @@ impl State {
         for (name, group) in &mut recounted.task_groups {
             let own = self
                 .allocs_of_job(&key)
-                .filter(|own| own.deployment_id == deployment.id && own.task_group == *name);
+                .filter(|alloc| alloc.deployment_id == deployment.id && alloc.task_group == *name);
             (group.healthy_allocs, group.unhealthy_allocs) =
                 own.map(|alloc| counts(alloc)).fold((0, 0), |sum, one| (sum.0 + one.0, sum.1 + one.1));
             group.most_healthy = group.most_healthy.max(group.healthy_allocs);

@@ -43,7 +43,7 @@ impl Tx<'_> {
         let concerned = jobs.filter(|job| {
             is_active(job)
                 && !self.has_finished(job)
-                && job.all_constraints().any(|own| own.l_target == version::TARGET)
+                && job.all_constraints().any(|constraint| constraint.l_target == version::TARGET)
         });
         for job in Vec::from_iter(concerned) {
             self.evaluate(&job, Trigger::NodeUpdate);

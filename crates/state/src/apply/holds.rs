@@ -35,7 +35,7 @@ impl Tx<'_> {
         let is_removed = |name: &str| {
             !existing.stop
                 && job.group(name).is_none()
-                && existing.group(name).is_some_and(|own| own.count > 0)
+                && existing.group(name).is_some_and(|group| group.count > 0)
         };
         let key = job.key();
         let mut wanted =

@@ -101,27 +101,35 @@ impl Tx<'_> {
         let key = |job: &Job| (job.create_index, job.version, job.job_modify_index, job.status, job.stable);
         let others = self.state.allocs_of_job(&plan.job).take(plan.placements.len().min(1) * COPIES_TRIED);
         let mut copies = others.map(|alloc| &alloc.job);
-        copies.find(|own| key(own) == key(job) && own.version_tag == job.version_tag).unwrap_or(job).clone()
+        copies
+            .find(|copy| key(copy) == key(job) && copy.version_tag == job.version_tag)
+            .unwrap_or(job)
+            .clone()
     }
 
     /// True if, since the snapshot, the job was purged and registered again, its deployment was paused, was promoted or
     /// has ended, or an allocation to update has completed.
     fn is_overtaken(&self, plan: &Plan, moves: bool) -> bool {
         let reborn = self.state.job(&plan.job).is_some_and(|job| job.create_index != plan.job_create_index);
-        let running = self.state.deployment(plan.running_deployment).is_some_and(|own| own.status.advances());
+        let running = self
+            .state
+            .deployment(plan.running_deployment)
+            .is_some_and(|deployment| deployment.status.advances());
         // Finished batch work would stay at the old version, and a later evaluation would do it again.
         let ended = |update: &InPlaceUpdate| {
-            self.state.alloc(update.alloc_id).is_some_and(|own| own.client_status == ClientStatus::Complete)
+            self.state
+                .alloc(update.alloc_id)
+                .is_some_and(|alloc| alloc.client_status == ClientStatus::Complete)
         };
         // A canary that comes after the promotion may have a name beyond the count.
         let is_promoted = |placement: &Placement| {
             let deployment = self.state.deployment(placement.deployment_id);
             deployment
-                .and_then(|own| own.task_groups.get(&placement.task_group))
-                .is_some_and(|own| own.promoted)
+                .and_then(|deployment| deployment.task_groups.get(&placement.task_group))
+                .is_some_and(|group| group.promoted)
         };
         let late_canary = self.has_rule(Rule::LateCanariesAreStale)
-            && plan.placements.iter().any(|own| own.canary && is_promoted(own));
+            && plan.placements.iter().any(|placement| placement.canary && is_promoted(placement));
         late_canary
             || moves && reborn
             || plan.in_place.iter().any(ended)
@@ -252,8 +260,9 @@ impl Tx<'_> {
         };
         let node_name = self.state.node(placement.node_id).map(|node| node.name.clone()).unwrap_or_default();
         let deployment = || self.state.deployment(placement.deployment_id)?.task_groups.get(&group.name);
-        let promoted =
-            || self.has_rule(Rule::OvertakenPlansAreStale) && deployment().is_some_and(|own| own.promoted);
+        let promoted = || {
+            self.has_rule(Rule::OvertakenPlansAreStale) && deployment().is_some_and(|group| group.promoted)
+        };
         let canary = placement.canary && !promoted();
         let mut alloc = Allocation {
             id: placement.alloc_id,

@@ -14,8 +14,10 @@ impl Tx<'_> {
         }
         let Some(job) = self.state.job(key).filter(|job| !job.stop).cloned() else { return };
         let rounds = self.state.rounds(&job);
-        let steps =
-            job.task_groups.iter().filter_map(|own| Some(next_steps(rounds.get(own.name.as_str())?, own)));
+        let steps = job
+            .task_groups
+            .iter()
+            .filter_map(|group| Some(next_steps(rounds.get(group.name.as_str())?, group)));
         let changes: Vec<_> = steps.flatten().collect();
         drop(rounds);
         for (mut alloc, restart) in changes {
@@ -32,11 +34,12 @@ impl Tx<'_> {
 /// The allocations whose part in the round changes now, each with its new part.
 fn next_steps(round: &Round<'_>, group: &TaskGroup) -> Vec<(Allocation, Restart)> {
     let step = |alloc: &Allocation, change: fn(Restart) -> Restart| (alloc.clone(), change(alloc.restart()));
-    let closed = |own: Restart| Restart { judged: own.judged.max(own.granted), suspect: false, ..own };
+    let closed =
+        |restart: Restart| Restart { judged: restart.judged.max(restart.granted), suspect: false, ..restart };
     let mut steps: Vec<_> = round.removed.iter().map(|alloc| step(alloc, closed)).collect();
     // No allocation is left that could show the change to be good, so it must not reach the healthy ones.
     if !round.removed.is_empty() && round.stopped_by.is_empty() {
-        let given_up = |own: Restart| Restart { given_up: own.wanted, ..own };
+        let given_up = |restart: Restart| Restart { given_up: restart.wanted, ..restart };
         steps.extend(round.waiting.iter().map(|alloc| step(alloc, given_up)));
         return steps;
     }
@@ -44,7 +47,7 @@ fn next_steps(round: &Round<'_>, group: &TaskGroup) -> Vec<(Allocation, Restart)
     let answers = |alloc: &Allocation| alloc.client_status != ClientStatus::Unknown;
     let may_go = |alloc: &Allocation| round.stopped_by.is_empty() || alloc.restart().suspect;
     let next = round.waiting.iter().filter(|alloc| answers(alloc) && may_go(alloc)).take(room);
-    steps.extend(next.map(|alloc| step(alloc, |own| Restart { granted: own.wanted, ..own })));
+    steps.extend(next.map(|alloc| step(alloc, |restart| Restart { granted: restart.wanted, ..restart })));
     steps
 }
 

@@ -20,7 +20,8 @@ impl Tx<'_> {
         let mut keys: Vec<RootKey> = self.state.root_keys().map(|key| (**key).clone()).collect();
         let fresh = if key.active && key.publish_time_ns != 0 {
             // An operator may have removed or replaced the key since the leader chose it.
-            let Some(waiting) = keys.iter().find(|own| own.id == key.id && own.is_prepublished()) else {
+            let Some(waiting) = keys.iter().find(|stored| stored.id == key.id && stored.is_prepublished())
+            else {
                 return Outcome::Refused(Refusal::UnknownRootKey);
             };
             RootKey { active: true, ..waiting.clone() }

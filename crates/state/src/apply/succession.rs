@@ -35,17 +35,18 @@ impl Tx<'_> {
             return;
         }
         let everywhere = matches!(alloc.job.kind, JobType::System | JobType::Sysbatch);
-        let renamed = self.state.alloc(alloc.previous_allocation).filter(|own| own.name != alloc.name);
+        let renamed =
+            self.state.alloc(alloc.previous_allocation).filter(|previous| previous.name != alloc.name);
         let renamed = renamed.filter(|alloc| alloc.is_stopping());
         let before = stopping.0.get(&alloc.name).into_iter().flatten().chain(renamed);
         // A canary has run beside the others of its name, so one that cannot be reached must not hold them up.
-        let before = before.filter(|own| !own.is_canary() || own.id == alloc.previous_allocation);
+        let before = before.filter(|earlier| !earlier.is_canary() || earlier.id == alloc.previous_allocation);
         // The agent itself waits for a direct predecessor on its node, which is quicker.
-        let awaited = before.filter(|own| match own.node_id == alloc.node_id {
-            true => own.id != alloc.previous_allocation,
+        let awaited = before.filter(|earlier| match earlier.node_id == alloc.node_id {
+            true => earlier.id != alloc.previous_allocation,
             false => !everywhere,
         });
-        alloc.awaits = awaited.map(|own| own.id).collect();
+        alloc.awaits = awaited.map(|earlier| earlier.id).collect();
         if let Some(first) = alloc.awaits.first() {
             alloc.client_description = format!("Waiting for allocation {} to end", first.short()).into();
         }

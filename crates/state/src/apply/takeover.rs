@@ -20,15 +20,18 @@ impl Tx<'_> {
     /// `replaced` is the state before the restore. It knows better than the backup which nodes there are to wait for.
     pub(super) fn begin_takeover(&mut self, replaced: &State, saved_index: u64) {
         let joined =
-            replaced.nodes().filter(|own| !own.is_unreachable() && self.state.node(own.id).is_none());
+            replaced.nodes().filter(|node| !node.is_unreachable() && self.state.node(node.id).is_none());
         for node in self.state.nodes().chain(joined).cloned().collect::<Vec<_>>() {
             let status = replaced.node(node.id).unwrap_or(&node).status;
             self.ensure_node_pool(&node.node_pool);
             self.state.store_node(Arc::new(Node { owes_inventory: true, status, ..Node::clone(&node) }));
         }
         // A backup from the middle of a takeover has left that one's work undone.
-        let saved_index =
-            self.state.takeover().filter(|own| own.awaits_nodes).map_or(saved_index, |own| own.saved_index);
+        let saved_index = self
+            .state
+            .takeover()
+            .filter(|takeover| takeover.awaits_nodes)
+            .map_or(saved_index, |takeover| takeover.saved_index);
         let unasked_plugins = self.doubt_attachments();
         let takeover = Takeover {
             began_ns: self.now_ns,
@@ -56,7 +59,7 @@ impl Tx<'_> {
         if part.is_first {
             self.end_absent(id, &part.ids);
         }
-        for (found, job) in part.allocs.iter().filter_map(|own| Some((own, part.job_of(&own.alloc)?))) {
+        for (found, job) in part.allocs.iter().filter_map(|found| Some((found, part.job_of(&found.alloc)?))) {
             self.take_over(&node, found, job);
         }
         part.mounts.iter().for_each(|mounted| self.take_mount(&node, mounted));
@@ -101,18 +104,18 @@ impl Tx<'_> {
 
     /// The deadlines in a backup have long passed. A drain would stop all at once, and a deployment would fail.
     fn renew_deadlines(&mut self) {
-        let active = self.state.deployments().filter(|own| own.status.active());
-        for mut deployment in active.map(|own| Deployment::clone(own)).collect::<Vec<_>>() {
+        let active = self.state.deployments().filter(|deployment| deployment.status.active());
+        for mut deployment in active.map(|deployment| Deployment::clone(deployment)).collect::<Vec<_>>() {
             let timed = deployment
                 .task_groups
                 .iter_mut()
-                .map(|(_, own)| own)
-                .filter(|own| own.require_progress_by_ns > 0);
+                .map(|(_, group)| group)
+                .filter(|group| group.require_progress_by_ns > 0);
             timed.for_each(|group| group.renew_deadline(self.now_ns));
             self.put_deployment(deployment);
         }
         let draining = self.state.nodes().filter(|node| node.drain.is_some());
-        for mut node in draining.map(|own| Node::clone(own)).collect::<Vec<_>>() {
+        for mut node in draining.map(|node| Node::clone(node)).collect::<Vec<_>>() {
             if let Some(drain) = node.drain.as_mut().filter(|drain| drain.deadline_ns > 0) {
                 drain.force_deadline_ns = self.now_ns.saturating_add(drain.deadline_ns);
                 self.put_node(node);
@@ -129,7 +132,7 @@ impl Tx<'_> {
     }
 
     fn saved_index(&self) -> u64 {
-        self.state.takeover().map_or(0, |own| own.saved_index)
+        self.state.takeover().map_or(0, |takeover| takeover.saved_index)
     }
 
     /// An index that a node has kept. It is from before the restore, even if a wrong clock has made it higher.

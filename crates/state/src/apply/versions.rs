@@ -28,7 +28,7 @@ impl Tx<'_> {
     /// and can be reverted as it can.
     fn may_be_scaled(&self, job: &Job) -> bool {
         let displaces = || {
-            let stable = self.state.job_versions(&job.key()).into_iter().find(|own| own.stable);
+            let stable = self.state.job_versions(&job.key()).into_iter().find(|version| version.stable);
             stable.is_some_and(|stable| !stable.same_release(job))
         };
         // A release that needs no deployment never becomes stable.

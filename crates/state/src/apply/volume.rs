@@ -46,9 +46,9 @@ impl Tx<'_> {
                 ..VolumeClaim::default()
             };
             let Some(node) = self.state.node(alloc.node_id) else { return };
-            let is_claimed = node.volume_claims.iter().any(|own| {
-                own.alloc_name == claim.alloc_name
-                    && VolumeClaim { alloc_id: claim.alloc_id, create_index: 0, ..own.clone() } == claim
+            let is_claimed = node.volume_claims.iter().any(|other| {
+                other.alloc_name == claim.alloc_name
+                    && VolumeClaim { alloc_id: claim.alloc_id, create_index: 0, ..other.clone() } == claim
             });
             if node.dynamic_volumes.contains_key(&claim.volume) && !is_claimed {
                 if self.has_rule(Rule::VolumeClaimsKnowTheirOrigin) {

@@ -62,7 +62,7 @@ impl Operation {
             | Operation::DeleteVolumeClaim { .. }
             | Operation::CompareAttachments { .. } => FeatureLevel::RELEASE_0_3,
             Operation::ChangeAttachments { changes, .. }
-                if changes.iter().any(|own| own.news == AttachmentNews::Suspected) =>
+                if changes.iter().any(|change| change.news == AttachmentNews::Suspected) =>
             {
                 FeatureLevel::RELEASE_0_3
             }

@@ -35,8 +35,10 @@ impl State {
         let first = if everywhere { VolumeKey::default() } else { VolumeKey::new(namespace, prefix) };
         let volumes = self.csi.volumes.range(first..).map(|(_, volume)| volume);
         volumes
-            .take_while(move |own| everywhere || own.namespace == namespace && own.id.starts_with(prefix))
-            .filter(move |own| own.id.starts_with(prefix))
+            .take_while(move |volume| {
+                everywhere || volume.namespace == namespace && volume.id.starts_with(prefix)
+            })
+            .filter(move |volume| volume.id.starts_with(prefix))
     }
 
     /// The other volumes that stand for the same storage.
@@ -52,7 +54,9 @@ impl State {
         id: &'a str,
     ) -> impl Iterator<Item = &'a VolumeKey> {
         let later = self.csi.by_external_id.range((plugin.to_owned(), id.to_owned(), VolumeKey::default())..);
-        later.take_while(move |(own, external, _)| own == plugin && external == id).map(|(.., key)| key)
+        later
+            .take_while(move |(plugin_id, external, _)| plugin_id == plugin && external == id)
+            .map(|(.., key)| key)
     }
 
     /// The namespace in which a snapshot was made, if these servers have recorded that.
@@ -91,7 +95,7 @@ impl State {
     /// The volumes that have an attachment on a node.
     pub fn volumes_attached_to(&self, node: NodeId) -> impl Iterator<Item = &VolumeKey> {
         let from = self.csi.attached_to.range((node, VolumeKey::default())..);
-        from.take_while(move |(own, _)| *own == node).map(|(_, key)| key)
+        from.take_while(move |(at, _)| *at == node).map(|(_, key)| key)
     }
 
     /// The index of the last change that may let a job have a volume; 0 without one.

@@ -72,7 +72,10 @@ impl State {
         // Nothing of it runs, but an evaluation is open. That may be a timer which nothing needs any more.
         let is_idle = (&job.kind, job.status) == (&JobType::Batch, JobStatus::Pending)
             && self.has_rule(crate::Rule::FinishedWorkAwaitsNoTimer);
-        let deployment = self.latest_deployment(&key).filter(|own| own.is_of(job)).map(|own| own.status);
+        let deployment = self
+            .latest_deployment(&key)
+            .filter(|deployment| deployment.is_of(job))
+            .map(|deployment| deployment.status);
         Some(match () {
             () if job.stop => Unmet::Stopped,
             () if job.launches_children() => Unmet::Launcher,
@@ -83,7 +86,7 @@ impl State {
             () if to_end && !is_dead || deployment.is_some_and(DeploymentStatus::active) => Unmet::UnderWay,
             () if self.is_whole(job) => return None,
             () if is_dead || deployment == Some(DeploymentStatus::Failed) => Unmet::Failed,
-            () if self.allocs_of_job(&key).any(|own| !own.terminal() && self.is_unhealthy(own)) => {
+            () if self.allocs_of_job(&key).any(|alloc| !alloc.terminal() && self.is_unhealthy(alloc)) => {
                 Unmet::Unhealthy
             }
             () => Unmet::UnderWay,
@@ -118,11 +121,11 @@ impl State {
         }
         // Outside of deployments, only services get a verdict, and only from agents of this level.
         let judges =
-            || self.node(alloc.node_id).is_some_and(|own| own.feature_level() >= FeatureLevel::PROMISES);
+            || self.node(alloc.node_id).is_some_and(|node| node.feature_level() >= FeatureLevel::PROMISES);
         let is_judged = !alloc.deployment_id.is_nil() || alloc.job.kind == JobType::Service && judges();
         injected_faults::is_active(Bug::DependencyOnlyRuns)
             || alloc.verdict().unwrap_or(!is_judged)
-                && !alloc.pacing.as_ref().is_some_and(|own| own.is_judged_again)
+                && !alloc.pacing.as_ref().is_some_and(|pacing| pacing.is_judged_again)
                 && !self.is_unhealthy(alloc)
     }
 
@@ -168,11 +171,11 @@ impl State {
     pub fn dependency_cycle<'a>(&'a self, job: &'a Job) -> Option<String> {
         job.dependencies().next().filter(|_| !job.stop)?;
         let (mut open, mut reached_from) = (VecDeque::from([job]), BTreeMap::<&str, &str>::new());
-        let named: BTreeSet<&str> = job.dependencies().map(|own| own.job.as_str()).inserted();
+        let named: BTreeSet<&str> = job.dependencies().map(|dependency| dependency.job.as_str()).inserted();
         let (mut dependents, mut is_certain) =
             (self.jobs.links.all_dependents(&job.key()), named.contains(&*job.id));
         while let Some(from) = open.pop_front() {
-            for id in from.dependencies().map(|own| own.job.as_str()) {
+            for id in from.dependencies().map(|dependency| dependency.job.as_str()) {
                 // A search from the other end keeps step, so that a job at either end of a long chain costs little.
                 is_certain = is_certain || named.contains(dependents.next()?.id());
                 if id == job.id {
@@ -185,7 +188,7 @@ impl State {
                 if !reached_from.contains_key(id) {
                     reached_from.insert(id, &from.id);
                     open.extend(
-                        self.job(&JobKey::new(&job.namespace, id)).filter(|own| !own.stop).map(|own| &**own),
+                        self.job(&JobKey::new(&job.namespace, id)).filter(|job| !job.stop).map(|job| &**job),
                     );
                 }
             }

@@ -12,15 +12,16 @@ use super::State;
 impl State {
     /// The allocations that may hold the disk which this one is to take over, the newest first.
     pub fn disk_sources(&self, alloc: &Allocation) -> impl Iterator<Item = AllocId> {
-        let earlier =
-            |id: &AllocId| self.alloc(*id).filter(|own| !own.has_begun()).map(|own| own.previous_allocation);
+        let earlier = |id: &AllocId| {
+            self.alloc(*id).filter(|alloc| !alloc.has_begun()).map(|alloc| alloc.previous_allocation)
+        };
         successors(Some(alloc.previous_allocation), earlier).take(Allocation::DISK_LINE_MAX)
     }
 
     /// The allocation itself, and those of its successors that may not have got its disk.
     fn disk_line<'a>(&'a self, alloc: &'a Allocation) -> impl Iterator<Item = &'a Allocation> {
-        let next = |own: &&Allocation| {
-            let next = self.alloc(own.next_allocation)?;
+        let next = |alloc: &&Allocation| {
+            let next = self.alloc(alloc.next_allocation)?;
             (next.has_lasting_disk() && !next.has_begun()).then_some(&**next)
         };
         successors(Some(alloc), next).take(Allocation::DISK_LINE_MAX + 1)
@@ -34,11 +35,12 @@ impl State {
     /// True if the allocation's disk has an heir, or will get one that is not placed yet.
     pub fn is_disk_awaited(&self, alloc: &Allocation) -> bool {
         let lacks_successor = |last: &Allocation| {
-            let counts = self.job_summary(&last.job_key()).and_then(|own| own.groups.get(&*last.task_group));
+            let counts =
+                self.job_summary(&last.job_key()).and_then(|summary| summary.groups.get(&*last.task_group));
             last.has_lasting_disk()
                 && last.next_allocation.is_nil()
                 && !last.leaving().is_some_and(Leaving::leaves_no_gap)
-                && (self.needs_alloc(last) || counts.is_some_and(|own| own.queued > 0))
+                && (self.needs_alloc(last) || counts.is_some_and(|counts| counts.queued > 0))
         };
         self.disk_heir(alloc).is_some() || self.disk_line(alloc).last().is_some_and(lacks_successor)
     }

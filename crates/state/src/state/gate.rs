@@ -71,8 +71,8 @@ impl State {
     pub fn gate(&self, job: &Job, group: &TaskGroup, deployment: Option<&Deployment>) -> Gate {
         let progress = deployment.and_then(|deployment| deployment.task_groups.get(&group.name));
         // A deployment that takes turns covers the groups without `update` too.
-        let covering = deployment.filter(|own| progress.is_some() || !own.rollout_id.is_nil());
-        match covering.map(|own| (own.status, own.awaits_turn)) {
+        let covering = deployment.filter(|deployment| progress.is_some() || !deployment.rollout_id.is_nil());
+        match covering.map(|deployment| (deployment.status, deployment.awaits_turn)) {
             Some((DeploymentStatus::Failed, true)) => Gate::FailedBeforeTurn,
             Some((_, true)) => Gate::Turn,
             _ if job.is_queued() => Gate::Queue,

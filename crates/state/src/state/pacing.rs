@@ -68,7 +68,8 @@ impl State {
     /// The rounds by group. A group is left out if none of its allocations has ever had a part in one.
     pub fn rounds(&self, job: &Job) -> BTreeMap<&str, Round<'_>> {
         let mut by_group: BTreeMap<&str, Vec<&Arc<Allocation>>> = BTreeMap::new();
-        for alloc in self.allocs_of_job(&job.key()).filter(|own| own.job_create_index == job.create_index) {
+        for alloc in self.allocs_of_job(&job.key()).filter(|alloc| alloc.job_create_index == job.create_index)
+        {
             by_group.entry(&alloc.task_group).or_default().push(alloc);
         }
         let paced = by_group.into_iter().filter(|(_, all)| all.iter().any(|alloc| alloc.pacing.is_some()));

@@ -59,7 +59,7 @@ impl State {
         let volumes = self.dynamic_volumes().filter(|(node, volume)| {
             volume.id != except
                 && pool.is_none_or(|pool| pool == node.node_pool)
-                && self.quota_of(&volume.namespace).is_some_and(|own| own.name == quota)
+                && self.quota_of(&volume.namespace).is_some_and(|found| found.name == quota)
         });
         volumes.map(|(_, volume)| volume.charged_bytes()).fold(0, u64::saturating_add)
     }

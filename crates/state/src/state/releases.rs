@@ -22,14 +22,17 @@ impl State {
     /// The newest version that may have taken allocations away. Later ones never got their promotion or their turn.
     pub fn version_in_force(&self, current: &Job) -> Option<Arc<Job>> {
         let key = current.key();
-        let has_canaries =
-            |group: &TaskGroup| group.count > 0 && group.update.as_ref().is_some_and(|own| own.canary > 0);
+        let has_canaries = |group: &TaskGroup| {
+            group.count > 0 && group.update.as_ref().is_some_and(|update| update.canary > 0)
+        };
         let is_in_force = |job: &Arc<Job>| {
             let may_wait =
                 !job.only_counts && (job.takes_turns() || job.task_groups.iter().any(has_canaries));
             !may_wait
                 || job.stable
-                || self.deployments_of_job(&key).any(|own| own.is_of(job) && !own.keeps_surplus())
+                || self
+                    .deployments_of_job(&key)
+                    .any(|deployment| deployment.is_of(job) && !deployment.keeps_surplus())
         };
         self.job_versions(&key).into_iter().filter(|job| !job.stop).find(is_in_force)
     }

@@ -31,7 +31,8 @@ impl State {
         let deployment = self.deployments_of_job(key).find(|deployment| deployment.rollout_id == rollout);
         let versions = self.job_versions(key);
         let version = versions.iter().find(|job| job.rollout_id == rollout);
-        let next = version.and_then(|own| versions.iter().rev().find(|job| job.version > own.version));
+        let next =
+            version.and_then(|version| versions.iter().rev().find(|job| job.version > version.version));
         let is_current = current.is_some_and(|job| job.rollout_id == rollout);
         match deployment.map(|deployment| deployment.status) {
             Some(DeploymentStatus::Failed) => Standing::Failed,

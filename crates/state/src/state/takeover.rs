@@ -39,29 +39,31 @@ impl State {
     /// True if the backup's version must not replace a newer one unasked: it might not read the data that the newer one
     /// has written, or its own deployment had failed or was paused.
     pub fn needs_decision(&self, newer: &Job, saved: &Job) -> bool {
-        let has_data = |own: &TaskGroup| {
-            !own.volumes.is_empty() || own.ephemeral_disk.sticky || own.ephemeral_disk.migrate
+        let has_data = |group: &TaskGroup| {
+            !group.volumes.is_empty() || group.ephemeral_disk.sticky || group.ephemeral_disk.migrate
         };
         let has_grown = |group: &TaskGroup| {
-            saved.stop || saved.group(&group.name).is_none_or(|own| own.count < group.count)
+            saved.stop || saved.group(&group.name).is_none_or(|before| before.count < group.count)
         };
         let was_halted = !saved.only_counts
-            && self
-                .open_deployment(saved)
-                .is_some_and(|own| matches!(own.status, DeploymentStatus::Failed | DeploymentStatus::Paused));
+            && self.open_deployment(saved).is_some_and(|deployment| {
+                matches!(deployment.status, DeploymentStatus::Failed | DeploymentStatus::Paused)
+            });
         let mut at_risk = newer.task_groups.iter().filter(|group| was_halted || has_data(group)).peekable();
         at_risk.peek().is_some() && (at_risk.any(has_grown) || !newer.same_release(saved))
     }
 
     /// False after a restore, until the nodes and the plugin have said where its volumes are.
     pub fn knows_attachments(&self, plugin_id: &str) -> bool {
-        self.takeover().is_none_or(|own| !own.awaits_nodes && !own.unasked_plugins.contains(plugin_id))
+        self.takeover()
+            .is_none_or(|takeover| !takeover.awaits_nodes && !takeover.unasked_plugins.contains(plugin_id))
     }
 
     /// True if all that happened before a backup is part of this state's past. Both have to be
     /// [marked with their clusters](State::saved_by).
     pub fn comes_after(&self, backup: &State) -> bool {
-        let was_undone = |own: &Takeover| (own.saved_index + 1..self.restored_index).contains(&backup.index);
+        let was_undone =
+            |takeover: &Takeover| (takeover.saved_index + 1..self.restored_index).contains(&backup.index);
         backup.former_clusters.is_subset(&self.former_clusters)
             && backup.index <= self.index
             && !self.takeover().is_some_and(was_undone)
@@ -69,6 +71,7 @@ impl State {
 
     /// True if a node that the state lacks is asked for an inventory.
     pub(crate) fn asks_strangers(&self, now_ns: i64) -> bool {
-        self.takeover().is_some_and(|own| now_ns.saturating_sub(own.began_ns) < Takeover::STRANGERS_NS)
+        self.takeover()
+            .is_some_and(|takeover| now_ns.saturating_sub(takeover.began_ns) < Takeover::STRANGERS_NS)
     }
 }

@@ -110,7 +110,7 @@ impl Allocs {
     pub(crate) fn remove(&mut self, id: AllocId) -> Option<Arc<Allocation>> {
         let old = self.rows.remove(id)?;
         let key = old.job_key();
-        if self.by_job.get_mut(&key).is_some_and(|own| own.remove(&id).is_some() && own.is_empty()) {
+        if self.by_job.get_mut(&key).is_some_and(|ids| ids.remove(&id).is_some() && ids.is_empty()) {
             self.by_job.remove(&key);
         }
         if let Some(on_node) = self.by_node.get_mut(&old.node_id).map(Arc::make_mut) {
@@ -140,7 +140,7 @@ impl Allocs {
     pub(crate) fn of_namespace<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Arc<Allocation>> {
         let jobs =
             self.by_job.range(JobKey::new(name, "")..).take_while(move |(job, _)| job.namespace() == name);
-        self.rows.named(jobs.flat_map(|(_, own)| own))
+        self.rows.named(jobs.flat_map(|(_, ids)| ids))
     }
 
     /// The job's allocations that were told to stop and may still run, by id.

@@ -47,7 +47,7 @@ impl JobLinks {
             if job.parent_id.is_empty() { &mut self.dependents } else { &mut self.dependent_children };
         job.dependencies()
             .filter(|_| !job.stop)
-            .for_each(|own| note_in(index, other(&own.job), key, present));
+            .for_each(|dependency| note_in(index, other(&dependency.job), key, present));
         self.note_child(key, job, present);
     }
 
@@ -61,7 +61,11 @@ impl JobLinks {
     /// Replaces a job by one that [names the same](Self::name_the_same), and writes only the entries that differ.
     pub(crate) fn note_progress(&mut self, key: &JobKey, old: &Job, new: &Job) {
         let [before, after]: [BTreeSet<_>; 2] = [old, new].map(|job| {
-            job.hold.iter().flat_map(|hold| &hold.awaited).map(|own| (&own.job, &own.condition)).inserted()
+            job.hold
+                .iter()
+                .flat_map(|hold| &hold.awaited)
+                .map(|awaited| (&awaited.job, &awaited.condition))
+                .inserted()
         });
         for &(id, condition) in before.symmetric_difference(&after) {
             let under = (JobKey::new(&new.namespace, id), condition.clone());

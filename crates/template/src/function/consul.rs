@@ -30,7 +30,12 @@ impl RenderContext<'_> {
     pub(super) fn consul_services(&mut self) -> Read<BTreeMap<String, Vec<String>>> {
         let answer = self.read_consul("catalog/services", "", false)?;
         Ok(answer.map(|names| {
-            names.as_object().into_iter().flatten().map(|(name, own)| (name.clone(), tags(own))).inserted()
+            names
+                .as_object()
+                .into_iter()
+                .flatten()
+                .map(|(name, listed)| (name.clone(), tags(listed)))
+                .inserted()
         }))
     }
 

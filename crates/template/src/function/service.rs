@@ -84,7 +84,7 @@ fn tag_and_name(query: &str) -> (Option<&str>, &str) {
 }
 
 fn has_tag(instance: &Instance, tag: Option<&str>) -> bool {
-    tag.is_none_or(|tag| instance.tags.iter().any(|own| own == tag))
+    tag.is_none_or(|tag| instance.tags.iter().any(|candidate| candidate == tag))
 }
 
 fn nomad_record(instance: &Instance) -> Value {

@@ -75,8 +75,10 @@ pub(super) fn change(cx: &Context, job: &Job, verb: &str) -> Result<String, Inte
 }
 
 fn dispatch(cx: &Context, job: &Job) -> Result<String, Interrupt> {
-    let keys =
-        job.parameterized_job.iter().flat_map(|own| own.meta_required.iter().chain(&own.meta_optional));
+    let keys = job
+        .parameterized_job
+        .iter()
+        .flat_map(|parameterized| parameterized.meta_required.iter().chain(&parameterized.meta_optional));
     let mut meta: BTreeMap<_, _> = keys.map(|key| (key, cx.field(&format!("meta-{key}")))).inserted();
     meta.retain(|_, value| !value.is_empty());
     let body = json!({ "JobID": job.id, "Meta": meta, "Payload": Blob(cx.field("payload").into_bytes()) });

@@ -112,7 +112,7 @@ fn mark_blocked(cx: &Context, jobs: &mut [Listed]) {
             && cx
                 .state
                 .latest_deployment(&one.row.key)
-                .is_some_and(|own| own.status == DeploymentStatus::Blocked)
+                .is_some_and(|deployment| deployment.status == DeploymentStatus::Blocked)
     };
     for one in jobs.iter_mut().filter(waits).take(BLOCKED_MAX) {
         if multiregion::failed_region(cx, &one.row.job).is_some() {

@@ -29,7 +29,7 @@ pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
 pub(crate) fn one(cx: &Context, name: &str) -> Result<Page, Interrupt> {
     let (mut members, health) = fetch(cx)?;
     members.retain(|member| {
-        member.name == name || member.name.rsplit_once('.').is_some_and(|(own, _)| own == name)
+        member.name == name || member.name.rsplit_once('.').is_some_and(|(short, _)| short == name)
     });
     // Two regions may each have a server of one name.
     members.order_by_key(|member| !is_here(cx, member));

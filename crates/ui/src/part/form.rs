@@ -139,8 +139,9 @@ pub(crate) fn filters(
 ) -> Markup {
     let shown = || selections.iter().filter(|(_, name, values)| values.len() > 1 || cx.url.has(name));
     // The others must survive a search: the order, the filters of a link, and the namespace of the page's job.
-    let is_replaced =
-        |name| ["search", "filter", "page"].contains(&name) || shown().any(|(_, own, _)| *own == name);
+    let is_replaced = |name| {
+        ["search", "filter", "page"].contains(&name) || shown().any(|(_, selection, _)| *selection == name)
+    };
     html! {
         form #filters action=(cx.url.path()) {
             input type="search" name="search" value=(cx.url.param("search")) aria-label=(label) placeholder=(label);

@@ -77,8 +77,10 @@ pub(crate) fn regions(cx: &Context, job: &Job) -> Markup {
 
 /// A region whose failure keeps this region's deployment blocked.
 pub(crate) fn failed_region<'a>(cx: &Context, job: &'a Job) -> Option<&'a str> {
-    let blocked =
-        cx.state.latest_deployment(&job.key()).filter(|own| own.status == DeploymentStatus::Blocked)?;
+    let blocked = cx
+        .state
+        .latest_deployment(&job.key())
+        .filter(|deployment| deployment.status == DeploymentStatus::Blocked)?;
     let has_failed = |region: &&str| {
         rollout_in(cx, job, region, blocked.job_version).is_some_and(|one| one.status == "failed")
     };

@@ -45,7 +45,8 @@ impl Csi<'_> {
             self.may_define(caller, &volume, asked.create).await?;
         }
         let plugin = volume.plugin_id.clone();
-        let attaches = self.app.state().controllers_of(&plugin).next().map(|own| own.abilities.attach);
+        let attaches =
+            self.app.state().controllers_of(&plugin).next().map(|controller| controller.abilities.attach);
         volume.attaches = attaches.or(volume.attaches);
         let mut warning = None;
         if asked.create && old.is_none() {

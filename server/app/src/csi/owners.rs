@@ -63,8 +63,11 @@ impl Csi<'_> {
             return may_write(caller, std::slice::from_ref(owner));
         }
         self.may_use(caller, plugin, id)?;
-        let cannot_list =
-            self.app.state().controller_of(plugin).is_ok_and(|own| !own.abilities.list_snapshots);
+        let cannot_list = self
+            .app
+            .state()
+            .controller_of(plugin)
+            .is_ok_and(|controller| !controller.abilities.list_snapshots);
         if id.is_empty() || caller.rights.is_management() || cannot_list {
             return Ok(());
         }
@@ -77,7 +80,7 @@ impl Csi<'_> {
             };
             let reply = self.call_controller(plugin, |can| can.list_snapshots, call).await?;
             let Reply::Snapshots { snapshots, next_token } = reply else { return Err(unexpected_reply()) };
-            match snapshots.iter().find(|own| own.id == id) {
+            match snapshots.iter().find(|snapshot| snapshot.id == id) {
                 Some(found) => return self.may_use(caller, plugin, &found.external_volume_id),
                 None if next_token.is_empty() => return Ok(()),
                 None => starting_token = next_token,

@@ -79,7 +79,7 @@ impl Csi<'_> {
         // The leader repeats this answer for ever, as the specification asks. An operator may know better.
         self.run_errand(&errand)
             .await
-            .or_else(|own| if own.not_found { Ok(Reply::Done) } else { Err(refused(own)) })?;
+            .or_else(|error| if error.not_found { Ok(Reply::Done) } else { Err(refused(error)) })?;
         let changes = errand.outcome(Ok(Reply::Done)).into_iter().collect();
         let tenure = self.app.state().tenure();
         Ok(self.app.operate(Operation::ChangeAttachments { tenure, changes }).await?.index)
@@ -96,7 +96,7 @@ impl Csi<'_> {
             return Ok(());
         }
         if state.takeover().is_some()
-            && state.node(node).and_then(|own| state.unrecorded_attachment(volume, own)).is_none()
+            && state.node(node).and_then(|node| state.unrecorded_attachment(volume, node)).is_none()
         {
             return refused(
                 "the servers know of no attachment, and cannot ask, because the node does not run the plugin",
@@ -124,11 +124,11 @@ impl Csi<'_> {
             let index = {
                 let state = self.app.state();
                 let mut attachments =
-                    state.attachments_of(key).filter(|(own, _)| node.is_none_or(|node| node == *own));
+                    state.attachments_of(key).filter(|(at, _)| node.is_none_or(|node| node == *at));
                 let mut claims =
-                    state.claims_on(key).filter(|(own, _)| node.is_none_or(|node| node == own.node_id));
-                let is_under_way =
-                    attachments.any(|(_, own)| own.trouble.is_none()) || claims.next().is_some();
+                    state.claims_on(key).filter(|(alloc, _)| node.is_none_or(|node| node == alloc.node_id));
+                let is_under_way = attachments.any(|(_, attachment)| attachment.trouble.is_none())
+                    || claims.next().is_some();
                 if !is_under_way || user_that_stays(&state, key, node).is_some() || Instant::now() >= deadline
                 {
                     return self.known(key);

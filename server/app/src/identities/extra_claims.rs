@@ -50,7 +50,7 @@ impl Identities<'_> {
 fn interpolate(text: &str, known: &[(&str, &String)]) -> String {
     let expand = |part: &str| {
         let (before, name) = part.strip_suffix('}')?.rsplit_once("${")?;
-        known.iter().find(|(own, _)| *own == name).map(|(_, value)| format!("{before}{value}"))
+        known.iter().find(|(key, _)| *key == name).map(|(_, value)| format!("{before}{value}"))
     };
     text.split_inclusive('}').map(|part| expand(part).unwrap_or_else(|| part.to_owned())).collect()
 }

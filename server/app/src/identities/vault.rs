@@ -19,7 +19,8 @@ impl Identities<'_> {
     /// The configured identity, if the task lacks one: its job may be older than the `vault` block of the servers.
     pub(super) fn missing_vault_identity(self, task: &Task) -> Option<WorkloadIdentity> {
         let configured = &self.app.options.vault.default_identity;
-        let missing = task.vault.is_some() && !task.identities.iter().any(|own| own.name == VAULT_IDENTITY);
+        let missing =
+            task.vault.is_some() && !task.identities.iter().any(|identity| identity.name == VAULT_IDENTITY);
         missing.then(|| WorkloadIdentity {
             name: VAULT_IDENTITY.to_owned(),
             audience: configured.aud.clone().into(),

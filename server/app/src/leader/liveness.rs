@@ -119,8 +119,8 @@ impl Liveness {
     /// Returns and clears the recorded changes.
     pub fn take(&self, now_ms: u64) -> LivenessChanges {
         let mut inner = self.inner.lock();
-        let gone = |(server, own): &(&u64, &Listener)| {
-            **server != self.me && own.reported_ms + SERVER_SILENCE_MS <= now_ms
+        let gone = |(server, listener): &(&u64, &Listener)| {
+            **server != self.me && listener.reported_ms + SERVER_SILENCE_MS <= now_ms
         };
         while let Some((&server, _)) = inner.servers.iter().find(gone) {
             let held = inner.holders.iter().filter(|(_, holder)| holder.server == server);
@@ -157,7 +157,7 @@ impl Inner {
     }
 
     fn deafness(&self, server: u64, now_ms: u64) -> u64 {
-        self.servers.get(&server).map_or(0, |own| own.deaf_until(now_ms))
+        self.servers.get(&server).map_or(0, |listener| listener.deaf_until(now_ms))
     }
 
     fn excuse(&mut self, node: NodeId, now_ms: u64) -> u64 {

@@ -17,7 +17,7 @@ const PAGES_MAX: usize = 200;
 
 /// Ends when all plugins have been asked. A restore begins a new tenure, which runs this again.
 pub(crate) async fn run(app: Arc<App>, tenure: u64) {
-    let plugins = app.state().takeover().map(|own| own.unasked_plugins.clone()).unwrap_or_default();
+    let plugins = app.state().takeover().map(|takeover| takeover.unasked_plugins.clone()).unwrap_or_default();
     futures::future::join_all(plugins.iter().map(|plugin| ask(&app, tenure, plugin))).await;
 }
 

@@ -82,17 +82,19 @@ async fn advance(app: &Arc<App>, tenure: u64, rollouts: &[(Arc<Deployment>, Arc<
         }
     }
     futures::future::join_all(steps).await;
-    let blocked =
-        rollouts.iter().filter(|(own, _)| own.status == DeploymentStatus::Blocked).map(|(own, _)| own.id);
+    let blocked = rollouts
+        .iter()
+        .filter(|(deployment, _)| deployment.status == DeploymentStatus::Blocked)
+        .map(|(deployment, _)| deployment.id);
     blocked.filter(|id| standings.values().any(|region| region.get(id) == Some(&Standing::Failed))).collect()
 }
 
 /// The region's standing in the rollout of each deployment. Empty if it does not answer.
 async fn ask(app: &App, region: &str, deployments: &[&Deployment]) -> BTreeMap<DeploymentId, Standing> {
-    let rollouts = deployments.iter().map(|own| RolloutRef {
-        namespace: own.namespace.clone(),
-        job_id: own.job_id.clone(),
-        rollout_id: own.rollout_id.text(),
+    let rollouts = deployments.iter().map(|deployment| RolloutRef {
+        namespace: deployment.namespace.clone(),
+        job_id: deployment.job_id.clone(),
+        rollout_id: deployment.rollout_id.text(),
     });
     let question = StandingsRequest { region: region.to_owned(), rollouts: rollouts.collect() };
     let call = |mut client: FederationClient<_>| {
@@ -103,5 +105,5 @@ async fn ask(app: &App, region: &str, deployments: &[&Deployment]) -> BTreeMap<D
         return BTreeMap::new();
     };
     let standings: Vec<Standing> = decode(&reply.standings).unwrap_or_default();
-    deployments.iter().map(|own| own.id).zip(standings).inserted()
+    deployments.iter().map(|deployment| deployment.id).zip(standings).inserted()
 }

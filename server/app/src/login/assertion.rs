@@ -119,8 +119,9 @@ impl Logins<'_> {
             }
             (other, ..) => return Err(AssertionError::Source(other.to_owned())),
         };
-        let signature =
-            algorithm.parse().and_then(|own| jsonwebtoken::crypto::sign(message.as_bytes(), &key, own));
+        let signature = algorithm
+            .parse()
+            .and_then(|algorithm| jsonwebtoken::crypto::sign(message.as_bytes(), &key, algorithm));
         Ok(Some(format!("{message}.{}", signature.map_err(|_| AssertionError::Key)?)))
     }
 }
@@ -153,7 +154,7 @@ async fn text_or_file(text: &str, path: &str, choices: &'static str) -> Result<V
     let fits = path.starts_with('/')
         && tokio::fs::metadata(path)
             .await
-            .is_ok_and(|own| own.is_file() && (1..=FILE_BYTES_MAX).contains(&own.len()));
+            .is_ok_and(|metadata| metadata.is_file() && (1..=FILE_BYTES_MAX).contains(&metadata.len()));
     let bytes = if fits { tokio::fs::read(path).await.ok() } else { None };
     bytes.ok_or_else(|| AssertionError::File(path.to_owned()))
 }

@@ -38,7 +38,11 @@ impl Credentials {
             Some(secret)
         };
         let client_secret = take(&mut config.oidc_client_secret, old.map(|old| &old.client_secret))?;
-        let pem_key = match config.oidc_client_assertion.as_mut().and_then(|own| own.private_key.as_mut()) {
+        let pem_key = match config
+            .oidc_client_assertion
+            .as_mut()
+            .and_then(|assertion| assertion.private_key.as_mut())
+        {
             Some(key) => take(&mut key.pem_key, old.map(|old| &old.pem_key))?,
             None => String::new(),
         };

@@ -47,8 +47,9 @@ fn jobs<'a>(app: &App, state: &'a State) -> Vec<Pairs<'a>> {
     let failed_elsewhere = app.leader.failed_elsewhere.lock().clone();
     let (mut jobs, mut children) = (Vec::new(), Vec::new());
     for (key, job, summary) in state.jobs() {
-        let is_blocked =
-            || state.latest_deployment(key).is_some_and(|own| failed_elsewhere.contains(&own.id));
+        let is_blocked = || {
+            state.latest_deployment(key).is_some_and(|deployment| failed_elsewhere.contains(&deployment.id))
+        };
         let health = match Health::of(state, job, summary) {
             Health::Deploying if is_blocked() => Health::Blocked,
             health if health.needs_attention() => health,
@@ -56,7 +57,9 @@ fn jobs<'a>(app: &App, state: &'a State) -> Vec<Pairs<'a>> {
         };
         let mut labels = job_labels(&job.namespace, &job.id, &job.parent_id);
         labels.push(("state", health.word()));
-        labels.extend(stalls(state, job).max_by_key(|own| own.outlook).map(|own| ("stalled", own.kind)));
+        labels.extend(
+            stalls(state, job).max_by_key(|notice| notice.outlook).map(|notice| ("stalled", notice.kind)),
+        );
         if job.parent_id.is_empty() { &mut jobs } else { &mut children }.push(labels);
     }
     jobs.append(&mut children);

@@ -115,7 +115,7 @@ impl Policies<'_> {
             .app
             .state()
             .sentinel_policies("")
-            .any(|own| own.scope == scope && own.policy.contains("nomad_var"))
+            .any(|policy| policy.scope == scope && policy.policy.contains("nomad_var"))
         {
             self.app.keys().fetch_missing_keys().await;
         }

@@ -44,15 +44,17 @@ impl Judging {
     pub(super) fn judge(&self, submissions: &[Submission<'_>]) -> Warnings {
         self.cache.follow(&self.state);
         let mut policies: Vec<_> =
-            self.state.sentinel_policies("").filter(|own| own.scope == self.scope).collect();
+            self.state.sentinel_policies("").filter(|policy| policy.scope == self.scope).collect();
         // So no override is logged for a request that a policy then refuses, and no advice uses up a stricter one's steps.
         policies.order_by_key(|policy| Reverse(policy.enforcement_level));
         // The text is searched, because the parsed policies may not fit into memory together.
-        let search = |name: &str| policies.iter().any(|own| own.policy.contains(name));
+        let search = |name: &str| policies.iter().any(|policy| policy.policy.contains(name));
         let searched = RefCell::new(BTreeMap::new());
         let is_wanted =
             |name: &str| *searched.borrow_mut().entry(name.to_owned()).or_insert_with(|| search(name));
-        let show = |own: Submission<'_>| own.show(&self.state, &self.variables, &self.caller, &is_wanted);
+        let show = |submission: Submission<'_>| {
+            submission.show(&self.state, &self.variables, &self.caller, &is_wanted)
+        };
         let mut all = Vec::new();
         for &submission in submissions {
             let before = submission.lowers(&self.state).map(Submission::StoredJob).map(show).transpose()?;

@@ -198,7 +198,8 @@ impl Regions<'_> {
     /// Takes what another server says without proof: addresses to call, and that silent servers were forced out.
     pub fn take_hints(self, news: &RegionNews) {
         let (mut directory, now_ms) = (self.directory(), self.app.now_ms());
-        let sender = decode::<Region>(&news.own).into_iter().map(|own| (own.name, news.address.clone()));
+        let sender =
+            decode::<Region>(&news.own).into_iter().map(|region| (region.name, news.address.clone()));
         let others = news.others.iter().map(|place| (place.region.clone(), place.address.clone()));
         for place in
             sender.chain(others).filter(|place| place.0 != self.own()).take(REGIONS_MAX * SERVERS_MAX)

@@ -22,9 +22,12 @@ pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64
         changes.push(Change { note: versions + outlook, ..change });
     }
     let tokens = [now, saved].map(|state| {
-        let valid =
-            state.acl().tokens.starting_with("").filter(|own| own.expires_ns == 0 || own.expires_ns > now_ns);
-        valid.map(|own| (("", own.accessor_id.as_str()), &**own))
+        let valid = state
+            .acl()
+            .tokens
+            .starting_with("")
+            .filter(|token| token.expires_ns == 0 || token.expires_ns > now_ns);
+        valid.map(|token| (("", token.accessor_id.as_str()), &**token))
     });
     for (change, sides) in differences("token", tokens, |one, other| one.written == other.written) {
         changes.push(Change {
@@ -33,8 +36,8 @@ pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64
             ..change
         });
     }
-    let volumes =
-        [now, saved].map(|state| state.csi_volumes("*", "").map(|own| ((&*own.namespace, &*own.id), &**own)));
+    let volumes = [now, saved]
+        .map(|state| state.csi_volumes("*", "").map(|volume| ((&*volume.namespace, &*volume.id), &**volume)));
     changes.extend(differences("volume", volumes, |one, other| one == other).map(|(change, _)| change));
     changes
 }
@@ -89,12 +92,12 @@ pub fn status(state: &State) -> RestoreStatus {
     let kept = state.jobs().filter_map(|(_, job, _)| {
         Some(Kept { version: job.kept_version()?, job_id: job.id.clone(), namespace: job.namespace.clone() })
     });
-    let stopped = takeover.stopped_list.iter().cloned().map(|own| Stopped {
-        alloc_id: own.id.text(),
-        alloc_name: own.name,
-        job_id: own.job_id,
-        namespace: own.namespace,
-        node_name: own.node_name,
+    let stopped = takeover.stopped_list.iter().cloned().map(|alloc| Stopped {
+        alloc_id: alloc.id.text(),
+        alloc_name: alloc.name,
+        job_id: alloc.job_id,
+        namespace: alloc.namespace,
+        node_name: alloc.node_name,
     });
     RestoreStatus {
         awaited_nodes: Vec::from_iter(state.awaited_nodes().map(|node| node.name.clone())).into(),

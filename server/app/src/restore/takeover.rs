@@ -49,8 +49,11 @@ impl App {
             return Err(CommandError::Refused(refusal.to_string()));
         }
         let state = self.state();
-        for own in
-            state.takeover().iter().flat_map(|own| &own.stopped_list).filter(|own| ids.contains(&own.id))
+        for own in state
+            .takeover()
+            .iter()
+            .flat_map(|takeover| &takeover.stopped_list)
+            .filter(|alloc| ids.contains(&alloc.id))
         {
             let (namespace, job, node) = (&own.namespace, &own.job_id, &own.node_name);
             tracing::warn!(alloc = %own.id, namespace, job, node, "the restored backup has no place for an allocation; it will be stopped");
@@ -63,8 +66,8 @@ impl App {
     pub async fn until_services_are_current(&self) {
         let are_outdated = || {
             let state = self.state();
-            let is_recent = |own: &Takeover| {
-                self.clock.now_ns().abs_diff(own.began_ns) < Takeover::RECONNECT_NS.unsigned_abs()
+            let is_recent = |takeover: &Takeover| {
+                self.clock.now_ns().abs_diff(takeover.began_ns) < Takeover::RECONNECT_NS.unsigned_abs()
             };
             state.takeover().is_some_and(is_recent) && state.awaited_nodes().next().is_some()
         };

@@ -37,7 +37,7 @@ pub(crate) async fn unblock(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
     let body: DeploymentUnblockRequest = api::json::from_slice(&request.body)?;
     same(&body.deployment_id, id)?;
     let id = known(app, request, id)?;
-    if app.state().deployment(id).is_some_and(|own| !own.rollout_id.is_nil()) {
+    if app.state().deployment(id).is_some_and(|deployment| !deployment.rollout_id.is_nil()) {
         return change(app, request, id, DeploymentAction::Unblock).await;
     }
     if app.state().deployment(id).is_some_and(|deployment| !deployment.status.active()) {

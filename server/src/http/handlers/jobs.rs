@@ -228,7 +228,9 @@ fn differences(
     tag: &str,
 ) -> Result<Vec<JobDiff>, ApiError> {
     let at = if !tag.is_empty() {
-        let tagged = |job: &Arc<model::Job>| job.version_tag.as_ref().is_some_and(|own| own.name == tag);
+        let tagged = |job: &Arc<model::Job>| {
+            job.version_tag.as_ref().is_some_and(|version_tag| version_tag.name == tag)
+        };
         let unknown = || ApiError::Refused(format!("tag \"{tag}\" not found"));
         Some(found.iter().position(tagged).ok_or_else(unknown)?)
     } else if let Some(base) = base {

@@ -76,7 +76,7 @@ pub(crate) async fn policy(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
         let mut all = state
             .scaled_jobs()
             .filter(|job| request.allows(&job.namespace))
-            .flat_map(|job| job.scaling_policies().map(move |own| (job, own)));
+            .flat_map(|job| job.scaling_policies().map(move |policy| (job, policy)));
         match all.find(|(_, policy)| policy.id == id && !id.is_empty()) {
             Some((job, policy)) => {
                 Found::new(ScalingPolicyAnswer::new(job, policy)).unchanged_since(job.modify_index)

@@ -43,8 +43,9 @@ impl SentJobs {
         let mut allocs = Vec::from_iter(ids.into_iter().filter_map(|id| state.alloc_on(node, id)));
         // A successor looks for its predecessor when it arrives.
         allocs.order_by_key(|alloc| alloc.create_index);
-        let holds =
-            |id: AllocId, version: u64| state.alloc_on(node, id).is_some_and(|own| hash(&own.job) == version);
+        let holds = |id: AllocId, version: u64| {
+            state.alloc_on(node, id).is_some_and(|alloc| hash(&alloc.job) == version)
+        };
         for alloc in allocs {
             let version = hash(&alloc.job);
             if !self.holders.insert(version, alloc.id).is_some_and(|holder| holds(holder, version)) {

@@ -50,7 +50,7 @@ fn desired(app: &App, node: NodeId) -> Result<(Desired, String), Status> {
     // The node was purged or collected, or a backup was restored. Only a new session makes it known again.
     state
         .node(node)
-        .filter(|own| !own.owes_inventory)
+        .filter(|node| !node.owes_inventory)
         .ok_or_else(|| Status::not_found("the servers no longer know the node"))?;
     // They come in order, so `collect` builds full nodes in one pass. The session keeps this map.
     let allocs: BTreeMap<_, _> = state.desired_allocs(node).collect();

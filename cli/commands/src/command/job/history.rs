@@ -86,7 +86,7 @@ async fn run(args: &JobHistory, console: Console) -> Result<u8, Failure> {
 
 /// Who made a version. One from before feature level 5 knows only the token that registered its release.
 fn author(job: &Job, origins: &[VersionOrigin]) -> Option<(&'static str, String)> {
-    let Some(origin) = origins.iter().find(|own| Some(own.version) == job.version) else {
+    let Some(origin) = origins.iter().find(|origin| Some(origin.version) == job.version) else {
         return job
             .nomad_token_id
             .as_deref()

@@ -74,8 +74,10 @@ async fn tagged(client: &ApiClient, path: &str, tag: &str, id: &str) -> Result<u
         .get_typed::<JobVersions>(&format!("{path}/versions"), &[])
         .await
         .map_err(|e| Failure::because(error_prefix, &e))?;
-    let found =
-        answer.versions.iter().find(|job| job.version_tag.as_ref().is_some_and(|own| own.name == tag));
+    let found = answer
+        .versions
+        .iter()
+        .find(|job| job.version_tag.as_ref().is_some_and(|version_tag| version_tag.name == tag));
     found
         .and_then(|job| job.version)
         .ok_or_else(|| Failure::new(format!("{error_prefix}: version tag {tag} not found for job {id}")))

@@ -71,9 +71,11 @@ async fn run(args: &JobStart, console: Console) -> Result<u8, Failure> {
 /// The places of the groups whose scaling policy is to be enabled: a stop has disabled it, or it still is enabled, as in
 /// an imported job that has never run here.
 fn scaled_groups(job: &Job, last_run: Option<&Job>) -> Vec<usize> {
-    let is_enabled = |group: &TaskGroup| group.scaling.as_ref().is_some_and(|own| own.enabled == Some(true));
+    let is_enabled =
+        |group: &TaskGroup| group.scaling.as_ref().is_some_and(|scaling| scaling.enabled == Some(true));
     let earlier = last_run.and_then(|job| job.task_groups.as_deref()).unwrap_or_default();
-    let was_enabled = |group: &TaskGroup| earlier.iter().any(|own| own.name == group.name && is_enabled(own));
+    let was_enabled =
+        |group: &TaskGroup| earlier.iter().any(|before| before.name == group.name && is_enabled(before));
     let groups = job.task_groups.iter().flatten().enumerate().filter(|(_, group)| group.scaling.is_some());
     groups.filter(|(_, group)| is_enabled(group) || was_enabled(group)).map(|(at, _)| at).collect()
 }

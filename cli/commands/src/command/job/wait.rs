@@ -72,9 +72,10 @@ async fn template_delay(client: &ApiClient, id: &str) -> Option<Duration> {
     let tasks = job.task_groups.iter().flatten().flat_map(|group| group.tasks.iter().flatten());
     let rolling = tasks
         .flat_map(|task| task.templates.iter())
-        .filter(|own| own.change_mode == Some(ChangeMode::Rolling));
-    let quiet_ns =
-        rolling.map(|own| own.wait.as_ref().and_then(|wait| wait.min).unwrap_or_default().0).max()?;
+        .filter(|template| template.change_mode == Some(ChangeMode::Rolling));
+    let quiet_ns = rolling
+        .map(|template| template.wait.as_ref().and_then(|wait| wait.min).unwrap_or_default().0)
+        .max()?;
     Some(TEMPLATE_DELAY + Duration::from_nanos(quiet_ns.unsigned_abs()))
 }
 
@@ -105,7 +106,7 @@ async fn until_reached(
             return Err(Failure::new(format!("Job {id:?} will not reach its desired allocations. {why}")));
         }
         let before = std::mem::take(waits);
-        for notice in job.notices.iter().filter(|own| own.outlook != "note") {
+        for notice in job.notices.iter().filter(|notice| notice.outlook != "note") {
             let text = visible(&notice.text).into_owned();
             if notice.outlook == "attention" && !verbose && !before.contains(&text) {
                 console.error(&text);

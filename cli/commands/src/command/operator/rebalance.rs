@@ -113,12 +113,12 @@ async fn run(args: &OperatorRebalance, console: Console) -> Result<u8, Failure> 
 /// because the servers would make another plan for it.
 fn of_one_request(moves: &[Move]) -> Vec<Value> {
     let mut bytes = 0;
-    let named = moves.iter().map(|own| {
-        let Move { alloc_id, job_id, namespace, to_node_id, .. } = own;
+    let named = moves.iter().map(|planned| {
+        let Move { alloc_id, job_id, namespace, to_node_id, .. } = planned;
         json!({ "AllocID": alloc_id, "JobID": job_id, "Namespace": namespace, "ToNodeID": to_node_id })
     });
-    let fits = |own: &Value| {
-        bytes += own.to_string().len() + 1;
+    let fits = |entry: &Value| {
+        bytes += entry.to_string().len() + 1;
         bytes <= REQUEST_BYTES
     };
     named.take_while(fits).collect()
@@ -157,7 +157,7 @@ async fn follow(
 ) -> Result<u8, Failure> {
     let mut pending = 0;
     let (mut changed, mut told) = (Instant::now(), BTreeSet::new());
-    let jobs: BTreeSet<_> = begun.iter().map(|own| (&own.namespace, &own.job_id)).inserted();
+    let jobs: BTreeSet<_> = begun.iter().map(|planned| (&planned.namespace, &planned.job_id)).inserted();
     let counting = [query, &[("pending", "true")]].concat();
     loop {
         // A plan reads every node for every group, so the servers make one only at the end.

@@ -51,7 +51,7 @@ pub(super) fn show(plugin: &Plugin, verbose: bool, short: bool, console: Console
         }
         let mut places = vec![["Node ID", "Accessible Topology"].map(str::to_owned)];
         for (node, info) in &plugin.nodes {
-            let place = info.node.as_ref().and_then(|own| own.topology.as_ref());
+            let place = info.node.as_ref().and_then(|on_node| on_node.topology.as_ref());
             places.extend(place.map(|place| [output::id(node, false).to_owned(), place.to_string()]));
         }
         if places.len() > 1 {

@@ -70,12 +70,13 @@ async fn find(client: &ApiClient, name: &str) -> Result<Option<(String, String)>
         .map_err(|e| Failure::because(LIST_ERROR, &e))?;
     let mut names: Vec<(String, String)> = Vec::new();
     for one in &all {
-        names.extend(one.services.iter().map(|own| (own.service_name.clone(), one.namespace.clone())));
+        names
+            .extend(one.services.iter().map(|service| (service.service_name.clone(), one.namespace.clone())));
     }
-    if let Some(at) = find::exact_or_only(&names, |(own, _)| own == name) {
+    if let Some(at) = find::exact_or_only(&names, |(service_name, _)| service_name == name) {
         return Ok(Some(names.swap_remove(at)));
     }
-    names.retain(|(own, _)| own.starts_with(name));
+    names.retain(|(service_name, _)| service_name.starts_with(name));
     match names.len() {
         0 | 1 => Ok(names.pop()),
         _ => {

@@ -37,8 +37,11 @@ async fn run(args: &VolumeDetach, console: Console) -> Result<u8, Failure> {
     let (volume, _) = client.get_typed::<Volume>(&csi::path_of(&id), &[]).await.map_err(failed)?;
     let known =
         client.get_typed::<Vec<NodeStub>>("/v1/nodes", &[]).await.map(|(nodes, _)| nodes).unwrap_or_default();
-    let of_volume =
-        volume.waits.iter().map(|own| &own.node_id).chain(volume.allocations.iter().map(|own| &own.node_id));
+    let of_volume = volume
+        .waits
+        .iter()
+        .map(|wait| &wait.node_id)
+        .chain(volume.allocations.iter().map(|alloc| &alloc.node_id));
     let ids = known.iter().map(|node| &node.id).chain(of_volume).filter(|id| id.starts_with(&args.node));
     let named = known.iter().filter(|node| node.name == args.node).map(|node| &node.id);
     let node = match Vec::from_iter(ids.chain(named).inserted::<BTreeSet<_>>()).as_slice() {

@@ -42,7 +42,9 @@ impl<'a> Checker<'a> {
             |name| earlier(name).any(|other| other.ends_ns <= now && other.exit_code == Some(0));
         let has_begun = |other: &Task| match other.hook == "prestart" && !other.is_sidecar {
             // One that was told to restart or to stop may end in any way.
-            true => has_succeeded(other.name) || earlier(other.name).any(|own| own.signalled_ns.is_some()),
+            true => {
+                has_succeeded(other.name) || earlier(other.name).any(|process| process.signalled_ns.is_some())
+            }
             false => {
                 earlier(other.name).any(|other| other.started_ns > boot)
                     || other.runs_ms.is_some() && has_succeeded(other.name)

@@ -59,7 +59,7 @@ impl<'a> Checker<'a> {
     }
 
     pub(super) fn check_restarts_the_group(&mut self) {
-        for own in self.history.processes.iter().filter(|own| own.task == "main") {
+        for own in self.history.processes.iter().filter(|process| process.task == "main") {
             let by_check = |task: &str| {
                 let states = self.reports(own.alloc).filter_map(|(_, update)| update.task_states.get(task));
                 let events = states.flat_map(|state| &state.events);
@@ -86,7 +86,7 @@ impl<'a> Checker<'a> {
         let time_of = |is: fn(&Fact) -> bool| self.times(0..i64::MAX, is)[0];
         let (settled, over) =
             (time_of(|fact| matches!(fact, Fact::Settled)), time_of(|fact| matches!(fact, Fact::Over)));
-        if let Some(own) = self.history.processes.iter().find(|own| own.runs_at(over)) {
+        if let Some(own) = self.history.processes.iter().find(|process| process.runs_at(over)) {
             self.broken("StopAlwaysWorks: a process outlasts its allocation", own.task, over);
         }
         let placed = self.steps(0..settled, |step| step == Step::Update).len() as u64;
@@ -97,7 +97,7 @@ impl<'a> Checker<'a> {
                 self.history
                     .processes
                     .iter()
-                    .any(|own| own.alloc == alloc && own.task == task && own.runs_at(settled))
+                    .any(|process| process.alloc == alloc && process.task == task && process.runs_at(settled))
             };
             let is_whole = last(settled).is_some_and(|update| {
                 let lasting = self.group.tasks.iter().filter(|task| task.runs_ms.is_none());

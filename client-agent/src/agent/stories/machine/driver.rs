@@ -36,8 +36,8 @@ impl State {
     /// The task's last process, if it is of this generation or a later one.
     fn record(&self, task: &TaskConfig) -> Option<(usize, &Process)> {
         let mut all = self.history.processes.iter().enumerate();
-        let last = all.rfind(|(_, own)| own.alloc == number(task) && own.task == task.task);
-        last.filter(|(_, own)| own.generation >= task.generation)
+        let last = all.rfind(|(_, process)| process.alloc == number(task) && process.task == task.task);
+        last.filter(|(_, process)| process.generation >= task.generation)
     }
 
     fn start(&mut self, config: &TaskConfig) -> Result<usize, &'static str> {
@@ -99,8 +99,8 @@ impl Driver for Machine {
 
     fn exec(&self, task: TaskConfig, _: ExecCommand) -> BoxFuture<'_, Result<ExecProcess, HandleError>> {
         let (state, now) = (self.read(), now_ns());
-        let is_warm = |own: &Process| own.runs_at(now) && own.runs_at(now - WARMS_UP_MS * MS);
-        let code = if !state.check_fails && state.record(&task).is_some_and(|(_, own)| is_warm(own)) {
+        let is_warm = |process: &Process| process.runs_at(now) && process.runs_at(now - WARMS_UP_MS * MS);
+        let code = if !state.check_fails && state.record(&task).is_some_and(|(_, process)| is_warm(process)) {
             0
         } else {
             2

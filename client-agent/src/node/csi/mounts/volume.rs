@@ -156,7 +156,8 @@ impl Volume {
                 Verdict::Mount(grant) => Some(grant.volume.attachment),
                 _ => None,
             });
-            self.releasing.contains(&record.attachment) || granted.is_some_and(|own| own != record.attachment)
+            self.releasing.contains(&record.attachment)
+                || granted.is_some_and(|attachment| attachment != record.attachment)
         })
     }
 

@@ -39,8 +39,8 @@ fn inventory(files: &[&str], listings: &[&str], plugins: Value) -> Inventory {
 fn shown(inventory: &Inventory) -> Vec<String> {
     let of_group = |group: &NodeDevice| {
         let NodeDevice { vendor, kind, name, .. } = group;
-        let line = |own: &DeviceInstance| {
-            format!("{vendor}/{kind}/{name} {}{}", own.id, if own.healthy { "" } else { "!" })
+        let line = |instance: &DeviceInstance| {
+            format!("{vendor}/{kind}/{name} {}{}", instance.id, if instance.healthy { "" } else { "!" })
         };
         group.instances.iter().map(line).collect::<Vec<_>>()
     };

@@ -31,7 +31,7 @@ impl Machine<'_> {
             [&mount.source, &mount.target].map(|path| path.as_ref().filter(|path| !path.contains(':')));
         let mode = if mount.read_only == Some(true) { "ro" } else { "rw" };
         let propagation = mount.bind_options.as_ref().and_then(|options| options.propagation);
-        let propagation = propagation.map(|own| format!(",{own}")).unwrap_or_default();
+        let propagation = propagation.map(|mode| format!(",{mode}")).unwrap_or_default();
         Some(format!("{}:{}:{mode},{}{propagation}", source?, target?, self.selinux_label))
     }
 }

@@ -69,7 +69,7 @@ pub(in crate::docker) fn read(
     config: &BTreeMap<String, Value>,
     alloc: AllocId,
 ) -> Result<Options, ConfigError> {
-    let known = [SAME, &RENAMED.map(|(own, _)| own), TRANSLATED].concat();
+    let known = [SAME, &RENAMED.map(|(key, _)| key), TRANSLATED].concat();
     let reader = ConfigReader::open(NAME, config, &known, NOT_BUILT)?;
     let mut docker = config.clone();
     docker.retain(|option, _| SAME.contains(&option.as_str()));

@@ -40,9 +40,9 @@ impl Job {
         });
         let spreads = self.task_groups.iter().flat_map(|group| &group.spreads);
         self.all_constraints()
-            .map(|own| own.l_target.as_str())
-            .chain(affinities.chain(&self.affinities).map(|own| own.l_target.as_str()))
-            .chain(spreads.chain(&self.spreads).map(|own| own.attribute.as_str()))
+            .map(|constraint| constraint.l_target.as_str())
+            .chain(affinities.chain(&self.affinities).map(|affinity| affinity.l_target.as_str()))
+            .chain(spreads.chain(&self.spreads).map(|spread| spread.attribute.as_str()))
             .filter(|target| target.starts_with('$') && !target.starts_with("${"))
             .inserted()
     }

@@ -18,7 +18,7 @@ impl Job {
             let mut natives = group.services.iter().filter(|service| service.is_native());
             let absent = |service: &&Service| {
                 let task = &service.task_name;
-                !task.is_empty() && !group.tasks.iter().any(|own| own.name == *task)
+                !task.is_empty() && !group.tasks.iter().any(|member| member.name == *task)
             };
             natives.find(absent).map(|service| {
                 format!(

@@ -13,9 +13,12 @@ impl Job {
                 faults
                     .add(format!("there are {count} depends_on blocks, and the limit is {DEPENDENCIES_MAX}"));
             }
-            dependencies.iter().take(DEPENDENCIES_MAX).for_each(|own| faults.extend(own.fault()));
+            dependencies
+                .iter()
+                .take(DEPENDENCIES_MAX)
+                .for_each(|dependency| faults.extend(dependency.fault()));
         }
-        match self.parameterized_job.as_ref().and_then(|own| own.max_running) {
+        match self.parameterized_job.as_ref().and_then(|parameterized| parameterized.max_running) {
             Some(most) if most < 1 => faults.add(format!("max_running must be at least 1, and is {most}")),
             Some(_) if self.periodic.is_some() => {
                 faults.add("max_running cannot be used in a periodic job, whose children never end");

@@ -17,11 +17,14 @@ pub(super) struct GroupNames<'a> {
 
 impl<'a> GroupNames<'a> {
     pub(super) fn of(group: &'a TaskGroup) -> Self {
-        let ports = group.networks.iter().flat_map(|own| own.reserved_ports.iter().chain(&own.dynamic_ports));
-        let meshed = group.services.iter().filter(|own| own.connect.is_some());
+        let ports = group
+            .networks
+            .iter()
+            .flat_map(|network| network.reserved_ports.iter().chain(&network.dynamic_ports));
+        let meshed = group.services.iter().filter(|service| service.connect.is_some());
         GroupNames {
-            ports: ports.map(|own| own.label.as_str()).inserted(),
-            connect_services: meshed.map(|own| own.name.as_str()).inserted(),
+            ports: ports.map(|port| port.label.as_str()).inserted(),
+            connect_services: meshed.map(|service| service.name.as_str()).inserted(),
         }
     }
 }

@@ -24,7 +24,7 @@ impl<'a> SystemReconciler<'a> {
                 let held = self.held.contains(&(node.id, index));
                 self.changes.updates.place += u64::from(rolls || !held);
                 let request = (!held).then(|| self.request(node, index, changed, staying));
-                wanted.extend(request.filter(|own| own.older_version.is_some() || has_begun));
+                wanted.extend(request.filter(|request| request.older_version.is_some() || has_begun));
             }
         }
         wanted
@@ -56,7 +56,9 @@ impl<'a> SystemReconciler<'a> {
                 let versions = self.input.state.job_versions(self.input.key);
                 versions
                     .iter()
-                    .find(|job| job.stable && job.group(&self.group.name).is_some_and(|own| !job.holds(own)))
+                    .find(|job| {
+                        job.stable && job.group(&self.group.name).is_some_and(|group| !job.holds(group))
+                    })
                     .map(|job| job.version)
             };
             let older = self.incumbent.or(before).map(|alloc| alloc.job_version).or_else(stable);

@@ -94,8 +94,9 @@ impl<'a> SystemReconciler<'a> {
     }
 
     fn compare(&mut self, alloc: &'a Allocation, node: &Node, staying: &mut Staying<'a>) {
-        let rank = |own: &Allocation| (!own.is_canary(), own.job.stable, reliance(own), own.job_version);
-        if self.incumbent.is_none_or(|own| rank(own) < rank(alloc)) {
+        let rank =
+            |alloc: &Allocation| (!alloc.is_canary(), alloc.job.stable, reliance(alloc), alloc.job_version);
+        if self.incumbent.is_none_or(|incumbent| rank(incumbent) < rank(alloc)) {
             self.incumbent = Some(alloc);
         }
         if !staying.filter(self.group).node(node) || !staying.properties.take(self.group, alloc) {

@@ -53,7 +53,7 @@ impl<'a> GroupReconciler<'a> {
         let mut settle = |slot: Slot<'a>| slot.settle(&self.input, self.job, self.group, &mut self.changes);
         let occupants = slots.into_iter().map(&mut settle).collect();
         let [canaries, surplus] = [canaries, beyond]
-            .map(|own| own.into_iter().map(|(index, slot)| (index, settle(slot))).inserted());
+            .map(|slots| slots.into_iter().map(|(index, slot)| (index, settle(slot))).inserted());
         (occupants, canaries, surplus)
     }
 
@@ -68,7 +68,8 @@ impl<'a> GroupReconciler<'a> {
     /// A lower count removes what works least. An allocation that stays keeps its name, and its successor gets the
     /// slot's. Batch work and `per_alloc` volumes belong to their names, so those go by name.
     fn keep_the_best(&mut self, slots: &mut [Slot<'a>], mut beyond: Vec<Slot<'a>>) {
-        let by_name = self.job.kind == JobType::Batch || self.group.volumes.values().any(|own| own.per_alloc);
+        let by_name =
+            self.job.kind == JobType::Batch || self.group.volumes.values().any(|volume| volume.per_alloc);
         if !by_name && !beyond.is_empty() {
             let mut worst: Vec<_> = slots.iter_mut().rev().collect();
             worst.order_by_cached_key(|slot| slot.worth(self.job));
@@ -89,8 +90,9 @@ impl<'a> GroupReconciler<'a> {
         if allocs.iter().all(|alloc| alloc.is_of(self.job)) {
             return Vec::new();
         }
-        let count =
-            |job: &model::Job| job.group(&self.group.name).filter(|_| !job.stop).map_or(0, |own| own.count);
+        let count = |job: &model::Job| {
+            job.group(&self.group.name).filter(|_| !job.stop).map_or(0, |group| group.count)
+        };
         let versions = self.input.state.job_versions(self.input.key);
         versions.windows(2).map(|pair| (pair[0].job_modify_index, count(&pair[1]).unsigned_abs())).collect()
     }

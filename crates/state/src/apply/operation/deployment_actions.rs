@@ -91,7 +91,7 @@ impl Tx<'_> {
             let own = self
                 .state
                 .allocs_of_job(&deployment.job_key())
-                .filter(|own| own.deployment_id == deployment.id);
+                .filter(|alloc| alloc.deployment_id == deployment.id);
             own.filter(|alloc| alloc.is_canary() && promoted(alloc)).cloned().collect()
         };
         let progress = self.state.progress(deployment);

@@ -15,7 +15,7 @@ impl Tx<'_> {
         for (number, (id, asked)) in (0..).zip(moves) {
             let asked = AskedMove { index: self.index, number, ..*asked };
             if let Some(mut alloc) =
-                self.unmarked(*id).filter(|own| !own.surges() && own.asked_move().is_none())
+                self.unmarked(*id).filter(|alloc| !alloc.surges() && alloc.asked_move().is_none())
             {
                 alloc.change_pacing(|pacing| pacing.asked = Some(asked));
                 self.put_moved(alloc);
@@ -27,8 +27,9 @@ impl Tx<'_> {
         let mut jobs = BTreeSet::new();
         for id in &steps.begin {
             let version = |alloc: &Allocation| self.state.job(&alloc.job_key()).map(|job| job.version);
-            let is_due =
-                |own: &Allocation| own.asked_move().is_some_and(|to| Some(to.job_version) == version(own));
+            let is_due = |alloc: &Allocation| {
+                alloc.asked_move().is_some_and(|to| Some(to.job_version) == version(alloc))
+            };
             if let Some(mut alloc) = self.unmarked(*id).filter(is_due) {
                 self.begin_move(&mut alloc);
                 jobs.insert(self.put_moved(alloc));

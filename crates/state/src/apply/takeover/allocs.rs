@@ -16,7 +16,7 @@ impl Tx<'_> {
     pub(super) fn end_absent(&mut self, node: NodeId, present: &BTreeSet<AllocId>) {
         let absent =
             self.state.allocs_of_node(node).filter(|alloc| alloc.occupies() && !present.contains(&alloc.id));
-        for mut alloc in absent.map(|own| Allocation::clone(own)).collect::<Vec<_>>() {
+        for mut alloc in absent.map(|alloc| Allocation::clone(alloc)).collect::<Vec<_>>() {
             self.give_up(&mut alloc, "alloc was no longer on its node after a restore");
             // It has unmounted its volumes, which a lost one has not.
             self.put_alloc(Allocation { client_status: ClientStatus::Complete, ..alloc }, false);
@@ -37,15 +37,15 @@ impl Tx<'_> {
         if let Some(report) = &found.report {
             alloc = self.reported(&alloc, report);
         }
-        if !alloc.terminal() && stored.as_ref().is_none_or(|own| own.terminal()) {
+        if !alloc.terminal() && stored.as_ref().is_none_or(|stored| stored.terminal()) {
             self.make_room_for(node, &mut alloc);
         }
         if let Some(services) =
-            found.report.as_ref().and_then(|own| own.services.as_ref()).filter(|_| alloc.occupies())
+            found.report.as_ref().and_then(|report| report.services.as_ref()).filter(|_| alloc.occupies())
         {
             self.set_services(&alloc, services);
         }
-        if stored.as_ref().is_none_or(|own| own.deployment_id != alloc.deployment_id) {
+        if stored.as_ref().is_none_or(|stored| stored.deployment_id != alloc.deployment_id) {
             self.count_placed(&alloc);
         }
         if stored.as_deref() != Some(&alloc) {
@@ -62,7 +62,7 @@ impl Tx<'_> {
         job: &Job,
         stored: Option<&Allocation>,
     ) -> Option<Allocation> {
-        let pool = self.state.job(&job.key()).map_or(&job.node_pool, |own| &own.node_pool);
+        let pool = self.state.job(&job.key()).map_or(&job.node_pool, |current| &current.node_pool);
         // With a row, the node would get the secrets of a job in another pool.
         if stored.is_none() && ![ALL_NODE_POOL, &node.node_pool].contains(&pool.as_str()) {
             self.list_as_stopped(node, Some(&found.alloc).filter(|_| found.goes_on())?);
@@ -94,8 +94,13 @@ impl Tx<'_> {
         let fits = |leaving: &BTreeSet<AllocId>| {
             self.state.node_takes(node, leaving, [&alloc.resources].into_iter()).is_ok()
         };
-        let stopping =
-            || self.state.allocs_of_node(node.id).filter(|own| own.terminal()).map(|own| own.id).inserted();
+        let stopping = || {
+            self.state
+                .allocs_of_node(node.id)
+                .filter(|alloc| alloc.terminal())
+                .map(|alloc| alloc.id)
+                .inserted()
+        };
         if !fits(&BTreeSet::new()) && !fits(&stopping()) {
             self.give_up(alloc, "alloc did not fit its node after a restore");
         }
@@ -134,7 +139,9 @@ impl Tx<'_> {
         let links: Vec<_> =
             self.state.allocs_of_job(key).map(|alloc| (alloc.previous_allocation, alloc.id)).collect();
         for (previous, next_allocation) in links {
-            if let Some(previous) = self.state.alloc(previous).filter(|own| own.next_allocation.is_nil()) {
+            if let Some(previous) =
+                self.state.alloc(previous).filter(|previous| previous.next_allocation.is_nil())
+            {
                 self.put_alloc(Allocation { next_allocation, ..Allocation::clone(previous) }, false);
             }
         }

@@ -15,7 +15,9 @@ impl Tx<'_> {
     /// Has each attachment confirmed again before the next mount. Returns the plugins that attach volumes.
     pub(super) fn doubt_attachments(&mut self) -> BTreeSet<String> {
         let saved = self.state.clone();
-        for (key, node, attachment) in saved.attachments().filter(|(.., own)| own.needs_controller) {
+        for (key, node, attachment) in
+            saved.attachments().filter(|(.., attachment)| attachment.needs_controller)
+        {
             self.set_attachment(key, node, Some(Attachment { granted: Access::None, ..attachment.clone() }));
         }
         let attached = saved.csi_volumes("*", "").filter(|volume| saved.needs_attaching(volume));
@@ -24,7 +26,7 @@ impl Tx<'_> {
 
     /// Stores the attachment through which the node has mounted a volume, unless the servers have acted since.
     pub(super) fn take_mount(&mut self, node: &Node, mounted: &Mounted) {
-        let is_its = |own: &&Arc<Volume>| own.external_id == mounted.external_id && !own.deleting;
+        let is_its = |volume: &&Arc<Volume>| volume.external_id == mounted.external_id && !volume.deleting;
         let Some(volume) = self.state.csi_volume(&mounted.volume).filter(is_its) else {
             return self.change_takeover(|takeover| {
                 takeover.unregistered_mounts.push((node.id, mounted.clone()));
@@ -56,7 +58,7 @@ impl Tx<'_> {
             ..unrecorded
         };
         // To detach it from an earlier node of the same machine would take it from this one.
-        let is_here = |(_, own): &(_, &Attachment)| own.external_node_id == attachment.external_node_id;
+        let is_here = |(_, other): &(_, &Attachment)| other.external_node_id == attachment.external_node_id;
         let earlier: Vec<_> =
             self.state.attachments_of(&mounted.volume).filter(is_here).map(|(at, _)| at).collect();
         earlier.into_iter().for_each(|at| self.set_attachment(&mounted.volume, at, None));
@@ -65,11 +67,11 @@ impl Tx<'_> {
 
     /// Gives a volume that is registered again the attachments that the nodes have reported for it.
     pub(in crate::apply) fn take_mounts_of(&mut self, key: &VolumeKey) {
-        let all = self.state.takeover().into_iter().flat_map(|own| &own.unregistered_mounts);
-        let mounts: Vec<_> = all.filter(|(_, own)| own.volume == *key).cloned().collect();
+        let all = self.state.takeover().into_iter().flat_map(|takeover| &takeover.unregistered_mounts);
+        let mounts: Vec<_> = all.filter(|(_, mounted)| mounted.volume == *key).cloned().collect();
         if !mounts.is_empty() {
             self.change_takeover(|takeover| {
-                takeover.unregistered_mounts.retain(|(_, own)| own.volume != *key)
+                takeover.unregistered_mounts.retain(|(_, mounted)| mounted.volume != *key)
             });
         }
         for (node, mounted) in mounts {
@@ -84,9 +86,11 @@ impl Tx<'_> {
     fn was_taken(&self, mounted: &Mounted) -> bool {
         let holders = mounted.holders.iter().filter_map(|id| self.state.alloc(*id));
         let (lost, others): (Vec<_>, Vec<_>) =
-            holders.partition(|own| own.client_status == ClientStatus::Lost);
-        let mut claims =
-            lost.iter().flat_map(|own| own.csi_claims()).filter(|own| own.source == mounted.volume.id);
+            holders.partition(|alloc| alloc.client_status == ClientStatus::Lost);
+        let mut claims = lost
+            .iter()
+            .flat_map(|alloc| alloc.csi_claims())
+            .filter(|claim| claim.source == mounted.volume.id);
         others.is_empty() || claims.any(|claim| !claim.goes_with(&claim, true))
     }
 
@@ -99,7 +103,7 @@ impl Tx<'_> {
             for other in self
                 .state
                 .claims_against(&key, &claim, alloc.node_id)
-                .filter(|own| own.node_id != alloc.node_id)
+                .filter(|other| other.node_id != alloc.node_id)
             {
                 let (older, newer) =
                     if other.create_index < alloc.create_index { (other, alloc) } else { (alloc, other) };
@@ -108,8 +112,8 @@ impl Tx<'_> {
                 }
             }
         }
-        let lost = lost.into_iter().filter_map(|id| self.state.alloc(id)).filter(|own| own.occupies());
-        for mut alloc in lost.map(|own| Allocation::clone(own)).collect::<Vec<_>>() {
+        let lost = lost.into_iter().filter_map(|id| self.state.alloc(id)).filter(|alloc| alloc.occupies());
+        for mut alloc in lost.map(|alloc| Allocation::clone(alloc)).collect::<Vec<_>>() {
             self.give_up(&mut alloc, "alloc had lost its volume to a newer one");
             self.put_alloc(Allocation { client_status: ClientStatus::Lost, ..alloc }, true);
         }
@@ -123,16 +127,16 @@ impl Tx<'_> {
         attached: &[(String, String)],
     ) -> Answer {
         let state = self.state.clone();
-        if !state.takeover().is_some_and(|own| own.unasked_plugins.contains(plugin_id)) {
+        if !state.takeover().is_some_and(|takeover| takeover.unasked_plugins.contains(plugin_id)) {
             return Answer::Done;
         }
         let nodes =
-            state.nodes().filter_map(|own| Some((&own.csi_nodes.get(plugin_id)?.node.as_ref()?.id, own)));
+            state.nodes().filter_map(|node| Some((&node.csi_nodes.get(plugin_id)?.node.as_ref()?.id, node)));
         let nodes: BTreeMap<_, _> = nodes.inserted();
         let used = self.used_volumes().into_iter().filter_map(|key| state.csi_volume(&key));
         let volumes: BTreeMap<_, _> = used
-            .filter(|own| own.plugin_id == plugin_id && !own.deleting)
-            .map(|own| (&own.external_id, own))
+            .filter(|volume| volume.plugin_id == plugin_id && !volume.deleting)
+            .map(|volume| (&volume.external_id, volume))
             .inserted();
         for (volume, machine) in attached {
             let Some((volume, node)) = volumes.get(volume).zip(nodes.get(machine)) else { continue };

@@ -25,15 +25,16 @@ impl Tx<'_> {
         }
         // If the allocation shows that the rollout has gone past the backup's, a new deployment takes in all that runs.
         let deployment = found.alloc.deployment_id;
-        let has_gone_on = match self.state.open_deployment(wanted).filter(|own| own.status.active()) {
-            Some(own) => own.task_groups.get(&found.alloc.task_group).is_some_and(|group| {
-                let was_promoted = group.awaits_promotion()
-                    && found.alloc.create_index >= own.create_index
-                    && !found.alloc.is_canary();
-                own.id != deployment || was_promoted
-            }),
-            None => !deployment.is_nil() && self.state.deployment(deployment).is_none() && !wanted.stable,
-        };
+        let has_gone_on =
+            match self.state.open_deployment(wanted).filter(|deployment| deployment.status.active()) {
+                Some(own) => own.task_groups.get(&found.alloc.task_group).is_some_and(|group| {
+                    let was_promoted = group.awaits_promotion()
+                        && found.alloc.create_index >= own.create_index
+                        && !found.alloc.is_canary();
+                    own.id != deployment || was_promoted
+                }),
+                None => !deployment.is_nil() && self.state.deployment(deployment).is_none() && !wanted.stable,
+            };
         if has_gone_on {
             self.want_again(&job, job.version + 1);
             self.keep_submission(&job.key(), None);
@@ -44,13 +45,13 @@ impl Tx<'_> {
     pub(super) fn decide_hold(&mut self, found: &Found, version: &Job, wanted: &Job) {
         let (key, restored_index) = (wanted.key(), self.state.restored_index);
         let versions = || self.state.jobs.versions_of(&key, wanted.create_index);
-        let saved = versions().filter(|own| own.job_modify_index <= self.saved_index());
+        let saved = versions().filter(|job| job.job_modify_index <= self.saved_index());
         // The index is that of an earlier backup if this one is from the middle of a takeover.
-        let saved = saved.max_by_key(|own| own.job_modify_index).or_else(|| versions().next());
+        let saved = saved.max_by_key(|job| job.job_modify_index).or_else(|| versions().next());
         let Some(saved) = saved else { return };
-        let supersedes = |own: &Arc<Job>| {
-            (version.job_modify_index + 1..restored_index).contains(&own.job_modify_index)
-                && own.origin.as_ref().is_none_or(|origin| origin.cause != Cause::Restore)
+        let supersedes = |later: &Arc<Job>| {
+            (version.job_modify_index + 1..restored_index).contains(&later.job_modify_index)
+                && later.origin.as_ref().is_none_or(|origin| origin.cause != Cause::Restore)
         };
         // A new count says nothing about which release the operator wants.
         let is_decided = || {
@@ -58,11 +59,11 @@ impl Tx<'_> {
                 && (wanted.stop || wanted.is_revert() || !wanted.same_release(saved))
         };
         // If the node comes after its allocation was replaced, a hold would keep nothing.
-        let replaces_it = |own: &Arc<Allocation>| {
-            own.create_index > restored_index
-                && own.name == found.alloc.name
-                && own.job.kind == JobType::Service
-                && own.job.same_release(saved)
+        let replaces_it = |other: &Arc<Allocation>| {
+            other.create_index > restored_index
+                && other.name == found.alloc.name
+                && other.job.kind == JobType::Service
+                && other.job.same_release(saved)
         };
         let is_too_late = || !self.state.awaits_nodes() && self.state.allocs_of_job(&key).any(replaces_it);
         let stays_stopped = wanted.stop && !found.goes_on();

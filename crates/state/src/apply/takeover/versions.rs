@@ -16,10 +16,14 @@ impl Tx<'_> {
         // Version numbers are given out again after each restore, so they do not tell versions apart.
         let made = (self.before_restore(theirs.job_modify_index), theirs.submit_time_ns);
         let stored = self.state.jobs.stored_versions(&theirs.key());
-        let stored = stored.iter().find(|own| (own.job_modify_index, own.submit_time_ns) == made).cloned();
+        let stored =
+            stored.iter().find(|version| (version.job_modify_index, version.submit_time_ns) == made).cloned();
         let version = stored.unwrap_or_else(|| self.add_version(theirs));
-        if let Some(wanted) =
-            self.state.job(&version.key()).filter(|own| own.create_index == version.create_index).cloned()
+        if let Some(wanted) = self
+            .state
+            .job(&version.key())
+            .filter(|current| current.create_index == version.create_index)
+            .cloned()
         {
             if wanted.version == version.version {
                 self.note_start(found, &wanted);
@@ -41,16 +45,16 @@ impl Tx<'_> {
             ..theirs.clone()
         };
         let is_work = matches!(job.kind, JobType::Batch | JobType::Sysbatch);
-        let launches = |parent: &_| self.state.job(parent).is_some_and(|own| own.launches_children());
+        let launches = |parent: &_| self.state.job(parent).is_some_and(|parent| parent.launches_children());
         if let Some(parent) =
             job.parent_key().filter(launches).filter(|_| self.state.job(&job.key()).is_none())
         {
             return self.add_child(&parent, job);
         }
-        let succeeds = |own: &&Arc<Job>| {
-            own.kind == job.kind
-                && !own.launches_children()
-                && (!is_work || own.job_modify_index < job.job_modify_index)
+        let succeeds = |other: &&Arc<Job>| {
+            other.kind == job.kind
+                && !other.launches_children()
+                && (!is_work || other.job_modify_index < job.job_modify_index)
         };
         let Some(wanted) = self.state.job(&job.key()).filter(succeeds).cloned() else {
             return self.add_as_purged(job);
@@ -122,8 +126,8 @@ impl Tx<'_> {
         // An earlier inventory may have shown another release.
         let is_revert = wanted.job_modify_index == self.state.restored_index && !wanted.continues_release;
         let versions = self.state.job_versions(&wanted.key());
-        let mut since = versions.iter().take_while(|own| own.version >= wanted.version);
-        let is_same_release = !is_revert && since.all(|own| own.same_release(wanted));
+        let mut since = versions.iter().take_while(|later| later.version >= wanted.version);
+        let is_same_release = !is_revert && since.all(|later| later.same_release(wanted));
         let again = Job {
             version,
             modify_index: self.index,
@@ -144,9 +148,9 @@ fn take_mount_flags(job: &mut Job, saved: &Job) {
     for group in &mut job.task_groups {
         for (name, request) in group.volumes.iter_mut() {
             let saved =
-                saved.group(&group.name).and_then(|own| own.volumes.get(name)?.mount_options.as_ref());
+                saved.group(&group.name).and_then(|group| group.volumes.get(name)?.mount_options.as_ref());
             if let Some((own, saved)) =
-                request.mount_options.as_mut().filter(|own| own.mount_flags.is_empty()).zip(saved)
+                request.mount_options.as_mut().filter(|options| options.mount_flags.is_empty()).zip(saved)
             {
                 own.mount_flags.clone_from(&saved.mount_flags);
             }

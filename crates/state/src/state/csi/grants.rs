@@ -18,8 +18,9 @@ impl State {
         let (mut grants, mut mounts, mut options) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
         for alloc in allocs.filter(|alloc| alloc.occupies()) {
             let mut uses = BTreeSet::new();
-            for claim in
-                alloc.csi_claims().filter(|own| uses.insert((own.source.clone(), own.request.read_only)))
+            for claim in alloc
+                .csi_claims()
+                .filter(|claim| uses.insert((claim.source.clone(), claim.request.read_only)))
             {
                 let verdict = match self.may_mount(alloc, &claim) {
                     Ok((volume, attachment)) => Verdict::Mount(Granted {
@@ -29,10 +30,10 @@ impl State {
                             .clone(),
                         read_only: claim.request.read_only,
                         // The allocations of a group point at one block.
-                        own_options: claim.request.mount_options.as_ref().map(|own| {
+                        own_options: claim.request.mount_options.as_ref().map(|requested| {
                             options
-                                .entry(std::ptr::from_ref(own))
-                                .or_insert_with(|| Arc::new(own.clone()))
+                                .entry(std::ptr::from_ref(requested))
+                                .or_insert_with(|| Arc::new(requested.clone()))
                                 .clone()
                         }),
                     }),
@@ -73,13 +74,12 @@ impl State {
         key: &'a VolumeKey,
     ) -> impl Iterator<Item = (NodeId, Option<AllocId>, String)> {
         let releasing = self.attachments_of(key).filter(|(_, attachment)| attachment.releasing);
-        let detaches =
-            releasing.filter_map(|(node, own)| Some((node, None, own.trouble.as_ref()?.about(&key.id))));
+        let detaches = releasing
+            .filter_map(|(node, attachment)| Some((node, None, attachment.trouble.as_ref()?.about(&key.id))));
         let claims = self.claims_on(key);
-        detaches.chain(
-            claims
-                .filter_map(|(own, claim)| Some((own.node_id, Some(own.id), self.volume_wait(own, &claim)?))),
-        )
+        detaches.chain(claims.filter_map(|(alloc, claim)| {
+            Some((alloc.node_id, Some(alloc.id), self.volume_wait(alloc, &claim)?))
+        }))
     }
 
     /// The error is `None` while the leader attaches the volume and nothing has gone wrong.
@@ -118,7 +118,7 @@ impl State {
             return Ok((volume, attachment));
         }
         let trouble =
-            attachment.trouble.as_ref().filter(|own| !own.permanent || is_refused(attachment, alloc));
+            attachment.trouble.as_ref().filter(|trouble| !trouble.permanent || is_refused(attachment, alloc));
         Err(trouble.cloned())
     }
 }

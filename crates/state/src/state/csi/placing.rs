@@ -26,7 +26,7 @@ impl State {
         let held = self.staying_claims(node.id, leaving).map(|(key, _)| key);
         let keys: BTreeSet<_> = held.chain(new).inserted();
         let volumes = keys.iter().filter_map(|key| self.csi_volume(key));
-        volumes.filter(|own| own.plugin_id == plugin).count() as i64 > limit
+        volumes.filter(|volume| volume.plugin_id == plugin).count() as i64 > limit
     }
 
     /// True if the node's attachment cannot serve this claim, and allocations that go on running keep it.
@@ -42,7 +42,7 @@ impl State {
                 && !attachment.suits(claim)
                 && self
                     .staying_claims(node, leaving)
-                    .any(|(own, other)| own == *key && attachment.suits(&other))
+                    .any(|(claimed, other)| claimed == *key && attachment.suits(&other))
         })
     }
 
@@ -51,7 +51,8 @@ impl State {
         node: NodeId,
         leaving: &'a BTreeSet<AllocId>,
     ) -> impl Iterator<Item = (VolumeKey, Claim<'a>)> {
-        let staying = self.allocs_of_node(node).filter(|own| !own.terminal() && !leaving.contains(&own.id));
+        let staying =
+            self.allocs_of_node(node).filter(|alloc| !alloc.terminal() && !leaving.contains(&alloc.id));
         staying.flat_map(|alloc| alloc.csi_claims().map(|claim| (claim.key(&alloc.namespace), claim)))
     }
 }

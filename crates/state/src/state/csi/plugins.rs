@@ -84,11 +84,12 @@ impl State {
     pub fn plugin_needs_controller(&self, plugin: &str) -> bool {
         let mut controllers = self.reporting(&self.csi.controllers, plugin);
         // A monolith need not have a controller's service.
-        controllers.any(|node| node.csi_controllers.get(plugin).is_some_and(|own| own.requires_controller))
-            || self
-                .plugin_jobs()
-                .flat_map(|job| &job.task_groups)
-                .any(|group| runs(group, plugin, &["controller"]))
+        controllers.any(|node| {
+            node.csi_controllers.get(plugin).is_some_and(|controller| controller.requires_controller)
+        }) || self
+            .plugin_jobs()
+            .flat_map(|job| &job.task_groups)
+            .any(|group| runs(group, plugin, &["controller"]))
     }
 
     /// True unless the volume is being deleted, or needs a controller and has no healthy one.
@@ -99,7 +100,8 @@ impl State {
 
     /// True if a controller has to attach the volume, or may have to, before a node can mount it.
     pub(crate) fn needs_attaching(&self, volume: &Volume) -> bool {
-        let running = self.controllers_of(&volume.plugin_id).next().map(|own| own.abilities.attach);
+        let running =
+            self.controllers_of(&volume.plugin_id).next().map(|controller| controller.abilities.attach);
         running.or(volume.attaches).unwrap_or_else(|| self.plugin_needs_controller(&volume.plugin_id))
     }
 
@@ -130,14 +132,14 @@ impl State {
         let jobs: BTreeSet<_> = controllers.by_job.keys().chain(nodes.by_job.keys()).inserted();
         let is_own = |alloc: &&Arc<Allocation>| {
             alloc.occupies()
-                && alloc.group().is_some_and(|own| runs(own, id, &["controller", "node", "monolith"]))
+                && alloc.group().is_some_and(|group| runs(group, id, &["controller", "node", "monolith"]))
         };
         Plugin {
             id: id.to_owned(),
             provider: described.map(|info| info.provider.clone()).unwrap_or_default(),
             version: described.map(|info| info.provider_version.clone()).unwrap_or_default(),
             needs_controller: self.plugin_needs_controller(id)
-                || self.first_volume_of(id).is_some_and(|own| own.attaches == Some(true)),
+                || self.first_volume_of(id).is_some_and(|volume| volume.attaches == Some(true)),
             allocs: jobs.iter().flat_map(|key| self.allocs_of_job(key)).filter(is_own).collect(),
             create_index: jobs.iter().filter_map(|key| Some(self.job(key)?.create_index)).min().unwrap_or(0),
             controllers,
@@ -151,7 +153,7 @@ impl State {
         let count = |group: &TaskGroup| match job.kind {
             JobType::System | JobType::Sysbatch => {
                 let allocs = self.allocs_of_job(&job.key());
-                allocs.filter(|own| own.task_group == group.name && !own.terminal()).count() as u64
+                allocs.filter(|alloc| alloc.task_group == group.name && !alloc.terminal()).count() as u64
             }
             _ => group.count.try_into().unwrap_or(0),
         };

@@ -75,8 +75,10 @@ impl State {
         if let Some(trouble) = self.attachment_in_the_way(volume, claim, node) {
             return Err(trouble);
         }
-        let reported =
-            self.node(node).filter(|own| !own.is_down()).and_then(|own| own.csi_nodes.get(&volume.plugin_id));
+        let reported = self
+            .node(node)
+            .filter(|node| !node.is_down())
+            .and_then(|node| node.csi_nodes.get(&volume.plugin_id));
         let Some(info) = reported.and_then(|plugin| plugin.node.as_ref()) else {
             let why = format!("the node plugin {:?} does not run on this node", volume.plugin_id);
             return Err(Trouble::new("waiting for the plugin", why));
@@ -94,7 +96,7 @@ impl State {
             asked,
             read_only: needs_controller
                 && asked == Access::Read
-                && controllers.all(|own| own.abilities.read_only_attach),
+                && controllers.all(|controller| controller.abilities.read_only_attach),
             granted: if needs_controller { Access::None } else { asked },
             needs_controller,
             ..Attachment::default()
@@ -148,7 +150,7 @@ impl State {
     }
 
     pub(crate) fn waiting_for_detach(&self, node: NodeId, attachment: &Attachment) -> Trouble {
-        let name = self.node(node).map_or_else(|| node.short().to_string(), |own| own.name.clone());
+        let name = self.node(node).map_or_else(|| node.short().to_string(), |node| node.name.clone());
         let why =
             attachment.trouble.as_ref().map_or_else(|| "it is still attached".to_owned(), Trouble::to_string);
         Trouble::new(&format!("waiting for it to be detached from node {name}"), why)

@@ -46,7 +46,10 @@ pub(super) fn waits(cx: &Context) -> Markup {
 
 /// Names the volumes that cannot be detached. They may belong to no job any more.
 pub(crate) fn detach_warning(cx: &Context) -> Markup {
-    let stuck = cx.state.attachments().filter(|(_, _, own)| own.releasing && own.trouble.is_some());
+    let stuck = cx
+        .state
+        .attachments()
+        .filter(|(_, _, attachment)| attachment.releasing && attachment.trouble.is_some());
     let mut stuck = stuck.filter(|(key, ..)| cx.may(&key.namespace, READ));
     html! {
         @if let Some((key, node, attachment)) = stuck.next() {
@@ -74,7 +77,10 @@ pub(crate) fn page(cx: &Context, name: &str) -> Result<Page, Interrupt> {
     cx.require(Need::In(namespace, READ))?;
     let key = VolumeKey::new(namespace, id);
     let volume = cx.state.csi_volume(&key).ok_or_else(|| cx.missing("volume", id))?;
-    let modes = volume.capabilities.iter().map(|own| format!("{}, {}", own.access_mode, own.attachment_mode));
+    let modes = volume
+        .capabilities
+        .iter()
+        .map(|capability| format!("{}, {}", capability.access_mode, capability.attachment_mode));
     let details = facts(&[
         ("Name", &volume.name),
         ("Namespace", &volume.namespace),

@@ -40,7 +40,7 @@ pub(crate) fn page(cx: &Context, id: &str) -> Result<Page, Interrupt> {
     let roles = [("controller", &plugin.controllers), ("node", &plugin.nodes)];
     let instances: Vec<_> = roles
         .iter()
-        .flat_map(|(role, own)| own.by_node.iter().map(move |(node, info)| (*role, *node, info)))
+        .flat_map(|(role, instances)| instances.by_node.iter().map(move |(node, info)| (*role, *node, info)))
         .collect();
     let instances = Table::new("instances", &instances, |(role, node, _)| format!("{role}{node}"))
         .column("Client", |(_, node, _)| node_link(cx, *node))
@@ -72,7 +72,7 @@ fn state_of(plugin: &Plugin) -> &'static str {
     let Plugin { controllers, nodes, .. } = plugin;
     if nodes.healthy() == 0 || plugin.needs_controller && controllers.healthy() == 0 {
         "unhealthy"
-    } else if [controllers, nodes].iter().any(|own| own.healthy() < own.expected()) {
+    } else if [controllers, nodes].iter().any(|instances| instances.healthy() < instances.expected()) {
         "degraded"
     } else {
         "healthy"

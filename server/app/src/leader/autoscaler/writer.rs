@@ -83,7 +83,8 @@ async fn run(app: Arc<App>, key: JobKey, inbox: Arc<Inbox>) {
 fn events_for(app: &App, job: &Job, findings: BTreeMap<String, Finding>) -> Events {
     let state = app.state();
     let survey = Survey::of(&state, job);
-    let current = findings.into_iter().filter(|(_, own)| own.job_modify_index == job.job_modify_index);
+    let current =
+        findings.into_iter().filter(|(_, finding)| finding.job_modify_index == job.job_modify_index);
     let events = current.filter_map(|(group, Finding { policy, began_ns, readings, .. })| {
         let event = match policy {
             Ok(policy) => {

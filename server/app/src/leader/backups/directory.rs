@@ -72,7 +72,7 @@ impl Directory {
         names.order_by(|a, b| b.cmp(a));
         let whole = names.iter().filter(|name| self.time_of(name).is_some() && !written.ends_with(name));
         let is_partial =
-            |name: &&String| name.strip_suffix(PARTIAL).and_then(|own| self.time_of(own)).is_some();
+            |name: &&String| name.strip_suffix(PARTIAL).and_then(|stem| self.time_of(stem)).is_some();
         let mut outcome = Ok(());
         for name in whole.skip(retain.saturating_sub(1)).chain(names.iter().filter(is_partial)) {
             match fs::remove_file(self.path.join(name)) {

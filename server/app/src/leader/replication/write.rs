@@ -14,7 +14,8 @@ const IN_FLIGHT: usize = 256;
 /// Returns the deletions that have to wait, because the objects are in use here.
 pub(super) async fn all(app: &App, told: Told) -> Result<Told, ReplicationError> {
     app.keys().fetch_missing_keys().await;
-    let stages = replica::plan(&app.state(), &told, |key, mut own| app.regions().take_secret(key, &mut own));
+    let stages =
+        replica::plan(&app.state(), &told, |key, mut object| app.regions().take_secret(key, &mut object));
     let (mut kept, mut reasons) = (Told::new(), Vec::new());
     for stage in stages {
         let (state, mut writes) = (app.state(), Vec::new());

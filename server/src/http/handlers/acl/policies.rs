@@ -34,7 +34,7 @@ pub(in crate::http) async fn read(app: &Arc<HttpApp>, request: &Request, name: &
     let caller = &request.caller;
     require(
         caller.rights.is_management()
-            || caller.identity.policies(&app.state()).iter().any(|own| own.name == name),
+            || caller.identity.policies(&app.state()).iter().any(|policy| policy.name == name),
         "a management token, or one with this policy",
     )?;
     super::read(app, request, "policy", |state| state.acl().get(Kind::Policy, name)).await

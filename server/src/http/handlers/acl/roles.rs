@@ -54,5 +54,5 @@ pub(in crate::http) async fn delete(app: &HttpApp, _: &Request, id: &str) -> Ans
 
 fn may_read(Request { caller, .. }: &Request, id: &str) -> bool {
     caller.rights.is_management()
-        || caller.token().is_some_and(|token| token.role_ids.iter().any(|own| own == id))
+        || caller.token().is_some_and(|token| token.role_ids.iter().any(|role_id| role_id == id))
 }

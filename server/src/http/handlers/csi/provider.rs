@@ -20,7 +20,7 @@ pub(crate) async fn external_volumes(app: &Arc<HttpApp>, request: &Request) -> R
     let plugin = required(request, "plugin_id")?;
     let reply = app.csi().call_controller(plugin, |can| can.list_volumes, call).await?;
     let Reply::Volumes { mut volumes, next_token } = reply else { return Err(unexpected_reply()) };
-    volumes.retain(|own| app.csi().lists_volume(&request.caller, plugin, &own.external_id));
+    volumes.retain(|volume| app.csi().lists_volume(&request.caller, plugin, &volume.external_id));
     let volumes = Some(volumes.into_iter().map(Into::into).collect());
     Ok(Response::json(
         &ExternalVolumes { next_token, volumes, ..Default::default() },
@@ -33,8 +33,8 @@ pub(crate) async fn snapshots(app: &Arc<HttpApp>, request: &Request) -> Result<R
     let call = ControllerCall::ListSnapshots { max_entries, starting_token, secrets: secrets_of(request)? };
     let reply = app.csi().call_controller(plugin, |can| can.list_snapshots, call).await?;
     let Reply::Snapshots { mut snapshots, next_token } = reply else { return Err(unexpected_reply()) };
-    snapshots.retain(|own| app.csi().lists_snapshot(&request.caller, plugin, own));
-    let snapshots = Some(snapshots.into_iter().map(|own| Snapshot::of(own, plugin)).collect());
+    snapshots.retain(|snapshot| app.csi().lists_snapshot(&request.caller, plugin, snapshot));
+    let snapshots = Some(snapshots.into_iter().map(|snapshot| Snapshot::of(snapshot, plugin)).collect());
     Ok(Response::json(&Snapshots { next_token, snapshots, ..Default::default() }, request.params.pretty()))
 }
 

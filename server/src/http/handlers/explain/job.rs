@@ -17,7 +17,8 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
     let (groups, notices) = (explain::explain(state, job), explain::notices(state, job));
     let progress = explain::progress(state, job, &groups, &notices);
     let groups = groups.into_iter().map(|group| {
-        let alive = state.allocs_of_job(&key).filter(|own| own.task_group == group.name && !own.terminal());
+        let alive =
+            state.allocs_of_job(&key).filter(|alloc| alloc.task_group == group.name && !alloc.terminal());
         let placements = alive.map(|alloc| placement(state, alloc)).collect();
         let failures = listed(failures.iter().filter(|failure| failure.group == group.name));
         let mut shown = GroupExplanation { placements, failures, ..of_group(group) };
@@ -28,20 +29,21 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
     });
     let groups: Vec<_> = groups.collect();
     // A summary names a failed evaluation only for a group that lacks allocations.
-    let is_told = |own: &explain::Notice| {
-        own.kind == "evaluation" && groups.iter().any(|group| group.summary.contains(&own.text))
+    let is_told = |notice: &explain::Notice| {
+        notice.kind == "evaluation" && groups.iter().any(|group| group.summary.contains(&notice.text))
     };
-    let waits = notices.iter().filter(|own| !is_told(own)).map(|own| own.text.clone()).collect();
-    let failed_deployment = explain::failed_deployment(state, job).map(|(own, failures)| FailedDeployment {
-        failures: listed(failures.iter()),
-        id: own.id.text(),
-        job_version: own.job_version,
-        status_description: own.status_description.clone(),
-    });
-    let shown = |own: explain::Notice| Notice {
-        kind: own.kind.to_owned(),
-        outlook: own.outlook.as_str().to_owned(),
-        text: own.text,
+    let waits = notices.iter().filter(|notice| !is_told(notice)).map(|notice| notice.text.clone()).collect();
+    let failed_deployment =
+        explain::failed_deployment(state, job).map(|(deployment, failures)| FailedDeployment {
+            failures: listed(failures.iter()),
+            id: deployment.id.text(),
+            job_version: deployment.job_version,
+            status_description: deployment.status_description.clone(),
+        });
+    let shown = |notice: explain::Notice| Notice {
+        kind: notice.kind.to_owned(),
+        outlook: notice.outlook.as_str().to_owned(),
+        text: notice.text,
     };
     JobExplanation {
         failed_deployment,

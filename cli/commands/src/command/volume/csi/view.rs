@@ -33,11 +33,9 @@ pub(in crate::command::volume) fn show(volume: &Volume, verbose: bool, short: bo
     if !volume.waits.is_empty() {
         let mut rows = vec![["Node ID", "Allocation", "Reason"]];
         let waits = volume.waits.iter();
-        rows.extend(
-            waits.map(|own| {
-                [output::id(&own.node_id, verbose), output::id(&own.alloc_id, verbose), &own.reason]
-            }),
-        );
+        rows.extend(waits.map(|wait| {
+            [output::id(&wait.node_id, verbose), output::id(&wait.alloc_id, verbose), &wait.reason]
+        }));
         section("Waiting", output::list(&rows));
     }
     if short {
@@ -52,7 +50,11 @@ pub(in crate::command::volume) fn show(volume: &Volume, verbose: bool, short: bo
     }
     let mut modes = vec![["Access Mode", "Attachment Mode"]];
     modes.extend(
-        volume.requested_capabilities.iter().flatten().map(|own| [&*own.access_mode, &*own.attachment_mode]),
+        volume
+            .requested_capabilities
+            .iter()
+            .flatten()
+            .map(|capability| [&*capability.access_mode, &*capability.attachment_mode]),
     );
     section("Capabilities", output::list(&modes));
     section("Allocations", view::alloc::list(&volume.allocations, verbose, now_ns()));
