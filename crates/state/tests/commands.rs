@@ -1,64 +1,21 @@
 //! Tests of the state machine through commands. The invariants are checked after each one.
 #![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
+mod cluster;
+
 use model::id::{JobKey, NodeId};
 use model::job::{EphemeralDisk, Resources};
 use model::node::NodeResources;
 use model::plan::Placement;
 use model::{
-    AllocId, AllocUpdate, ClientStatus, EvalId, EvalStatus, Evaluation, Job, JobStatus, Node, Plan, Task,
-    TaskGroup,
+    AllocId, AllocUpdate, ClientStatus, EvalStatus, Evaluation, Job, JobStatus, Node, Plan, Task, TaskGroup,
 };
 use state::{Command, Envelope, Outcome, Refusal, RowError, Seed, State, Table};
 use uuid::Uuid;
 
-struct Cluster {
-    state: State,
-    minted: u64,
-}
+use cluster::Cluster;
 
 impl Cluster {
-    fn new() -> Self {
-        let mut cluster = Cluster { state: State::new(), minted: 0 };
-        cluster.apply(Command::BeginTenure { tenure: 1 });
-        cluster
-    }
-
-    fn apply(&mut self, command: Command) -> Outcome {
-        let before = self.state.index();
-        let envelope = Envelope { trace: String::new(), now_ns: 1_000 + before as i64, command };
-        let outcome = self.state.apply(envelope).outcome;
-        assert_eq!(self.state.index(), before + 1, "every command steps the index by one");
-        self.state.check().unwrap();
-        outcome
-    }
-
-    fn mint(&mut self) -> Uuid {
-        self.minted += 1;
-        Uuid::from_u64_pair(7, self.minted)
-    }
-
-    fn eval(&mut self, job: &str) -> Evaluation {
-        Evaluation {
-            id: EvalId(self.mint()),
-            namespace: "default".into(),
-            job_id: job.into(),
-            priority: 50,
-            ..Evaluation::default()
-        }
-    }
-
-    fn register(&mut self, job: Job, enforce_index: Option<u64>) -> Outcome {
-        let eval = Box::new(self.eval(&job.id));
-        self.apply(Command::RegisterJob {
-            job: Box::new(job),
-            eval,
-            enforce_index,
-            preserve_counts: false,
-            submission: None,
-        })
-    }
-
     fn node(&mut self) -> NodeId {
         let id = NodeId(self.mint());
         let resources =

@@ -1,6 +1,8 @@
 //! Tests of `Operation` commands.
 #![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
+mod cluster;
+
 use model::id::{LockId, NodeId};
 use model::node::{DrainStatus, Eligibility};
 use model::variable::Lock;
@@ -8,33 +10,14 @@ use model::{
     DrainStrategy, EvalId, Evaluation, Job, Namespace, Node, NodePool, SchedulerConfiguration, TaskGroup,
     Variable,
 };
-use state::{Answer, Command, Envelope, Operation, Outcome, Refusal, Seed, State};
+use state::{Answer, Command, Operation, Outcome, Refusal, Seed};
 use uuid::Uuid;
+
+use cluster::Cluster;
 
 const SECOND: i64 = 1_000_000_000;
 
-struct Cluster {
-    state: State,
-    now_ns: i64,
-}
-
 impl Cluster {
-    fn new() -> Self {
-        let mut cluster = Cluster { state: State::new(), now_ns: SECOND };
-        cluster.apply(Command::BeginTenure { tenure: 1 });
-        cluster
-    }
-
-    fn apply(&mut self, command: Command) -> Outcome {
-        let envelope = Envelope { trace: String::new(), now_ns: self.now_ns, command };
-        let outcome = self.state.apply(envelope).outcome;
-        self.state.check().unwrap();
-        // The state must survive a round trip through its rows.
-        let again = State::from_rows(self.state.rows()).unwrap();
-        assert_eq!(again.rows().collect::<Vec<_>>(), self.state.rows().collect::<Vec<_>>());
-        outcome
-    }
-
     fn operate(&mut self, operation: Operation) -> Result<Answer, Refusal> {
         match self.apply(Command::Operate { operation }) {
             Outcome::Operated(answer) => Ok(answer),
@@ -43,33 +26,20 @@ impl Cluster {
         }
     }
 
-    fn register(&mut self, job: &str, namespace: &str, pool: &str) -> Outcome {
-        let group = TaskGroup { name: "g".into(), count: 1, ..TaskGroup::default() };
-        let job = Job {
-            id: job.into(),
-            namespace: namespace.into(),
-            node_pool: pool.into(),
-            region: "global".into(),
-            task_groups: vec![group].into(),
-            ..Job::default()
-        };
-        let eval = Evaluation {
-            id: EvalId(Uuid::from_u64_pair(5, self.state.index())),
-            namespace: namespace.into(),
-            job_id: job.id.clone(),
-            ..Evaluation::default()
-        };
-        self.apply(Command::RegisterJob {
-            job: Box::new(job),
-            eval: Box::new(eval),
-            enforce_index: None,
-            preserve_counts: false,
-            submission: None,
-        })
-    }
-
     fn put(&mut self, variable: Variable, cas: Option<u64>, acquire: bool) -> Answer {
         self.operate(Operation::PutVariable { variable: Box::new(variable), cas, acquire }).unwrap()
+    }
+}
+
+fn web(namespace: &str, pool: &str) -> Job {
+    let group = TaskGroup { name: "g".into(), count: 1, ..TaskGroup::default() };
+    Job {
+        id: "web".into(),
+        namespace: namespace.into(),
+        node_pool: pool.into(),
+        region: "global".into(),
+        task_groups: vec![group].into(),
+        ..Job::default()
     }
 }
 
@@ -96,14 +66,14 @@ fn a_new_cluster_has_the_built_in_objects() {
 fn only_empty_namespaces_and_pools_can_be_deleted() {
     let mut cluster = Cluster::new();
     assert!(matches!(
-        cluster.register("web", "team", "default"),
+        cluster.register(web("team", "default"), None),
         Outcome::Refused(Refusal::NoSuchNamespace { .. })
     ));
     let namespace = Box::new(Namespace { name: "team".into(), ..Namespace::default() });
     cluster.operate(Operation::PutNamespace { namespace }).unwrap();
     let pool = Box::new(NodePool { name: "gpu".into(), ..NodePool::default() });
     cluster.operate(Operation::PutNodePool { pool }).unwrap();
-    assert!(matches!(cluster.register("web", "team", "gpu"), Outcome::Job { .. }));
+    assert!(matches!(cluster.register(web("team", "gpu"), None), Outcome::Job { .. }));
     let leave = |cluster: &mut Cluster| {
         let namespace = cluster.operate(Operation::DeleteNamespace { name: "team".into() });
         (namespace, cluster.operate(Operation::DeleteNodePool { name: "gpu".into() }))
@@ -112,12 +82,7 @@ fn only_empty_namespaces_and_pools_can_be_deleted() {
         leave(&mut cluster),
         (Err(Refusal::NamespaceHasJobs { .. }), Err(Refusal::NodePoolHasJobs { .. }))
     ));
-    let eval = Evaluation {
-        id: EvalId(Uuid::from_u64_pair(6, 1)),
-        namespace: "team".into(),
-        job_id: "web".into(),
-        ..Evaluation::default()
-    };
+    let eval = Evaluation { namespace: "team".into(), ..cluster.eval("web") };
     let job = model::JobKey::new("team", "web");
     cluster.apply(Command::DeregisterJob { job, purge: true, eval: Box::new(eval), origin: None });
     assert_eq!(leave(&mut cluster), (Ok(Answer::Done), Ok(Answer::Done)));
@@ -157,7 +122,7 @@ fn a_draining_node_stays_ineligible_until_its_drain_ends() {
     cluster.operate(drain(Some(strategy), false)).unwrap();
     let node = cluster.state.node(node_id).unwrap().clone();
     assert!(!node.ready() && node.eligibility == Eligibility::Ineligible);
-    assert_eq!(node.drain.as_ref().unwrap().force_deadline_ns, 61 * SECOND);
+    assert_eq!(node.drain.as_ref().unwrap().force_deadline_ns, cluster.now_ns + 60 * SECOND);
     let eligible = Command::SetNodeEligibility { node_id, eligibility: Eligibility::Eligible, seed };
     assert_eq!(cluster.apply(eligible), Outcome::Refused(Refusal::NodeIsDraining));
     cluster.operate(drain(None, true)).unwrap();
@@ -218,7 +183,7 @@ fn only_the_lock_holder_writes_and_an_expired_lock_is_free_after_its_delay() {
 #[test]
 fn evaluations_are_deleted_only_while_the_broker_is_paused() {
     let mut cluster = Cluster::new();
-    cluster.register("web", "default", "default");
+    cluster.register(web("default", "default"), None);
     let ids: Vec<EvalId> = cluster.state.evals().map(|eval| eval.id).collect();
     let delete = Operation::DeleteEvals { ids };
     assert_eq!(cluster.operate(delete.clone()), Err(Refusal::EvalBrokerEnabled));
