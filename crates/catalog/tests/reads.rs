@@ -1,0 +1,66 @@
+//! Rules that the recordings of `tests/consul` cannot show, because they have one node and only short waits.
+#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
+
+use catalog::{Body, Catalog, Query};
+use model::Node;
+use model::id::NodeId;
+use model::node::{NodeEvent, NodeStatus};
+use serde_json::{Value, json};
+use state::{Command, Envelope, Outcome, Seed, State};
+
+fn apply(state: &mut State, command: Command) {
+    let outcome = state.apply(Envelope { trace: String::new(), now_ns: 1, command }).outcome;
+    assert!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
+}
+
+fn register(state: &mut State, name: &str, datacenter: &str) -> NodeId {
+    let id: NodeId = format!("00000000-0000-4000-8000-{:012}", state.index()).parse().unwrap();
+    let node = Node { id, name: name.into(), datacenter: datacenter.into(), ..Node::default() };
+    apply(state, Command::RegisterNode { node: Box::new(node), seed: Seed(id.0) });
+    id
+}
+
+/// One field of each entry in the list that a read returns.
+fn listed(state: &State, path: &str, query: &str, field: &str) -> Value {
+    let catalog = Catalog {
+        state,
+        local: None,
+        sees_namespace: &|_| true,
+        sees_nodes: true,
+        leader: String::new(),
+        servers: Vec::new(),
+    };
+    let answer = catalog.answer(path, &Query::parse(query).unwrap()).unwrap();
+    let Body::Json(Value::Array(entries)) = &answer.body else { panic!("no list: {answer:?}") };
+    entries.iter().map(|entry| entry[field].clone()).collect()
+}
+
+#[test]
+fn a_node_that_is_down_is_critical_until_a_successor_takes_its_name() {
+    let mut state = State::new();
+    apply(&mut state, Command::BeginTenure { tenure: 1 });
+    let node_id = register(&mut state, "a", "east");
+    let (status, event, seed) = (NodeStatus::Down, NodeEvent::default(), Seed(node_id.0));
+    apply(&mut state, Command::SetNodeStatus { tenure: 1, node_id, status, event, seed });
+    assert_eq!(listed(&state, "health/node/a", "", "Status"), json!(["critical"]));
+
+    let successor = register(&mut state, "a", "east");
+    assert_eq!(listed(&state, "catalog/nodes", "", "ID"), json!([successor.text()]));
+    assert_eq!(listed(&state, "health/node/a", "", "Status"), json!(["passing"]));
+}
+
+#[test]
+fn a_read_covers_all_datacenters_unless_it_names_one() {
+    let mut state = State::new();
+    apply(&mut state, Command::BeginTenure { tenure: 1 });
+    register(&mut state, "b", "east");
+    register(&mut state, "a", "west");
+    assert_eq!(listed(&state, "catalog/nodes", "", "Node"), json!(["a", "b"]));
+    assert_eq!(listed(&state, "catalog/nodes", "dc=east", "Node"), json!(["b"]));
+}
+
+#[test]
+fn a_blocking_query_waits_five_minutes_by_default_and_ten_at_most() {
+    let waits = ["", "wait=0s", "wait=-1s", "wait=90s", "wait=1h"];
+    assert_eq!(waits.map(|query| Query::parse(query).unwrap().wait.as_secs()), [300, 300, 300, 90, 600]);
+}
