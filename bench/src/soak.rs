@@ -64,8 +64,9 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         let minutes = start.elapsed().as_secs_f64() / 60.0;
         println!("{minutes:.1} min: {memory:.1} MiB, {done} operations, {failed} failed");
     }
-    let warm = median(samples.iter().filter(|(part, _)| (WARM..WARM + 0.15).contains(part)).map(|own| own.1));
-    let end = median(samples.iter().filter(|(part, _)| *part > 0.85).map(|own| own.1));
+    let warm =
+        median(samples.iter().filter(|(part, _)| (WARM..WARM + 0.15).contains(part)).map(|sample| sample.1));
+    let end = median(samples.iter().filter(|(part, _)| *part > 0.85).map(|sample| sample.1));
     let what = format!("memory of the largest server after {:.0} minutes under load", plan.minutes);
     Ok(vec![
         Figure::cost(what, end, "MiB")

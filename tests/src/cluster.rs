@@ -402,8 +402,8 @@ impl Cluster {
         let deadline = Instant::now() + TIMEOUT;
         while Instant::now() < deadline {
             for server in self.running_servers() {
-                let own = self.get(server, "/v1/agent/self").await;
-                if own.is_ok_and(|own| own["stats"]["nomad"]["leader"] == "true") {
+                let agent = self.get(server, "/v1/agent/self").await;
+                if agent.is_ok_and(|agent| agent["stats"]["nomad"]["leader"] == "true") {
                     return Ok(server);
                 }
             }

@@ -96,7 +96,7 @@ impl Observations {
         for (id, sighting) in self.allocs().iter().filter(|(_, sighting)| sighting.running) {
             copies.entry(sighting.name.clone()).or_default().push((*id, sighting.node));
         }
-        copies.values_mut().for_each(|own| own.sort_unstable());
+        copies.values_mut().for_each(|allocs| allocs.sort_unstable());
         copies
     }
 }

@@ -39,7 +39,9 @@ fn every_type_and_field_has_a_description() {
         }
         let fields = schema["properties"].as_object().unwrap().iter();
         lacking.extend(
-            fields.filter(|(_, own)| is_blank(&own["description"])).map(|(own, _)| format!("{name}.{own}")),
+            fields
+                .filter(|(_, field)| is_blank(&field["description"]))
+                .map(|(key, _)| format!("{name}.{key}")),
         );
     }
     assert!(lacking.is_empty(), "these need a comment where they are defined: {lacking:#?}");

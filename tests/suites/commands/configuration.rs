@@ -55,7 +55,7 @@ fn a_node_reflects_its_configuration() {
             .as_array()
             .unwrap()
             .iter()
-            .any(|own| own["Device"] == "lo" && own["MBits"] == 77)
+            .any(|network| network["Device"] == "lo" && network["MBits"] == 77)
     );
     agent.submit(&job("a", "service", "echo $NOMAD_PARENT_CGROUP $(nproc); exec sleep 600", ""));
     assert_eq!(agent.output("a", 1), "nomad.slice 1\n");

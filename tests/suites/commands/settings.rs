@@ -63,7 +63,7 @@ fn keys_have_their_effect_or_give_their_reason() {
     let meta = r#""Meta": {"cost-centre": "7", "task": "other", "unlisted": "x"},"#;
     agent.submit(&job("labelled", "service", "exec sleep 600", meta));
     let series = |kind: &str, name: &str| {
-        agent.get("/v1/metrics")[kind].as_array()?.iter().find(|own| own["Name"] == name).cloned()
+        agent.get("/v1/metrics")[kind].as_array()?.iter().find(|metric| metric["Name"] == name).cloned()
     };
     let labels =
         eventually("the task's series", || series("Counters", "nomad.client.allocs.running"))["Labels"]

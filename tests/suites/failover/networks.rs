@@ -118,7 +118,7 @@ async fn a_node_leaves_a_leader_that_is_cut_off_and_a_followed_log_goes_on() {
 
     site.links.heal();
     site.links.cut(between(&[End::Server(leader)], &rest));
-    site.cluster.until(leader, "/v1/agent/self", |own| own["stats"]["nomad"]["leader"] == "false").await;
+    site.cluster.until(leader, "/v1/agent/self", |agent| agent["stats"]["nomad"]["leader"] == "false").await;
     let later = job::raw_exec("later", "service", 1, "/bin/sleep", &["600"]);
     eventually("a write without the old leader", || site.cluster.put(rest[0], "/v1/jobs", &later)).await;
     site.cluster.until(rest[0], "/v1/job/later/allocations", runs).await;
@@ -182,7 +182,7 @@ async fn a_follower_that_is_too_far_behind_to_know_a_token_passes_its_requests_o
     let leader = site.cluster.leader().await.unwrap();
     let away = site.fall_behind(leader).await;
     site.cluster.until(away, "/v1/acl/token/self", |token| token["Type"] == "management").await;
-    site.cluster.until(away, "/v1/operator/raft/configuration", |own| own["Servers"][2].is_object()).await;
+    site.cluster.until(away, "/v1/operator/raft/configuration", |raft| raft["Servers"][2].is_object()).await;
     let of_away = |server: &Value| server["EntriesBehind"].as_u64() > Some(0);
     site.cluster
         .until(away, HEALTH, |health| health["Servers"].as_array().unwrap().iter().any(of_away))

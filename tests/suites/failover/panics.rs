@@ -38,14 +38,15 @@ async fn a_panic_in_the_scheduler_fails_only_its_evaluation() {
     for number in 0..33 {
         submit(&cluster, &format!("panic{number}")).await;
     }
-    let says_why =
-        |own: &Value| own["Halted"].as_str().is_some_and(|why| why.contains("internal error (planted)"));
+    let says_why = |explanation: &Value| {
+        explanation["Halted"].as_str().is_some_and(|why| why.contains("internal error (planted)"))
+    };
     cluster.until(SERVER, "/v1/job/panic32/explain", says_why).await;
     cluster
         .put(SERVER, "/v1/job/panic32/scale", &serde_json::json!({"Count": 0, "Target": {"Group": "g"}}))
         .await
         .unwrap();
-    let is_told = |own: &Value| own["Waits"].to_string().contains("internal error (planted)");
+    let is_told = |explanation: &Value| explanation["Waits"].to_string().contains("internal error (planted)");
     cluster.until(SERVER, "/v1/job/panic32/explain", is_told).await;
     next_job_runs(&cluster, "next").await;
 }
@@ -57,8 +58,9 @@ async fn a_task_that_can_start_again_is_logged_and_counted_and_does() {
         [(SERVER, "leadership"), (SERVER, "collection"), (SERVER, "node-reports"), (NODE, "driver-health")]
     {
         restart(&mut cluster, agent, &format!("panic-in-{task}"));
-        let is_its =
-            |own: &Value| own["Name"] == "nomad.runtime.task_panics" && own["Labels"]["task"] == task;
+        let is_its = |counter: &Value| {
+            counter["Name"] == "nomad.runtime.task_panics" && counter["Labels"]["task"] == task
+        };
         cluster
             .until(agent, "/v1/metrics", |all| all["Counters"].as_array().unwrap().iter().any(is_its))
             .await;

@@ -84,7 +84,7 @@ async fn await_waiting(cluster: &Cluster, queries: usize) {
 async fn metric(cluster: &Cluster, kind: &str, name: &str, field: &str) -> Option<f64> {
     let metrics = cluster.get(0, "/v1/metrics").await.unwrap();
     let is_named = |series: &&Value| {
-        series["Name"].as_str().is_some_and(|own| own.ends_with(&format!("http.blocking.{name}")))
+        series["Name"].as_str().is_some_and(|full_name| full_name.ends_with(&format!("http.blocking.{name}")))
     };
     metrics[kind].as_array()?.iter().find(is_named)?[field].as_f64()
 }

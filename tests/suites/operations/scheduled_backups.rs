@@ -24,7 +24,8 @@ async fn start(servers: usize, dir: &Path, interval: &str) -> Cluster {
 /// The backups, oldest first.
 fn backups(dir: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(dir.join("backups")).into_iter().flatten().map(|entry| entry.unwrap().path());
-    let mut paths: Vec<_> = paths.filter(|path| path.extension().is_some_and(|own| own == "snap")).collect();
+    let mut paths: Vec<_> =
+        paths.filter(|path| path.extension().is_some_and(|extension| extension == "snap")).collect();
     paths.sort();
     paths
 }
@@ -52,7 +53,7 @@ async fn backups_outlast_a_failure_and_a_leader_and_restore_a_new_cluster() {
     let leader = cluster.leader().await.unwrap();
     let metrics = cluster.get(leader, "/v1/metrics").await.unwrap();
     let mut gauges = metrics["Gauges"].as_array().unwrap().iter();
-    assert!(gauges.any(|own| own["Name"] == "nomad.snapshot_schedule.failing" && own["Value"] == 1.0));
+    assert!(gauges.any(|gauge| gauge["Name"] == "nomad.snapshot_schedule.failing" && gauge["Value"] == 1.0));
 
     cluster.kill(leader).unwrap();
     fs::remove_file(dir.path().join("backups")).unwrap();

@@ -24,7 +24,7 @@ async fn a_node_is_drained_before_its_agent_ends_and_takes_work_again_with_the_n
         site.list("/v1/job/web/allocations")
             .await
             .iter()
-            .filter(|own| own["ClientStatus"] == "complete")
+            .filter(|alloc| alloc["ClientStatus"] == "complete")
             .count(),
         1
     );

@@ -14,7 +14,8 @@ async fn a_namespace_uses_up_only_its_own_requests() {
     site.run(&service("web").with_on_job("namespace = \"red\"")).await;
     let stream_of = async |namespace: &str| {
         let path = format!("/v1/allocations?namespace={namespace}");
-        let runs = async || site.list(&path).await.into_iter().find(|own| own["ClientStatus"] == "running");
+        let runs =
+            async || site.list(&path).await.into_iter().find(|alloc| alloc["ClientStatus"] == "running");
         let alloc = eventually("a running allocation", runs).await;
         let task = alloc["TaskStates"].as_object().unwrap().keys().next().unwrap();
         format!("/v1/client/fs/logs/{}?task={task}&type=stdout&follow=true", alloc["ID"].as_str().unwrap())

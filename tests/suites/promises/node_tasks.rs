@@ -55,7 +55,7 @@ async fn tasks_and_their_commands_are_alike_under_two_agents_that_were_started_v
         shown.push(eventually("the output", logs).await);
     }
     shown.push(site.command(&format!("alloc exec -i=false -job b {show}")).await.1);
-    shown.iter().for_each(|own| assert_eq!(*own, shown[0]));
+    shown.iter().for_each(|output| assert_eq!(*output, shown[0]));
     let words = Vec::from_iter(shown[0].split_whitespace()).join(" ");
     assert!(
         words.contains("core file size 4096 8192") && words.contains("SigBlk: 0000000000000000"),
@@ -157,7 +157,7 @@ async fn a_template_of_the_groups_own_services_has_sorted_tags_and_does_not_with
     .await;
     let has = async |last: &str| {
         eventually(last, async || {
-            site.words("lists").last().filter(|own| *own == last).map(drop).ok_or(site.words("lists"))
+            site.words("lists").last().filter(|word| *word == last).map(drop).ok_or(site.words("lists"))
         })
         .await;
     };

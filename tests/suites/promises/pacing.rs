@@ -67,8 +67,9 @@ impl Site {
     /// The gauge of this name that has a label with this value.
     async fn gauge(&self, name: &str, label: &str) -> Option<f64> {
         let metrics = self.get("/v1/metrics").await;
-        let mut named = metrics["Gauges"].as_array()?.iter().filter(|own| own["Name"] == name);
-        named.find(|own| own["Labels"].as_object().unwrap().values().any(|value| value == label))?["Value"]
-            .as_f64()
+        let mut named = metrics["Gauges"].as_array()?.iter().filter(|gauge| gauge["Name"] == name);
+        let has_label =
+            |gauge: &&Value| gauge["Labels"].as_object().unwrap().values().any(|value| value == label);
+        named.find(has_label)?["Value"].as_f64()
     }
 }

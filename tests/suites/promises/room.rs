@@ -28,7 +28,7 @@ async fn freed_room_goes_to_the_highest_priority() {
         let before = site.list("/v1/allocations").await;
         site.stop(&format!("high{}", round - 1)).await;
         let placed = eventually("a placement", || async {
-            let is_new = |alloc: &Value| before.iter().all(|own| own["ID"] != alloc["ID"]);
+            let is_new = |alloc: &Value| before.iter().all(|earlier| earlier["ID"] != alloc["ID"]);
             site.list("/v1/allocations").await.into_iter().find(is_new).ok_or(())
         });
         assert_eq!(placed.await["JobID"], format!("high{round}"));

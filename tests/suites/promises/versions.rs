@@ -64,7 +64,11 @@ async fn a_revert_skips_a_failed_release_whose_deployment_is_collected() {
     eventually("the collection", async || {
         site.prints("system gc", 0, "").await;
         let left = site.get("/v1/job/web/deployments").await;
-        if left.as_array().unwrap().iter().any(|own| own["JobVersion"] == 1) { Err(left) } else { Ok(()) }
+        if left.as_array().unwrap().iter().any(|deployment| deployment["JobVersion"] == 1) {
+            Err(left)
+        } else {
+            Ok(())
+        }
     })
     .await;
     site.prints("job revert -detach web", 0, "").await;

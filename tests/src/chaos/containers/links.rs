@@ -125,8 +125,10 @@ impl Containers {
     ) -> anyhow::Result<()> {
         let term = async || {
             let url = format!("{}/v1/agent/self", self.addresses[leader]);
-            let own = context.http.ask_within(TIMEOUT, Method::GET, url, None).await.ok();
-            own.map(|own| own.body["stats"]["raft"]["term"].clone()).context("the leader does not answer")
+            let answer = context.http.ask_within(TIMEOUT, Method::GET, url, None).await.ok();
+            answer
+                .map(|answer| answer.body["stats"]["raft"]["term"].clone())
+                .context("the leader does not answer")
         };
         let before = term().await?;
         self.register(context, via, job).await;

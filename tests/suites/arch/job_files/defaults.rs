@@ -47,8 +47,12 @@ pub(super) fn as_hcl(key: &KeyOutline, value: &Value) -> String {
 fn opening(key: &KeyOutline) -> String {
     let block = key.block.as_ref().unwrap();
     let label = block.label.map(|_| format!("\"{}\" ", label(key))).unwrap_or_default();
-    let required: String =
-        block.keys.iter().filter(|own| own.required).map(|own| format!("{} = 1\n", own.name)).collect();
+    let required: String = block
+        .keys
+        .iter()
+        .filter(|inner| inner.required)
+        .map(|inner| format!("{} = 1\n", inner.name))
+        .collect();
     format!("{} {label}{{\n{required}", key.name)
 }
 

@@ -103,7 +103,7 @@ fn compare(port: u16, step: &Value, own_id: &str, index: u64) {
         step["headers"]["X-Consul-Index"].is_null() || step["status"] == 400 || answer.index >= index,
         "{path}"
     );
-    match OF_CONSUL.iter().find(|(own, _)| *own == path) {
+    match OF_CONSUL.iter().find(|(listed, _)| *listed == path) {
         Some((_, fields)) => {
             fields.iter().for_each(|at| assert_eq!(answer.body.pointer(at), step["body"].pointer(at), "{at}"))
         }

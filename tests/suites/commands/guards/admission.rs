@@ -60,7 +60,7 @@ fn a_failed_deployment_does_not_return_to_a_disabled_driver() {
     disable_raw_exec(&agent);
     accepted(&agent, "/v1/jobs", &mocked(web));
     let failed = eventually("the failure", || {
-        Some(agent.get("/v1/job/web/deployment")).filter(|own| own["Status"] == "failed")
+        Some(agent.get("/v1/job/web/deployment")).filter(|deployment| deployment["Status"] == "failed")
     });
     assert!(
         failed["StatusDescription"].to_string().contains("its namespace no longer allows it"),

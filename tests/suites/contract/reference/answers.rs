@@ -52,7 +52,7 @@ fn has_fields(document: &Value, schema: &Value, value: &Value) -> bool {
         Value::Array(_) | Value::Object(_) if schema["type"] == "null" => false,
         Value::Array(items) => items.iter().all(|item| has_fields(document, &schema["items"], item)),
         Value::Object(fields) => fields.iter().all(|(name, field)| match schema.get("properties") {
-            Some(known) => known.get(name).is_some_and(|own| has_fields(document, own, field)),
+            Some(known) => known.get(name).is_some_and(|property| has_fields(document, property, field)),
             None => has_fields(document, &schema["additionalProperties"], field),
         }),
         _ => true,

@@ -45,7 +45,10 @@ pub(super) fn overview(document: &Value) -> String {
     let mut page = "\n## Shared parameters\n".to_owned();
     for (heading, names) in SHARED {
         let find = |name: &&str| {
-            *parameters.iter().find(|own| own["name"] == *name && own["in"] == "query").unwrap()
+            *parameters
+                .iter()
+                .find(|parameter| parameter["name"] == *name && parameter["in"] == "query")
+                .unwrap()
         };
         let rows = table(["parameter", "type", "meaning"], names.iter().map(find).map(parameter));
         page += &format!("\n### {heading}\n{rows}");
@@ -54,7 +57,7 @@ pub(super) fn overview(document: &Value) -> String {
     page += "\n## Errors\n\nThe body of an error is plain text. Each endpoint lists the causes that are its own.\n";
     page += &table(
         ["status", "meaning"],
-        errors.iter().map(|(status, own)| [status.clone(), text(&own["description"])]),
+        errors.iter().map(|(status, response)| [status.clone(), text(&response["description"])]),
     );
 
     let mut refused: BTreeMap<String, Vec<String>> = BTreeMap::new();
@@ -119,16 +122,16 @@ impl<'a> Endpoint<'a> {
     }
 
     fn own_parameters(&self) -> String {
-        let group = |own: &Value| {
-            SHARED
-                .iter()
-                .position(|(_, names)| own["in"] == "query" && names.iter().any(|name| own["name"] == *name))
+        let group = |parameter: &Value| {
+            SHARED.iter().position(|(_, names)| {
+                parameter["in"] == "query" && names.iter().any(|name| parameter["name"] == *name)
+            })
         };
-        let own = self.parameters().filter(|own| group(own).is_none());
+        let own = self.parameters().filter(|parameter| group(parameter).is_none());
         let mut page = table(["parameter", "type", "meaning"], own.map(parameter));
-        let link = |own: &Value| {
-            let (heading, _) = SHARED[group(own).filter(|group| *group > 0)?];
-            Some(format!("[`{}`](README.md#{})", text(&own["name"]), anchor(heading)))
+        let link = |parameter: &Value| {
+            let (heading, _) = SHARED[group(parameter).filter(|group| *group > 0)?];
+            Some(format!("[`{}`](README.md#{})", text(&parameter["name"]), anchor(heading)))
         };
         let shared: Vec<_> = self.parameters().filter_map(link).collect();
         if !shared.is_empty() {
@@ -159,7 +162,7 @@ impl<'a> Endpoint<'a> {
         };
         table(
             ["status", "answer"],
-            responses.iter().filter(|(_, own)| own.get("description").is_some()).map(row),
+            responses.iter().filter(|(_, response)| response.get("description").is_some()).map(row),
         )
     }
 }
@@ -172,15 +175,17 @@ fn parameter(own: &Value) -> [String; 3] {
 
 /// The formats of a body, in words.
 fn content(body: &Value) -> String {
-    let format =
-        |(kind, own): (&String, &Value)| match (kind.as_str(), types::in_words(&own["schema"], "types.md")) {
-            ("application/json", words) if own["x-stream"] == true => format!("a stream of {words}"),
-            ("application/json", words) if words.starts_with(['[', 'a']) => words,
-            ("application/json", words) => format!("a JSON {words}").replace("a JSON empty", "an empty"),
-            ("text/plain", _) => "plain text".to_owned(),
-            ("text/html", _) => "HTML".to_owned(),
+    let format = |(kind, media): (&String, &Value)| {
+        let words = types::in_words(&media["schema"], "types.md");
+        match kind.as_str() {
+            "application/json" if media["x-stream"] == true => format!("a stream of {words}"),
+            "application/json" if words.starts_with(['[', 'a']) => words,
+            "application/json" => format!("a JSON {words}").replace("a JSON empty", "an empty"),
+            "text/plain" => "plain text".to_owned(),
+            "text/html" => "HTML".to_owned(),
             _ => "raw bytes".to_owned(),
-        };
+        }
+    };
     let formats: Vec<_> = body["content"].as_object().into_iter().flatten().map(format).collect();
     if formats.is_empty() { "no body".to_owned() } else { formats.join(", or ") }
 }

@@ -13,7 +13,7 @@ fn indented(value: &Value, width: usize, indent: &str) -> String {
         Value::Array(items) => ('[', items.iter().map(|item| indented(item, width, &inner)).collect(), ']'),
         Value::Object(fields) => {
             let field =
-                |(name, own): (&String, &Value)| format!("{name:?}: {}", indented(own, width, &inner));
+                |(name, member): (&String, &Value)| format!("{name:?}: {}", indented(member, width, &inner));
             ('{', fields.iter().map(field).collect(), '}')
         }
         plain => return plain.to_string(),

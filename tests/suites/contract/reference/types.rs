@@ -25,7 +25,7 @@ pub(super) fn page(document: &Value) -> String {
 /// The rows of an object's table. `page` is where the links to types lead.
 pub(super) fn fields<'a>(schema: &'a Value, page: &'a str) -> impl Iterator<Item = [String; 3]> + 'a {
     let fields = schema["properties"].as_object().into_iter().flatten();
-    fields.map(move |(name, own)| [format!("`{name}`"), in_words(own, page), text(&own["description"])])
+    fields.map(move |(name, field)| [format!("`{name}`"), in_words(field, page), text(&field["description"])])
 }
 
 /// A schema's type, such as "list of [Task](#task)". It does not mention null.

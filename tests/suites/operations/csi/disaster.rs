@@ -61,7 +61,9 @@ async fn no_request_fails_no_process_ends_and_no_work_runs_twice() {
     restore.send().await.unwrap().error_for_status().unwrap();
 
     let status = site
-        .until("/v1/operator/snapshot/status", |own| own["RestoredAt"].is_string() && own["Waiting"] == false)
+        .until("/v1/operator/snapshot/status", |status| {
+            status["RestoredAt"].is_string() && status["Waiting"] == false
+        })
         .await;
     assert_eq!((&status["TakenOver"], &status["StoppedCount"]), (&json!(2), &json!(0)), "{status}");
     site.until("/v1/job/bill/summary", all_done).await;

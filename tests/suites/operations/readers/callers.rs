@@ -59,5 +59,10 @@ pub(super) async fn all(world: &World) -> Vec<Caller> {
 }
 
 fn names(scope: Scope) -> Vec<&'static str> {
-    scope.capabilities().iter().filter(|own| **own != Capability::Deny).map(|own| own.name()).collect()
+    scope
+        .capabilities()
+        .iter()
+        .filter(|capability| **capability != Capability::Deny)
+        .map(|capability| capability.name())
+        .collect()
 }

@@ -64,8 +64,8 @@ pub(super) async fn storage_stays_with_its_namespace(world: &World) {
 
     // A plugin that attaches nothing lets two volumes share their storage.
     world.cluster.put(0, "/v1/jobs", &world.storage.plugin_job("dirs-node", "node")).await.unwrap();
-    crate::operations::tasks::until(&world.cluster, "/v1/plugin/csi/dirs-node", |own| {
-        own["NodesHealthy"] == 1
+    crate::operations::tasks::until(&world.cluster, "/v1/plugin/csi/dirs-node", |plugin| {
+        plugin["NodesHealthy"] == 1
     })
     .await;
     let share = volume("share", json!({ "PluginID": "dirs-node" }));

@@ -34,11 +34,10 @@ pub(super) fn is_secret(field: &str) -> bool {
 
 impl Allowance {
     pub(super) fn covers(&self, caller: &Caller, is_of_team: bool, route: &str, field: &str) -> bool {
-        (self.rights.iter().any(|own| caller.has(own)) || self.rights.is_empty() && is_of_team)
-            && (self.routes.iter().any(|own| route.starts_with(own)) || self.routes.is_empty())
-            && self
-                .fields
-                .iter()
-                .any(|own| own == field || !is_secret(field) && field.starts_with(&format!("{own}.")))
+        (self.rights.iter().any(|right| caller.has(right)) || self.rights.is_empty() && is_of_team)
+            && (self.routes.iter().any(|prefix| route.starts_with(prefix)) || self.routes.is_empty())
+            && self.fields.iter().any(|allowed| {
+                allowed == field || !is_secret(field) && field.starts_with(&format!("{allowed}."))
+            })
     }
 }

@@ -62,7 +62,7 @@ pub(super) fn full_jobs(markers: &mut Markers, document: &Value) -> Vec<Object> 
     let mut full = markers.fill(document, ["job", "JobInput"], required_of_job(), |job| {
         let Ok(job) = api::json::from_value::<api::job::Job>(job) else { return usize::MAX };
         let Ok(job) = job.into_model() else { return usize::MAX };
-        let invalid = job.validate_up_to(100, 100).err().map_or(0, |own| own.to_string().lines().count());
+        let invalid = job.validate_up_to(100, 100).err().map_or(0, |error| error.to_string().lines().count());
         invalid + job.incomplete().into_iter().chain(job.needs_consul()).count() + job.extra_claims().count()
     });
     let source = json!({ "Format": "hcl2", "JobID": null, "Namespace": null });

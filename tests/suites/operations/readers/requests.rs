@@ -42,8 +42,9 @@ pub(super) async fn all(world: &World) -> Vec<Request<'_>> {
 /// Every combination of the known values, and each of those again with each single flag.
 fn variants<'a>(first: Request<'a>, document: &Value, operation: &Value, values: &Value) -> Vec<Request<'a>> {
     let parameters = operation["parameters"].as_array().unwrap().iter();
-    let parameters =
-        parameters.map(|own| (own["in"].as_str().unwrap(), own["name"].as_str().unwrap(), &own["schema"]));
+    let parameters = parameters.map(|parameter| {
+        (parameter["in"].as_str().unwrap(), parameter["name"].as_str().unwrap(), &parameter["schema"])
+    });
     let body = resolved(document, &operation["requestBody"]["content"]["application/json"]["schema"]);
     let fields = body["properties"]
         .as_object()
@@ -56,13 +57,17 @@ fn variants<'a>(first: Request<'a>, document: &Value, operation: &Value, values:
         let known =
             values[route].get(name).or(values[place].get(name)).or((place == "path").then_some(&unknown));
         if let Some(known) = known.and_then(Value::as_array) {
-            all = all.iter().flat_map(|own| known.iter().map(|value| own.with(place, name, value))).collect();
+            all = all
+                .iter()
+                .flat_map(|request| known.iter().map(|value| request.with(place, name, value)))
+                .collect();
         } else if kind(resolved(document, schema)) == "boolean" && !FORMAL.contains(&name) {
             flags.push((place, name));
         }
     }
-    let flagged =
-        flags.iter().flat_map(|(place, name)| all.iter().map(|own| own.with(place, name, &json!(true))));
+    let flagged = flags
+        .iter()
+        .flat_map(|(place, name)| all.iter().map(|request| request.with(place, name, &json!(true))));
     all.iter().cloned().chain(flagged).collect()
 }
 
@@ -83,7 +88,7 @@ impl Request<'_> {
 async fn values(world: &World) -> Value {
     let ids = async |list: &str| -> Vec<Value> {
         let found = world.cluster.get(0, &format!("/v1/{list}namespace={}", world.team)).await.unwrap();
-        found.as_array().unwrap().iter().take(3).map(|own| own["ID"].clone()).collect()
+        found.as_array().unwrap().iter().take(3).map(|object| object["ID"].clone()).collect()
     };
     let (node, host) = (ids("nodes?").await, ids("volumes?type=host&").await);
     let volume = |id, more| json!([with(&csi::volume(id, "dirs", SHARED), more)]);
@@ -130,7 +135,7 @@ async fn pages(world: &World) -> BTreeSet<String> {
     let (mut open, mut pages, mut kinds) = (vec!["jobs".to_owned()], BTreeSet::new(), Vec::new());
     while let Some(page) = open.pop() {
         let kind: Vec<_> = page.split('/').step_by(2).map(str::to_owned).collect();
-        if kinds.iter().filter(|own| **own == kind).count() == 2 || !pages.insert(page.clone()) {
+        if kinds.iter().filter(|visited| **visited == kind).count() == 2 || !pages.insert(page.clone()) {
             continue;
         }
         kinds.push(kind);

@@ -36,15 +36,15 @@ pub(super) async fn run(world: &World, seed: Option<u64>) {
     let (used_allowances, seen, leaks) = Default::default();
     let mut search =
         Search { world, seed, allowances: manual::allowances(), used_allowances, seen, sent: 0, leaks };
-    let of = |method: &str| Vec::from_iter(requests.iter().filter(|own| own.method == method));
-    let (of_cluster, of_teams): (Vec<_>, Vec<_>) = callers.iter().partition(|own| own.home.is_empty());
+    let of = |method: &str| Vec::from_iter(requests.iter().filter(|request| request.method == method));
+    let (of_cluster, of_teams): (Vec<_>, Vec<_>) = callers.iter().partition(|caller| caller.home.is_empty());
     // Whatever the seed, this shows that the markers are stored.
     for (path, _) in &world.objects {
         let line = format!("GET {}?namespace={}", path.trim_end_matches("/create"), world.team);
         search.seen.extend(world.markers.found_in(&world.ask(&world.root, &line, &Value::Null).await.1));
     }
     assert!(
-        search.seen.len() >= 150 && !search.seen.iter().any(|own| manual::is_secret(own)),
+        search.seen.len() >= 150 && !search.seen.iter().any(|field| manual::is_secret(field)),
         "{:?}",
         search.seen
     );
@@ -61,7 +61,7 @@ pub(super) async fn run(world: &World, seed: Option<u64>) {
     search.send(&of_teams, &of("DELETE")).await;
     // The other rights can pause the scheduler or remove a node, so they write last.
     search.send(&of_cluster, &[of("PUT"), of("DELETE")].concat()).await;
-    let operator = callers.iter().find(|own| own.right == "agent:read").unwrap();
+    let operator = callers.iter().find(|caller| caller.right == "agent:read").unwrap();
     let logs = world.cluster.log(0) + &world.cluster.log(1);
     // These lines repeat the paths that this test has asked for.
     let logs: String = logs.lines().filter(|line| !line.contains("permission denied")).collect();
@@ -142,8 +142,9 @@ impl Search<'_> {
     }
 
     fn report(&self) {
-        let unseen =
-            Vec::from_iter(self.world.markers.fields.iter().filter(|own| !self.seen.contains(own.as_str())));
+        let unseen = Vec::from_iter(
+            self.world.markers.fields.iter().filter(|field| !self.seen.contains(field.as_str())),
+        );
         println!(
             "{} requests showed {} fields. These took no marker or are never shown: {unseen:?}",
             self.sent,

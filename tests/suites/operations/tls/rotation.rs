@@ -66,7 +66,8 @@ async fn a_cluster_turns_tls_on_and_changes_its_authority_while_it_works() {
             serde_json::from_str(&prints(agent, "operator api /v1/metrics", "Gauges").await).unwrap();
         let years = ["cert", "ca"].map(|which| {
             let name = format!("nomad.agent.tls.{which}.expiration_seconds");
-            let gauge = metrics["Gauges"].as_array().unwrap().iter().find(|own| own["Name"] == name).unwrap();
+            let gauge =
+                metrics["Gauges"].as_array().unwrap().iter().find(|gauge| gauge["Name"] == name).unwrap();
             (gauge["Value"].as_f64().unwrap() / (365.0 * 86_400.0)).round()
         });
         assert_eq!(years, [1.0, 5.0]);
