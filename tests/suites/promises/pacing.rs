@@ -6,6 +6,7 @@ mod dependencies;
 mod moves;
 mod rolling;
 
+use serde_json::Value;
 use tests::eventually::eventually;
 
 use crate::promises::job_file::{JobFile, NEVER, NO_RESTART, of_type};
