@@ -62,13 +62,14 @@ impl<'a> Cluster<'a> {
     pub(crate) fn report(&mut self, job: &Job, client_status: ClientStatus) -> Played {
         self.meter.stage("grant", || black_box(self.state.volumes_for_agent(NODE)));
         let (key, healthy) = (job.key(), Some(client_status != ClientStatus::Failed));
-        let updates = self.state.allocs_of_job(&key).filter(|own| own.occupies()).map(|own| AllocUpdate {
-            id: own.id,
-            deployment_id: own.deployment_id,
-            client_status,
-            healthy,
-            ..AllocUpdate::default()
-        });
+        let updates =
+            self.state.allocs_of_job(&key).filter(|alloc| alloc.occupies()).map(|alloc| AllocUpdate {
+                id: alloc.id,
+                deployment_id: alloc.deployment_id,
+                client_status,
+                healthy,
+                ..AllocUpdate::default()
+            });
         let updates: Vec<_> = updates.collect();
         self.meter.reported += updates.len();
         self.submit(Command::UpdateAllocs { node_id: NODE, updates, seed: self.seed() })?;
@@ -130,7 +131,11 @@ impl<'a> Cluster<'a> {
         self.meter
             .stage("store", || applied.dirty.iter().for_each(|key| drop(black_box(self.state.row(key)))));
         self.meter.stage("lead", || {
-            self.leader.on_events(&self.state, applied.events.iter().map(|own| (applied.index, own)), NOW);
+            self.leader.on_events(
+                &self.state,
+                applied.events.iter().map(|event| (applied.index, event)),
+                NOW,
+            );
             applied.events.iter().for_each(|event| self.volumes.note(&self.state, event));
         });
         applied.outcome

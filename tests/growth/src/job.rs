@@ -19,7 +19,7 @@ pub(crate) fn play(input: &str, meter: &mut Meter) -> Played {
     // A refusal frees the job, and a success only moves it. With a copy, both take work for each entry.
     let mut job = meter
         .stage("defaults", || asked.clone().in_region("global").into_model())
-        .map_err(|own| own.to_string())?;
+        .map_err(|error| error.to_string())?;
     refuse(Vec::from_iter(job.incomplete()))?;
     let (faults, of_consul) = meter.stage("validate", || (job.validate(), job.needs_consul()));
     meter.stage("warn", || job.warnings(false));

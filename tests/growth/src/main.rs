@@ -47,15 +47,15 @@ struct Args {
 fn main() -> anyhow::Result<()> {
     let (args, mut subjects) = (Args::parse(), subject::all());
     if let [name, file, stage] = args.play.as_slice() {
-        let subject = subjects.iter().find(|own| own.name == name).context("no such subject")?;
+        let subject = subjects.iter().find(|subject| subject.name == name).context("no such subject")?;
         let mut meter = meter::Meter { watched: Some(stage.clone()), ..Default::default() };
         println!("{:?}", subject.play(&std::fs::read_to_string(file)?, &mut meter));
         return Ok(());
     }
     setrlimit(Resource::RLIMIT_DATA, MEMORY_MAX, MEMORY_MAX)?;
-    subjects.retain(|own| {
-        args.names.iter().any(|name| name.starts_with(own.name))
-            || args.names.is_empty() && own.name != subject::PLANTED
+    subjects.retain(|subject| {
+        args.names.iter().any(|name| name.starts_with(subject.name))
+            || args.names.is_empty() && subject.name != subject::PLANTED
     });
     subjects.iter_mut().try_for_each(subject::Subject::find_sites)?;
     let cases = args.choose(subjects.iter().flat_map(case::all).collect())?;

@@ -128,7 +128,9 @@ fn sentinel_policy(input: &str, meter: &mut Meter) -> Played {
     let policy =
         meter.stage("parse", || sentinel::Policy::parse(&text)).map_err(|error| error.to_string())?;
     let failure = meter.stage("evaluate", || policy.evaluate(&mut sentinel::Subject::default(), 0)).err();
-    refuse(failure.iter().filter(|own| own.is_error()).map(|own| format!("{own:?}")).collect())
+    refuse(
+        failure.iter().filter(|failure| failure.is_error()).map(|failure| format!("{failure:?}")).collect(),
+    )
 }
 
 fn device_file(input: &str, meter: &mut Meter) -> Played {

@@ -171,9 +171,9 @@ impl Checker {
     /// The deployments that this version of a job has had.
     fn deployments_of<'a>(&'a self, job: &'a Job) -> impl Iterator<Item = &'a Arc<Deployment>> {
         let wanted = (&job.id, job.create_index, job.version);
-        self.deployments
-            .values()
-            .filter(move |own| (&own.job_id, own.job_create_index, own.job_version) == wanted)
+        self.deployments.values().filter(move |deployment| {
+            (&deployment.job_id, deployment.job_create_index, deployment.job_version) == wanted
+        })
     }
 }
 

@@ -65,8 +65,9 @@ impl World {
         let dead = |node| self.machines.iter().any(|machine| machine.id == node && machine.dead);
         let mut jobs: Vec<Job> = self.state.jobs().map(|(_, job, _)| (**job).clone()).collect();
         jobs.retain(|job| !job.stop);
-        let stranded =
-            |job: &&Job| self.state.allocs_of_job(&job.key()).any(|own| own.occupies() && dead(own.node_id));
+        let stranded = |job: &&Job| {
+            self.state.allocs_of_job(&job.key()).any(|alloc| alloc.occupies() && dead(alloc.node_id))
+        };
         let periodic = |job: &&Job| job.periodic.is_some() || !job.parent_id.is_empty();
         let stopped: Vec<_> =
             jobs.iter().filter(|job| stranded(job) || periodic(job)).map(|job| job.id.clone()).collect();
@@ -79,12 +80,13 @@ impl World {
         for id in children.map(|(_, job, _)| job.id.clone()).collect::<Vec<_>>() {
             self.step(&format!("stop {id}"));
         }
-        let distinct = |job: &&Job| job.task_groups[0].constraints.iter().any(|own| own.operand != "!=");
+        let distinct =
+            |job: &&Job| job.task_groups[0].constraints.iter().any(|constraint| constraint.operand != "!=");
         let needs = |job: &Job| {
             // What is beyond a lower count stays until the canaries are promoted.
             let named = self.state.allocs_of_job(&job.key()).filter_map(|alloc| alloc.index()).max();
             job.task_groups[0].count.max(named.map_or(0, |last| last as i64 + 1))
-                + job.task_groups[0].update.as_ref().map_or(0, |own| own.canary)
+                + job.task_groups[0].update.as_ref().map_or(0, |update| update.canary)
         };
         let counted = jobs.iter().filter(|job| matches!(job.kind, JobType::Service | JobType::Batch));
         for number in 0..counted.filter(distinct).map(needs).max().unwrap_or(0).max(1) {
@@ -99,10 +101,10 @@ impl World {
             .map(|job| job.id.clone())
             .collect();
         for mut job in jobs.into_iter().filter(|job| !periodic(&job)) {
-            job.depends_on.retain(|own| will_run.contains(&own.job));
+            job.depends_on.retain(|dependency| will_run.contains(&dependency.job));
             self.say(&format!("a good version of {}", job.id));
             for group in &mut job.task_groups {
-                group.depends_on.retain(|own| will_run.contains(&own.job));
+                group.depends_on.retain(|dependency| will_run.contains(&dependency.job));
                 group.tasks[0].env.extend([("run".into(), "good".into()), ("release".into(), "last".into())]);
                 if let Some(update) = group.update.as_mut().filter(|update| update.progress_deadline_ns > 0) {
                     update.progress_deadline_ns = 60 * crate::SECOND_NS;
@@ -131,8 +133,11 @@ impl World {
             let due = |eval: &std::sync::Arc<model::Evaluation>| {
                 eval.status == EvalStatus::Pending && eval.wait_until_ns < self.now_ns + 30 * crate::SECOND_NS
             };
-            let mut processes =
-                self.machines.iter().filter(|own| own.connected()).flat_map(|own| own.processes.values());
+            let mut processes = self
+                .machines
+                .iter()
+                .filter(|machine| machine.connected())
+                .flat_map(|machine| machine.processes.values());
             let under_way = !self.late.is_empty() || processes.any(Process::has_news);
             quiet_s = if index == self.state.index() && !under_way { quiet_s + 1 } else { 0 };
             deployed_s = if self.checker.deploying(&self.state).any(|job| !unattended.contains(job)) {

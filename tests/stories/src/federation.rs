@@ -120,8 +120,10 @@ impl Federation {
         let mut asked = BTreeMap::new();
         for at in 0..self.worlds.len() {
             let state = self.worlds[at].state.clone();
-            let active = state.deployments().filter(|own| own.status.active() && !own.rollout_id.is_nil());
-            for (deployment, job) in active.filter_map(|own| Some((own, state.job(&key())?))) {
+            let active = state
+                .deployments()
+                .filter(|deployment| deployment.status.active() && !deployment.rollout_id.is_nil());
+            for (deployment, job) in active.filter_map(|deployment| Some((deployment, state.job(&key())?))) {
                 let answers = self.answers.get(&(at, deployment.id));
                 if let Some(step) =
                     controllers::turns::step(job, deployment, |name| answers?.get(name).copied())
@@ -157,7 +159,7 @@ impl Federation {
             all.worlds
                 .iter()
                 .flat_map(|world| world.state.deployments())
-                .map(|own| (own.id, own.status))
+                .map(|deployment| (deployment.id, deployment.status))
                 .collect()
         };
         let mut quiet_s = 0;

@@ -84,7 +84,7 @@ impl World {
             Err(verdict) => return self.leader.on_verdict(assignment, verdict, at(self.now_ns)),
         };
         let job = assignment.eval().job_id.clone();
-        if draft.evals.iter().any(|own| own.status == EvalStatus::Failed && own.blocked_eval.is_nil()) {
+        if draft.evals.iter().any(|eval| eval.status == EvalStatus::Failed && eval.blocked_eval.is_nil()) {
             self.checker.broken("Convergence", "an evaluation fails", job.clone());
         }
         self.checker.before_plan(&self.state, &draft.plan);
@@ -111,7 +111,7 @@ impl World {
             _ if proposal.tenure != self.state.tenure() => {}
             Sender::Worker(own) => self.leader.on_verdict(own, Verdict::of(outcome, 0), at(self.now_ns)),
             Sender::Order(topic) => {
-                topic.into_iter().for_each(|own| self.leader.on_done(own, self.state.index()))
+                topic.into_iter().for_each(|topic| self.leader.on_done(topic, self.state.index()))
             }
         }
     }

@@ -107,7 +107,7 @@ impl World {
         let unmounted = self.mount_volumes(at, connected);
         let Machine { processes, node, old_agent, silent_since_ns, .. } = &mut self.machines[at];
         let busy: Vec<AllocId> =
-            processes.iter().filter(|(_, own)| !own.ended()).map(|(id, _)| *id).collect();
+            processes.iter().filter(|(_, process)| !process.ended()).map(|(id, _)| *id).collect();
         for process in processes.values_mut().filter(|process| !process.ended()) {
             let waits = unmounted.contains(&process.alloc.id)
                 || busy.contains(&process.alloc.previous_allocation)
@@ -138,8 +138,8 @@ impl World {
         if followed_index == index {
             return;
         }
-        machine.ended.retain(|id, own| {
-            self.state.alloc(*id).map(|alloc| own.hear(alloc, followed_index == 0)).is_some()
+        machine.ended.retain(|id, process| {
+            self.state.alloc(*id).map(|alloc| process.hear(alloc, followed_index == 0)).is_some()
         });
         machine.processes.values_mut().for_each(|process| process.listed = false);
         for alloc in self.state.allocs_for_agent(machine.id) {
@@ -155,7 +155,9 @@ impl World {
                 process.stop(self.now_ns);
             }
         }
-        let over = machine.processes.extract_if(.., |_, own| own.ended() && !(own.listed && own.unreported));
-        machine.ended.extend(over.filter(|(_, own)| own.listed));
+        let over = machine
+            .processes
+            .extract_if(.., |_, process| process.ended() && !(process.listed && process.unreported));
+        machine.ended.extend(over.filter(|(_, process)| process.listed));
     }
 }

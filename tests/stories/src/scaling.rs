@@ -51,13 +51,13 @@ impl World {
 
     fn judge_scaling(&mut self, job: &Job, group: &TaskGroup, to: i64) {
         let (key, from) = (job.key(), group.count);
-        let stops_round = |own: &Allocation| {
-            let is_here = own.client_status == ClientStatus::Running && !own.terminal();
-            let is_own = own.task_group == group.name && own.job_create_index == job.create_index;
-            is_own && is_here && own.restart().suspect && group.has_rolling_templates()
+        let stops_round = |alloc: &Allocation| {
+            let is_here = alloc.client_status == ClientStatus::Running && !alloc.terminal();
+            let is_own = alloc.task_group == group.name && alloc.job_create_index == job.create_index;
+            is_own && is_here && alloc.restart().suspect && group.has_rolling_templates()
         };
         let events =
-            self.state.scaling_events(&key).into_iter().flat_map(|own| own.groups.values().flatten());
+            self.state.scaling_events(&key).into_iter().flat_map(|events| events.groups.values().flatten());
         let last_ns = events.filter(|event| event.count.is_some()).map(|event| event.time_ns).max();
         let rule = match () {
             () if to < from && !self.outside.loads.contains_key(&job.id) => {
@@ -65,10 +65,12 @@ impl World {
             }
             () if !(MIN..=MAX).contains(&to) => "a count leaves the limits",
             () if last_ns > Some(self.now_ns - COOLDOWN_S * SECOND_NS) => "a count changes in the cooldown",
-            () if job.stop || self.state.deployments_of_job(&key).any(|own| own.status.active()) => {
+            () if job.stop
+                || self.state.deployments_of_job(&key).any(|deployment| deployment.status.active()) =>
+            {
                 "a job is scaled that is stopped or being deployed"
             }
-            () if self.state.allocs_of_job(&key).any(|own| stops_round(own)) => {
+            () if self.state.allocs_of_job(&key).any(|alloc| stops_round(alloc)) => {
                 "a group is scaled whose round of restarts has stopped"
             }
             () => return,

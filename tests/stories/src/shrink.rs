@@ -28,7 +28,8 @@ fn simpler(lines: &[String]) -> Vec<Vec<String>> {
         .flat_map(|line| line.split(' ').skip(2))
         .filter(|word| !["type=", "volume=", "reads=", "csi"].iter().any(|kept| word.starts_with(kept)))
     {
-        let cut = |line: &String| line.split(' ').filter(|own| *own != word).collect::<Vec<_>>().join(" ");
+        let cut =
+            |line: &String| line.split(' ').filter(|other| *other != word).collect::<Vec<_>>().join(" ");
         candidates.push(lines.iter().map(cut).collect());
     }
     for (at, line) in lines.iter().enumerate() {

@@ -147,8 +147,11 @@ impl World {
 
     fn change_job(&mut self, verb: &str, job: &Job, number: i64) {
         let key = job.key();
-        let deployment =
-            self.state.latest_deployment(&key).filter(|own| own.status.active()).map(|own| own.id);
+        let deployment = self
+            .state
+            .latest_deployment(&key)
+            .filter(|deployment| deployment.status.active())
+            .map(|deployment| deployment.id);
         let action = match verb {
             "promote" => DeploymentAction::Promote { all: true, groups: Vec::new() },
             "pause" => DeploymentAction::Pause,
@@ -217,7 +220,8 @@ impl World {
         let Some(alloc) = allocs.get(number.unsigned_abs() as usize % allocs.len().max(1)) else { return };
         let transition = match verb {
             "crash" => {
-                let processes = self.machines.iter_mut().filter_map(|own| own.processes.get_mut(&alloc.id));
+                let processes =
+                    self.machines.iter_mut().filter_map(|machine| machine.processes.get_mut(&alloc.id));
                 return processes.for_each(|process| process.crash(self.now_ns));
             }
             "reschedule" => {

@@ -51,7 +51,7 @@ pub(crate) struct Storage {
 impl Storage {
     pub(crate) fn mounted_on(&self, node: NodeId) -> Vec<Mounted> {
         let mut mounted = BTreeMap::new();
-        for (_, id, alloc) in self.mounts.keys().filter(|(own, ..)| *own == node) {
+        for (_, id, alloc) in self.mounts.keys().filter(|(at, ..)| *at == node) {
             mounted
                 .entry(id)
                 .or_insert_with(|| self.records[&(node, id.clone())].clone())

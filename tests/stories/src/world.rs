@@ -137,7 +137,7 @@ fn describe(event: &Event) -> Option<String> {
         Event::Deployment(deployment) => {
             let counts = deployment.task_groups.values();
             let counts: Vec<_> =
-                counts.map(|own| format!("{}/{}", own.healthy_allocs, own.desired_total)).collect();
+                counts.map(|group| format!("{}/{}", group.healthy_allocs, group.desired_total)).collect();
             let (job, version) = (&deployment.job_id, deployment.job_version);
             format!("deployment {job} v{version} {}: {}", counts.join(" "), deployment.status_description)
         }

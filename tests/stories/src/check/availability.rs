@@ -48,10 +48,10 @@ impl Checker {
         };
         // A lower count takes one that is being judged again before a healthy one, whatever their names.
         let yields = || {
-            let is_better = |own: &Allocation| {
-                own.task_group == alloc.task_group && is_surplus(job, own) && is_healthy(state, own)
+            let is_better = |other: &Allocation| {
+                other.task_group == alloc.task_group && is_surplus(job, other) && is_healthy(state, other)
             };
-            verdict(alloc).is_none() && state.allocs_of_job(&job.key()).any(|own| is_better(own))
+            verdict(alloc).is_none() && state.allocs_of_job(&job.key()).any(|other| is_better(other))
         };
         healthy
             && !yields()
@@ -95,8 +95,9 @@ impl Checker {
             let lacking: BTreeSet<&Place> = before.chain(&now).filter(lacks).collect();
             let troubled =
                 self.availability.troubled.get(&version(job)).into_iter().flatten().any(|at| lacks(&at));
-            let passed = self.deployments_of(job).any(|own| {
-                own.status == DeploymentStatus::Successful || own.task_groups.values().any(|own| own.promoted)
+            let passed = self.deployments_of(job).any(|deployment| {
+                deployment.status == DeploymentStatus::Successful
+                    || deployment.task_groups.values().any(|group| group.promoted)
             });
             if lacking.len() as i64 > update.max_parallel {
                 self.broken("Availability", "an update stops more than max_parallel", subject);
@@ -119,8 +120,8 @@ impl Checker {
         let mut chosen = BTreeSet::new();
         for alloc in allocs.iter().filter_map(|id| state.alloc(*id)) {
             let drain = state.node(alloc.node_id).and_then(|node| node.drain.as_ref());
-            let forced =
-                drain.is_none_or(|own| own.deadline_ns < 0 || (1..=now_ns).contains(&own.force_deadline_ns));
+            let forced = drain
+                .is_none_or(|drain| drain.deadline_ns < 0 || (1..=now_ns).contains(&drain.force_deadline_ns));
             let Some(job) =
                 state.job(&alloc.job_key()).filter(|_| !forced && self.serves(state, alloc, machines))
             else {
@@ -149,12 +150,12 @@ impl Checker {
             let count = job.group(&alloc.task_group).map_or(0, |group| group.count.unsigned_abs());
             let stand_ins = state
                 .allocs_of_job(&alloc.job_key())
-                .filter(|own| {
-                    own.task_group == alloc.task_group
-                        && own.index().is_some_and(|index| index >= count)
+                .filter(|other| {
+                    other.task_group == alloc.task_group
+                        && other.index().is_some_and(|index| index >= count)
                         && job.kind == JobType::Service
-                        && !own.terminal()
-                        && own.serves()
+                        && !other.terminal()
+                        && other.serves()
                 })
                 .count();
             if lacking.len().saturating_sub(stand_ins) as i64 > migrate.max_parallel {
@@ -167,7 +168,7 @@ impl Checker {
     fn serves(&self, state: &State, alloc: &Allocation, machines: &[Machine]) -> bool {
         let wanted = state.job(&alloc.job_key()).is_some_and(|job| !is_surplus(job, alloc));
         let answers = |machine: &Machine| {
-            machine.processes.get(&alloc.id).is_some_and(|own| own.answers(&machine.node.name))
+            machine.processes.get(&alloc.id).is_some_and(|process| process.answers(&machine.node.name))
         };
         wanted
             && runs(state, alloc)
@@ -218,7 +219,7 @@ impl Checker {
             && self
                 .allocs
                 .get(&alloc.previous_allocation)
-                .is_some_and(|own| own.job_version != alloc.job_version && !marked(own))
+                .is_some_and(|previous| previous.job_version != alloc.job_version && !marked(previous))
         {
             self.availability.moved.remove(&place(alloc));
         }
@@ -234,7 +235,7 @@ impl Checker {
         } else if is_of(job, alloc)
             && !is_canary(alloc)
             && bad(alloc)
-            && before.is_some_and(|own| is_wanted(own) && !bad(own))
+            && before.is_some_and(|before| is_wanted(before) && !bad(before))
         {
             let mut rivals = self.allocs.values().filter(|other| other.id != alloc.id && is_wanted(other));
             if !rivals.any(|other| place(other) == place(alloc)) {

@@ -45,13 +45,14 @@ impl Checker {
             self.convergence.owed.remove(&alloc.name);
             // Until a version may take something away, what is beyond its count is replaced like any other. Such a
             // plan may be applied just after the promotion.
-            let has_canaries = |group: &TaskGroup| group.update.as_ref().is_some_and(|own| own.canary > 0);
+            let has_canaries =
+                |group: &TaskGroup| group.update.as_ref().is_some_and(|update| update.canary > 0);
             let waits = job.takes_turns()
                 || job.kept_version().is_some()
                 || !job.depends_on.is_empty() && job.task_groups.iter().any(has_canaries)
-                || self
-                    .deployments_of(job)
-                    .any(|own| own.task_groups.values().any(|own| own.desired_canaries > 0));
+                || self.deployments_of(job).any(|deployment| {
+                    deployment.task_groups.values().any(|group| group.desired_canaries > 0)
+                });
             if is_surplus(job, alloc) && (!waits || alloc.previous_allocation.is_nil()) {
                 self.broken("Convergence", "an allocation gets an index beyond the count", describe(alloc));
             }
@@ -64,19 +65,22 @@ impl Checker {
     pub(crate) fn after_healing(&mut self, state: &State, machines: &[Machine], quiet: bool) {
         for (key, job, _) in state.jobs().filter(|(_, job, _)| quiet && !is_blocked(state, job)) {
             let allocs = || state.allocs_of_job(key).filter(|alloc| !is_canary(alloc));
-            let failed = |own: &Allocation| {
-                own.desired_status == DesiredStatus::Run && own.client_status == ClientStatus::Failed
+            let failed = |alloc: &Allocation| {
+                alloc.desired_status == DesiredStatus::Run && alloc.client_status == ClientStatus::Failed
             };
-            let has_extra = allocs().any(|own| (is_wanted(own) || failed(own)) && is_surplus(job, own));
+            let has_extra =
+                allocs().any(|alloc| (is_wanted(alloc) || failed(alloc)) && is_surplus(job, alloc));
             let mut owed = self.convergence.owed.iter().filter(|(_, of)| **of == version(job) && !has_extra);
-            if let Some((name, _)) = owed
-                .find(|(name, _)| !allocs().any(|own| own.name == **name && (is_wanted(own) || failed(own))))
-            {
+            if let Some((name, _)) = owed.find(|(name, _)| {
+                !allocs().any(|alloc| alloc.name == **name && (is_wanted(alloc) || failed(alloc)))
+            }) {
                 self.broken("Convergence", "an allocation that was taken away never returns", name.clone());
             }
-            let deployed = self.deployments_of(job).all(|own| own.status == DeploymentStatus::Successful);
-            let troubled = allocs().any(|own| failed(own) || own.client_status == ClientStatus::Unknown);
-            let surges = allocs().any(|own| own.surges() && is_wanted(own));
+            let deployed =
+                self.deployments_of(job).all(|deployment| deployment.status == DeploymentStatus::Successful);
+            let troubled =
+                allocs().any(|alloc| failed(alloc) || alloc.client_status == ClientStatus::Unknown);
+            let surges = allocs().any(|alloc| alloc.surges() && is_wanted(alloc));
             if deployed && !troubled && !surges && job.hold.is_none() {
                 self.runs_what_it_asks_for(state, job, machines);
             }
@@ -89,11 +93,14 @@ impl Checker {
         for (_, job, _) in state.jobs().filter(|(_, job, _)| job.hold.is_none()) {
             let refused = state.evals_of_job(&job.key()).any(|eval| {
                 eval.job_modify_index == job.job_modify_index
-                    && eval.failed_tg_allocs.values().any(|own| own.nodes_exhausted > 0)
+                    && eval.failed_tg_allocs.values().any(|metric| metric.nodes_exhausted > 0)
             });
             if on_every_node(job) && (refused || is_blocked(state, job)) {
                 self.convergence.crowded.insert(job.id.clone());
-            } else if self.deployments_of(job).any(|own| own.status != DeploymentStatus::Successful) {
+            } else if self
+                .deployments_of(job)
+                .any(|deployment| deployment.status != DeploymentStatus::Successful)
+            {
                 self.broken("Convergence", "a good version is not deployed", job.id.clone());
             } else {
                 self.runs_what_it_asks_for(state, job, machines);
@@ -106,7 +113,11 @@ impl Checker {
         for group in &job.task_groups {
             let mut running: Vec<(&Node, &Allocation)> = Vec::new();
             for machine in machines {
-                let alive = machine.processes.values().filter(|own| own.alive()).map(|own| &*own.alloc);
+                let alive = machine
+                    .processes
+                    .values()
+                    .filter(|process| process.alive())
+                    .map(|process| &*process.alloc);
                 let own = alive.filter(|alloc| alloc.job_id == job.id && alloc.task_group == group.name);
                 running.extend(own.map(|alloc| (&machine.node, alloc)));
             }
@@ -131,10 +142,10 @@ fn amiss(
             group.count * state.nodes().filter(|node| node.ready() && allows(group, node)).count() as i64
         }
         JobType::Batch => {
-            let allocs =
-                allocs_of(state, job.key()).filter(|own| own.task_group == group.name && is_of(job, own));
+            let allocs = allocs_of(state, job.key())
+                .filter(|alloc| alloc.task_group == group.name && is_of(job, alloc));
             let done: BTreeSet<_> =
-                allocs.filter(|own| own.client_status.terminal()).map(|own| &own.name).collect();
+                allocs.filter(|alloc| alloc.client_status.terminal()).map(|alloc| &alloc.name).collect();
             return ((done.len() as i64) < group.count).then_some("batch work is left undone");
         }
         _ => 0,
@@ -144,10 +155,15 @@ fn amiss(
         // The servers know nothing of a purged node, although an allocation that may not be replaced stays on it.
         let awaited = |alloc: &Allocation| {
             !is_replaceable(alloc)
-                || group.disconnect.as_ref().is_some_and(|own| own.stop_on_client_after.is_some())
+                || group
+                    .disconnect
+                    .as_ref()
+                    .is_some_and(|disconnect| disconnect.stop_on_client_after.is_some())
         };
         let unseen = running.iter().any(|(_, alloc)| awaited(alloc) && !alloc.status_changes.is_empty());
-        unseen || values.len() == running.len() || !group.constraints.iter().any(|own| own.operand == operand)
+        unseen
+            || values.len() == running.len()
+            || !group.constraints.iter().any(|constraint| constraint.operand == operand)
     };
     if running.iter().any(|(node, _)| !allows(group, node)) {
         Some("an allocation runs on an excluded node")

@@ -10,10 +10,11 @@ impl Checker {
         let Some(job) = state.job(&plan.job).filter(|job| job.kind == JobType::Service && !job.stop) else {
             return;
         };
-        let allocs = || state.allocs_of_job(&plan.job).filter(|own| own.job_create_index == job.create_index);
+        let allocs =
+            || state.allocs_of_job(&plan.job).filter(|alloc| alloc.job_create_index == job.create_index);
         let is_alone = |alloc: &Allocation| {
             alloc.next_allocation.is_nil()
-                && !allocs().any(|own| own.id != alloc.id && own.name == alloc.name && own.occupies())
+                && !allocs().any(|other| other.id != alloc.id && other.name == alloc.name && other.occupies())
         };
         let is_stopped = |alloc: &Allocation| plan.stops.iter().any(|stop| stop.alloc_id == alloc.id);
         let mut removed = allocs().filter(|alloc| {
@@ -25,24 +26,25 @@ impl Checker {
                 && !(is_replaced || is_canary(alloc) || alloc.is_moving())
         });
         let Some(removed) = removed.next() else { return };
-        let mut deployments = plan.deployment.iter().chain(self.deployments_of(job).map(|own| &**own));
-        let stays_broken = |own: &Allocation| {
-            own.task_group == removed.task_group
-                && runs(state, own)
-                && verdict(own) == Some(false)
-                && is_alone(own)
-                && !(is_stopped(own) || is_of(job, own) || is_surplus(job, own))
+        let mut deployments =
+            plan.deployment.iter().chain(self.deployments_of(job).map(|deployment| &**deployment));
+        let stays_broken = |other: &Allocation| {
+            other.task_group == removed.task_group
+                && runs(state, other)
+                && verdict(other) == Some(false)
+                && is_alone(other)
+                && !(is_stopped(other) || is_of(job, other) || is_surplus(job, other))
         };
-        if deployments
-            .any(|own| own.task_groups.values().any(|own| own.desired_canaries > 0 && !own.promoted))
-        {
+        if deployments.any(|deployment| {
+            deployment.task_groups.values().any(|group| group.desired_canaries > 0 && !group.promoted)
+        }) {
             drop(deployments);
             self.broken(
                 "CountIsNoRelease",
                 "a lower count does not wait for the promotion",
                 describe(removed),
             );
-        } else if allocs().any(|own| is_wanted(own) && stays_broken(own)) {
+        } else if allocs().any(|other| is_wanted(other) && stays_broken(other)) {
             drop(deployments);
             self.broken("CountIsNoRelease", "a lower count removes a healthy one first", describe(removed));
         }

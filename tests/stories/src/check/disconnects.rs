@@ -12,8 +12,8 @@ use crate::job::RESCHEDULE_DELAY_NS;
 impl Checker {
     pub(super) fn replacement_follows_policy(&mut self, alloc: &Allocation, now_ns: i64) {
         let previous = self.allocs.get(&alloc.previous_allocation);
-        let Some(previous) =
-            previous.filter(|own| is_wanted(own) && own.client_status == ClientStatus::Unknown)
+        let Some(previous) = previous
+            .filter(|previous| is_wanted(previous) && previous.client_status == ClientStatus::Unknown)
         else {
             return;
         };
@@ -46,18 +46,25 @@ impl Checker {
         };
         let allocs: Vec<_> = state.allocs_of_job(&plan.job).filter(fit).collect();
         for first in allocs.iter().filter(|alloc| !alloc.status_changes.is_empty()) {
-            let namesakes =
-                || state.allocs_of_job(&plan.job).filter(|own| own.name == first.name && !is_canary(own));
-            let rivals = namesakes().filter(|own| {
-                is_wanted(own)
-                    || own.client_status == ClientStatus::Complete && job.task_groups[0].update.is_none()
+            let namesakes = || {
+                state.allocs_of_job(&plan.job).filter(|other| other.name == first.name && !is_canary(other))
+            };
+            let rivals = namesakes().filter(|alloc| {
+                is_wanted(alloc)
+                    || alloc.client_status == ClientStatus::Complete && job.task_groups[0].update.is_none()
             });
-            let later =
-                allocs.iter().find(|own| own.name == first.name && own.create_index > first.create_index);
-            let Some(second) = later.filter(|own| is_of(job, own) && rivals.count() == 2) else { continue };
+            let later = allocs
+                .iter()
+                .find(|alloc| alloc.name == first.name && alloc.create_index > first.create_index);
+            let Some(second) = later.filter(|later| is_of(job, later) && rivals.count() == 2) else {
+                continue;
+            };
             let group = &job.task_groups[0];
             let liked = |alloc: &Allocation| {
-                group.affinities.iter().any(|own| own.r_target == alloc.node_name && own.weight == Some(100))
+                group
+                    .affinities
+                    .iter()
+                    .any(|affinity| affinity.r_target == alloc.node_name && affinity.weight == Some(100))
             };
             let started =
                 |alloc: &Allocation| alloc.task_states.values().map(|task| task.started_at_ns).max();

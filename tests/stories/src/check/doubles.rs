@@ -17,7 +17,13 @@ impl Checker {
     pub(super) fn no_doubles(&mut self, machines: &[Machine], now_ns: i64) {
         let mut alive: Vec<(&Machine, &Process)> = Vec::new();
         for machine in machines {
-            alive.extend(machine.processes.values().filter(|own| own.alive()).map(|own| (machine, own)));
+            alive.extend(
+                machine
+                    .processes
+                    .values()
+                    .filter(|process| process.alive())
+                    .map(|process| (machine, process)),
+            );
         }
         alive.sort_by_key(|(_, process)| process.alloc.create_index);
         for (at, (machine, process)) in alive.iter().enumerate() {

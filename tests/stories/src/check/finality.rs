@@ -43,8 +43,8 @@ impl Checker {
             }
         }
         let policy = job.task_groups[0].reschedule_policy.as_ref();
-        let runs_once =
-            job.kind == JobType::Batch && policy.is_some_and(|own| !own.unlimited && own.attempts == 0);
+        let runs_once = job.kind == JobType::Batch
+            && policy.is_some_and(|policy| !policy.unlimited && policy.attempts == 0);
         let replaced = plan.placements.iter().filter_map(|placement| state.alloc(placement.previous));
         for alloc in replaced.filter(|alloc| runs_once && is_of(job, alloc)) {
             if self.finality.interrupted.get(&alloc.id) == Some(&true) {
@@ -104,8 +104,8 @@ impl Checker {
                     })
             }
             None => {
-                let older = |own: &Allocation| {
-                    own.job_create_index == job.create_index && own.job_version < job.version
+                let older = |alloc: &Allocation| {
+                    alloc.job_create_index == job.create_index && alloc.job_version < job.version
                 };
                 let previous = self.allocs.get(&alloc.previous_allocation);
                 // A count that has failed still fills its gaps, and its program is that of a release which works.
@@ -113,7 +113,7 @@ impl Checker {
                 job.kind == JobType::Service
                     && !fills
                     && is_of(job, alloc)
-                    && previous.is_some_and(|own| older(own))
+                    && previous.is_some_and(|previous| older(previous))
             }
         };
         if replaces {
@@ -127,9 +127,9 @@ impl Checker {
             ledger.started.insert(alloc.job_id.clone());
             let forced = self.given_up.contains_key(&alloc.previous_allocation);
             // A plan can be on its way while the report of the end arrives.
-            let raced = self.allocs.get(&alloc.previous_allocation).is_some_and(|own| {
-                own.modify_index == alloc.create_index
-                    && (own.desired_status != DesiredStatus::Run || !own.status_changes.is_empty())
+            let raced = self.allocs.get(&alloc.previous_allocation).is_some_and(|previous| {
+                previous.modify_index == alloc.create_index
+                    && (previous.desired_status != DesiredStatus::Run || !previous.status_changes.is_empty())
             });
             if ledger.done.contains(&work) && !forced && !raced {
                 self.broken("FailedStaysFailed", "finished work runs again", describe(alloc));

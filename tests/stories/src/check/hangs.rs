@@ -26,7 +26,9 @@ impl Checker {
         super::holds::needless_waits(state, &mut facts);
         super::moves::needless_waits(state, &mut facts);
         super::restarts::needless_waits(state, &mut facts);
-        for deployment in state.deployments().filter(|own| own.status == DeploymentStatus::Running) {
+        for deployment in
+            state.deployments().filter(|deployment| deployment.status == DeploymentStatus::Running)
+        {
             of_deployment(state, deployment, now_ns, &mut facts);
         }
         for machine in machines {
@@ -58,7 +60,7 @@ impl Checker {
 
     fn of_node(&self, state: &State, node: &Node, now_ns: i64, facts: &mut Facts) {
         if node.status == NodeStatus::Disconnected
-            && !state.allocs_of_node(node.id).any(|own| own.occupies() && !is_overdue(own, now_ns))
+            && !state.allocs_of_node(node.id).any(|alloc| alloc.occupies() && !is_overdue(alloc, now_ns))
         {
             facts.push(("a node stays disconnected after the last lost_after", node.name.clone()));
         }
@@ -66,31 +68,34 @@ impl Checker {
         if drain.deadline_ns < 0 || (1..=now_ns).contains(&drain.force_deadline_ns) {
             facts.push(("a drain outlasts its deadline", node.name.clone()));
         }
-        for alloc in
-            state.allocs_of_node(node.id).filter(|own| own.job.kind == JobType::Service && runs(state, own))
+        for alloc in state
+            .allocs_of_node(node.id)
+            .filter(|alloc| alloc.job.kind == JobType::Service && runs(state, alloc))
         {
             let Some(job) = state.job(&alloc.job_key()) else { continue };
-            let allocs = allocs_of(state, job.key()).filter(|own| own.task_group == alloc.task_group);
-            let running: Vec<_> =
-                allocs.filter(|own| runs(state, own) && !is_canary(own)).map(|own| own.id).collect();
+            let allocs = allocs_of(state, job.key()).filter(|other| other.task_group == alloc.task_group);
+            let running: Vec<_> = allocs
+                .filter(|other| runs(state, other) && !is_canary(other))
+                .map(|other| other.id)
+                .collect();
             let whole = job.group(&alloc.task_group).is_some_and(|group| running.len() as i64 == group.count);
             // A drain rightly waits for a replacement that does not answer.
             let may_wait = self.availability.drained_jobs.contains(&version(job).0)
                 && running
                     .iter()
                     .filter_map(|id| state.alloc(*id))
-                    .any(|own| !own.previous_allocation.is_nil() && super::verdict(own) != Some(true));
+                    .any(|other| !other.previous_allocation.is_nil() && super::verdict(other) != Some(true));
             // A surge waits for room, and for a healthy replacement.
-            let surges = allocs_of(state, job.key()).any(|own| own.surges() && is_wanted(own));
+            let surges = allocs_of(state, job.key()).any(|alloc| alloc.surges() && is_wanted(alloc));
             // The group is larger than its count until the promotion, and the drain waits for all of it.
-            let has_failed = |own: &Allocation| {
-                (own.desired_status, own.client_status) == (DesiredStatus::Run, ClientStatus::Failed)
+            let has_failed = |alloc: &Allocation| {
+                (alloc.desired_status, alloc.client_status) == (DesiredStatus::Run, ClientStatus::Failed)
             };
             let lacks_surplus = (is_blocked(state, job)
-                || allocs_of(state, job.key()).any(|own| has_failed(own)))
-                && self
-                    .deployments_of(job)
-                    .any(|own| own.task_groups.values().any(|own| own.desired_canaries > 0 && !own.promoted));
+                || allocs_of(state, job.key()).any(|alloc| has_failed(alloc)))
+                && self.deployments_of(job).any(|deployment| {
+                    deployment.task_groups.values().any(|group| group.desired_canaries > 0 && !group.promoted)
+                });
             if whole && !may_wait && !surges && !lacks_surplus {
                 facts.push((STANDS, format!("{} v{} {running:?}", job.id, job.version)));
             }
@@ -99,8 +104,10 @@ impl Checker {
 
     /// The jobs whose deployments have to end without an operator and without more room.
     pub(crate) fn deploying<'a>(&self, state: &'a State) -> impl Iterator<Item = &'a String> + use<'a> {
-        let running = state.deployments().filter(|own| own.status == DeploymentStatus::Running);
-        running.filter(|own| !says_why_it_waits(state, own)).map(|own| &own.job_id)
+        let running = state.deployments().filter(|deployment| deployment.status == DeploymentStatus::Running);
+        running
+            .filter(|deployment| !says_why_it_waits(state, deployment))
+            .map(|deployment| &deployment.job_id)
     }
 }
 
@@ -120,7 +127,7 @@ fn says_why_it_waits(state: &State, deployment: &Deployment) -> bool {
     };
     waits_for_promotion(state, deployment)
         || untimed && state.job(&key).is_some_and(|job| job.hold.is_some())
-        || untimed && (no_room() || state.allocs_of_job(&key).any(|own| stranded(own)))
+        || untimed && (no_room() || state.allocs_of_job(&key).any(|alloc| stranded(alloc)))
 }
 
 fn of_deployment(state: &State, deployment: &Deployment, now_ns: i64, facts: &mut Facts) {
@@ -129,13 +136,13 @@ fn of_deployment(state: &State, deployment: &Deployment, now_ns: i64, facts: &mu
     let promoted = groups().all(|group| group.desired_canaries == 0 || group.promoted);
     let any_node = || {
         job.kind == JobType::Service
-            || allocs_of(state, job.key()).any(|own| super::is_of(job, own) && runs(state, own))
+            || allocs_of(state, job.key()).any(|alloc| super::is_of(job, alloc) && runs(state, alloc))
     };
     let all_judged = || {
-        allocs_of(state, job.key()).all(|own| {
-            own.deployment_id != deployment.id
-                || own.desired_status != DesiredStatus::Run
-                || super::verdict(own) == Some(true)
+        allocs_of(state, job.key()).all(|alloc| {
+            alloc.deployment_id != deployment.id
+                || alloc.desired_status != DesiredStatus::Run
+                || super::verdict(alloc) == Some(true)
         })
     };
     if promoted

@@ -41,7 +41,7 @@ impl Checker {
         {
             let Some(most) = parent.max_running() else { continue };
             let children = || state.jobs().map(|(_, job, _)| job).filter(|job| job.parent_id == parent.id);
-            let busy = children().filter(|job| state.allocs_of_job(&job.key()).any(|own| own.occupies()));
+            let busy = children().filter(|job| state.allocs_of_job(&job.key()).any(|alloc| alloc.occupies()));
             let admitted = children().filter(|job| !job.is_queued() && job.status != JobStatus::Dead);
             let rule = match children().position(|job| job.is_queued()) {
                 _ if busy.count() > most => "more than max_running children run",
@@ -75,7 +75,7 @@ impl Checker {
         let mut own = job.depends_on.iter().chain(&group.depends_on);
         if is_of(job, alloc)
             && before.is_none_or(|before| !is_of(job, before))
-            && own.any(|own| unmet.contains(own))
+            && own.any(|dependency| unmet.contains(dependency))
         {
             self.broken("DependenciesComeFirst", "a version starts before its dependency", describe(alloc));
         }
@@ -114,10 +114,11 @@ fn is_surely_met(state: &State, dependency: &Dependency) -> bool {
         }
         _ => is_healthy(state, alloc),
     };
-    let mut deployments = state.deployments().filter(|own| own.is_of(job));
+    let mut deployments = state.deployments().filter(|deployment| deployment.is_of(job));
     job.hold.is_none()
-        && deployments.all(|own| own.status == DeploymentStatus::Successful)
-        && allocs_of(state, job.key()).all(|own| own.desired_status != DesiredStatus::Run || is_well(own))
+        && deployments.all(|deployment| deployment.status == DeploymentStatus::Successful)
+        && allocs_of(state, job.key())
+            .all(|alloc| alloc.desired_status != DesiredStatus::Run || is_well(alloc))
         && fills(state, dependency, |alloc| is_well(alloc) && alloc.next_allocation.is_nil())
 }
 
@@ -126,11 +127,11 @@ fn fills(state: &State, dependency: &Dependency, ready: impl Fn(&Allocation) -> 
     let Some(job) = state.job(&JobKey::new("default", &dependency.job)).filter(|job| !job.stop) else {
         return false;
     };
-    let allocs =
-        allocs_of(state, job.key()).filter(|own| is_of(job, own) && own.desired_status == DesiredStatus::Run);
+    let allocs = allocs_of(state, job.key())
+        .filter(|alloc| is_of(job, alloc) && alloc.desired_status == DesiredStatus::Run);
     let names: BTreeSet<_> =
-        allocs.filter(|own| ready(own)).map(|own| (&own.task_group, &own.name)).collect();
-    let count = |group: &str| names.iter().filter(|(own, _)| *own == group).count() as i64;
+        allocs.filter(|alloc| ready(alloc)).map(|alloc| (&alloc.task_group, &alloc.name)).collect();
+    let count = |group: &str| names.iter().filter(|(name, _)| *name == group).count() as i64;
     !names.is_empty()
         && (on_every_node(job) || job.task_groups.iter().all(|group| count(&group.name) >= group.count))
 }

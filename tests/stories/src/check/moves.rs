@@ -39,7 +39,7 @@ impl Checker {
             return;
         };
         let is_forced =
-            node.drain.as_ref().map_or(!self.moves.asked.contains(&alloc.id), |own| own.forced(now_ns));
+            node.drain.as_ref().map_or(!self.moves.asked.contains(&alloc.id), |drain| drain.forced(now_ns));
         // A forced drain ends in the command that marks its allocations.
         let is_forced = is_forced || node.drain.is_none() && node.modify_index == alloc.modify_index;
         let group = state.job(&alloc.job_key()).and_then(|job| job.group(&alloc.task_group));
@@ -60,7 +60,8 @@ impl Checker {
     pub(crate) fn before_moves(&mut self, state: &State, steps: &MoveSteps, machines: &[Machine]) {
         for old in steps.finish.iter().filter_map(|id| state.alloc(*id)) {
             let takes_over = |new: &Allocation| {
-                let is_old_agent = machines.iter().any(|own| own.id == new.node_id && own.old_agent);
+                let is_old_agent =
+                    machines.iter().any(|machine| machine.id == new.node_id && machine.old_agent);
                 let was_judged = verdict(new).unwrap_or(is_old_agent);
                 is_wanted(new) && runs(state, new) && was_judged
             };
@@ -72,18 +73,20 @@ impl Checker {
                 );
             }
         }
-        for alloc in steps.begin.iter().filter_map(|id| state.alloc(*id)).filter(|own| is_healthy(state, own))
+        for alloc in
+            steps.begin.iter().filter_map(|id| state.alloc(*id)).filter(|alloc| is_healthy(state, alloc))
         {
             let Some(job) = state.job(&alloc.job_key()) else { continue };
             let Some(group) = job.group(&alloc.task_group) else { continue };
-            let allocs = allocs_of(state, job.key()).filter(|own| own.task_group == group.name);
-            let staying = allocs.filter(|own| {
-                let goes = own.is_moving() || steps.begin.contains(&own.id) && is_healthy(state, own);
-                is_wanted(own) && own.client_status == ClientStatus::Running && !goes
+            let allocs = allocs_of(state, job.key()).filter(|other| other.task_group == group.name);
+            let staying = allocs.filter(|other| {
+                let goes = other.is_moving() || steps.begin.contains(&other.id) && is_healthy(state, other);
+                is_wanted(other) && other.client_status == ClientStatus::Running && !goes
             });
-            let names: BTreeSet<_> = staying.map(|own| &own.name).collect();
+            let names: BTreeSet<_> = staying.map(|other| &other.name).collect();
             let most = group.migrate.as_ref().map_or(1, |migrate| migrate.max_parallel);
-            let is_deployed = self.deployments_of(job).all(|own| own.status == DeploymentStatus::Successful);
+            let is_deployed =
+                self.deployments_of(job).all(|deployment| deployment.status == DeploymentStatus::Successful);
             if is_deployed && group.count - names.len() as i64 > most {
                 self.broken("Availability", "a rebalancing moves more than max_parallel", describe(alloc));
             }
@@ -92,10 +95,10 @@ impl Checker {
 }
 
 pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
-    for old in state.allocs().filter(|own| own.surges() && runs(state, own)) {
-        let newest = namesakes(state, old).filter(|own| own.desired_status == old.desired_status);
+    for old in state.allocs().filter(|alloc| alloc.surges() && runs(state, alloc)) {
+        let newest = namesakes(state, old).filter(|other| other.desired_status == old.desired_status);
         if newest
-            .max_by_key(|own| own.create_index)
+            .max_by_key(|other| other.create_index)
             .is_some_and(|new| is_healthy(state, new) && !is_canary(new))
         {
             facts.push(("a surge goes on although its replacement is healthy", describe(old)));
@@ -105,5 +108,8 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
 
 /// The later allocations of the same name.
 fn namesakes<'a>(state: &'a State, old: &'a Allocation) -> impl Iterator<Item = &'a Allocation> {
-    state.allocs().map(|own| &**own).filter(|own| own.name == old.name && own.create_index > old.create_index)
+    state
+        .allocs()
+        .map(|alloc| &**alloc)
+        .filter(|alloc| alloc.name == old.name && alloc.create_index > old.create_index)
 }

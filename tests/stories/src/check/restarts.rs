@@ -29,32 +29,34 @@ impl Checker {
         let most = job
             .group(&alloc.task_group)
             .and_then(|group| group.update.as_ref())
-            .map_or(0, |own| own.max_parallel);
-        let live = || group_of(state, alloc).filter(|own| takes_part(own));
-        let is_removed_now = |own: &Allocation| {
-            own.desired_status == DesiredStatus::Stop
-                && own.alloc_modify_index == alloc.alloc_modify_index
-                && own.next_allocation.is_nil()
+            .map_or(0, |update| update.max_parallel);
+        let live = || group_of(state, alloc).filter(|other| takes_part(other));
+        let is_removed_now = |other: &Allocation| {
+            other.desired_status == DesiredStatus::Stop
+                && other.alloc_modify_index == alloc.alloc_modify_index
+                && other.next_allocation.is_nil()
         };
-        let mut holders = live().chain(group_of(state, alloc).filter(|own| is_removed_now(own)));
-        let in_turn = live().filter(|own| own.restart().granted > own.restart().judged).count() as i64;
+        let mut holders = live().chain(group_of(state, alloc).filter(|other| is_removed_now(other)));
+        let in_turn = live().filter(|other| other.restart().granted > other.restart().judged).count() as i64;
         if most > 0 && in_turn > most {
             self.broken("RestartsTakeTurns", "more than max_parallel restart", describe(alloc));
-        } else if !alloc.restart().suspect && holders.any(|own| self.sick.contains(&own.id)) {
+        } else if !alloc.restart().suspect && holders.any(|other| self.sick.contains(&other.id)) {
             self.broken("RestartsTakeTurns", "a round goes on after an unhealthy restart", describe(alloc));
         }
     }
 }
 
 pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
-    let waits = |own: &Allocation| own.restart().wanted > own.restart().judged.max(own.restart().given_up);
-    for alloc in state.allocs().filter(|own| waits(own) && runs(state, own)) {
-        let holds_up = |own: &Allocation| {
-            let is_open =
-                own.restart().suspect || own.id != alloc.id && own.restart().granted > own.restart().judged;
+    let waits =
+        |alloc: &Allocation| alloc.restart().wanted > alloc.restart().judged.max(alloc.restart().given_up);
+    for alloc in state.allocs().filter(|alloc| waits(alloc) && runs(state, alloc)) {
+        let holds_up = |other: &Allocation| {
+            let is_open = other.restart().suspect
+                || other.id != alloc.id && other.restart().granted > other.restart().judged;
             is_open
-                && (takes_part(own)
-                    || own.next_allocation.is_nil() && (own.restart().suspect || own.awaits_rescheduling()))
+                && (takes_part(other)
+                    || other.next_allocation.is_nil()
+                        && (other.restart().suspect || other.awaits_rescheduling()))
         };
         if !group_of(state, alloc).any(holds_up) {
             let subject = format!("{} {:?}", describe(alloc), alloc.restart());
@@ -69,8 +71,8 @@ fn takes_part(alloc: &Allocation) -> bool {
 }
 
 fn group_of<'a>(state: &'a State, alloc: &'a Allocation) -> impl Iterator<Item = &'a Allocation> {
-    let own = |own: &&Allocation| {
-        own.task_group == alloc.task_group && own.job_create_index == alloc.job_create_index
+    let own = |other: &&Allocation| {
+        other.task_group == alloc.task_group && other.job_create_index == alloc.job_create_index
     };
-    allocs_of(state, alloc.job_key()).map(|own| &**own).filter(own)
+    allocs_of(state, alloc.job_key()).map(|other| &**other).filter(own)
 }

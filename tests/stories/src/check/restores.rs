@@ -32,7 +32,7 @@ impl Ledger {
         self.unseen
             .iter()
             .filter_map(|id| state.alloc(*id))
-            .any(|own| place(own) == place(alloc) && own.occupies())
+            .any(|other| place(other) == place(alloc) && other.occupies())
     }
 
     pub(super) fn excuses(&self, one: &Allocation, other: &Allocation) -> bool {
@@ -52,34 +52,38 @@ impl Checker {
         self.availability.drained_jobs = old.availability.drained_jobs;
         self.restores.saved = backup.jobs().map(|(_, job, _)| (job.id.clone(), job.clone())).collect();
         // A job that the backup lacks is stopped as by a purge, which gives up allocations that cannot be reached.
-        let all = machines.iter().flat_map(|own| own.processes.values()).map(|own| &own.alloc);
-        let lacking = all.filter(|own| backup.job(&own.job_key()).is_none_or(|job| job.stop));
-        self.finality.abandoned.extend(lacking.map(|own| own.id));
+        let all =
+            machines.iter().flat_map(|machine| machine.processes.values()).map(|process| &process.alloc);
+        let lacking = all.filter(|alloc| backup.job(&alloc.job_key()).is_none_or(|job| job.stop));
+        self.finality.abandoned.extend(lacking.map(|alloc| alloc.id));
         // Of two processes that have one name already, neither is the restore's fault.
-        let alive = || machines.iter().flat_map(|own| own.processes.values()).filter(|own| !own.ended());
-        let doubles = alive()
-            .filter(|own| alive().filter(|other| place(&other.alloc) == place(&own.alloc)).count() > 1);
-        self.restores.unseen = doubles.map(|own| own.alloc.id).collect();
+        let alive = || {
+            machines.iter().flat_map(|machine| machine.processes.values()).filter(|process| !process.ended())
+        };
+        let doubles = alive().filter(|process| {
+            alive().filter(|other| place(&other.alloc) == place(&process.alloc)).count() > 1
+        });
+        self.restores.unseen = doubles.map(|process| process.alloc.id).collect();
         self.learn(state);
     }
 
     /// Takes the rows as they are. An inventory decides nothing, so there is nothing in it to judge.
     pub(crate) fn learn(&mut self, state: &State) {
-        self.allocs.extend(state.allocs().map(|own| (own.id, own.clone())));
-        self.deployments.extend(state.deployments().map(|own| (own.id, own.clone())));
-        self.sick = state.allocs().filter(|own| own.restart().suspect).map(|own| own.id).collect();
-        let healthy = state.allocs().filter(|own| verdict(own) == Some(true));
-        self.availability.once_healthy.extend(healthy.map(|own| own.id));
+        self.allocs.extend(state.allocs().map(|alloc| (alloc.id, alloc.clone())));
+        self.deployments.extend(state.deployments().map(|deployment| (deployment.id, deployment.clone())));
+        self.sick = state.allocs().filter(|alloc| alloc.restart().suspect).map(|alloc| alloc.id).collect();
+        let healthy = state.allocs().filter(|alloc| verdict(alloc) == Some(true));
+        self.availability.once_healthy.extend(healthy.map(|alloc| alloc.id));
         if let Err(why) = state.check_rows() {
             self.broken("Capacity", "an inventory makes the state unsound", why);
         }
     }
 
     pub(super) fn note_absent_nodes(&mut self, state: &State, machines: &[Machine]) {
-        let is_absent = |own: &&Machine| {
-            state.takeover().is_some() && state.node(own.id).is_none_or(|node| node.owes_inventory)
+        let is_absent = |machine: &&Machine| {
+            state.takeover().is_some() && state.node(machine.id).is_none_or(|node| node.owes_inventory)
         };
-        for process in machines.iter().filter(is_absent).flat_map(|own| own.processes.values()) {
+        for process in machines.iter().filter(is_absent).flat_map(|machine| machine.processes.values()) {
             if !state.awaits_nodes() || self.restores.ordered.contains(&process.alloc.job_id) {
                 self.restores.unseen.insert(process.alloc.id);
             }
@@ -144,16 +148,18 @@ impl Checker {
         });
         for alloc in stops
             .filter_map(|stop| state.alloc(stop.alloc_id))
-            .filter(|own| is_wanted(own) && !own.is_moving())
+            .filter(|alloc| is_wanted(alloc) && !alloc.is_moving())
         {
             let has_double = state
                 .allocs_of_job(&plan.job)
-                .any(|own| own.id != alloc.id && place(own) == place(alloc) && is_wanted(own));
+                .any(|other| other.id != alloc.id && place(other) == place(alloc) && is_wanted(other));
             // The operator may have begun to return to the backup's release before the restore.
             let since = alloc.job.job_modify_index + 1..state.restored_index();
-            let known = self.allocs.values().map(|own| own.job.clone()).chain(state.job_versions(&plan.job));
-            let was_given_up = known.filter(|own| own.id == job.id).any(|own| {
-                since.contains(&own.job_modify_index) && own.task_groups[0].tasks == job.task_groups[0].tasks
+            let known =
+                self.allocs.values().map(|alloc| alloc.job.clone()).chain(state.job_versions(&plan.job));
+            let was_given_up = known.filter(|version| version.id == job.id).any(|version| {
+                since.contains(&version.job_modify_index)
+                    && version.task_groups[0].tasks == job.task_groups[0].tasks
             });
             if self.restores.precious.contains(&alloc.id) && !has_double && !was_given_up {
                 self.broken(PROMISE, "a newer version with data is replaced unasked", describe(alloc));

@@ -29,11 +29,13 @@ impl Checker {
     pub(super) fn preferences_count(&mut self, state: &State, plan: &Plan) {
         let Some(job) = state.job(&plan.job).filter(|job| is_new_and_free(state, job)) else { return };
         let group = &job.task_groups[0];
-        let chosen: Vec<_> = plan.placements.iter().filter_map(|own| state.node(own.node_id)).collect();
+        let chosen: Vec<_> =
+            plan.placements.iter().filter_map(|placement| state.node(placement.node_id)).collect();
         let ready = || state.nodes().filter(|node| node.ready());
         let Some(first) = chosen.first() else { return };
         if group.spreads.is_empty() {
-            let is_liked = |node: &Node| group.affinities.iter().any(|own| own.r_target == node.name);
+            let is_liked =
+                |node: &Node| group.affinities.iter().any(|affinity| affinity.r_target == node.name);
             let load = |node: &Node| {
                 let allocs = state.allocs_of_node(node.id).filter(|alloc| alloc.occupies());
                 (node.resources.cpu_shares, free_cpu(state, node), allocs.count())
@@ -51,7 +53,7 @@ impl Checker {
             let target = group.spreads[0].spread_target.first().map(|target| &target.value);
             // With one target of 50 %, the other racks together are the other half.
             let part = |node: &Node| {
-                Some(node.meta["rack"].clone()).filter(|rack| target.is_none_or(|own| own == rack))
+                Some(node.meta["rack"].clone()).filter(|rack| target.is_none_or(|target| target == rack))
             };
             let mut counts: BTreeMap<_, i64> = ready().map(|node| (part(node), 0)).collect();
             chosen.iter().for_each(|node| *counts.entry(part(node)).or_default() += 1);
@@ -77,7 +79,9 @@ fn is_new_and_free(state: &State, job: &Job) -> bool {
         && (job.version == 0 && job.hold.is_none() && job.rollout_id.is_nil())
         && (group.count > 0 && group.constraints.is_empty() && group.volumes.is_empty())
         && allocs_of(state, job.key()).next().is_none()
-        && state.deployments_of_job(&job.key()).all(|own| own.status == model::DeploymentStatus::Running)
+        && state
+            .deployments_of_job(&job.key())
+            .all(|deployment| deployment.status == model::DeploymentStatus::Running)
 }
 
 fn cpu(group: &TaskGroup) -> i64 {

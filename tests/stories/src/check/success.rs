@@ -30,25 +30,27 @@ impl Checker {
         };
         for (name, group) in now.task_groups.iter().filter(|(_, group)| group.promoted) {
             let canaries = || {
-                let allocs =
-                    allocs_of(state, job.key()).filter(|own| own.task_group == *name && is_of(job, own));
-                let healthy = allocs.filter(|own| self.canaries.contains(&own.id) && is_healthy(state, own));
+                let allocs = allocs_of(state, job.key())
+                    .filter(|alloc| alloc.task_group == *name && is_of(job, alloc));
+                let healthy =
+                    allocs.filter(|alloc| self.canaries.contains(&alloc.id) && is_healthy(state, alloc));
                 healthy.map(|alloc| place(alloc)).collect::<BTreeSet<Place>>().len() as i64
             };
-            if before.task_groups.get(name).is_some_and(|own| !own.promoted)
+            if before.task_groups.get(name).is_some_and(|earlier| !earlier.promoted)
                 && canaries() < group.desired_canaries
             {
                 self.broken("SuccessIsTrue", "too few healthy canaries are promoted", subject());
             }
         }
         // A deployment that waits for other regions has made its claim when it became blocked.
-        let is_done =
-            |own: &Deployment| matches!(own.status, DeploymentStatus::Successful | DeploymentStatus::Blocked);
+        let is_done = |deployment: &Deployment| {
+            matches!(deployment.status, DeploymentStatus::Successful | DeploymentStatus::Blocked)
+        };
         if is_done(now) {
             self.availability.settle(job);
         }
         // A later deployment of a system job's version only updates the nodes that were away.
-        let current = state.job(&job.key()).is_some_and(|own| version_of(own) == version_of(job));
+        let current = state.job(&job.key()).is_some_and(|stored| version_of(stored) == version_of(job));
         if before.status == now.status
             || self.deployments_of(job).count() > 1
             || !current && on_every_node(job)
@@ -68,8 +70,11 @@ impl Checker {
 
     /// The jobs whose canaries are all healthy and wait for an operator.
     pub(crate) fn waiting_for_promotion(&self, state: &State) -> Vec<String> {
-        let running = state.deployments().filter(|own| own.status == DeploymentStatus::Running);
-        running.filter(|own| waits_for_promotion(state, own)).map(|own| own.job_id.clone()).collect()
+        let running = state.deployments().filter(|deployment| deployment.status == DeploymentStatus::Running);
+        running
+            .filter(|deployment| waits_for_promotion(state, deployment))
+            .map(|deployment| deployment.job_id.clone())
+            .collect()
     }
 }
 
@@ -78,14 +83,17 @@ fn version_of(job: &Job) -> (u64, u64) {
 }
 
 pub(super) fn waits_for_promotion(state: &State, deployment: &Deployment) -> bool {
-    let mut waiting =
-        deployment.task_groups.iter().filter(|(_, own)| own.desired_canaries > 0 && !own.promoted).peekable();
+    let mut waiting = deployment
+        .task_groups
+        .iter()
+        .filter(|(_, group)| group.desired_canaries > 0 && !group.promoted)
+        .peekable();
     waiting.peek().is_some()
         && waiting.all(|(name, group)| {
             let allocs =
-                allocs_of(state, deployment.job_key()).filter(|own| own.deployment_id == deployment.id);
-            let healthy =
-                allocs.filter(|own| own.task_group == *name && is_canary(own) && is_healthy(state, own));
+                allocs_of(state, deployment.job_key()).filter(|alloc| alloc.deployment_id == deployment.id);
+            let healthy = allocs
+                .filter(|alloc| alloc.task_group == *name && is_canary(alloc) && is_healthy(state, alloc));
             let places: BTreeSet<Place> = healthy.map(|alloc| place(alloc)).collect();
             !group.auto_promote && places.len() as i64 >= group.desired_canaries
         })
@@ -95,9 +103,9 @@ pub(super) fn waits_for_promotion(state: &State, deployment: &Deployment) -> boo
 pub(super) fn is_complete(state: &State, job: &Job) -> bool {
     let complete = |group: &TaskGroup| {
         let allocs =
-            allocs_of(state, job.key()).filter(|own| own.task_group == group.name && is_of(job, own));
+            allocs_of(state, job.key()).filter(|alloc| alloc.task_group == group.name && is_of(job, alloc));
         let healthy: BTreeSet<Place> =
-            allocs.filter(|own| is_healthy(state, own)).map(|own| place(own)).collect();
+            allocs.filter(|alloc| is_healthy(state, alloc)).map(|alloc| place(alloc)).collect();
         if !on_every_node(job) || group.count == 0 {
             return healthy.len() as i64 >= group.count;
         }

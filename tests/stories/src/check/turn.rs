@@ -11,7 +11,9 @@ impl Checker {
         if self.deployments_of(job).any(|deployment| !deployment.awaits_turn) {
             return;
         }
-        if !plan.in_place.is_empty() || plan.placements.iter().any(|own| own.older_version.is_none()) {
+        if !plan.in_place.is_empty()
+            || plan.placements.iter().any(|placement| placement.older_version.is_none())
+        {
             self.broken("RegionsTakeTurns", "a version runs before its turn", job.id.clone());
         }
         for alloc in plan.stops.iter().filter_map(|stop| state.alloc(stop.alloc_id)) {

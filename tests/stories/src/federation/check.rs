@@ -19,7 +19,7 @@ struct Part<'a> {
 impl Part<'_> {
     /// True if the deployment has one of the statuses, and its version has not been replaced.
     fn is(self, statuses: &[DeploymentStatus]) -> bool {
-        self.is_current && self.deployment.is_some_and(|own| statuses.contains(&own.status))
+        self.is_current && self.deployment.is_some_and(|deployment| statuses.contains(&deployment.status))
     }
 
     fn is_unfinished(self) -> bool {
@@ -27,7 +27,7 @@ impl Part<'_> {
     }
 
     fn has_failed(self) -> bool {
-        self.deployment.is_some_and(|own| own.status == DeploymentStatus::Failed)
+        self.deployment.is_some_and(|deployment| deployment.status == DeploymentStatus::Failed)
     }
 }
 
@@ -42,9 +42,10 @@ impl Federation {
         self.for_each_copy(|job, at, parts| {
             let (own, earlier) = (parts[at], &parts[..at]);
             let max_parallel = max_parallel(job);
-            let has_begun = own.deployment.is_some_and(|own| !own.awaits_turn);
-            let blames_a_peer =
-                own.deployment.is_some_and(|own| own.status_description.contains("error in peer"));
+            let has_begun = own.deployment.is_some_and(|deployment| !deployment.awaits_turn);
+            let blames_a_peer = own
+                .deployment
+                .is_some_and(|deployment| deployment.status_description.contains("error in peer"));
             let is_amiss = |part: &Part<'_>| part.has_failed() || !part.is_current && !part.was_stopped;
             let succeeded = own.is(&[DeploymentStatus::Successful]) && job.kind == JobType::Service;
             if parts.iter().filter(|part| part.is(&UNDER_WAY)).count() > max_parallel {
@@ -78,7 +79,7 @@ impl Federation {
             let is_done =
                 |part: &Part<'_>| part.is(&[DeploymentStatus::Blocked, DeploymentStatus::Successful]);
             let ahead = earlier.iter().filter(|part| part.is_unfinished()).count();
-            let is_active = own.deployment.is_some_and(|own| own.status.active());
+            let is_active = own.deployment.is_some_and(|deployment| deployment.status.active());
             let is_known_to_have_failed = |part: Part<'_>| part.has_failed() && part.is_current;
             if is_active && spreading_to(job, at, parts).any(is_known_to_have_failed) {
                 Some("a failure does not spread as on_failure says")
@@ -119,8 +120,8 @@ impl Federation {
                 .checker
                 .deployments
                 .values()
-                .find(|own| own.rollout_id == rollout)
-                .map(|own| &**own),
+                .find(|deployment| deployment.rollout_id == rollout)
+                .map(|deployment| &**deployment),
             is_current: world.state.job(&key()).is_some_and(|job| job.rollout_id == rollout),
         });
         parts.collect()

@@ -20,7 +20,7 @@ impl World {
     }
 
     pub(super) fn check_detachment(&mut self, id: &str, node: NodeId, node_was_gone: bool) {
-        if !node_was_gone && self.storage.mounts.keys().any(|(own, volume, _)| *own == node && volume == id) {
+        if !node_was_gone && self.storage.mounts.keys().any(|(at, volume, _)| *at == node && volume == id) {
             self.checker.broken(
                 "DetachComesLast",
                 "a volume is detached while a living node has it mounted",
@@ -52,12 +52,16 @@ impl World {
         self.bring_nodes_back();
         self.step(SETTLE_S);
         let waits = |machine: &crate::machine::Machine| {
-            let mut processes = machine.processes.values().filter(|own| !own.ended() && !own.has_mounts);
+            let mut processes =
+                machine.processes.values().filter(|process| !process.ended() && !process.has_mounts);
             // An allocation on a node that never returns may hold its volume for as long as its job says.
-            let is_held = self.state.allocs().any(|own| own.client_status == model::ClientStatus::Unknown);
+            let is_held =
+                self.state.allocs().any(|alloc| alloc.client_status == model::ClientStatus::Unknown);
             processes
-                .find(|own| own.alloc.create_time_ns < self.now_ns - 30 * crate::SECOND_NS && !is_held)
-                .map(|own| own.alloc.name.clone())
+                .find(|process| {
+                    process.alloc.create_time_ns < self.now_ns - 30 * crate::SECOND_NS && !is_held
+                })
+                .map(|process| process.alloc.name.clone())
         };
         if let Some(name) = self.machines.iter().find_map(waits) {
             self.checker.broken("NoVolumeSticks", "an allocation waits although everything works", name);
@@ -66,7 +70,7 @@ impl World {
             self.step(step);
         }
         let held: BTreeSet<_> =
-            self.state.allocs().filter(|own| own.occupies()).map(|own| own.node_id).collect();
+            self.state.allocs().filter(|alloc| alloc.occupies()).map(|alloc| alloc.node_id).collect();
         let attached =
             self.storage.disks.iter().flat_map(|(id, nodes)| nodes.iter().map(move |node| (id, *node)));
         let recorded = self.state.attachments().map(|(key, node, _)| (&key.id, node));

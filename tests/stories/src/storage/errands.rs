@@ -103,7 +103,7 @@ impl World {
             let is_saved = self
                 .state
                 .attachment(&own.errand.volume.key(), node)
-                .is_some_and(|own| own.create_index < self.state.restored_index());
+                .is_some_and(|attachment| attachment.create_index < self.state.restored_index());
             if is_saved && !is_new && self.storage.read_only.contains(&(id.clone(), node)) != read_only {
                 return Err(Trouble {
                     permanent: true,

@@ -21,7 +21,7 @@ impl World {
         }
         let unmounts = storage.works("unmount").is_ok() || machine.dead;
         let goes_on = |alloc: &AllocId| machine.processes.get(alloc).is_some_and(|process| !process.ended());
-        storage.mounts.retain(|(own, _, alloc), _| *own != node || goes_on(alloc) || !unmounts);
+        storage.mounts.retain(|(at, _, alloc), _| *at != node || goes_on(alloc) || !unmounts);
         let mut waiting = Vec::new();
         for (id, process) in &mut machine.processes {
             let alloc = process.alloc.clone();
@@ -30,12 +30,12 @@ impl World {
                 let grant = storage
                     .told
                     .get(&node)
-                    .and_then(|told| told.grants.iter().find(|own| own.alloc_id == *id));
+                    .and_then(|told| told.grants.iter().find(|grant| grant.alloc_id == *id));
                 let is_attached = storage.disks.get(&claim.source).is_some_and(|nodes| nodes.contains(&node));
                 let is_stale = |attachment| {
                     let mut mounts = storage.mounts.iter();
-                    mounts.any(|((own, id, _), (earlier, _))| {
-                        *own == node && *id == claim.source && *earlier != attachment
+                    mounts.any(|((at, id, _), (earlier, _))| {
+                        *at == node && *id == claim.source && *earlier != attachment
                     })
                 };
                 // An allocation fails if it runs on an attachment that is being released, or has been replaced.
@@ -82,7 +82,7 @@ impl World {
             .told
             .get(&node)
             .is_some_and(|told| told.releasing.contains(&(volume.clone(), *attachment)));
-        let is_mounted = self.storage.mounts.keys().any(|(own, id, _)| *own == node && *id == volume.id);
+        let is_mounted = self.storage.mounts.keys().any(|(at, id, _)| *at == node && *id == volume.id);
         if answers && knows && !is_mounted { Ok(()) } else { Err(Trouble::new("release", "not yet")) }
     }
 }
