@@ -50,7 +50,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 501: Always.
     Put "/v1/operator/license" Any [Public] => unsupported::enterprise(),
         no_query().always_fails();
-    /// Answers 501, as Nomad's free edition does.
+    /// Answers 501, as Nomad's free edition does. With access control, only POST does, and PUT gets 405.
     ///
     /// - 501: Always.
     Put "/v1/operator/utilization" Any [Public] => unsupported::enterprise(),
