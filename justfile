@@ -12,8 +12,8 @@ ci:
     bash .ci/run
 
 # The long checks; CONTRIBUTING.md says when to run them.
-soak minutes='60':
-    bash .ci/soak {{minutes}}
+soak minutes='60' *stages:
+    bash .ci/soak {{minutes}} {{stages}}
 
 # The same requests and command lines for Nomad and for Drover; docs/internals/comparing.md has the options.
 compare *arguments:
