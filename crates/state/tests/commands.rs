@@ -1,6 +1,7 @@
 //! Tests of the state machine through commands. The invariants are checked after each one.
 #![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
+#[path = "shared/cluster.rs"]
 mod cluster;
 
 use model::id::{JobKey, NodeId};

@@ -1,6 +1,7 @@
 //! Tests of `Operation` commands.
 #![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
+#[path = "shared/cluster.rs"]
 mod cluster;
 
 use model::id::{LockId, NodeId};
