@@ -67,7 +67,7 @@ pub struct Client {
     /// Cores that tasks may use, such as `0-3,7`. Also spelled `reserveable_cores`. Default: all.
     #[serde(alias = "reserveable_cores")]
     pub reservable_cores: String,
-    /// Longest `kill_timeout` a task may ask for.
+    /// The longest wait for a task to stop. A longer `kill_timeout` is cut to this.
     #[serde(with = "duration")]
     pub max_kill_timeout: Duration,
     /// Interval of the collection of ended allocations. It removes their files, oldest first; a `sticky` or `migrate`
