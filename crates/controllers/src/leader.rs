@@ -7,7 +7,7 @@ mod orders;
 mod wait_for_nodes;
 mod workers;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeSet, VecDeque};
 
 use model::id::{NodeId, Seed};
 use model::{Deployment, Evaluation};
@@ -64,8 +64,10 @@ pub struct Leader {
     periodic: PeriodicJobs,
     wait_for_nodes: WaitForNodes,
     orders: Vec<Order>,
-    /// For each topic with an order under way, the index from which the state shows its result.
-    under_way: BTreeMap<Topic, u64>,
+    /// The topics with an order whose result the state does not show yet.
+    under_way: BTreeSet<Topic>,
+    /// Those of them whose proposal is over, oldest first, each with the index from which the state shows its result.
+    done: VecDeque<(Topic, u64)>,
 }
 
 impl Leader {
@@ -89,7 +91,8 @@ impl Leader {
             periodic: PeriodicJobs::new(state, now.wall_ns),
             wait_for_nodes: WaitForNodes::new(now.ticks_ns),
             orders: Vec::new(),
-            under_way: BTreeMap::new(),
+            under_way: BTreeSet::new(),
+            done: VecDeque::new(),
         };
         state.evals().for_each(|eval| leader.note_eval(eval, now));
         state

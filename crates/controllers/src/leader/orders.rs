@@ -52,7 +52,7 @@ impl Leader {
             self.orders.push(Order { command: Command::UpdateEvals { tenure, evals }, topic: None });
         }
         self.end_topics_shown_in(state);
-        let is_under_way = |id| self.under_way.contains_key(&Topic::Deployment(id));
+        let is_under_way = |id| self.under_way.contains(&Topic::Deployment(id));
         for effect in self.deployments.tick(state, now.ticks_ns, is_under_way) {
             let (topic, seed) = (Topic::Deployment(effect.deployment()), self.next_seed());
             self.order(topic, effect.command(tenure, seed));
@@ -62,11 +62,13 @@ impl Leader {
 
     /// The proposal of an order is over. `index` is that of a state which shows its result, if it has one.
     pub fn on_done(&mut self, topic: Topic, index: u64) {
-        self.under_way.insert(topic, index);
+        self.done.push_back((topic, index));
     }
 
     fn end_topics_shown_in(&mut self, state: &State) {
-        self.under_way.retain(|_, shown_from| *shown_from > state.index());
+        while let Some((topic, _)) = self.done.pop_front_if(|(_, shown_from)| *shown_from <= state.index()) {
+            self.under_way.remove(&topic);
+        }
     }
 
     pub(super) fn order_what_time_brings(&mut self, state: &State, now: Now) {
@@ -85,7 +87,7 @@ impl Leader {
             return;
         }
         // A decision counts the allocations that are moving, so it has to see the last one.
-        if [Topic::Drains, Topic::Moves].iter().all(|topic| !self.under_way.contains_key(topic)) {
+        if [Topic::Drains, Topic::Moves].iter().all(|topic| !self.under_way.contains(topic)) {
             let Drains { allocs, nodes, moves } = self.drainer.decide(state, now.wall_ns, MOVES_MAX);
             if !allocs.is_empty() || !nodes.is_empty() {
                 let operation = Operation::AdvanceDrains { tenure, allocs, nodes, seed: self.next_seed() };
@@ -121,8 +123,7 @@ impl Leader {
     }
 
     fn order(&mut self, topic: Topic, command: Command) {
-        if !self.under_way.contains_key(&topic) {
-            self.under_way.insert(topic.clone(), u64::MAX);
+        if self.under_way.insert(topic.clone()) {
             self.orders.push(Order { command, topic: Some(topic) });
         }
     }
