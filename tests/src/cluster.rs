@@ -10,9 +10,10 @@ use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
+use eventually::within;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -273,13 +274,10 @@ impl Cluster {
     pub async fn stop(&mut self, number: usize) -> anyhow::Result<()> {
         let Some(child) = &mut self.agents[number].child else { return Ok(()) };
         process::send(child.pid(), Signal::Terminate)?;
-        let deadline = Instant::now() + STOP_TIMEOUT;
-        while child.ended().is_none() {
-            if Instant::now() >= deadline {
-                self.kill(number)?;
-                bail!("agent {number} did not end within {STOP_TIMEOUT:?}");
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
+        let what = format!("the end of agent {number}");
+        if let Err(late) = within(STOP_TIMEOUT, &what, || std::future::ready(child.ended())).await {
+            self.kill(number)?;
+            bail!(late);
         }
         self.agents[number].child = None;
         Ok(())
@@ -399,17 +397,16 @@ impl Cluster {
     /// # Errors
     /// On timeout.
     pub async fn leader(&self) -> anyhow::Result<usize> {
-        let deadline = Instant::now() + TIMEOUT;
-        while Instant::now() < deadline {
+        let leader = within(TIMEOUT, "an election", || async {
             for server in self.running_servers() {
                 let agent = self.get(server, "/v1/agent/self").await;
                 if agent.is_ok_and(|agent| agent["stats"]["nomad"]["leader"] == "true") {
-                    return Ok(server);
+                    return Some(server);
                 }
             }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        bail!("no leader within {TIMEOUT:?}; logs are in {}", self.dir.path().display())
+            None
+        });
+        leader.await.with_context(|| format!("no leader; logs are in {}", self.dir.path().display()))
     }
 
     /// Resident memory of the largest server, MiB.

@@ -2,7 +2,7 @@
 //!
 //! [`eventually`] awaits each attempt. [`in_memory`] and [`blocking`] have the same for attempts that are plain calls.
 
-use std::fmt::Debug;
+use std::fmt::{Debug, Display, Formatter};
 use std::time::{Duration, Instant};
 
 /// How long anything may take on a loaded machine.
@@ -49,6 +49,30 @@ pub async fn eventually<A: Attempt, F: Future<Output = A>>(
     repeat(what, PAUSE, attempt).await
 }
 
+/// A wait has run out of time.
+#[derive(Debug)]
+pub struct TimedOut(String);
+
+impl Display for TimedOut {
+    fn fmt(&self, formatter: &mut Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for TimedOut {}
+
+/// Like [`eventually`], for a caller that has to report a failure itself. The pauses are short enough for benchmarks.
+///
+/// # Errors
+/// If no attempt has succeeded after `limit`. The error has the last failure.
+pub async fn within<A: Attempt, F: Future<Output = A>>(
+    limit: Duration,
+    what: &str,
+    attempt: impl FnMut() -> F,
+) -> Result<A::Value, TimedOut> {
+    repeat_within(limit, what, Duration::from_millis(10), attempt).await
+}
+
 /// For asynchronous tests that look at their own process, which costs little.
 pub mod in_memory {
     use super::{Attempt, Duration, repeat};
@@ -61,17 +85,18 @@ pub mod in_memory {
 
 /// For tests without a runtime. Their attempts often start a process.
 pub mod blocking {
-    use super::{Attempt, Duration, Instant, judge};
+    use super::{Attempt, Duration, Instant, TIMEOUT, judge};
 
     /// Like [`super::eventually`], with longer pauses in which the thread sleeps.
     #[track_caller]
     pub fn eventually<A: Attempt>(what: &str, mut attempt: impl FnMut() -> A) -> A::Value {
         let start = Instant::now();
         loop {
-            if let Some(value) = judge(what, start, attempt()) {
-                return value;
+            match judge(TIMEOUT, what, start, attempt()) {
+                Ok(Some(value)) => return value,
+                Ok(None) => std::thread::sleep(Duration::from_millis(50)),
+                Err(late) => panic!("{late}"),
             }
-            std::thread::sleep(Duration::from_millis(50));
         }
     }
 }
@@ -79,22 +104,37 @@ pub mod blocking {
 async fn repeat<A: Attempt, F: Future<Output = A>>(
     what: &str,
     pause: Duration,
-    mut attempt: impl FnMut() -> F,
+    attempt: impl FnMut() -> F,
 ) -> A::Value {
+    repeat_within(TIMEOUT, what, pause, attempt).await.unwrap_or_else(|late| panic!("{late}"))
+}
+
+async fn repeat_within<A: Attempt, F: Future<Output = A>>(
+    limit: Duration,
+    what: &str,
+    pause: Duration,
+    mut attempt: impl FnMut() -> F,
+) -> Result<A::Value, TimedOut> {
     let start = Instant::now();
     loop {
-        if let Some(value) = judge(what, start, attempt().await) {
-            return value;
+        if let Some(value) = judge(limit, what, start, attempt().await)? {
+            return Ok(value);
         }
         tokio::time::sleep(pause).await;
     }
 }
 
 /// `None` if there is time for another attempt.
-#[track_caller]
-fn judge<A: Attempt>(what: &str, start: Instant, attempt: A) -> Option<A::Value> {
+fn judge<A: Attempt>(
+    limit: Duration,
+    what: &str,
+    start: Instant,
+    attempt: A,
+) -> Result<Option<A::Value>, TimedOut> {
     match attempt.outcome() {
-        Err(last) if start.elapsed() >= TIMEOUT => panic!("{what} did not happen within {TIMEOUT:?}: {last}"),
-        outcome => outcome.ok(),
+        Err(last) if start.elapsed() >= limit => {
+            Err(TimedOut(format!("{what} did not happen within {limit:?}: {last}")))
+        }
+        outcome => Ok(outcome.ok()),
     }
 }

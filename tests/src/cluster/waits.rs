@@ -1,12 +1,10 @@
 //! Waits until a cluster's API shows a condition.
 
-use std::time::{Duration, Instant};
-
-use anyhow::{bail, ensure};
+use anyhow::ensure;
 use serde_json::Value;
 
 use super::{Cluster, TIMEOUT};
-use crate::eventually::eventually;
+use crate::eventually::{eventually, within};
 
 impl Cluster {
     /// Repeats a GET at an agent until `holds` accepts the answer, and returns that answer. On timeout it panics with
@@ -25,18 +23,16 @@ impl Cluster {
     /// # Errors
     /// On timeout.
     pub async fn await_ready_nodes(&self, count: usize) -> anyhow::Result<()> {
-        let deadline = Instant::now() + TIMEOUT;
         let asked = self.running_servers().first().copied().unwrap_or(0);
-        while Instant::now() < deadline {
-            let nodes = self.get(asked, "/v1/nodes").await.unwrap_or_default();
+        let what = format!("the readiness of {count} nodes");
+        let all_ready = within(TIMEOUT, &what, || async {
+            let nodes = self.get(asked, "/v1/nodes").await?;
             let ready =
                 nodes.as_array().into_iter().flatten().filter(|node| node["Status"] == "ready").count();
-            if ready >= count {
-                return Ok(());
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-        bail!("{count} nodes were not ready within {TIMEOUT:?}")
+            ensure!(ready >= count, "{ready} are ready");
+            anyhow::Ok(())
+        });
+        Ok(all_ready.await?)
     }
 
     /// Waits until every server votes and the first root key exists, whose making takes a core for a while.
