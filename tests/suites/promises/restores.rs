@@ -24,7 +24,7 @@ async fn a_newer_version_is_replaced_at_its_pace_unless_it_has_data() {
 
     site.write("other", &"x".repeat(40));
     site.prints("operator snapshot inspect -key-file key backup", 0, "key opens it").await;
-    site.prints("operator snapshot inspect -key-file other backup", 0, "other does not open it").await;
+    site.prints("operator snapshot inspect -key-file other backup", 1, "other does not open it").await;
     site.prints("operator snapshot inspect -no-key backup", 0, "Time    = 20").await;
     for part in ["web    changes  version 1 -> version 0", "later  goes", "runs on until you decide"] {
         site.prints("operator snapshot restore -dry-run -key-file key backup", 0, part).await;

@@ -34,9 +34,14 @@ async fn run(args: &SnapshotInspect, console: Console) -> Result<u8, Failure> {
     let info = describe(&args.file)?;
     let key = try_key(args)?;
     if let Some(raw) = &raw {
-        return print_raw(console, raw, &document(&info, &key));
+        print_raw(console, raw, &document(&info, &key))?;
+    } else {
+        console.line(text(&info, &key));
     }
-    console.line(text(&info, &key));
+    // Only a key that is named counts: the default one may belong to another cluster.
+    if args.key.key_file.is_some() && !args.key.no_key && !key.opens {
+        return Err(Failure::new(format!("Error checking the key: {}", key.sentence)));
+    }
     Ok(0)
 }
 

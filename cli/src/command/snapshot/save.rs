@@ -66,7 +66,8 @@ async fn run(args: &SnapshotSave, console: Console) -> Result<u8, Failure> {
     console.line(format!("State file written to {name}"));
     console.error(match key.filter(|_| has_root_keys(&name)) {
         Some(key) => format!(
-            "Its root keys are sealed with the key in {}. Keep a copy of that file away from the servers.",
+            "Its root keys are sealed with the key in {}, and with the server's snapshot_key_file if it has one. \
+             Keep a copy of the key away from the servers.",
             key.path
         ),
         None if has_root_keys(&name) => {
