@@ -269,7 +269,7 @@ impl From<&model::Allocation> for AllocStub {
             desired_description: alloc.desired_description.clone(),
             desired_transition: Transition::from(&alloc.desired_transition),
             client_status: alloc.client_status.as_str().to_owned(),
-            client_description: alloc.client_description.to_string(),
+            client_description: alloc.status_description().to_owned(),
             task_states: task_states(alloc),
             deployment_status: health(alloc),
             followup_eval_id: alloc.follow_up_eval.text(),
@@ -328,7 +328,7 @@ impl Allocation {
             desired_transition: Some(Transition::from(&alloc.desired_transition))
                 .filter(|transition| *transition != Transition::default()),
             client_status: alloc.client_status.as_str().to_owned(),
-            client_description: alloc.client_description.to_string(),
+            client_description: alloc.status_description().to_owned(),
             task_states: task_states(alloc),
             deployment_id: alloc.deployment_id.text(),
             deployment_status: health(alloc),

@@ -213,6 +213,14 @@ impl Allocation {
         self.terminal() && self.occupies()
     }
 
+    /// What users read beside its client status. The node's last description does not hold for a lost allocation.
+    pub fn status_description(&self) -> &str {
+        match self.client_status {
+            ClientStatus::Lost => "The servers have given it up; its tasks are shown as last reported",
+            _ => &self.client_description,
+        }
+    }
+
     /// The number in brackets at the end of its name.
     pub fn index(&self) -> Option<u64> {
         let open = self.name.rfind('[')?;

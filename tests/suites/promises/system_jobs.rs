@@ -36,5 +36,6 @@ async fn a_system_allocation_on_a_silent_node_is_unknown_and_then_lost() {
     site.deploy(&of_type("system", "agent").with(update("")).with(disconnect)).await;
     site.suspend(1);
     site.until("agent", "the status unknown", |agent| agent.count("unknown") == 1).await;
-    site.until("agent", "the loss", |agent| agent.count("lost") == 1).await;
+    let agent = site.until("agent", "the loss", |agent| agent.count("lost") == 1).await;
+    site.prints(&format!("alloc status {}", agent.allocs[0].id), 0, "The servers have given it up").await;
 }

@@ -59,24 +59,28 @@ fn csi_volumes(alloc: &Allocation, name: &str) -> Option<String> {
 
 fn resources(alloc: &Allocation, name: &str, usage: Option<Usage>) -> String {
     let given = &alloc.allocated_resources;
-    let (cpu, memory) = given
+    let (cpu, memory, memory_max) = given
         .tasks
         .get(name)
-        .map_or((0, 0), |task| (task.cpu.cpu_shares, u64::try_from(task.memory.memory_mb).unwrap_or(0)));
-    let disk = u64::try_from(given.shared.disk_mb).unwrap_or(0);
+        .map_or((0, 0, 0), |task| (task.cpu.cpu_shares, task.memory.memory_mb, task.memory.memory_max_mb));
+    let size = |mib: i64| bytes(u64::try_from(mib).unwrap_or(0).saturating_mul(MIB));
     let (cpu_used, memory_used) = match usage {
         Some(usage) => (format!("{:.0}/", usage.cpu_mhz.floor()), format!("{}/", bytes(usage.memory_bytes))),
         None => (String::new(), String::new()),
     };
-    output::list_with_blanks(&[
+    let mut rows = vec![
         ["CPU", "Memory", "Disk", "Addresses"].map(str::to_owned),
         [
             format!("{cpu_used}{cpu} MHz"),
-            format!("{memory_used}{}", bytes(memory.saturating_mul(MIB))),
-            bytes(disk.saturating_mul(MIB)),
+            format!("{memory_used}{}", size(memory)),
+            size(given.shared.disk_mb),
             String::new(),
         ],
-    ])
+    ];
+    if memory_max > memory {
+        rows.push([String::new(), format!("Max: {}", size(memory_max)), String::new(), String::new()]);
+    }
+    output::list_with_blanks(&rows)
 }
 
 fn events(state: &TaskState) -> String {
@@ -92,4 +96,20 @@ fn events(state: &TaskState) -> String {
         rows.push([output::absolute(event.time), event.kind.clone(), text.clone()]);
     }
     format!("Task Events:\n{block}\n\nRecent Events:\n{}", output::list(&rows))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_limit_above_the_reserved_memory_is_shown_under_it() {
+        let shown = |max_mib: i64| {
+            let web = serde_json::json!({ "Memory": { "MemoryMB": 256, "MemoryMaxMB": max_mib } });
+            let alloc = serde_json::json!({ "AllocatedResources": { "Tasks": { "web": web } } });
+            resources(&serde_json::from_value(alloc).unwrap(), "web", None)
+        };
+        assert_eq!(shown(512).lines().nth(2).map(str::trim_end), Some("       Max: 512 MiB"));
+        assert_eq!([0, 256].map(|max_mib| shown(max_mib).lines().count()), [2, 2]);
+    }
 }
