@@ -3,7 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use model::{ClientStatus, Deployment, DeploymentStatus, DesiredStatus, EvalStatus, Job, TaskGroup};
+use model::alloc::Leaving;
+use model::{
+    Allocation, ClientStatus, Deployment, DeploymentStatus, DesiredStatus, EvalStatus, Job, JobType,
+    TaskGroup,
+};
 use sorting::{Inserted, SliceOrder};
 use state::{Gate, State};
 
@@ -13,6 +17,7 @@ use super::holds::has_queue;
 use super::next_attempt::NextAttempt;
 use super::waiting::{deployment_wait, gate};
 use super::{GroupExplanation, Notice, Outlook};
+use crate::reconcile::slot::has_finished;
 
 /// The answer to `job wait`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -57,7 +62,25 @@ pub fn halted(state: &State, job: &Job) -> Option<String> {
     }
     // An allocation of an older version is replaced by the update, whatever its own policy says.
     let mut present = failures(state, job).filter(|failure| failure.job_version == job.version);
-    present.find(|failure| matches!(failure.next, NextAttempt::Never(_))).map(|failure| failure.reason())
+    let last = present.find(|failure| matches!(failure.next, NextAttempt::Never(_)));
+    last.map(|failure| failure.reason()).or_else(|| ended_by_drain(state, job))
+}
+
+/// Names batch work that a drain has ended, and that the scheduler therefore does not place again.
+fn ended_by_drain(state: &State, job: &Job) -> Option<String> {
+    let is_wanted = |alloc: &Allocation| match job.kind {
+        JobType::Batch => true,
+        JobType::Sysbatch => state.node(alloc.node_id).is_some_and(|node| node.ready()),
+        _ => false,
+    };
+    let key = job.key();
+    let alloc = state.allocs_of_job(&key).find(|alloc| {
+        is_wanted(alloc) && alloc.is_of(job) && alloc.leaving() == Some(Leaving::Drain) && has_finished(alloc)
+    })?;
+    let (name, node) = (&alloc.name, &alloc.node_name);
+    Some(format!(
+        "A drain of {node} has ended {name} before it was done. `drover job run -force` runs the job again."
+    ))
 }
 
 /// Says why the job's last evaluation has failed, if it has. What it was made for has then not happened.
