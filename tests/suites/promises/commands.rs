@@ -44,6 +44,7 @@ async fn commands_take_a_whole_id_from_a_token_that_may_not_list_jobs() {
         (&writer, "eval -detach", "web", 0, "Created eval ID"),
         (&writer, "revert -detach", "web 0", 0, "Evaluation ID"),
         (&writer, "periodic force -detach", "tidy", 0, "Force periodic successful"),
+        (&owner, "logs", "tidy", 1, "name one of its runs"),
         (&writer, "stop -detach", "web", 0, "-"),
         (&writer, "run", "db", 1, "this needs csi-mount-volume in namespace \"default\""),
         (&owner, "run", "db", 1, "this needs plugin:read"),

@@ -15,7 +15,7 @@ flags! {
         /// File with the key that protects the root keys in the snapshot; save creates it. Default
         /// ~/.config/drover/snapshot.key
         pub(super) key_file: Option<String> = value("path"),
-        /// Skip the root keys. New servers then cannot read the variables
+        /// Use no key file. The root keys are left out, unless the server has a snapshot_key_file
         pub(super) no_key: bool,
     }
 }

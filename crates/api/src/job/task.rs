@@ -43,7 +43,8 @@ shape! {
         /// The signal that asks the task to stop. Without one, a process gets `SIGINT`, and a container its image's
         /// stop signal or `SIGTERM`.
         "KillSignal" kill_signal: Option<String>,
-        /// How long the node waits after the stop signal before it kills the task.
+        /// How long the node waits after the stop signal before it kills the task. A node waits no longer than its
+        /// `client.max_kill_timeout`, which is 30 s by default.
         "KillTimeout" kill_timeout: Option<Ns>,
         /// Marks the proxies of a service mesh. It has no effect.
         "Kind" kind: Option<String>,

@@ -47,7 +47,9 @@ async fn run(args: &JobLogs, console: Console) -> Result<u8, Failure> {
     let client = client.in_namespace(&stub.namespace);
     let sources = sources(&client, &stub.id, args).await?;
     if sources.is_empty() {
-        return Err(Failure::new(format!("No tasks of job {:?} have logs", stub.id)));
+        let only_launches = stub.periodic || stub.parameterized_job;
+        let hint = if only_launches { ": name one of its runs, which `job status` lists" } else { "" };
+        return Err(Failure::new(format!("No tasks of job {:?} have logs{hint}", stub.id)));
     }
     if sources.len() > TASKS_MAX {
         return Err(Failure::new(format!(

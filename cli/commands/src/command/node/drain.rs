@@ -30,7 +30,7 @@ flags! {
         disable: bool,
         /// Time after which remaining allocations are stopped. Default 1h
         deadline: Option<String> = value("duration"),
-        /// Stop all allocations immediately
+        /// Stop all allocations without waiting for replacements. Tasks still get their time to shut down
         force: bool,
         /// Drain without a deadline
         no_deadline: bool,

@@ -10,6 +10,7 @@ use crate::http::{ApiClient, path_segment};
 use crate::{find, view};
 use api::services::{NamespaceServices, ServiceRegistration};
 use serde_json::Value;
+use std::io::IsTerminal;
 
 flags! {
     #[derive(Debug)]
@@ -38,6 +39,10 @@ async fn run(args: &ServiceInfo, console: Console) -> Result<u8, Failure> {
         console.line(NONE);
         return Ok(0);
     };
+    // Scripts get exactly Nomad's output.
+    if !name.starts_with(&args.name) && std::io::stderr().is_terminal() {
+        console.error(format!("No service is called {:?}. This is the only one, {name:?}:", args.name));
+    }
     let client = client.in_namespace(&namespace);
     let page = args.page.query();
     let query: Vec<_> = page.iter().map(|(name, value)| (*name, value.as_str())).collect();

@@ -13,7 +13,7 @@ flags! {
     #[derive(Debug)]
     struct KeyringRotate {
         general: General,
-        /// Re-encrypt all variables with the new key
+        /// Re-encrypt all variables and the secrets of tokens with the new key
         full: bool,
         /// Activate the key immediately. This is the default
         now: bool,
