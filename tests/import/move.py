@@ -44,7 +44,7 @@ class Load(threading.Thread):
     def __init__(self, port: int):
         super().__init__(daemon=True)
         self.url, self.answers, self.last = f"http://127.0.0.1:{port}/", collections.Counter(), ""
-        self.done = threading.Event()
+        self.done, self.phase = threading.Event(), "before a move"
         eventually("the proxy's first answer", lambda: fetch(self.url))
         self.start()
 
@@ -53,7 +53,7 @@ class Load(threading.Thread):
             try:
                 self.last = fetch(self.url).decode().strip()
             except (OSError, http.client.HTTPException) as error:
-                self.last = f"failed: {error}"
+                self.last = f"failed {self.phase}: {error}"
             self.answers[self.last] += 1
 
 
@@ -112,6 +112,8 @@ def copy(site: Machine, nomad: Agent, drover: Agent, token: str) -> None:
 
 def move(site: Machine, nomad: Agent, drover: Agent, loads: list[Load]) -> None:
     def way(direction: str, *jobs: str) -> None:
+        for load in loads:
+            load.phase = f"since {direction}"
         site.imports(nomad, drover, "-namespace=*", direction, *jobs)
 
     everything, allocs, began = started(nomad), len(nomad.running()), time.monotonic()
