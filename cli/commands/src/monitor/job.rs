@@ -6,8 +6,10 @@ use crate::http::{ApiClient, path_segment};
 use crate::output::monitor_line;
 use api::allocations::AllocStub;
 use api::job::Job;
+use sorting::Inserted;
+use std::collections::BTreeSet;
 
-/// Exit status when an allocation has failed or is lost.
+/// Exit status when an allocation has failed, is lost, or was stopped before its work was done.
 const ALLOC_FAILURE: u8 = 2;
 
 /// Returns the exit status.
@@ -31,8 +33,34 @@ pub async fn watch(client: &ApiClient, console: Console, id: &str) -> Result<u8,
     }
     let (allocs, _) =
         client.get_typed::<Vec<AllocStub>>(&format!("{path}/allocations"), &[]).await.map_err(failed)?;
-    let failures =
-        allocs.iter().filter(|alloc| matches!(alloc.client_status.as_str(), "failed" | "lost")).count();
+    let failures = failures(&allocs);
     say(format!("Job {id:?} has ended; {failures} of its {} allocations failed", allocs.len()));
     Ok(if failures > 0 { ALLOC_FAILURE } else { 0 })
+}
+
+/// A stopped allocation is `complete` too. It counts unless another of its name has done the work.
+fn failures(allocs: &[AllocStub]) -> usize {
+    let is_done = |alloc: &&AllocStub| alloc.client_status == "complete" && alloc.desired_status == "run";
+    let done: BTreeSet<_> = allocs.iter().filter(is_done).map(|alloc| &alloc.name).inserted();
+    let has_failed = |alloc: &&AllocStub| {
+        matches!(alloc.client_status.as_str(), "failed" | "lost") || !done.contains(&alloc.name)
+    };
+    allocs.iter().filter(has_failed).count()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stopped_work_counts_as_failed_unless_a_replacement_has_done_it() {
+        let complete = |name: &str, desired: &str| AllocStub {
+            name: name.to_owned(),
+            client_status: "complete".to_owned(),
+            desired_status: desired.to_owned(),
+            ..AllocStub::default()
+        };
+        assert_eq!(failures(&[complete("a", "stop"), complete("a", "run")]), 0);
+        assert_eq!(failures(&[complete("a", "stop"), complete("b", "run")]), 1);
+    }
 }

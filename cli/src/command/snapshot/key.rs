@@ -15,7 +15,7 @@ flags! {
         /// File with the key that protects the root keys in the snapshot; save creates it. Default
         /// ~/.config/drover/snapshot.key
         pub(super) key_file: Option<String> = value("path"),
-        /// Use no key file. The root keys are left out, unless the server has a snapshot_key_file
+        /// Use no key file. Root keys are then saved and restored only with the server's snapshot_key_file
         pub(super) no_key: bool,
     }
 }

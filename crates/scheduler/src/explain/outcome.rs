@@ -78,9 +78,9 @@ fn ended_by_drain(state: &State, job: &Job) -> Option<String> {
         is_wanted(alloc) && alloc.is_of(job) && alloc.leaving() == Some(Leaving::Drain) && has_finished(alloc)
     })?;
     let (name, node) = (&alloc.name, &alloc.node_name);
-    Some(format!(
-        "A drain of {node} has ended {name} before it was done. `drover job run -force` runs the job again."
-    ))
+    let remedy =
+        if job.parent_id.is_empty() { "`drover job run -force`" } else { "A new launch of its parent" };
+    Some(format!("A drain of {node} has ended {name} before it was done. {remedy} does the work again."))
 }
 
 /// Says why the job's last evaluation has failed, if it has. What it was made for has then not happened.

@@ -24,7 +24,7 @@ flags! {
         watch: Watch,
         /// Print the output of the job's tasks, and exit with their status
         attach: bool,
-        /// Wait until the job has ended, and exit with 2 if one of its allocations has failed or is lost
+        /// Wait until the job has ended, and exit with 2 if one of its allocations has failed, is lost or was cut short
         wait: bool,
         /// Metadata for the dispatched job. May be repeated
         meta: Vec<String> = value("key=value"),
