@@ -11,7 +11,10 @@ use model::alloc::DesiredAlloc;
 use model::id::AllocId;
 use smallvec::SmallVec;
 
-const RECENT_MAX: usize = 12;
+/// This many recent entries need no memory of their own, and are never merged sooner.
+const RECENT_INLINE: usize = 12;
+/// A long list is merged after this fraction of its length. A fixed count would make a plan for one node quadratic.
+const SETTLED_PER_RECENT: usize = 8;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Entry {
@@ -25,7 +28,7 @@ pub(crate) struct Entry {
 #[derive(Clone, Default)]
 pub(super) struct OnNode {
     settled: Arc<Vec<Entry>>,
-    recent: SmallVec<[Entry; RECENT_MAX]>,
+    recent: SmallVec<[Entry; RECENT_INLINE]>,
 }
 
 impl Entry {
@@ -59,8 +62,8 @@ impl OnNode {
     }
 
     pub(super) fn put(&mut self, entry: Entry) {
-        if self.recent.len() == RECENT_MAX {
-            let mut merged = Vec::with_capacity(self.settled.len() + RECENT_MAX);
+        if self.recent.len() >= RECENT_INLINE.max(self.settled.len() / SETTLED_PER_RECENT) {
+            let mut merged = Vec::with_capacity(self.settled.len() + self.recent.len());
             merged.extend(self.iter());
             *self = OnNode { settled: Arc::new(merged), recent: SmallVec::new() };
         }
@@ -123,5 +126,23 @@ mod tests {
             assert!(list.iter().eq(map.values()) && list.get(id) == map.get(&id), "step {step}");
             assert!(before.iter().eq(expected.values()), "step {step} has changed a snapshot");
         }
+    }
+
+    #[test]
+    fn filling_a_long_list_copies_each_entry_only_a_few_times() {
+        let (mut list, mut copied, count) = (OnNode::default(), 0, 10_000);
+        for step in 0..count {
+            let before = Arc::clone(&list.settled);
+            list.put(Entry {
+                id: AllocId(Seed(uuid::Uuid::nil()).uuid(step)),
+                create_index: step,
+                desired: None,
+            });
+            if !Arc::ptr_eq(&before, &list.settled) {
+                copied += list.settled.len() as u64;
+            }
+        }
+        assert_eq!(list.iter().count() as u64, count);
+        assert!(copied < 12 * count, "{copied} entries were copied");
     }
 }
