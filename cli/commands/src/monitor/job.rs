@@ -38,14 +38,19 @@ pub async fn watch(client: &ApiClient, console: Console, id: &str) -> Result<u8,
     Ok(if failures > 0 { ALLOC_FAILURE } else { 0 })
 }
 
-/// A stopped allocation is `complete` too. It counts unless another of its name has done the work.
+/// A stopped allocation is `complete` too. It counts unless another has done its work.
 fn failures(allocs: &[AllocStub]) -> usize {
     let is_done = |alloc: &&AllocStub| alloc.client_status == "complete" && alloc.desired_status == "run";
-    let done: BTreeSet<_> = allocs.iter().filter(is_done).map(|alloc| &alloc.name).inserted();
+    let done: BTreeSet<_> = allocs.iter().filter(is_done).map(work).inserted();
     let has_failed = |alloc: &&AllocStub| {
-        matches!(alloc.client_status.as_str(), "failed" | "lost") || !done.contains(&alloc.name)
+        matches!(alloc.client_status.as_str(), "failed" | "lost") || !done.contains(&work(alloc))
     };
     allocs.iter().filter(has_failed).count()
+}
+
+/// What an allocation shares with its replacements. A sysbatch job has the same names on every node.
+fn work(alloc: &AllocStub) -> (&str, Option<&str>) {
+    (&alloc.name, (alloc.job_type == "sysbatch").then_some(alloc.node_id.as_str()))
 }
 
 #[cfg(test)]
@@ -62,5 +67,11 @@ mod tests {
         };
         assert_eq!(failures(&[complete("a", "stop"), complete("a", "run")]), 0);
         assert_eq!(failures(&[complete("a", "stop"), complete("b", "run")]), 1);
+        let on = |node: &str, desired| AllocStub {
+            job_type: "sysbatch".to_owned(),
+            node_id: node.to_owned(),
+            ..complete("a", desired)
+        };
+        assert_eq!(failures(&[on("n1", "stop"), on("n2", "run")]), 1);
     }
 }
