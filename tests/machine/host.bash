@@ -30,7 +30,10 @@ fill_memory() {
 boot() {
     fill_memory
     echo "$check: ${kernel##*/} boots"
-    timeout 1200 qemu-system-x86_64 -m 1024 -smp 2 -nodefaults -nographic -serial stdio -accel "${DROVER_ACCEL:-kvm}" -accel tcg \
+    # With a thread for each emulated processor, the guest's kernel has locked up on both.
+    local accelerators=(-accel "tcg,thread=single")
+    if [ "${DROVER_ACCEL:-kvm}" != tcg ]; then accelerators=(-accel "${DROVER_ACCEL:-kvm}" "${accelerators[@]}"); fi
+    timeout 1200 qemu-system-x86_64 -m 1024 -smp 2 -nodefaults -nographic -serial stdio "${accelerators[@]}" \
         -kernel "$kernel" -initrd "$work/memory" -append "console=ttyS0 quiet panic=-1" \
         -drive "file=$work/disk,if=virtio,format=raw" </dev/null | tee "$work/log" | grep --line-buffered -e "^$check" -e "Kernel panic" || true
     if ! grep -q "^$check: ok" "$work/log"; then
