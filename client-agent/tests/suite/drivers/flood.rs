@@ -44,7 +44,9 @@ pub(super) async fn keep_limits(kit: TestDriver) {
     let files = files.filter(|file| file.file_name().to_str().unwrap().starts_with("t.stdout."));
     let sizes: Vec<u64> = files.map(|file| file.metadata().unwrap().len()).collect();
     assert!(sizes.len() <= FILES && sizes.iter().all(|size| *size <= 1 << 20), "{sizes:?}");
-    assert!(sizes.iter().sum::<u64>() > 1 << 17, "it has printed little: {sizes:?}");
+    // Podman empties its only file at the limit, so an agent that lags behind may find just the last lines.
+    let least = if kit.driver == "podman" { 0 } else { 1 << 17 };
+    assert!(sizes.iter().sum::<u64>() > least, "it has printed little: {sizes:?}");
     let peak = agent.memory_peak_mb();
     println!("{}: agent {peak} MB at most, supervisors {supervisors:?} MB", kit.driver);
     assert!(peak <= AGENT_MAX_MB && supervisors.iter().all(|peak| *peak <= SUPERVISOR_MAX_MB));
