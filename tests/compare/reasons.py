@@ -62,6 +62,9 @@ ARTIFACTS = [
     (r"subfolder \| \.output\.(entries|contents) \| \[\] \| \[.+\]$", "a single file arrives although the source has a // part"),
     (r's3 dir \| \.output\.(entries \| \[("[^"]* f 666 ")?\] \| \[("[^"]* d 755 ", )?"[^"]* f 644 "\]|contents \| "(?P<file>[^"]*)" \| "(?P=file)/[^"/]*")$',
      "with mode = dir the destination is a directory"),
+    (r'http dir[^|]* \| (\.requests \| \[.+\] \| \[\]|\.output\.entries \| \[\] \| \[("[^"]* d 755 "(, )?)+\]'
+     r'|status \| "failed [^|]*subdir [^|]* not found" \| "ran ")$',
+     "HTTP cannot list a directory, so nothing is asked and the destination is empty"),
 ]
 TEMPLATES = [
     (r'status \| "failed [^|]*wrong type for value; expected (map\[string\]interface \{\}; got map\[interface \{\}\]interface \{\}'
