@@ -1,8 +1,8 @@
 //! Cluster health checks over HTTP: all servers respond, agree on the members and have caught up.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::bail;
+use eventually::within;
 use serde_json::Value;
 
 use crate::workload::http::Http;
@@ -50,16 +50,16 @@ pub(super) async fn leads(http: &Http, address: &str) -> Option<bool> {
 
 /// Waits for a ready leader. Returns it and the followers.
 pub(super) async fn roles(http: &Http, addresses: &[String]) -> anyhow::Result<(usize, Vec<usize>)> {
-    let deadline = Instant::now() + TIMEOUT;
-    while Instant::now() < deadline {
+    let leader = within(TIMEOUT, "a leader", || async {
         for (server, address) in addresses.iter().enumerate() {
             if leads(http, address).await == Some(true) {
-                return Ok((server, (0..addresses.len()).filter(|other| *other != server).collect()));
+                return Some(server);
             }
         }
-        tokio::time::sleep(PAUSE).await;
-    }
-    bail!("no leader within {TIMEOUT:?}")
+        None
+    });
+    let leader = leader.await?;
+    Ok((leader, (0..addresses.len()).filter(|other| *other != leader).collect()))
 }
 
 /// Looks up a server's ID in a Raft configuration.
