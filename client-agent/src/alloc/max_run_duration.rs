@@ -9,9 +9,6 @@ use super::record::AllocRecord;
 use super::task_set::TaskSet;
 use crate::clock::now_ns;
 
-/// Nomad's client description for such an allocation.
-pub(super) const DESCRIPTION: &str = "allocation exceeded max_run_duration";
-
 /// Records that the limit has passed, before any task is killed. Returns the time left while the timer runs. The limit
 /// is read on every call because an in-place update can change it.
 pub(super) async fn enforce(record: &mut AllocRecord, tasks: &TaskSet) -> Option<Duration> {

@@ -6,8 +6,8 @@ use model::{AllocUpdate, Allocation, ClientStatus, ServiceRegistration};
 use tokio::sync::watch;
 use tracing::{Span, info_span};
 
+use super::client_status;
 use super::task_set::TaskSet;
-use super::{client_status, max_run_duration};
 use crate::alloc::outbox::Outbox;
 use crate::clock::now_ns;
 use crate::node::store::rows::AllocRow;
@@ -66,9 +66,7 @@ impl StatusReporter {
                 (status, "Tasks have ended, and volumes are being unmounted")
             }
             true => (ClientStatus::Failed, "The job holds no task for this allocation"),
-            false if row.overtime && tasks.all_dead() => {
-                (ClientStatus::Complete, max_run_duration::DESCRIPTION)
-            }
+            false if row.overtime && tasks.all_dead() => (ClientStatus::Complete, model::alloc::OUT_OF_TIME),
             false => client_status::rollup(tasks.states()),
         };
         let update = AllocUpdate {

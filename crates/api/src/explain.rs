@@ -71,7 +71,7 @@ shape! {
         "Alive" alive: i64,
         /// The best nodes for one more allocation.
         "Best" best: Vec<Score>,
-        /// How many allocations of a batch job have completed.
+        /// How many allocations of a batch job have succeeded.
         "Done" done: i64,
         /// Allocations that have failed or restart.
         "Failures" failures: Vec<Failure>,
@@ -83,7 +83,7 @@ shape! {
         "Nearest" nearest: Vec<Nearest>,
         /// The allocations that have not ended.
         "Placements" placements: Vec<Placement>,
-        /// How many allocations of the present version run or have completed. Older servers leave it out.
+        /// How many allocations of the present version run or have succeeded. Older servers leave it out.
         "Ready" ready: Option<i64>,
         /// The steps from all nodes to those that could take one more allocation.
         "Rules" rules: Vec<Rule>,
@@ -150,15 +150,37 @@ shape! {
     }
 }
 
+impl JobExplanation {
+    /// True if a batch job has ended, has had work, and all of that has succeeded.
+    pub fn has_done_its_work(&self) -> bool {
+        self.status == "dead"
+            && self.groups.iter().any(|group| group.wanted > 0)
+            && self.groups.iter().all(GroupExplanation::is_reached)
+    }
+}
+
 impl GroupExplanation {
+    /// True if all that it wants runs or has succeeded.
+    pub fn is_reached(&self) -> bool {
+        // An older server does not count the ready ones.
+        self.ready.unwrap_or(self.alive + self.done) >= self.wanted
+    }
+
     /// The explanation in one line. `halted` is that of the job.
     pub fn summarize(&self, halted: &str) -> String {
         if self.wanted == 0 && self.alive == 0 && self.done == 0 {
-            return "no allocations are desired".to_owned();
+            // A system job desires one on each node that fits, so its owner has to learn why none does.
+            let none = "no allocations are desired".to_owned();
+            return if self.best.is_empty() && self.nearest.is_empty() {
+                self.with_shortage(none)
+            } else {
+                none
+            };
         }
-        let mut placed = format!("{} of {} are placed", self.alive, self.wanted);
+        let mut placed = format!("{} of {} are placed", self.alive.saturating_add(self.done), self.wanted);
         if self.done > 0 {
-            placed.push_str(&format!(", and {} have completed", self.done));
+            let verb = if self.done == 1 { "has" } else { "have" };
+            placed.push_str(&format!(", and {} {verb} completed", self.done));
         }
         let short = self.alive.saturating_add(self.done) < self.wanted;
         let failure = self.failures.first().map(|failure| failure.reason.as_str());

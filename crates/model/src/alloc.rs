@@ -7,6 +7,7 @@ mod pacing;
 mod standing;
 mod task_event;
 pub mod task_state;
+mod work;
 
 use std::sync::Arc;
 
@@ -17,6 +18,7 @@ pub use leaving::Leaving;
 pub use pacing::{AskedMove, Pacing, Restart, RestartReport};
 pub use task_event::{EventFacts, TaskEvent};
 pub use task_state::{TaskRunState, TaskState};
+pub use work::{OUT_OF_TIME, Place};
 
 use crate::eval::named;
 use crate::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};

@@ -7,6 +7,7 @@ mod failure;
 mod funnel;
 mod health;
 mod holds;
+mod members;
 mod nearest;
 mod next_attempt;
 mod notice;
@@ -21,7 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::id::Seed;
 use model::metric::NodeScore;
 use model::resources::Assigned;
-use model::{AllocatedResources, Allocation, ClientStatus, DesiredStatus, Job, JobType, NodeId, TaskGroup};
+use model::{AllocatedResources, DeploymentId, Job, NodeId, TaskGroup};
 use sorting::Inserted;
 use state::State;
 use uuid::Uuid;
@@ -29,6 +30,7 @@ use uuid::Uuid;
 use crate::feasible::MISSING_DRIVERS;
 use crate::stack::{PlacementHints, Stack};
 use funnel::Funnel;
+use members::Members;
 use nearest::nearest;
 
 pub use current::{current, is_broken, is_restarting, runs_everywhere, sort_living_first, worst};
@@ -40,7 +42,7 @@ pub use next_attempt::{NextAttempt, NoAttempt};
 pub use notice::{Notice, Outlook, notices};
 pub use outcome::{Progress, failed_deployment, failed_evaluation, halted, progress};
 pub use paced::{may_stall, paced};
-pub use volumes::volume_waits;
+pub use volumes::{missing_host_volumes, volume_waits};
 pub use waiting::{awaits_promotion, deployment_wait, drain_waits};
 
 /// One filter step and its node counts.
@@ -72,9 +74,9 @@ pub struct GroupExplanation {
     pub wanted: i64,
     /// Allocations that are alive. One that surges counts as one with its replacement.
     pub alive: i64,
-    /// Completed allocations of a batch job.
+    /// The places of a batch job whose work has succeeded.
     pub done: i64,
-    /// Allocations of the present version that run or have completed. In an active deployment they are healthy too.
+    /// Allocations of the present version that run or have succeeded. In an active deployment they are healthy too.
     pub ready: i64,
     /// Which drivers the nodes lack, and why.
     pub missing_drivers: Vec<String>,
@@ -90,25 +92,23 @@ pub struct GroupExplanation {
 pub fn explain(state: &State, job: &Job) -> Vec<GroupExplanation> {
     // Nodes that are equally good come in the same order on every server.
     let seed = Seed(Uuid::from_u64_pair(job.create_index, job.modify_index));
-    job.task_groups.iter().map(|group| explain_group(state, job, group, seed)).collect()
+    let active = state.open_deployment(job).filter(|open| open.status.active()).map(|open| open.id);
+    let mut members = Members::of(state, job);
+    let of_group = |group: &TaskGroup| {
+        let members = members.remove(group.name.as_str()).unwrap_or_default();
+        explain_group(state, job, group, &members, active, seed)
+    };
+    job.task_groups.iter().map(of_group).collect()
 }
 
-fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> GroupExplanation {
-    let key = job.key();
-    let alive = state.allocs_of_job(&key).filter(|alloc| {
-        let is_relieved = alloc.surges() && state.relief_of(alloc).is_some_and(|relief| !relief.terminal());
-        alloc.task_group == group.name && !alloc.terminal() && !is_relieved
-    });
-    let alive = i64::try_from(alive.count()).unwrap_or(i64::MAX);
-    let done = state.allocs_of_job(&key).filter(|alloc| {
-        let finished =
-            alloc.client_status == ClientStatus::Complete && alloc.desired_status == DesiredStatus::Run;
-        // A new version of a batch job is new work.
-        let counts =
-            alloc.job_create_index == job.create_index && (job.kind != JobType::Batch || alloc.is_of(job));
-        alloc.task_group == group.name && counts && finished
-    });
-    let done = if batch(job) { i64::try_from(done.count()).unwrap_or(i64::MAX) } else { 0 };
+fn explain_group(
+    state: &State,
+    job: &Job,
+    group: &TaskGroup,
+    members: &Members<'_>,
+    active: Option<DeploymentId>,
+    seed: Seed,
+) -> GroupExplanation {
     let mut funnel = Funnel::of_ready_nodes(state);
     funnel.through_pool_and_datacenters(job);
     let told = funnel.through_constraints(job, group);
@@ -116,11 +116,10 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
     let mut stack = Stack::new(state, job, &[], seed);
     stack.enter_group(group, 1);
     // With `per_alloc`, the nodes depend on which allocation is missing.
-    let live = state.allocs_of_job(&key).filter(|alloc| alloc.task_group == group.name && !alloc.terminal());
-    let taken: BTreeSet<u64> = live.filter_map(|alloc| alloc.index()).inserted();
+    let taken: BTreeSet<u64> = members.live.iter().filter_map(|alloc| alloc.index()).inserted();
     let index = (0..group.count.unsigned_abs()).find(|index| !taken.contains(index)).unwrap_or(0);
     // Room on a node that has its allocation already is of no use to a system job.
-    let served = served_nodes(state, job, group);
+    let served = members.served_nodes(job);
     let open = || funnel.feasible().filter(|(node, _)| !served.contains(node));
     let only = open().next().map(|(node, _)| node).filter(|_| !served.is_empty());
     let choice = stack.select(group, &PlacementHints { index, only, ..PlacementHints::default() }).ok();
@@ -138,30 +137,15 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
     }
     GroupExplanation {
         name: group.name.clone(),
-        wanted: crate::kind::desired_total(state, job, group),
-        alive,
-        done,
-        ready: outcome::ready(state, job, group),
+        wanted: members.wanted(state, job, group),
+        alive: members.alive(state),
+        done: members.done(),
+        ready: members.ready(job, active),
         missing_drivers: if lacks_drivers { missing_drivers(state, job, group) } else { Vec::new() },
         rules: funnel.rules,
         best,
         nearest,
     }
-}
-
-/// The nodes on which a group that runs everywhere has an allocation that is alive or has done its work.
-fn served_nodes(state: &State, job: &Job, group: &TaskGroup) -> BTreeSet<NodeId> {
-    let everywhere = matches!(job.kind, JobType::System | JobType::Sysbatch);
-    let serves = |alloc: &Allocation| {
-        let is_done =
-            alloc.client_status == ClientStatus::Complete && alloc.desired_status == DesiredStatus::Run;
-        alloc.task_group == group.name && (!alloc.terminal() || batch(job) && is_done)
-    };
-    state
-        .allocs_of_job(&job.key())
-        .filter(|alloc| everywhere && serves(alloc))
-        .map(|alloc| alloc.node_id)
-        .inserted()
 }
 
 /// The quota and its limits, if they allow no further allocation of the group on any node.
@@ -174,8 +158,4 @@ fn quota_rule(state: &State, job: &Job, group: &TaskGroup, given: &Assigned) -> 
     let budget = state.quota_budget(&job.namespace, [])?;
     let reasons = budget.check(&job.node_pool, &AllocatedResources::of_group(group, given)).err()?;
     Some(format!("quota \"{}\": {}", budget.quota.name, reasons.join(", ")))
-}
-
-fn batch(job: &Job) -> bool {
-    matches!(job.kind, JobType::Batch | JobType::Sysbatch)
 }

@@ -7,7 +7,7 @@ pub(crate) mod presence;
 mod reconnect;
 pub mod reschedule;
 pub(crate) mod rollout;
-pub(crate) mod slot;
+mod slot;
 pub(crate) mod staying;
 
 use std::collections::BTreeMap;

@@ -417,11 +417,13 @@ impl<'a> Tx<'a> {
                 && !injected_faults::is_active(Bug::QueuePlaceFreedEarly)
                 && self.state.allocs_of_job(key).any(|alloc| alloc.occupies())
         };
+        let awaits_evaluation =
+            || tally.evals_live > 0 && !self.stays_finished(job) && !self.state.has_only_spent_timers(job);
         let status = if job.launches_children() {
             if job.stop { JobStatus::Dead } else { JobStatus::Running }
         } else if tally.allocs_live > 0 || tally.deployments_active > 0 || is_ending() {
             JobStatus::Running
-        } else if (tally.evals_live > 0 && !self.stays_finished(job) || job.hold.is_some()) && !job.stop {
+        } else if (awaits_evaluation() || job.hold.is_some()) && !job.stop {
             JobStatus::Pending
         } else if job.stop || tally.evals > 0 || tally.allocs > 0 {
             JobStatus::Dead

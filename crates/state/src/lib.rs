@@ -38,5 +38,6 @@ pub use state::pacing::Round;
 pub use state::progress::{Healthy, Progress};
 pub use state::seek::{Rows, Seek};
 pub use state::standing::Standing;
+pub use state::work::Work;
 pub use table::Table;
 pub use table::jobs::JobSummary;

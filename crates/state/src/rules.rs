@@ -66,8 +66,11 @@ pub enum Rule {
     PrioritiesEndWithTheirVersion,
     /// One command scales several groups, and `apply` checks the job's totals. Before, each group made a version.
     GroupsScaleTogether,
-    /// A batch job is complete for its dependents when all its work has succeeded. Before, it also had to be dead.
+    /// A timer that no allocation needs any more does not keep a batch job pending. Before, every open evaluation did.
     FinishedWorkAwaitsNoTimer,
+    /// A dependency on a batch job reads [`State::batch_work`]. Before, it overlooked allocations that were told to stop,
+    /// and took one that had run out of time for a success.
+    DependenciesSeeAllWork,
     /// A new version has no tag, and has a source only if that describes it. Before, it took over both.
     VersionsBorrowNothing,
     /// A job's new source and the removal of an allocation raise an index of their readers. Before, those slept on.
@@ -129,6 +132,7 @@ impl Rule {
             | PrioritiesEndWithTheirVersion
             | GroupsScaleTogether
             | FinishedWorkAwaitsNoTimer
+            | DependenciesSeeAllWork
             | VersionsBorrowNothing
             | EveryChangeRaisesAnIndex
             | ObjectsNeedTheirNamespace

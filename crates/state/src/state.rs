@@ -16,6 +16,7 @@ mod root_keys;
 pub(crate) mod seek;
 pub(crate) mod standing;
 mod takeover;
+pub(crate) mod work;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

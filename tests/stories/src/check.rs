@@ -10,6 +10,7 @@ mod finality;
 mod hangs;
 mod holds;
 mod moves;
+mod outcomes;
 mod restarts;
 mod restores;
 mod room;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use model::{Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobType};
+use model::{DeploymentStatus, Job, JobType};
 use state::{Round, State};
 
 use super::{Policy, events};
@@ -104,11 +104,7 @@ impl<'a> Survey<'a> {
 }
 
 fn has_finished_work(state: &State, job: &Job) -> bool {
-    let is_done = |alloc: &Allocation| {
-        alloc.client_status == ClientStatus::Complete && alloc.desired_status == DesiredStatus::Run
-    };
-    job.kind == JobType::Batch
-        && state.allocs_of_job(&job.key()).any(|alloc| alloc.is_of(job) && is_done(alloc))
+    job.kind == JobType::Batch && state.batch_work(job).iter().any(|(alloc, _)| alloc.is_last_attempt())
 }
 
 fn cooldown(state: &State, job: &Job, group: &str, policy: &Policy, now_ns: i64) -> Option<Pause> {

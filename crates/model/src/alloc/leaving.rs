@@ -132,6 +132,6 @@ impl Allocation {
     }
 }
 
-fn has_ended_by_itself(task: &TaskState) -> bool {
+pub(super) fn has_ended_by_itself(task: &TaskState) -> bool {
     task.successful() && !task.events.iter().any(|event| ["Killing", "Killed"].contains(&&*event.kind))
 }

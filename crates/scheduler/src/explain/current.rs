@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Allocation, ClientStatus, DesiredStatus, Job, JobType, NodeId, TaskRunState, TaskState};
+use model::{Allocation, ClientStatus, DesiredStatus, Job, JobType, TaskRunState, TaskState};
 use sorting::SliceOrder;
 use state::State;
 
@@ -36,7 +36,7 @@ pub fn current<'a>(job: &Job, sorted: &[&'a Arc<Allocation>]) -> Vec<&'a Arc<All
     let (alive, ended) = own.split_at(own.partition_point(|alloc| !alloc.terminal()));
     let mut newest = BTreeMap::new();
     for &alloc in ended {
-        newest.entry(place(job, alloc)).or_insert(alloc);
+        newest.entry(alloc.place()).or_insert(alloc);
     }
     newest.retain(|_, alloc| {
         let wanted = !job.stop && alloc.is_counted_by(job);
@@ -45,7 +45,7 @@ pub fn current<'a>(job: &Job, sorted: &[&'a Arc<Allocation>]) -> Vec<&'a Arc<All
         alloc.next_allocation.is_nil() && wanted && ended_itself
     });
     for alloc in alive {
-        newest.remove(&place(job, alloc));
+        newest.remove(&alloc.place());
     }
     alive.iter().copied().chain(newest.into_values()).collect()
 }
@@ -77,9 +77,4 @@ pub(super) fn awaits_restart(task: &TaskState) -> bool {
 /// True for an allocation that runs and is meant to.
 pub(super) fn runs(alloc: &Allocation) -> bool {
     !alloc.terminal() && alloc.client_status == ClientStatus::Running && !is_restarting(alloc)
-}
-
-/// What an allocation shares with its predecessors and successors.
-pub(super) fn place<'a>(job: &Job, alloc: &'a Allocation) -> (Option<NodeId>, &'a str) {
-    (runs_everywhere(job).then_some(alloc.node_id), &alloc.name)
 }

@@ -93,7 +93,7 @@ impl NextAttempt {
                 "No attempt follows, because those of the reschedule block are used up."
             }
             NextAttempt::Never(NoAttempt::ReplacingOff) => {
-                "The disconnect block forbids a replacement until an operator stops the allocation."
+                "It goes on if its client returns. The disconnect block forbids a replacement until an operator stops the allocation."
             }
         }
     }

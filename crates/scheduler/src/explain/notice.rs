@@ -3,7 +3,9 @@
 //! A new reason is one more notice in [`paced`]. If it needs a person, [`super::may_stall`] must be true for its job.
 //! It then reaches "Needs attention" and the metrics too, through [`super::Health`].
 
-use model::Job;
+use std::time::Duration;
+
+use model::{Job, JobType};
 use state::{Gate, State};
 
 use super::waiting::gate;
@@ -61,9 +63,27 @@ pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
     let mut all = paced(state, job);
     all.extend(failed_evaluation(state, job).map(of("evaluation", Outlook::Stopped)));
     all.extend(deployment(state, job));
+    all.extend(delayed_attempt(state, job).map(of("reschedule", Outlook::Passing)));
     all.extend(volume_waits(state, allocs()).into_iter().map(of("volume", Outlook::Attention)));
     all.extend(drain_waits(state, allocs()).into_iter().map(of("drain", Outlook::Passing)));
     all
+}
+
+/// Batch work that an operator has stopped waits like a failure, but is not listed among the failures.
+fn delayed_attempt(state: &State, job: &Job) -> Option<String> {
+    let key = (job.kind == JobType::Batch).then(|| job.key())?;
+    let mut stopped = state
+        .allocs_of_job(&key)
+        .filter(|alloc| alloc.stopped_by_operator() && alloc.is_of(job) && alloc.next_allocation.is_nil());
+    stopped.find_map(|alloc| {
+        let timer = state.eval(alloc.follow_up_eval).filter(|eval| !eval.terminal() && eval.wait_until_ns > 0)?;
+        let delay = Duration::from_nanos(timer.wait_until_ns.saturating_sub(timer.create_time_ns).max(0).unsigned_abs());
+        Some(format!(
+            "An operator has stopped {}. By its reschedule block, the next attempt begins {:.0} s after the stop.",
+            alloc.name,
+            delay.as_secs_f64()
+        ))
+    })
 }
 
 fn deployment(state: &State, job: &Job) -> Option<Notice> {

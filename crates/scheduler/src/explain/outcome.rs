@@ -1,23 +1,17 @@
 //! Says how far a job's present version has come, and why it will come no further.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 use model::alloc::Leaving;
-use model::{
-    Allocation, ClientStatus, Deployment, DeploymentStatus, DesiredStatus, EvalStatus, Job, JobType,
-    TaskGroup,
-};
-use sorting::{Inserted, SliceOrder};
-use state::{Gate, State};
+use model::{Deployment, DeploymentStatus, EvalStatus, Job, JobStatus, JobType};
+use sorting::SliceOrder;
+use state::{Gate, State, Work};
 
-use super::current::{place, runs};
 use super::failure::{Failure, failures};
 use super::holds::has_queue;
 use super::next_attempt::NextAttempt;
 use super::waiting::{deployment_wait, gate};
 use super::{GroupExplanation, Notice, Outlook};
-use crate::reconcile::slot::has_finished;
 
 /// The answer to `job wait`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -63,24 +57,27 @@ pub fn halted(state: &State, job: &Job) -> Option<String> {
     // An allocation of an older version is replaced by the update, whatever its own policy says.
     let mut present = failures(state, job).filter(|failure| failure.job_version == job.version);
     let last = present.find(|failure| matches!(failure.next, NextAttempt::Never(_)));
-    last.map(|failure| failure.reason()).or_else(|| ended_by_drain(state, job))
+    last.map(|failure| failure.reason()).or_else(|| undone_work(state, job))
 }
 
-/// Names batch work that a drain has ended, and that the scheduler therefore does not place again.
-fn ended_by_drain(state: &State, job: &Job) -> Option<String> {
-    let is_wanted = |alloc: &Allocation| match job.kind {
-        JobType::Batch => true,
-        JobType::Sysbatch => state.node(alloc.node_id).is_some_and(|node| node.ready()),
-        _ => false,
-    };
-    let key = job.key();
-    let alloc = state.allocs_of_job(&key).find(|alloc| {
-        is_wanted(alloc) && alloc.is_of(job) && alloc.leaving() == Some(Leaving::Drain) && has_finished(alloc)
-    })?;
+/// Names batch work that has ended before it was done, and gets no further attempt.
+fn undone_work(state: &State, job: &Job) -> Option<String> {
+    let work = state.batch_work(job);
+    if work.is_empty() && (&job.kind, job.status) == (&JobType::Sysbatch, JobStatus::Dead) {
+        return Some("The job has found no node to run on.".to_owned());
+    }
+    let (alloc, _) = work.into_iter().find(|(_, work)| *work == Work::Undone)?;
     let (name, node) = (&alloc.name, &alloc.node_name);
+    let ended = match alloc.leaving() {
+        _ if alloc.ran_out_of_time() => format!("max_run_duration has ended {name} on {node}"),
+        Some(Leaving::Drain) => format!("A drain of {node} has ended {name}"),
+        Some(Leaving::Lost) => format!("The loss of {node} has ended {name}"),
+        _ if alloc.stopped_by_operator() => format!("An operator has stopped {name} on {node}"),
+        _ => format!("{name} has ended on {node}"),
+    };
     let remedy =
-        if job.parent_id.is_empty() { "`drover job run -force`" } else { "A new launch of its parent" };
-    Some(format!("A drain of {node} has ended {name} before it was done. {remedy} does the work again."))
+        if job.parent_id.is_empty() { "`drover job run -force`" } else { "A new child of its parent" };
+    Some(format!("{ended} before it was done. {remedy} does the work again."))
 }
 
 /// Says why the job's last evaluation has failed, if it has. What it was made for has then not happened.
@@ -109,21 +106,4 @@ pub fn failed_deployment<'a>(state: &'a State, job: &Job) -> Option<(&'a Deploym
         state.allocs_of_job(&key).filter(|alloc| alloc.deployment_id == deployment.id).collect();
     own.order_by_key(|alloc| (Reverse(alloc.create_index), alloc.index()));
     Some((deployment, own.into_iter().filter_map(|alloc| Failure::of(state, alloc)).collect()))
-}
-
-/// The distinct allocations of the present version that run or, in a batch job, have completed. While a deployment
-/// judges them they must be healthy too, because a task that is about to crash also runs for a moment.
-pub(super) fn ready(state: &State, job: &Job, group: &TaskGroup) -> i64 {
-    let deployment = state.open_deployment(job).filter(|deployment| deployment.status.active());
-    let key = job.key();
-    let ready = state.allocs_of_job(&key).filter(|alloc| {
-        let present = (alloc.job_create_index, alloc.job_version) == (job.create_index, job.version);
-        let judged = deployment.is_some_and(|deployment| deployment.id == alloc.deployment_id);
-        let serves = runs(alloc) && (!judged || alloc.verdict() == Some(true));
-        let ended =
-            (alloc.desired_status, alloc.client_status) == (DesiredStatus::Run, ClientStatus::Complete);
-        present && alloc.task_group == group.name && (serves || (ended && super::batch(job)))
-    });
-    let places: BTreeSet<_> = ready.map(|alloc| place(job, alloc)).inserted();
-    i64::try_from(places.len()).unwrap_or(i64::MAX)
 }

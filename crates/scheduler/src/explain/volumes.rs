@@ -1,7 +1,10 @@
-//! Says which CSI volumes allocations are waiting for.
+//! Says which volumes groups and allocations are waiting for.
 
-use model::Allocation;
+use model::{Allocation, Job};
 use state::State;
+
+use super::GroupExplanation;
+use crate::feasible::volume::MISSING_HOST_VOLUMES;
 
 /// Number of waits to explain for one job.
 const WAITS_MAX: usize = 5;
@@ -13,4 +16,12 @@ pub fn volume_waits<'a>(state: &State, allocs: impl Iterator<Item = &'a Allocati
         waits.map(|wait| format!("{} on {} waits. {wait}", alloc.name, alloc.node_name))
     });
     waits.take(WAITS_MAX).collect()
+}
+
+/// A sentence with the names of a group's host volumes, if they rule out its last node. Nomad's words leave them out.
+pub fn missing_host_volumes(job: &Job, group: &GroupExplanation) -> Option<String> {
+    group.rules.iter().find(|rule| rule.left == 0).filter(|rule| rule.rule == MISSING_HOST_VOLUMES)?;
+    let own = job.group(&group.name)?.volumes.values().filter(|volume| volume.kind == "host");
+    let names: Vec<_> = own.map(|volume| format!("{:?}", volume.source)).collect();
+    Some(format!("The group's host volumes are: {}.", names.join(", ")))
 }

@@ -1,5 +1,6 @@
 //! Says what a deployment or a drain is waiting for.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use model::{Allocation, ClientStatus, Deployment, DeploymentStatus, Job, JobType, Node};
@@ -45,8 +46,7 @@ pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
             let own = |alloc: &Allocation| {
                 alloc.job_version == version || alloc.client_status == ClientStatus::Unknown
             };
-            let awaited =
-                deployment.task_groups.iter().find_map(|(group, _)| awaited(state, job, group, own));
+            let awaited = awaited(state, job, |group| deployment.task_groups.contains_key(group), own);
             let other =
                 if job.hold.is_some() { "the groups that depend on other jobs" } else { "the scheduler" };
             format!("The deployment of version {version} waits for {}.", awaited.as_deref().unwrap_or(other))
@@ -91,27 +91,35 @@ fn drain_awaits(state: &State, node: &Node, alloc: &Allocation) -> String {
         JobType::Batch | JobType::Sysbatch => return format!("{name} to finish"),
         _ => {}
     }
-    let awaited = awaited(state, job, &alloc.task_group, |other| other.node_id != node.id);
+    let awaited = awaited(state, job, |group| group == alloc.task_group, |other| other.node_id != node.id);
     awaited.map_or_else(|| format!("{name} to move"), |awaited| format!("{awaited}, before it moves {name}"))
 }
 
-/// What keeps those allocations of a group that `counts` from all being healthy.
-fn awaited(state: &State, job: &Job, group: &str, counts: impl Fn(&Allocation) -> bool) -> Option<String> {
+/// What keeps the allocations that `counts` from all being healthy, in the first of the `groups` that has a reason.
+fn awaited(
+    state: &State,
+    job: &Job,
+    groups: impl Fn(&str) -> bool,
+    counts: impl Fn(&Allocation) -> bool,
+) -> Option<String> {
     let key = job.key();
-    let queued = state.job_summary(&key).and_then(|summary| summary.groups.get(group));
-    if let Some(queued) = queued.map(|counts| counts.queued).filter(|queued| *queued > 0) {
+    let unproven = state.allocs_of_job(&key).filter(|alloc| !alloc.terminal() && !alloc.serves());
+    let candidates = unproven.chain(troubled(state, job));
+    let alloc = candidates
+        .filter(|alloc| groups(&alloc.task_group) && counts(alloc))
+        .max_by_key(|&alloc| (Reverse(&alloc.task_group), is_broken(alloc), alloc.create_index, alloc.id));
+    let mut summaries = state.job_summary(&key).into_iter().flat_map(|summary| &summary.groups);
+    if let Some((group, summary)) = summaries.find(|(group, summary)| summary.queued > 0 && groups(group))
+        && alloc.is_none_or(|alloc| *group <= alloc.task_group)
+    {
         let quota = job.group(group).and_then(|group| super::quota_against(state, job, group));
-        let missing = format!("{} of group {group}", counted(queued, "allocation"));
+        let missing = format!("{} of group {group}", counted(summary.queued, "allocation"));
         return Some(match quota {
             Some(quota) => format!("room for {missing} in {quota}"),
             None => format!("a node for {missing}"),
         });
     }
-    let counts = |alloc: &Allocation| alloc.task_group == group && counts(alloc);
-    let alive = state.allocs_of_job(&key).filter(|alloc| !alloc.terminal());
-    let unproven = alive.filter(|alloc| !alloc.serves());
-    let candidates = unproven.chain(troubled(state, job)).filter(|alloc| counts(alloc));
-    let alloc = candidates.max_by_key(|alloc| (is_broken(alloc), alloc.create_index, alloc.id))?;
+    let alloc = alloc?;
     let stopping = state
         .alloc(alloc.awaits.first().copied().unwrap_or(alloc.previous_allocation))
         .filter(|previous| previous.occupies());

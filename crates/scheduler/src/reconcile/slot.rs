@@ -1,7 +1,7 @@
 //! A slot is one name of a group. This module sorts a slot's allocations and finds the one that stands for it.
 
 use model::alloc::Leaving;
-use model::{Allocation, ClientStatus, DesiredStatus, Job, JobType, TaskGroup};
+use model::{Allocation, DesiredStatus, Job, JobType, TaskGroup};
 use sorting::SliceOrder;
 
 use super::canaries::Outlook;
@@ -58,15 +58,17 @@ impl<'a> Slot<'a> {
         }
         let batch = job.kind == JobType::Batch;
         // A stopped allocation gave up its slot when it was told to, however long its tasks took to end.
-        let is_stopped = alloc.desired_status != model::DesiredStatus::Run;
+        let is_stopped = alloc.desired_status != DesiredStatus::Run;
         let left_at = if is_stopped { alloc.alloc_modify_index } else { alloc.modify_index };
         let outdated = alloc.terminal() && left_at < wanted_since;
         if outdated
-            || batch && !alloc.is_of(job) && (!alloc.occupies() || alloc.terminal() && was_cut_off(alloc))
+            || batch
+                && !alloc.is_of(job)
+                && (!alloc.occupies() || alloc.terminal() && alloc.is_cut_off_by_drain())
         {
             return;
         }
-        if batch && has_finished(alloc) {
+        if batch && alloc.is_last_attempt() {
             self.finished = true;
         } else if alloc.awaits_rescheduling() {
             self.failed.push(alloc);
@@ -160,15 +162,4 @@ impl<'a> Slot<'a> {
         self.failed.iter().filter(superseded).for_each(|alloc| changes.stop(alloc, Leaving::NotNeeded));
         occupant
     }
-}
-
-/// True if batch work must not run again: it has succeeded, or a drain's deadline has ended it.
-pub(crate) fn has_finished(alloc: &Allocation) -> bool {
-    let is_stopped = alloc.desired_status != DesiredStatus::Run && alloc.client_status != ClientStatus::Lost;
-    alloc.leaving() == Some(Leaving::Finished) || is_stopped && was_cut_off(alloc)
-}
-
-/// True if a drain ends batch work that has begun. As in Nomad it is not done again, because a part of it has been.
-pub(super) fn was_cut_off(alloc: &Allocation) -> bool {
-    alloc.leaving() == Some(Leaving::Drain) && alloc.next_allocation.is_nil() && alloc.has_begun()
 }

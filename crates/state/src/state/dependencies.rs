@@ -2,16 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use model::alloc::Place;
 use model::id::JobKey;
 use model::injected_faults::{self, Bug};
 use model::job::{Dependency, DependencyCondition, Hold};
 use model::{
-    Allocation, ClientStatus, DeploymentStatus, DesiredStatus, FeatureLevel, Job, JobStatus, JobType, NodeId,
+    Allocation, ClientStatus, DeploymentStatus, DesiredStatus, FeatureLevel, Job, JobStatus, JobType,
 };
 
 use sorting::Inserted;
 
 use super::State;
+use super::work::Work;
 
 /// Why a dependency is not met.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -69,9 +71,6 @@ impl State {
     fn short_of(&self, job: &Job, condition: &DependencyCondition) -> Option<Unmet> {
         let (key, to_end) = (job.key(), *condition == DependencyCondition::Complete);
         let is_dead = job.reported_status() == JobStatus::Dead;
-        // Nothing of it runs, but an evaluation is open. That may be a timer which nothing needs any more.
-        let is_idle = (&job.kind, job.status) == (&JobType::Batch, JobStatus::Pending)
-            && self.has_rule(crate::Rule::FinishedWorkAwaitsNoTimer);
         let deployment = self
             .latest_deployment(&key)
             .filter(|deployment| deployment.is_of(job))
@@ -82,7 +81,6 @@ impl State {
             () if to_end && !matches!(job.kind, JobType::Batch | JobType::Sysbatch) => Unmet::Endless,
             () if job.task_groups.iter().all(|group| group.count == 0) => Unmet::Empty,
             () if job.hold.is_some() => Unmet::Held,
-            () if is_idle && self.is_whole(job) => return None,
             () if to_end && !is_dead || deployment.is_some_and(DeploymentStatus::active) => Unmet::UnderWay,
             () if self.is_whole(job) => return None,
             () if is_dead || deployment == Some(DeploymentStatus::Failed) => Unmet::Failed,
@@ -96,14 +94,23 @@ impl State {
     /// True if every place of the job's present version is healthy or has succeeded, and there is at least one.
     fn is_whole(&self, job: &Job) -> bool {
         let everywhere = matches!(job.kind, JobType::System | JobType::Sysbatch);
-        let mut ready: BTreeMap<&str, BTreeSet<(NodeId, &str)>> = BTreeMap::new();
-        let wanted = |alloc: &Allocation| alloc.desired_status == DesiredStatus::Run && alloc.is_of(job);
-        for alloc in self.allocs_of_job(&job.key()).filter(|alloc| wanted(alloc)) {
-            if self.is_ready(alloc) {
-                let node = if everywhere { alloc.node_id } else { NodeId::NIL };
-                ready.entry(&alloc.task_group).or_default().insert((node, &alloc.name));
-            } else if everywhere && alloc.next_allocation.is_nil() {
-                return false;
+        let mut ready: BTreeMap<&str, BTreeSet<Place<'_>>> = BTreeMap::new();
+        let ends = matches!(job.kind, JobType::Batch | JobType::Sysbatch);
+        if ends && self.has_rule(crate::Rule::DependenciesSeeAllWork) {
+            for (alloc, work) in self.batch_work(job) {
+                if work != Work::Done && (alloc.terminal() || !self.is_ready(alloc)) {
+                    return false;
+                }
+                ready.entry(&alloc.task_group).or_default().insert(alloc.place());
+            }
+        } else {
+            let wanted = |alloc: &Allocation| alloc.desired_status == DesiredStatus::Run && alloc.is_of(job);
+            for alloc in self.allocs_of_job(&job.key()).filter(|alloc| wanted(alloc)) {
+                if self.is_ready(alloc) {
+                    ready.entry(&alloc.task_group).or_default().insert(alloc.place());
+                } else if everywhere && alloc.next_allocation.is_nil() {
+                    return false;
+                }
             }
         }
         let count = |name: &str| ready.get(name).map_or(0, |places| places.len() as u64);

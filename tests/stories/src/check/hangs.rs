@@ -25,6 +25,7 @@ impl Checker {
         let mut facts = Facts::new();
         super::holds::needless_waits(state, &mut facts);
         super::moves::needless_waits(state, &mut facts);
+        super::outcomes::unreported(state, &mut facts);
         super::restarts::needless_waits(state, &mut facts);
         for deployment in
             state.deployments().filter(|deployment| deployment.status == DeploymentStatus::Running)

@@ -110,15 +110,21 @@ fn is_surely_met(state: &State, dependency: &Dependency) -> bool {
     let Some(job) = state.job(&JobKey::new("default", &dependency.job)) else { return false };
     let is_well = |alloc: &Allocation| match dependency.condition {
         DependencyCondition::Complete => {
-            alloc.client_status == ClientStatus::Complete && job.status == JobStatus::Dead
+            alloc.desired_status == DesiredStatus::Run
+                && alloc.has_succeeded()
+                && job.status == JobStatus::Dead
         }
         _ => is_healthy(state, alloc),
+    };
+    let leaves_work = |alloc: &Allocation| {
+        job.kind == JobType::Sysbatch && is_of(job, alloc) && alloc.next_allocation.is_nil()
     };
     let mut deployments = state.deployments().filter(|deployment| deployment.is_of(job));
     job.hold.is_none()
         && deployments.all(|deployment| deployment.status == DeploymentStatus::Successful)
-        && allocs_of(state, job.key())
-            .all(|alloc| alloc.desired_status != DesiredStatus::Run || is_well(alloc))
+        && allocs_of(state, job.key()).all(|alloc| {
+            if alloc.desired_status == DesiredStatus::Run { is_well(alloc) } else { !leaves_work(alloc) }
+        })
         && fills(state, dependency, |alloc| is_well(alloc) && alloc.next_allocation.is_nil())
 }
 
@@ -127,8 +133,9 @@ fn fills(state: &State, dependency: &Dependency, ready: impl Fn(&Allocation) -> 
     let Some(job) = state.job(&JobKey::new("default", &dependency.job)).filter(|job| !job.stop) else {
         return false;
     };
-    let allocs = allocs_of(state, job.key())
-        .filter(|alloc| is_of(job, alloc) && alloc.desired_status == DesiredStatus::Run);
+    // Work may come to its own end before its node hears of a stop.
+    let counts = |alloc: &Allocation| alloc.desired_status == DesiredStatus::Run || alloc.has_succeeded();
+    let allocs = allocs_of(state, job.key()).filter(|alloc| is_of(job, alloc) && counts(alloc));
     let names: BTreeSet<_> =
         allocs.filter(|alloc| ready(alloc)).map(|alloc| (&alloc.task_group, &alloc.name)).collect();
     let count = |group: &str| names.iter().filter(|(name, _)| *name == group).count() as i64;

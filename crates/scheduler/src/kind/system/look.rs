@@ -9,7 +9,6 @@ use crate::feasible::in_reach;
 use crate::reconcile::canaries::Difference;
 use crate::reconcile::presence::Presence;
 use crate::reconcile::rollout::reliance;
-use crate::reconcile::slot::has_finished;
 use crate::reconcile::staying::Staying;
 
 impl<'a> SystemReconciler<'a> {
@@ -23,7 +22,7 @@ impl<'a> SystemReconciler<'a> {
         if presence == Presence::Gone || migrates {
             self.changes.updates.stop += u64::from(!alloc.terminal() && !migrates);
             // A sysbatch job runs once per version, whether it succeeded or failed.
-            let done = has_finished(alloc) || alloc.awaits_rescheduling();
+            let done = alloc.is_last_attempt() || alloc.awaits_rescheduling();
             if self.job.kind == JobType::Sysbatch && alloc.is_of(self.job) && done {
                 self.held.insert(slot);
                 self.changes.updates.ignore += 1;

@@ -9,7 +9,7 @@ use state::Gate;
 use super::GroupReconciler;
 use crate::reconcile::in_place_update::needs_replacing;
 use crate::reconcile::reschedule::{self, BATCH_NS, RescheduleTime};
-use crate::reconcile::slot::{Occupant, was_cut_off};
+use crate::reconcile::slot::Occupant;
 use crate::reconcile::{PlacementRequest, Urgency};
 
 /// How soon an update goes on after an allocation has migrated in its old version.
@@ -105,7 +105,7 @@ impl<'a> GroupReconciler<'a> {
                 self.changes.look_again(alloc, at_ns, Trigger::DeploymentWatcher);
             }
         }
-        let is_over = self.job.kind == JobType::Batch && alloc.is_of(self.job) && was_cut_off(alloc);
+        let is_over = self.job.kind == JobType::Batch && alloc.is_of(self.job) && alloc.is_cut_off_by_drain();
         (!is_over).then_some(wanted)
     }
 

@@ -1,5 +1,7 @@
 //! Converts the scheduler's explanation of a job to the API's.
 
+use std::collections::BTreeMap;
+
 use api::explain::{FailedDeployment, Failure, GroupExplanation, JobExplanation, Nearest, Notice, Rule};
 use model::Job;
 use scheduler::explain::{self, Progress};
@@ -13,18 +15,26 @@ const FAILURES_MAX: usize = 20;
 pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
     let key = job.key();
     let halted = explain::halted(state, job).unwrap_or_default();
-    let failures: Vec<_> = explain::failures(state, job).collect();
+    let (mut placements, mut failures) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+    for alloc in state.allocs_of_job(&key).filter(|alloc| !alloc.terminal()) {
+        placements.entry(alloc.task_group.as_str()).or_default().push(placement(state, alloc));
+    }
+    for failure in explain::failures(state, job) {
+        failures.entry(failure.group.clone()).or_default().push(failure);
+    }
     let (groups, notices) = (explain::explain(state, job), explain::notices(state, job));
     let progress = explain::progress(state, job, &groups, &notices);
     let groups = groups.into_iter().map(|group| {
-        let alive =
-            state.allocs_of_job(&key).filter(|alloc| alloc.task_group == group.name && !alloc.terminal());
-        let placements = alive.map(|alloc| placement(state, alloc)).collect();
-        let failures = listed(failures.iter().filter(|failure| failure.group == group.name));
+        let placements = placements.remove(group.name.as_str()).unwrap_or_default();
+        let failures = listed(failures.get(&group.name).into_iter().flatten());
+        let volumes = explain::missing_host_volumes(job, &group);
         let mut shown = GroupExplanation { placements, failures, ..of_group(group) };
         // Free capacity is no explanation for a group that waits.
         let is_held = halted.is_empty() && job.group(&shown.name).is_some_and(|group| job.holds(group));
         shown.summary = shown.summarize(if is_held { "The group has to wait." } else { &halted });
+        if let Some(volumes) = volumes.filter(|_| shown.summary.ends_with("host volumes")) {
+            shown.summary = format!("{}. {volumes}", shown.summary);
+        }
         shown
     });
     let groups: Vec<_> = groups.collect();

@@ -1,0 +1,43 @@
+//! A batch job that has ended has one outcome, which `job wait` and `depends_on` both report.
+
+use model::job::{Dependency, DependencyCondition};
+use model::{JobStatus, JobType};
+use scheduler::explain::{self, Progress};
+use state::{Rule, State, Work};
+
+use super::hangs::Facts;
+
+pub(super) fn unreported(state: &State, facts: &mut Facts) {
+    for (_, job, _) in state.jobs() {
+        let is_batch = matches!(job.kind, JobType::Batch | JobType::Sysbatch);
+        let is_over = || {
+            let work = state.batch_work(job);
+            let is_whole = job.task_groups.iter().map(|group| group.count).sum::<i64>() == work.len() as i64;
+            is_whole && !work.is_empty() && work.iter().all(|(_, work)| *work == Work::Done)
+        };
+        if (&job.kind, job.status) == (&JobType::Batch, JobStatus::Pending)
+            && job.hold.is_none()
+            && state.has_rule(Rule::FinishedWorkAwaitsNoTimer)
+            && !state.allocs_of_job(&job.key()).any(|alloc| alloc.occupies())
+            && is_over()
+        {
+            facts.push(("a batch job stays pending although its work is done", job.id.clone()));
+        }
+        if !is_batch || job.status != JobStatus::Dead || job.stop {
+            continue;
+        }
+        let groups = explain::explain(state, job);
+        if explain::progress(state, job, &groups, &explain::notices(state, job)) == Progress::UnderWay {
+            facts.push(("job wait goes on waiting for batch work that has ended", job.id.clone()));
+        }
+        let is_done = groups.iter().any(|group| group.wanted > 0)
+            && groups.iter().all(|group| group.ready >= group.wanted);
+        let complete =
+            Dependency { job: job.id.clone(), condition: DependencyCondition::Complete, meta: None };
+        if state.has_rule(Rule::DependenciesSeeAllWork)
+            && is_done != state.unmet(&job.namespace, &complete).is_none()
+        {
+            facts.push(("job wait and depends_on disagree about batch work that has ended", job.id.clone()));
+        }
+    }
+}
