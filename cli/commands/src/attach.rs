@@ -1,4 +1,5 @@
 //! `-attach`: follows one run of a batch job, prints its tasks' output and ends with their status.
+//! `job dispatch -wait` follows it in the same way, without the output.
 //!
 //! Standard output carries only what the tasks wrote there. Interrupting the command has no effect on the job.
 
@@ -14,11 +15,15 @@ use tokio::time::sleep;
 
 use crate::console::{Console, Failure};
 use crate::http::ApiClient;
+use crate::output::{monitor_line, visible};
 use readers::Readers;
-use run::{Run, Sight};
+use run::{Run, Sight, Stage};
 
 /// The pause between two looks at the job doubles from the first of these to the second.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_millis(500));
+
+/// The exit status of `-wait` when the job has ended and some of its work has not succeeded.
+const WORK_UNDONE: u8 = 2;
 
 /// The parameter with which the servers start no job that the token could not follow.
 pub(crate) const CHECK_RIGHTS: (&str, &str) = ("attach", "true");
@@ -53,6 +58,41 @@ pub(crate) async fn follow(
     registered: Option<u64>,
     verbose: bool,
 ) -> Result<u8, Failure> {
+    let run = until_end(client, console, id, registered, Output::Printed, verbose).await?;
+    outcome::of(&run, id, verbose).map(|()| 0)
+}
+
+/// Like [`follow`], without the tasks' output and with Nomad's exit statuses.
+pub(crate) async fn wait(
+    client: &ApiClient,
+    console: Console,
+    id: &str,
+    verbose: bool,
+) -> Result<u8, Failure> {
+    let say = |text: String| console.line(monitor_line(runtime::Clock::system().now_ns(), true, &text));
+    say(format!("Monitoring job {id:?}"));
+    let run = until_end(client, console, id, None, Output::Unread, verbose).await?;
+    let exit = if run.stage == Stage::Undone { WORK_UNDONE } else { 1 };
+    outcome::of(&run, id, verbose).map_err(|failure| Failure { exit, ..failure })?;
+    say(format!("Job {id:?} has done its work"));
+    Ok(0)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Output {
+    Printed,
+    Unread,
+}
+
+/// Says what the job waits for until it has ended. Fails if it cannot be followed, or waits for a job that has failed.
+async fn until_end(
+    client: &ApiClient,
+    console: Console,
+    id: &str,
+    registered: Option<u64>,
+    output: Output,
+    verbose: bool,
+) -> Result<Run, Failure> {
     let patient = &client.patient(true);
     let failed =
         |error| Failure::because(&format!("Job {id:?} is registered, but cannot be followed"), &error);
@@ -74,16 +114,18 @@ pub(crate) async fn follow(
                  The output and the exit status are those of its last run."
             ));
         }
-        readers.update(run.allocs());
+        if output == Output::Printed {
+            readers.update(run.allocs());
+        }
         if ended {
             readers.finish().await;
-            return outcome::of(&run, id, verbose).map(|()| 0);
+            return Ok(run);
         }
         if run.waits_in_vain() {
             readers.finish().await;
             return Err(Failure::new(format!(
                 "Job {id:?} cannot go on because of a job that it depends on. It stays registered, and runs when that is mended; to cancel it, use: drover job stop {}",
-                crate::output::visible(id)
+                visible(id)
             )));
         }
         readers.during(sleep(pause)).await;

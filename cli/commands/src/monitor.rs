@@ -3,10 +3,8 @@
 //! The monitor polls twice a second and prints only changes. Interrupting it has no effect on the servers.
 
 mod deployment;
-mod job;
 
 pub use deployment::watch as deployment;
-pub use job::watch as job;
 
 use crate::console::{Console, Failure};
 use crate::http::ApiClient;

@@ -12,8 +12,17 @@ use crate::output;
 /// The events with which a group ends one of its own tasks. The task is not to blame for its exit code then.
 const ENDED_BY_ITS_GROUP: [&str; 3] = ["Leader Task Dead", "Main Tasks Dead", "Sibling Task Failed"];
 
-/// Fails with the status of the task that failed first. An allocation that was replaced does not count.
+/// Unless the work is done, fails with the status of the task that failed first. An allocation that was replaced does
+/// not count.
 pub(super) fn of(run: &Run, id: &str, verbose: bool) -> Result<(), Failure> {
+    if run.stage == Stage::Done {
+        return Ok(());
+    }
+    if run.missed_the_end && run.stage == Stage::Superseded {
+        return Err(Failure::new(format!(
+            "Job {id:?} was purged or collected before the command saw its work end, so the outcome is unknown"
+        )));
+    }
     let mut oldest_first: Vec<_> = run.allocs().collect();
     oldest_first.order_by_key(|alloc| alloc.create_index);
     let by_place = oldest_first
@@ -21,25 +30,31 @@ pub(super) fn of(run: &Run, id: &str, verbose: bool) -> Result<(), Failure> {
         .map(|alloc| ((&alloc.name, run.on_every_node.then_some(&alloc.node_id)), alloc));
     let last: BTreeMap<_, _> = by_place.inserted();
     let faults = last.values().flat_map(|alloc| faults(alloc, output::id(&alloc.id, verbose)));
-    if let Some((_, failure)) = faults.min_by_key(|(order, _)| *order) {
+    if let Some(((was_stopped, _), mut failure)) = faults.min_by_key(|(order, _)| *order) {
+        // A task's events do not say who has stopped it.
+        if was_stopped && run.stage == Stage::Undone && !run.halted.is_empty() {
+            failure.message = format!("{}\n{}", failure.message, output::visible(&run.halted));
+        }
         return Err(failure);
     }
-    let done = if run.stage == Stage::Dead { run.done } else { 0 };
-    let completed = done.max(i64::try_from(last.len()).unwrap_or(i64::MAX));
-    // A node may join just as a sysbatch job ends.
-    let wanted = if run.on_every_node && run.stage == Stage::Dead { 1 } else { run.wanted.max(1) };
-    // The new version took over an allocation that had not ended, and may have more work than this one knew of.
-    let was_taken_over = last.values().any(|alloc| alloc.job_version != run.version);
-    match (completed >= wanted && !was_taken_over, run.stage) {
-        (true, _) => Ok(()),
-        (false, Stage::Superseded) => {
-            Err(Failure::new(format!("Job {id:?} was stopped, changed or purged before it had finished")))
-        }
-        (false, _) => Err(Failure::new(format!(
-            "Job {id:?} has ended with {completed} of {} allocations; try: drover job explain {id}",
-            run.wanted
-        ))),
+    let completed = i64::try_from(last.len()).unwrap_or(i64::MAX);
+    if run.stage != Stage::Superseded {
+        let why = match run.halted.as_str() {
+            "" => format!("; try: drover job explain {id}"),
+            halted => format!(". {}", output::visible(halted)),
+        };
+        let wanted = run.wanted;
+        return Err(Failure::new(format!(
+            "Job {id:?} has ended with {completed} of {wanted} allocations{why}"
+        )));
     }
+    // The servers no longer speak of this version. The new one may have taken over an allocation that had not ended.
+    if completed < run.wanted.max(1) || last.values().any(|alloc| alloc.job_version != run.version) {
+        return Err(Failure::new(format!(
+            "Job {id:?} was stopped, changed or purged before it had finished"
+        )));
+    }
+    Ok(())
 }
 
 /// What has gone wrong in an allocation. Failures sort before stops, and each by time.
@@ -75,6 +90,7 @@ fn faults(alloc: &AllocStub, id: &str) -> Vec<((bool, i64), Failure)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::attach::run::Sight;
     use api::allocations::TaskEvent;
 
     /// A task that has ended at this time, after the events `before`.
@@ -103,7 +119,7 @@ mod tests {
 
     fn exit(wanted: i64, allocs: Vec<AllocStub>) -> u8 {
         let mut run = Run::default();
-        (run.stage, run.wanted) = (Stage::Dead, wanted);
+        (run.stage, run.wanted) = (Stage::Superseded, wanted);
         run.allocs = allocs.into_iter().map(|alloc| (alloc.id.clone(), alloc)).collect();
         of(&run, "j", true).err().map_or(0, |failure| failure.exit)
     }
@@ -118,6 +134,14 @@ mod tests {
         assert_eq!(exit(2, vec![good("a", 1)]), 1);
         assert_eq!(exit(0, Vec::new()), 1);
         assert_eq!(exit(1, vec![AllocStub { job_version: 1, ..good("a", 1) }]), 1);
+    }
+
+    #[test]
+    fn work_that_is_collected_between_two_looks_is_not_called_lost() {
+        let mut run = Run::default();
+        run.allocs.insert("1".to_owned(), alloc("a", 1, "running", Vec::new()));
+        run.take(Sight::default());
+        assert!(of(&run, "j", true).unwrap_err().message.contains("the outcome is unknown"));
     }
 
     #[test]

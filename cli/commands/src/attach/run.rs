@@ -9,6 +9,7 @@ use api::job::Job;
 use crate::http::{ApiClient, HttpError, path_segment};
 
 /// The job at one moment.
+#[derive(Default)]
 pub(super) struct Sight {
     /// `None` if the job no longer exists.
     job: Option<JobExplanation>,
@@ -33,7 +34,10 @@ impl Sight {
 pub(super) enum Stage {
     #[default]
     Alive,
-    Dead,
+    /// The job has ended, and all its work has succeeded.
+    Done,
+    /// The job has ended, and some of its work has not succeeded.
+    Undone,
     /// The job was stopped, changed or purged. No more allocations of this version follow.
     Superseded,
 }
@@ -45,13 +49,15 @@ pub(super) struct Run {
     pub(super) has_one_task: bool,
     pub(super) on_every_node: bool,
     pub(super) stage: Stage,
-    /// The allocations that the groups should have, and those that have completed. A new version of a
-    /// sysbatch job may find its work done by an older one.
+    /// The allocations that the groups should have.
     pub(super) wanted: i64,
-    pub(super) done: i64,
+    /// Why the work will not be done, as the servers say it. May be empty.
+    pub(super) halted: String,
     /// An allocation has been seen that had not ended.
     pub(super) saw_work: bool,
     pub(super) dependency_has_failed: bool,
+    /// The servers have removed work before its end was seen, so nobody can say how it went.
+    pub(super) missed_the_end: bool,
     /// By id. One that the servers have collected stays.
     pub(super) allocs: BTreeMap<String, AllocStub>,
 }
@@ -85,19 +91,26 @@ impl Run {
             }
         }
         for alloc in earlier.values_mut().filter(|alloc| !has_ended(alloc)) {
+            self.missed_the_end = true;
+            // Its output is not waited for.
             "lost".clone_into(&mut alloc.client_status);
         }
         self.allocs.append(&mut earlier);
+        self.missed_the_end |= sight.job.is_none() && self.allocs.is_empty();
         self.saw_work |= !self.allocs.values().all(has_ended);
         let Some(job) = sight.job.filter(|job| job.version == self.version) else {
             self.stage = Stage::Superseded;
             return Vec::new();
         };
-        self.stage = if job.status == "dead" { Stage::Dead } else { Stage::Alive };
+        self.stage = match job.status.as_str() {
+            _ if job.has_done_its_work() => Stage::Done,
+            "dead" => Stage::Undone,
+            _ => Stage::Alive,
+        };
         self.dependency_has_failed =
             job.notices.iter().any(|notice| notice.kind == "dependency" && notice.outlook == "stopped");
         self.wanted = job.groups.iter().map(|group| group.wanted).sum();
-        self.done = job.groups.iter().map(|group| group.done.min(group.wanted)).sum();
+        self.halted.clone_from(&job.halted);
         let held = job.groups.iter().filter(|group| self.stage == Stage::Alive && is_held(group));
         let held = held.map(|group| format!("Task Group {:?}: {}", group.name, group.summary));
         job.waits.iter().cloned().chain(held).collect()
@@ -114,8 +127,10 @@ impl Run {
 
     /// True if the job has done its work, or failed at it, before this index.
     pub(super) fn is_older_than(&self, index: u64) -> bool {
-        let has_run = !self.saw_work && (self.done > 0 || !self.allocs.is_empty());
-        self.stage == Stage::Dead && has_run && self.allocs.values().all(|alloc| alloc.create_index < index)
+        let has_run = !self.saw_work && !self.allocs.is_empty();
+        matches!(self.stage, Stage::Done | Stage::Undone)
+            && has_run
+            && self.allocs.values().all(|alloc| alloc.create_index < index)
     }
 
     pub(super) fn allocs(&self) -> impl Iterator<Item = &AllocStub> {

@@ -24,7 +24,7 @@ flags! {
         watch: Watch,
         /// Print the output of the job's tasks, and exit with their status
         attach: bool,
-        /// Wait until the job has ended, and exit with 2 if one of its allocations has failed, is lost or was cut short
+        /// Wait until the job has ended, and exit with 2 unless all its work has succeeded in the end; with 1 if it is stopped or removed, or a job that it depends on has failed
         wait: bool,
         /// Metadata for the dispatched job. May be repeated
         meta: Vec<String> = value("key=value"),
@@ -74,6 +74,11 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new("-wait cannot follow a periodic job, which never ends"));
     }
     let client = client.in_namespace(&stub.namespace);
+    if args.wait {
+        // A token that cannot read the parent could not follow the child either.
+        let read = client.get_typed::<Job>(&format!("/v1/job/{}", path_segment(&stub.id)), &[]).await;
+        read.map_err(|e| Failure::because("-wait cannot follow the job, so nothing was dispatched", &e))?;
+    }
     let token = args.idempotency_token.as_deref().filter(|token| !token.is_empty());
     let query: Vec<_> = token
         .map(|token| ("idempotency_token", token))
@@ -104,7 +109,7 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
         console.line("");
         status = monitor::evaluation(&client, console, &eval, args.watch.verbose).await?;
     }
-    if args.wait { monitor::job(&client, console, &child).await } else { Ok(status) }
+    if args.wait { attach::wait(&client, console, &child, args.watch.verbose).await } else { Ok(status) }
 }
 
 /// The child's place in its parent's queue. A token that may only dispatch does not learn it.

@@ -45,7 +45,7 @@ async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::job(&client, &args.job).await?;
     let client = client.in_namespace(&stub.namespace).patient(true);
-    let mut waits = Vec::new();
+    let mut waits = vec!["The servers have not answered yet.".to_owned()];
     let work = async {
         let delay = template_delay(&client, &stub.id).await.unwrap_or_default();
         tokio::time::sleep(delay.min(args.timeout.map_or(delay, |limit| limit / 2))).await;
@@ -99,7 +99,9 @@ async fn until_reached(
         // The version that `auto_revert` brings back may well run, but it is not the one that the caller waits for.
         let failed = job.failed_deployment.as_ref().filter(|failed| failed.job_version >= first_version);
         let failed = failed.map(|failed| view::explain::failed_deployment(failed, verbose));
-        if failed.is_none() && job.settled.unwrap_or_else(|| job.groups.iter().all(is_reached)) {
+        if failed.is_none()
+            && job.settled.unwrap_or_else(|| job.groups.iter().all(GroupExplanation::is_reached))
+        {
             return Ok(());
         }
         if let Some(why) = failed.or(Some(job.halted).filter(|why| !why.is_empty())) {
@@ -121,9 +123,4 @@ async fn until_reached(
         }
         tokio::time::sleep(PAUSE).await;
     }
-}
-
-fn is_reached(group: &GroupExplanation) -> bool {
-    // An older server does not count the ready ones.
-    group.ready.unwrap_or(group.alive + group.done) >= group.wanted
 }
