@@ -6,7 +6,8 @@
 mod node;
 
 pub(crate) use node::NODE_NOTE;
-pub use node::{node, node_id_if_named};
+pub use node::node;
+use node::node_id_if_named;
 
 use crate::args::PROGRAM;
 use crate::console::Failure;

@@ -30,6 +30,10 @@ shape! {
     WhatIf {
         /// How many evaluations the simulation ran.
         "Evaluations" evaluations: u64,
+        /// How many entries are left out of `Moves`, because the token may not read their jobs.
+        "HiddenMoves" hidden_moves: u64,
+        /// How many allocations are left out of `Unplaced` for that reason.
+        "HiddenUnplaced" hidden_unplaced: i64,
         "Index" index: u64,
         /// The allocations that would stop, start or move.
         "Moves" moves: Vec<Move>,
@@ -67,11 +71,11 @@ shape! {
 model::describe! {
     /// The changes to simulate. At least one is required.
     WhatIfRequest {
-        /// The id or id prefix of a node to drain.
+        /// The name, id or id prefix of a node to drain.
         "Drain": String = false,
         /// A job to register.
         "Job": Option<Job> = false,
-        /// The id or id prefix of a node to mark as down.
+        /// The name, id or id prefix of a node to mark as down.
         "LostNode": String = false,
         /// Nodes to add.
         "NewNode": Option<NewNode> = false,
@@ -83,7 +87,7 @@ model::describe! {
     NewNode {
         /// The number of copies. The default is 1.
         "Count": Option<u32> = false,
-        /// The id or id prefix of the node to copy.
+        /// The name, id or id prefix of the node to copy.
         "Like": String = true,
     }
 }

@@ -1,17 +1,16 @@
 //! What-if simulation: applies commands to a private copy of the state and runs the real scheduler until it settles.
 
+mod answer;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use api::whatif::{Move, NewNode, Unplaced, WhatIf, WhatIfRequest};
-use model::alloc::DesiredTransition;
-use model::id::{AllocId, NodeId};
+use api::whatif::{NewNode, WhatIf, WhatIfRequest};
+use model::id::{AllocId, JobKey, NodeId};
 use model::node::NodeEvent;
-use model::{
-    AllocUpdate, ClientStatus, DrainStrategy, EvalStatus, Evaluation, JobType, Node, NodeStatus, Trigger,
-};
+use model::{AllocUpdate, ClientStatus, DrainStrategy, EvalStatus, Evaluation, Node, NodeStatus, Trigger};
 use scheduler::{Context, process};
-use sorting::{Inserted, SliceOrder};
+use sorting::SliceOrder;
 use state::{Command, Envelope, Operation, Outcome, State};
 
 use super::{App, Jobs};
@@ -28,24 +27,30 @@ struct Simulation<'a> {
     app: &'a App,
     state: State,
     now_ns: i64,
+    /// The time of the request. Timers that are set for later belong to no simulated change.
+    asked_ns: i64,
     evaluations: u64,
     stopped: BTreeMap<AllocId, String>,
     placed: Vec<AllocId>,
     unplaced: BTreeMap<(String, String), Evaluation>,
+    /// By job and group, how many allocations on the lost node may not be replaced.
+    stranded: BTreeMap<(JobKey, String), i64>,
 }
 
 impl Jobs<'_> {
     /// Simulates the requested changes without affecting the cluster.
     pub fn what_if(self, request: WhatIfRequest) -> Result<WhatIf, ApiError> {
-        let snapshot = self.app.state();
+        let (snapshot, now_ns) = (self.app.state(), self.app.clock.now_ns());
         let mut simulation = Simulation {
             app: self.app,
             state: (*snapshot).clone(),
-            now_ns: self.app.clock.now_ns(),
+            now_ns,
+            asked_ns: now_ns,
             evaluations: 0,
             stopped: BTreeMap::new(),
             placed: Vec::new(),
             unplaced: BTreeMap::new(),
+            stranded: BTreeMap::new(),
         };
         let nothing = request.drain.is_empty()
             && request.lost_node.is_empty()
@@ -58,9 +63,8 @@ impl Jobs<'_> {
         if let Some(new) = &request.new_node {
             simulation.add_nodes(new)?;
         }
-        if !request.lost_node.is_empty() {
-            simulation.lose(&request.lost_node)?;
-        }
+        let lost =
+            (!request.lost_node.is_empty()).then(|| simulation.lose(&request.lost_node)).transpose()?;
         if !request.drain.is_empty() {
             simulation.drain(&request.drain)?;
         }
@@ -68,6 +72,9 @@ impl Jobs<'_> {
             simulation.register(job)?;
         }
         simulation.settle()?;
+        if let Some(node) = lost {
+            simulation.wait_in_vain_for(node)?;
+        }
         while simulation.free_quota()? {
             simulation.settle()?;
         }
@@ -84,14 +91,19 @@ impl Simulation<'_> {
         }
     }
 
-    fn node(&self, prefix: &str) -> Result<Arc<Node>, ApiError> {
-        let mut found = self.state.nodes().filter(|node| node.id.text().starts_with(prefix));
+    /// A token may simulate without the right to list nodes, so the command line cannot look a name up.
+    fn node(&self, given: &str) -> Result<Arc<Node>, ApiError> {
+        let mut found =
+            self.state.nodes().filter(|node| node.name == given || node.id.text().starts_with(given));
         match (found.next(), found.next()) {
             (Some(node), None) => Ok(node.clone()),
-            (None, _) => Err(ApiError::NotFound(format!("no node with the id or prefix \"{prefix}\""))),
-            (Some(_), Some(_)) => {
-                Err(ApiError::BadRequest(format!("more than one node has the prefix \"{prefix}\"")))
+            (None, _) => {
+                Err(ApiError::NotFound(format!("no node with the id or prefix \"{given}\", or that name")))
             }
+            (Some(one), Some(other)) => Err(ApiError::BadRequest(format!(
+                "more than one node has the prefix \"{given}\" or that name, such as {} and {}",
+                one.id, other.id
+            ))),
         }
     }
 
@@ -111,11 +123,32 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    fn lose(&mut self, prefix: &str) -> Result<(), ApiError> {
+    fn lose(&mut self, prefix: &str) -> Result<NodeId, ApiError> {
         let node_id = self.node(prefix)?.id;
         let (tenure, seed) = (self.state.tenure(), self.app.seed());
         let (status, event) = (NodeStatus::Down, NodeEvent::default());
-        self.apply(Command::SetNodeStatus { tenure, node_id, status, event, seed }).map(drop)
+        self.apply(Command::SetNodeStatus { tenure, node_id, status, event, seed })?;
+        Ok(node_id)
+    }
+
+    /// Lets the time pass for which `disconnect` blocks wait for a lost node, and notes what is still not replaced then.
+    fn wait_in_vain_for(&mut self, node: NodeId) -> Result<(), ApiError> {
+        let next_timer = |state: &State| {
+            let mut timers = state.allocs_of_node(node).filter_map(|alloc| state.eval(alloc.follow_up_eval));
+            timers
+                .find(|eval| !eval.terminal() && eval.triggered_by == Trigger::MaxDisconnectTimeout)
+                .cloned()
+        };
+        while let Some(timer) = next_timer(&self.state) {
+            self.now_ns = self.now_ns.max(timer.wait_until_ns);
+            self.process(&timer)?;
+        }
+        self.settle()?;
+        for alloc in self.state.allocs_of_node(node).filter(|alloc| !alloc.terminal()) {
+            self.stopped.insert(alloc.id, "its disconnect block forbids a replacement".to_owned());
+            *self.stranded.entry((alloc.job_key(), alloc.task_group.clone())).or_default() += 1;
+        }
+        Ok(())
     }
 
     fn drain(&mut self, prefix: &str) -> Result<(), ApiError> {
@@ -129,20 +162,18 @@ impl Simulation<'_> {
             seed: self.app.seed(),
         };
         self.apply(Command::Operate { operation })?;
-        let transition = DesiredTransition { migrate: Some(true), ..DesiredTransition::default() };
-        let allocs: Vec<_> =
-            self.state.allocs_of_node(node_id).filter(|alloc| !alloc.terminal()).cloned().collect();
-        let transitions = allocs.iter().map(|alloc| (alloc.id, transition)).collect();
-        let jobs: BTreeMap<_, _> = allocs.iter().map(|alloc| (alloc.job_key(), alloc.job.clone())).inserted();
-        let evals = jobs.iter().map(|(key, job)| {
-            self.app.jobs().new_eval(key, JobType::clone(&job.kind), job.priority, Trigger::NodeDrain)
-        });
-        let evals = evals.collect();
-        self.apply(Command::TransitionAllocs { transitions, evals }).map(drop)
+        let allocs = self.state.allocs_of_node(node_id).filter(|alloc| !alloc.terminal());
+        let allocs = allocs.map(|alloc| alloc.id).collect();
+        let (tenure, seed) = (self.state.tenure(), self.app.seed());
+        let operation = Operation::AdvanceDrains { tenure, allocs, nodes: Vec::new(), seed };
+        self.apply(Command::Operate { operation }).map(drop)
     }
 
     fn register(&mut self, job: api::job::Job) -> Result<(), ApiError> {
-        let job = self.app.jobs().admit_dry_run(&Caller::UNCHECKED, job, None)?;
+        let mut job = self.app.jobs().admit_dry_run(&Caller::UNCHECKED, job, None)?;
+        // As in a plan, the question is whether the job fits once it no longer waits.
+        job.depends_on.clear();
+        job.task_groups.iter_mut().for_each(|group| group.depends_on.clear());
         let eval = self.app.jobs().new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
         self.apply(Command::RegisterJob {
             job: Box::new(job),
@@ -168,7 +199,7 @@ impl Simulation<'_> {
         }
         loop {
             let due = |eval: &&Arc<Evaluation>| {
-                eval.status == EvalStatus::Pending && eval.wait_until_ns <= self.now_ns
+                eval.status == EvalStatus::Pending && eval.wait_until_ns <= self.asked_ns
             };
             let mut evals: Vec<_> = self.state.evals().filter(due).cloned().collect();
             evals.order_by_key(|eval| (std::cmp::Reverse(eval.priority), eval.create_index, eval.id));
@@ -176,11 +207,6 @@ impl Simulation<'_> {
                 return Ok(());
             }
             for eval in evals {
-                self.evaluations += 1;
-                if self.evaluations > EVALS_MAX {
-                    let text = format!("simulation too large: more than {EVALS_MAX} evaluations");
-                    return Err(ApiError::Refused(text));
-                }
                 self.process(&eval)?;
             }
         }
@@ -197,16 +223,25 @@ impl Simulation<'_> {
             .state
             .allocs()
             .filter(|alloc| alloc.is_stopping() && alloc.client_status != ClientStatus::Unknown);
-        let stopping: Vec<_> = stopping.map(|alloc| (alloc.id, alloc.node_id)).collect();
-        for &(id, node_id) in &stopping {
+        let stopping: Vec<_> = stopping.cloned().collect();
+        for alloc in &stopping {
+            // The tasks' states say whether batch work has begun.
+            let task_states =
+                alloc.task_states.iter().map(|(name, task)| (name.clone(), task.clone())).collect();
+            let client_status = ClientStatus::Complete;
             let updates =
-                vec![AllocUpdate { id, client_status: ClientStatus::Complete, ..AllocUpdate::default() }];
-            self.apply(Command::UpdateAllocs { node_id, updates, seed: self.app.seed() })?;
+                vec![AllocUpdate { id: alloc.id, client_status, task_states, ..AllocUpdate::default() }];
+            self.apply(Command::UpdateAllocs { node_id: alloc.node_id, updates, seed: self.app.seed() })?;
         }
-        Ok(stopping.iter().any(|(id, _)| self.state.alloc(*id).is_none_or(|alloc| !alloc.occupies())))
+        Ok(stopping.iter().any(|old| self.state.alloc(old.id).is_none_or(|alloc| !alloc.occupies())))
     }
 
     fn process(&mut self, eval: &Evaluation) -> Result<(), ApiError> {
+        self.evaluations += 1;
+        if self.evaluations > EVALS_MAX {
+            let text = format!("simulation too large: more than {EVALS_MAX} evaluations");
+            return Err(ApiError::Refused(text));
+        }
         let context = Context { now_ns: self.now_ns, seed: self.app.seed() };
         let decision = process(&self.state, eval, &context);
         for stop in &decision.plan.stops {
@@ -223,48 +258,5 @@ impl Simulation<'_> {
         evals.push(decision.eval);
         let (tenure, plan) = (self.state.tenure(), Box::new(decision.plan));
         self.apply(Command::ApplyPlan { tenure, plan, evals }).map(drop)
-    }
-
-    fn answer(&self, before: &State) -> WhatIf {
-        let mut moves: BTreeMap<AllocId, Move> = BTreeMap::new();
-        for (id, why) in &self.stopped {
-            let Some(alloc) = before.alloc(*id) else { continue };
-            moves.insert(*id, Move { from: alloc.node_id.text(), why: why.clone(), ..move_of(alloc) });
-        }
-        for alloc in
-            self.placed.iter().filter_map(|id| self.state.alloc(*id)).filter(|alloc| !alloc.terminal())
-        {
-            let to = alloc.node_id.text();
-            match moves.get_mut(&alloc.previous_allocation) {
-                Some(moved) => moved.to = to,
-                None => drop(moves.insert(alloc.id, Move { to, why: "placed".to_owned(), ..move_of(alloc) })),
-            }
-        }
-        let unplaced = self.unplaced.values().flat_map(|eval| {
-            let short = eval.queued_allocations.iter().filter(|(_, queued)| **queued > 0);
-            short.map(|(group, &count)| Unplaced {
-                count,
-                group: group.clone(),
-                job_id: eval.job_id.clone(),
-                metric: eval.failed_tg_allocs.get(group).map(|metric| (&**metric).into()),
-                namespace: eval.namespace.clone(),
-            })
-        });
-        // Group the moves by job, since id order means nothing to a reader.
-        let mut moves: Vec<Move> = moves.into_values().collect();
-        let place = |one: &Move| (one.namespace.clone(), one.job_id.clone(), one.name.clone());
-        moves.order_by_cached_key(place);
-        WhatIf { evaluations: self.evaluations, index: before.index(), unplaced: unplaced.collect(), moves }
-    }
-}
-
-fn move_of(alloc: &model::Allocation) -> Move {
-    Move {
-        alloc_id: alloc.id.text(),
-        group: alloc.task_group.clone(),
-        job_id: alloc.job_id.clone(),
-        name: alloc.name.clone(),
-        namespace: alloc.namespace.clone(),
-        ..Move::default()
     }
 }

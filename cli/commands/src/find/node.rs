@@ -48,7 +48,7 @@ pub async fn node(client: &ApiClient, given: &str) -> Result<NodeStub, Failure> 
 
 /// The ID of the node that is called `given`, for requests in which the servers resolve IDs themselves. `None` if no
 /// node has that name, or if the nodes cannot be listed. Fails only if `given` stands for several nodes.
-pub async fn node_id_if_named(client: &ApiClient, given: &str) -> Result<Option<String>, Failure> {
+pub(super) async fn node_id_if_named(client: &ApiClient, given: &str) -> Result<Option<String>, Failure> {
     if named(client, given).await.unwrap_or_default().is_empty() {
         return Ok(None);
     }

@@ -119,9 +119,9 @@ fn short(score: f64) -> String {
 /// The moves and placement failures of a simulated change.
 pub fn whatif(answer: &WhatIf, verbose: bool) -> String {
     let mut parts = Vec::new();
-    if answer.moves.is_empty() {
+    if answer.moves.is_empty() && answer.hidden_moves == 0 {
         parts.push("Nothing would move".to_owned());
-    } else {
+    } else if !answer.moves.is_empty() {
         let mut rows = vec![["Allocation", "Job", "Group", "From", "To", "Why"].map(str::to_owned)];
         rows.extend(answer.moves.iter().map(|entry| {
             [
@@ -135,7 +135,13 @@ pub fn whatif(answer: &WhatIf, verbose: bool) -> String {
         }));
         parts.push(format!("Moves\n{}", output::list(&rows)));
     }
-    if answer.unplaced.is_empty() {
+    let hidden = "Allocations of jobs that your token may not read";
+    if answer.hidden_moves > 0 {
+        parts.push(format!("{hidden}: {} would move, start or stop", answer.hidden_moves));
+    }
+    if answer.hidden_unplaced > 0 {
+        parts.push(format!("{hidden}: {} could not be placed", answer.hidden_unplaced));
+    } else if answer.unplaced.is_empty() {
         parts.push("All allocations would be placed".to_owned());
     }
     for unplaced in &answer.unplaced {
@@ -202,6 +208,11 @@ mod tests {
         assert_eq!(
             whatif(&WhatIf::default(), false),
             "Nothing would move\n\nAll allocations would be placed"
+        );
+        assert_eq!(
+            whatif(&WhatIf { hidden_moves: 3, hidden_unplaced: 2, ..WhatIf::default() }, false),
+            "Allocations of jobs that your token may not read: 3 would move, start or stop\n\n\
+             Allocations of jobs that your token may not read: 2 could not be placed"
         );
         let answer = WhatIf {
             moves: vec![Move {

@@ -93,7 +93,7 @@ fn drain_dialog(cx: &Context, node: &Node) -> Markup {
             } " has " (counted(Load::of(cx.state, node).allocs, "allocation")) " and will take no new ones."
         }
         @if let Ok(outcome) = whatif::simulate(cx, &json!({ "Drain": node.id.text() })) {
-            (whatif::verdict(cx, &outcome))
+            (whatif::verdict(&outcome))
         }
         (form::input(cx, "Deadline (empty for none)", "deadline", "1h"))
         label.check { input type="checkbox" name="force"; "Force: stop all allocations at once" }

@@ -53,7 +53,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
         }
         @match &outcome {
             Ok(outcome) => {
-                (verdict(cx, outcome)) (unplaced(cx, outcome)) (picture(cx, &traffic(outcome))) (moves(cx, outcome))
+                (verdict(outcome)) (unplaced(cx, outcome)) (picture(cx, &traffic(outcome))) (moves(cx, outcome))
             },
             Err(_) if client.is_empty() => (picture(cx, &Traffic::new())),
             Err(error) => p.notice.failed role="alert" { (error.reason()) },
@@ -68,17 +68,19 @@ pub(crate) fn simulate(cx: &Context, change: &Value) -> Result<WhatIf, Interrupt
 }
 
 /// The outcome in one sentence.
-pub(crate) fn verdict(cx: &Context, outcome: &WhatIf) -> Markup {
+pub(crate) fn verdict(outcome: &WhatIf) -> Markup {
     let count =
         |ends| outcome.moves.iter().filter(|one| (!one.from.is_empty(), !one.to.is_empty()) == ends).count();
-    let unplaced: i64 = outcome.unplaced.iter().map(|group| group.count).sum();
+    let unplaced = outcome.unplaced.iter().map(|group| group.count).sum::<i64>() + outcome.hidden_unplaced;
     html! {
         p.notice.unplaced[unplaced > 0].running[unplaced == 0] {
             (counted(count((true, true)), "allocation")) " would move, " (count((false, true))) " would start and "
             (count((true, false))) " would stop. "
+            @if outcome.hidden_moves > 0 {
+                "In jobs that your token may not read, " (outcome.hidden_moves) " more would move, start or stop. "
+            }
             @if unplaced > 0 { (unplaced) " would have no place, counting those that have none now." }
             @else { "Everything would have a place." }
-            @if !cx.rights.allows(Need::Management) { " This counts only jobs that your token may read." }
         }
     }
 }

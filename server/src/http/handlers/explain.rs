@@ -76,8 +76,11 @@ pub(crate) async fn what_if(app: &Arc<HttpApp>, request: &Request) -> Result<Res
     // A simulation may run thousands of evaluations, so keep it off the request threads.
     let turn = app.long_work.turn(&request.caller).await;
     let mut answered = turn.run(move || simulating.jobs().what_if(body)).await?;
-    answered.moves.retain(|moved| request.allows(&moved.namespace));
-    answered.unplaced.retain(|group| request.allows(&group.namespace));
+    // Without these counts, a token that reads no job would be told that everything has room.
+    let hidden = answered.moves.extract_if(.., |moved| !request.allows(&moved.namespace));
+    answered.hidden_moves = hidden.count() as u64;
+    let hidden = answered.unplaced.extract_if(.., |group| !request.allows(&group.namespace));
+    answered.hidden_unplaced = hidden.map(|group| group.count).sum();
     Ok(Response::json(&answered, request.params.pretty()).with_header("x-nomad-index", answered.index))
 }
 

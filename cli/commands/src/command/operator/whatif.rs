@@ -1,7 +1,7 @@
 //! `operator whatif`: simulate a node or job change and display its effect on placements.
 
 use crate::args::{Format, General, Source};
-use crate::command::shared::{decode, job_file, print_raw, raw};
+use crate::command::shared::{decode, job_client, job_file, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
@@ -32,7 +32,8 @@ flags! {
 pub(super) fn command() -> Command {
     Command::new("whatif", "Simulate a node or job change and display its effect on placements", run)
         .note(crate::find::NODE_NOTE)
-        .note("Nothing in the cluster changes.")
+        .note("Nothing in the cluster changes. Allocations that have no place today are listed too.")
+        .note("A job is simulated as if its dependencies were met. A periodic or parameterized job places nothing.")
         .example("-drain=client1")
         .arity(Arity::none())
 }
@@ -42,16 +43,16 @@ async fn run(args: &OperatorWhatIf, console: Console) -> Result<u8, Failure> {
     if args.count.is_some() && args.like.is_none() {
         return Err(Failure::new("-count needs -like: the node to copy"));
     }
-    let job = args.job.as_ref().map(|path| job_file::read(path, &Source::default())).transpose()?;
-    let mut nodes = [args.drain.clone(), args.lost_node.clone(), args.like.clone()];
+    let mut job = args.job.as_ref().map(|path| job_file::read(path, &Source::default())).transpose()?;
+    let nodes = [args.drain.clone(), args.lost_node.clone(), args.like.clone()];
     if job.is_none() && nodes.iter().all(Option::is_none) {
         return Err(Failure::new("Nothing to simulate: give -drain, -lost-node, -like or -job"));
     }
-    let client = client(&args.general)?;
-    for node in nodes.iter_mut().flatten() {
-        if let Some(id) = crate::find::node_id_if_named(&client, node).await? {
-            *node = id;
-        }
+    let client = job.as_ref().map_or_else(|| client(&args.general), |job| job_client(&args.general, job))?;
+    // The route belongs to no namespace, so the job has to name its own.
+    let namespace = Some(&client.connection().namespace).filter(|name| !name.is_empty());
+    if let (Some(Value::Object(job)), Some(namespace)) = (&mut job, namespace) {
+        job.insert("Namespace".to_owned(), json!(namespace));
     }
     let [drain, lost, like] = nodes;
     let new = like.map(|like| json!({ "Like": like, "Count": args.count }));
