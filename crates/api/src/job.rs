@@ -73,7 +73,8 @@ shape! {
         "ParentID" parent_id: Option<String>,
         /// The payload of the dispatch that created this job. A registration may not have one.
         "Payload" payload: Blob,
-        /// Makes a batch or sysbatch job launch a child on a schedule.
+        /// Makes a batch or sysbatch job launch a child on a schedule. A parameterized job launches nothing itself;
+        /// each job that is dispatched from it has the schedule.
         "Periodic" periodic: Option<PeriodicConfig>,
         /// A job of higher priority is scheduled first and may preempt others. From 1 to `server.job_max_priority`; the
         /// default comes from `server.job_default_priority`.

@@ -20,7 +20,8 @@ shape! {
         /// What makes an allocation healthy: `checks` (its tasks run and its checks pass), `task_states` (its tasks
         /// run) or `manual` (a call of the API).
         "HealthCheck" health_check: Option<String>,
-        /// An allocation that is not healthy after this time counts as unhealthy.
+        /// An allocation that is not healthy after this time counts as unhealthy. It must be longer than
+        /// `MinHealthyTime`, and shorter than a `ProgressDeadline` that is not 0.
         "HealthyDeadline" healthy_deadline: Option<Ns>,
         /// How many allocations are replaced at a time. With 0, all are replaced at once, without a deployment.
         "MaxParallel" max_parallel: Option<i64>,

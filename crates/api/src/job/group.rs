@@ -34,8 +34,8 @@ shape! {
         "EphemeralDisk" ephemeral_disk: Option<Disk>,
         /// Obsolete and discarded. Use `Disconnect`.
         "MaxClientDisconnect" max_client_disconnect: Option<Ns>,
-        /// Stops an allocation of a batch or sysbatch job this long after it reached its node. It then counts as
-        /// complete.
+        /// Stops an allocation of a batch or sysbatch job this long after it reached its node. Its status is
+        /// then `complete`, but its work has not succeeded.
         "MaxRunDuration" max_run_duration: Option<Ns>,
         /// Metadata for the group's tasks. It takes precedence over the job's.
         "Meta" meta: Dict,

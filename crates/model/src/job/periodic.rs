@@ -17,7 +17,7 @@ wire! {
         /// The syntax of the schedule: `cron`.
         "SpecType" spec_type: Option<String>,
         /// Cron expressions. The job launches whenever one of them is due. Five fields are minute, hour, day, month and
-        /// weekday; a sixth is the year. With seven fields, the first is the second.
+        /// weekday; a sixth is the year. With seven fields, the first one counts seconds.
         "Specs" specs: List<String>,
         /// The time zone of the expressions, such as `Europe/Berlin`.
         "TimeZone" time_zone: Option<String>,

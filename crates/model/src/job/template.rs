@@ -17,7 +17,8 @@ wire! {
         "DestPath" dest_path: String,
         /// The text of the template. A template has either this or `SourcePath`.
         "EmbeddedTmpl" embedded_tmpl: String,
-        /// If true, the file's lines of the form `KEY=value` become environment variables of the task.
+        /// If true, the file's lines of the form `KEY=value` become environment variables of the task. The
+        /// `ChangeMode` then cannot be `signal`.
         "Envvars" envvars: bool,
         /// If true, reading a key that a map lacks is an error.
         "ErrMissingKey" err_missing_key: bool,

@@ -24,6 +24,7 @@ flags! {
 pub(super) fn command() -> Command {
     Command::new("stop", "Stop and reschedule a running allocation", run)
         .usage("[options] <allocation>")
+        .note("Batch work runs again only as far as its reschedule block allows.")
         .example("5c5b03ab")
         .arity(Arity::one("<alloc-id>"))
 }

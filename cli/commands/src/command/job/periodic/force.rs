@@ -33,10 +33,21 @@ async fn run(args: &JobPeriodicForce, console: Console) -> Result<u8, Failure> {
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}/periodic/force", path_segment(&stub.id));
     let error_prefix = format!("Error forcing periodic job {:?}", stub.id);
+    // The servers answer in Nomad's words, which do not name the cause.
+    let with_cause = |mut failure: Failure| {
+        if failure.message.contains("non-tracked job") {
+            failure.message.push_str(if stub.parameterized_job {
+                "\nThe job is parameterized. Dispatch it, and then force the job that was dispatched."
+            } else {
+                "\nThe job is stopped, or its periodic block is not enabled."
+            });
+        }
+        failure
+    };
     let (answer, _) = client
         .put::<_, PeriodicForceResponse>(&path, &[], &json!({}))
         .await
-        .map_err(|e| Failure::because(&error_prefix, &e))?;
+        .map_err(|e| with_cause(Failure::because(&error_prefix, &e)))?;
     monitor_or_detach(
         &client,
         console,
