@@ -16,6 +16,44 @@ async fn token(site: &Site, name: &str, keys: &str) -> String {
 }
 
 #[tokio::test]
+async fn the_explanation_of_a_job_without_a_node_names_the_constraint_or_the_volume() {
+    let site = Site::start(1).await;
+    site.run(&service("db").with(block("volume \"v\"", r#"type = "host", source = "typo""#))).await;
+    site.prints("job explain db", 0, r#"host volumes are: "typo""#).await;
+    site.run(&of_type("system", "agent").with(only_on(2))).await;
+    site.prints("job explain agent", 0, "no node is left after: ${node.unique.name}").await;
+}
+
+#[tokio::test]
+async fn whatif_places_a_job_in_the_namespace_of_the_command_without_its_dependencies() {
+    let site = Site::start(1).await;
+    site.prints("namespace apply team", 0, "").await;
+    site.write("web", &service("web").with_on_job("depends_on \"never\" {}").text());
+    site.prints("operator whatif -namespace team -json -job web", 0, r#""Namespace": "team""#).await;
+}
+
+#[tokio::test]
+async fn forcing_a_parameterized_periodic_job_says_to_dispatch_it() {
+    let site = Site::start(0).await;
+    let periodic = block("periodic", r#"crons = ["0 0 1 1 *"]"#);
+    site.run(&of_type("batch", "both").with_on_job("parameterized {}\n").with_on_job(periodic)).await;
+    site.prints("job periodic force both", 1, "Dispatch it").await;
+}
+
+#[tokio::test]
+async fn whatif_counts_the_allocations_of_jobs_that_the_token_may_not_read() {
+    let mut site = Site::with_acls().await;
+    site.add_node("").await;
+    site.deploy(&service("web").count(2).with(update(""))).await;
+    let rules = block("operator", r#"policy = "read""#);
+    site.put("/v1/acl/policy/planner", json!({ "Name": "planner", "Rules": rules })).await;
+    let token = site.put("/v1/acl/token", json!({ "Type": "client", "Policies": ["planner"] })).await;
+    let line = format!("operator whatif -token {} -lost-node client1", text(&token["SecretID"]));
+    let (_, said) = site.command(&line).await;
+    assert!(said.contains("may not read: 2 could not be placed") && !said.contains("web"), "{said}");
+}
+
+#[tokio::test]
 async fn commands_take_a_whole_id_from_a_token_that_may_not_list_jobs() {
     let site = Site::with_acls().await;
     site.run(&of_type("batch", "report").with_on_job("parameterized {}")).await;
@@ -32,6 +70,7 @@ async fn commands_take_a_whole_id_from_a_token_that_may_not_list_jobs() {
     for (token, command, arguments, status, part) in [
         (&dispatcher, "dispatch -detach", "report", 0, "Dispatched Job ID"),
         (&dispatcher, "dispatch -attach", "report", 1, "(Permission denied): this needs read-job in"),
+        (&dispatcher, "dispatch -wait", "report", 1, "nothing was dispatched"),
         (&scaler, "scale -detach", "web 2", 0, "Job scale successful"),
         (&reader, "status", "web", 0, "Summary"),
         (&reader, "status", "report", 0, "may not list the jobs"),

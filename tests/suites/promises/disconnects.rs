@@ -2,7 +2,9 @@
 
 use serde_json::json;
 
-use crate::promises::job_file::{JobFile, NEVER, SOON, block, likes, service, update};
+use crate::promises::job_file::{
+    JobFile, NEVER, NO_RESTART, SOON, block, likes, of_type, only_on, service, update,
+};
 use crate::promises::site::Site;
 
 /// A service `web` with these keys in its `disconnect` block.
@@ -99,4 +101,22 @@ async fn a_node_that_is_purged_while_its_agent_runs_registers_again_and_takes_wo
     site.until_node(1, "the return", |node| node["Status"] == "ready").await;
     site.deploy(&service("next").with(update(""))).await;
     site.until("web", "the first job's return", |web| web.nodes() == [1]).await;
+}
+
+#[tokio::test]
+async fn whatif_looks_beyond_the_wait_of_a_disconnect_block() {
+    let mut site = Site::start(1).await;
+    site.deploy(&web(r#"lost_after = "1h""#)).await;
+    site.deploy(&service("db").with(update("")).with(block("disconnect", "replace = false"))).await;
+    let lose = "operator whatif -lost-node client1";
+    let later =
+        block("reschedule", r#"attempts = 1, interval = "2h", delay = "30m", delay_function = "constant""#);
+    site.prints(lose, 0, r#"Job "web", group "g": 1 allocation could not be placed"#).await;
+    site.add_node("").await;
+    site.run(&of_type("batch", "other").with(only_on(2)).with(NO_RESTART).with(later).runs("false")).await;
+    site.until_explained("other", "will be replaced").await;
+    let (_, said) = site.command(lose).await;
+    assert!(!said.contains("other"), "{said}");
+    assert!(said.contains("forbids a replacement") && said.contains(r#"Job "db""#), "{said}");
+    assert!(said.contains("web") && !said.contains(r#"Job "web""#), "{said}");
 }

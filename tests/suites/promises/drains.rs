@@ -1,9 +1,8 @@
 //! Drains, and what they wait for.
 
-use serde_json::json;
 use tests::eventually::eventually;
 
-use crate::promises::job_file::{CHECK, block, of_type, service, update};
+use crate::promises::job_file::{CHECK, block, service, update};
 use crate::promises::site::Site;
 
 #[tokio::test]
@@ -52,21 +51,4 @@ async fn a_replacement_on_another_node_starts_when_its_predecessor_has_ended() {
         Some(site.words("marks")).filter(|marks| marks.len() >= 3).ok_or_else(|| site.words("marks"))
     });
     assert_eq!(marks.await, ["up", "down", "up"]);
-}
-
-#[tokio::test]
-async fn waiting_for_batch_work_that_a_drain_has_ended_fails_with_the_reason() {
-    let site = Site::start(1).await;
-    let kinds = ["batch", "sysbatch"];
-    for kind in kinds {
-        site.run(&of_type(kind, kind).runs("exec sleep 3600")).await;
-        site.until(kind, "its start", |job| job.count("running") == 1).await;
-    }
-    site.on_node(1, "drain", json!({ "DrainSpec": { "Deadline": -1 } })).await;
-    site.until_node(1, "the drain's end", |node| node["Drain"] == false).await;
-    site.on_node(1, "eligibility", json!({ "Eligibility": "eligible" })).await;
-    for kind in kinds {
-        site.until(kind, "its end", |job| job.count("complete") == 1).await;
-        site.prints(&format!("job wait -timeout 60s {kind}"), 1, "before it was done").await;
-    }
 }

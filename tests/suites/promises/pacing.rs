@@ -38,7 +38,7 @@ impl Site {
     }
 
     /// Waits until `job explain` prints `part`.
-    async fn until_explained(&self, job: &str, part: &str) {
+    pub(super) async fn until_explained(&self, job: &str, part: &str) {
         eventually(&format!("{part:?} about {job}"), || async {
             let (_, text) = self.command(&format!("job explain {job}")).await;
             if text.contains(part) { Ok(()) } else { Err(text) }
