@@ -56,7 +56,7 @@ pub(super) struct Run {
     /// An allocation has been seen that had not ended.
     pub(super) saw_work: bool,
     pub(super) dependency_has_failed: bool,
-    /// The servers have removed work before its end was seen, so nobody can say how it went.
+    /// The servers have removed work before the command saw its end, so the outcome is unknown.
     pub(super) missed_the_end: bool,
     /// By id. One that the servers have collected stays.
     pub(super) allocs: BTreeMap<String, AllocStub>,
