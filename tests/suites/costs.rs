@@ -79,6 +79,12 @@ async fn a_server_allocates_no_more_than_is_recorded() {
     server.cluster.await_ready_nodes(10).await.unwrap();
     found.insert("placement", lowest(async |round| placement(&server, &swarm, round).await).await);
     found.insert("registration", lowest(async |round| registration(&server, round).await).await);
+    // On a busy machine, the scheduler would still be at work on those jobs during all the reads.
+    eventually("the end of the evaluations", async || {
+        server.cluster.get(0, "/v1/evaluations?status=pending&per_page=1").await.unwrap()
+            == serde_json::json!([])
+    })
+    .await;
     found.insert("read", lowest(async |_| read(&server).await).await);
 
     let line =

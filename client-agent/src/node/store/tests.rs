@@ -48,7 +48,8 @@ async fn a_damaged_store_is_set_aside() {
     filled(dir.path()).await;
     {
         // A foreign row is a deterministic substitute for a torn page.
-        let db = sled::Config::new().path(dir.path().join("state")).open().unwrap();
+        let open = || sled::Config::new().path(dir.path().join("state")).open();
+        let db = eventually::blocking::eventually("sled's threads to release the lock", open);
         db.insert(b"\xffnonsense", b"x").unwrap();
         db.flush().unwrap();
     }
