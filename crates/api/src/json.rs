@@ -7,7 +7,7 @@ mod compiled;
 mod encode;
 mod indent;
 mod lenient;
-mod limits;
+pub mod limits;
 mod syntax;
 
 use serde::de::DeserializeOwned;
@@ -65,66 +65,4 @@ pub fn unknown_keys<T: DeserializeOwned>(
     T::deserialize(lenient::Reader::root(value, Some(&unknown)))
         .map_err(|error| JsonError::Shape(error.to_string()))?;
     Ok(unknown.into_inner())
-}
-
-#[cfg(test)]
-mod tests {
-    use serde::Deserialize;
-
-    use super::*;
-
-    #[derive(Debug, Default, Deserialize)]
-    #[serde(default, rename_all = "PascalCase")]
-    struct Sample {
-        name: String,
-        count: Option<i64>,
-        tags: Vec<String>,
-        inner: Option<Inner>,
-    }
-
-    #[derive(Debug, Default, Deserialize)]
-    #[serde(default)]
-    struct Inner {
-        #[serde(rename = "MemoryMB")]
-        memory_mb: i64,
-    }
-
-    fn text(body: &str) -> String {
-        from_slice::<Sample>(body.as_bytes()).unwrap_err().to_string()
-    }
-
-    #[test]
-    fn keys_match_in_any_case_and_null_means_left_out() {
-        let body = br#"{"NAME":"a","count":3,"tags":null,"other":[1],"inner":{"memorymb":5}} trailing"#;
-        let sample: Sample = from_slice(body).unwrap();
-        assert_eq!((sample.name.as_str(), sample.count, sample.inner.unwrap().memory_mb), ("a", Some(3), 5));
-    }
-
-    #[test]
-    fn errors_match_nomads() {
-        assert_eq!(text(""), "Request body is empty");
-        assert_eq!(text("{"), "unexpected EOF");
-        assert_eq!(text("nonsense"), "invalid character 'o' in literal null (expecting 'u')");
-        assert_eq!(text("{a}"), "invalid character 'a' looking for beginning of object key string");
-        assert_eq!(text("[1 2]"), "invalid character '2' after array element");
-        assert_eq!(
-            text(r#"{"Count":"x"}"#),
-            "json: cannot unmarshal string into Go struct field Sample.Count of type int"
-        );
-        assert_eq!(
-            text(r#"{"Inner":{"MemoryMB":"x"}}"#),
-            "json: cannot unmarshal string into Go struct field Sample.Inner.MemoryMB of type int"
-        );
-    }
-
-    #[test]
-    fn a_byte_order_mark_is_skipped() {
-        assert_eq!(from_slice::<Sample>("\u{feff}{\"Name\":\"a\"}".as_bytes()).unwrap().name, "a");
-    }
-
-    #[test]
-    fn nesting_is_limited() {
-        let deep = "[".repeat(100_000);
-        assert!(from_slice::<Sample>(deep.as_bytes()).is_err());
-    }
 }

@@ -136,20 +136,3 @@ pub fn percent_decode(text: &str, plus_is_blank: bool) -> String {
     let decode = |text: &str| percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned();
     if plus_is_blank && text.contains('+') { decode(&text.replace('+', " ")) } else { decode(text) }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn options_are_read_as_documented() {
-        let options = Params::parse("index=7&wait=10s&stale&prefix=a%2Fb").read_options().unwrap();
-        assert_eq!(
-            (options.index, options.wait_ns, options.stale, &*options.prefix),
-            (7, 10_000_000_000, true, "a/b")
-        );
-        assert_eq!(Params::parse("index=x").read_options().unwrap_err().to_string(), "Invalid index");
-        assert_eq!(Params::parse("wait=10").read_options().unwrap_err().to_string(), "Invalid wait time");
-        assert!(Params::parse("purge=maybe").flag("purge").is_err());
-    }
-}

@@ -7,8 +7,6 @@
 
 mod blank;
 mod reader;
-#[cfg(test)]
-mod tests;
 mod token;
 mod writer;
 

@@ -183,18 +183,3 @@ pub fn plant_named(name: &str) -> bool {
 pub fn is_active(bug: Bug) -> bool {
     cfg!(feature = "planted") && CHOSEN.load(Ordering::Relaxed) == bug as u8
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_bug_is_found_by_its_name() {
-        assert_eq!(Bug::AcknowledgeBeforeSync.to_string(), "acknowledge-before-sync");
-        for bug in Bug::ALL.into_iter().chain(Bug::OF_SCHEDULING) {
-            assert_eq!(Bug::named(&bug.to_string()), Some(bug));
-            assert!(!is_active(bug), "{bug} is active without being planted");
-        }
-        assert_eq!(Bug::named("none"), None);
-    }
-}

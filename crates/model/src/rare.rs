@@ -71,23 +71,3 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Rare<T> {
         Vec::deserialize(deserializer).map(Rare::from)
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::codec::{decode, encode};
-
-    #[test]
-    fn it_encodes_as_a_vector_would() {
-        for items in [vec![], vec![1, 2]] {
-            assert_eq!(encode(&Rare::from(items.clone())), encode(&items));
-            assert_eq!(decode::<Rare<i32>>(&encode(&items)).unwrap(), items.into());
-        }
-    }
-
-    /// With the two counters of its `Arc`, a larger one would take the allocator's next size, 640 bytes.
-    #[test]
-    fn an_allocation_fits_into_512_bytes() {
-        assert!(size_of::<crate::Allocation>() + 2 * size_of::<usize>() <= 512);
-    }
-}

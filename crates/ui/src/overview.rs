@@ -13,6 +13,8 @@ pub(crate) use allocs::JobAllocs;
 pub(crate) use job::{JobRow, kind};
 pub(crate) use node::NodeRow;
 
+use crate::order::replace;
+
 /// The rows of one snapshot, whatever a viewer may see of them. A clone is O(1).
 #[derive(Clone, Default)]
 pub struct Overview {
@@ -67,52 +69,5 @@ impl Overview {
 
     pub(crate) fn nodes(&self) -> impl Iterator<Item = &NodeRow> {
         self.nodes.iter().map(|row| &**row)
-    }
-}
-
-/// Replaces, adds or removes the rows with these keys. Rows and keys are in the same order.
-fn replace<K: Ord, R>(
-    rows: &mut Arc<Vec<Arc<R>>>,
-    keys: Vec<&K>,
-    key_of: fn(&R) -> &K,
-    make: impl Fn(&K) -> Option<R>,
-) {
-    if keys.is_empty() {
-        return;
-    }
-    let mut new = Vec::with_capacity(rows.len() + keys.len());
-    let mut old = Arc::unwrap_or_clone(std::mem::take(rows)).into_iter();
-    for key in keys {
-        let found = old.as_slice().binary_search_by_key(&key, |row| key_of(row));
-        let (Ok(before) | Err(before)) = found;
-        new.extend(old.by_ref().take(before));
-        if found.is_ok() {
-            old.next();
-        }
-        new.extend(make(key).map(Arc::new));
-    }
-    new.extend(old);
-    *rows = Arc::new(new);
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn any_set_of_rows_becomes_any_other_and_readers_keep_theirs() {
-        let members = |set: u8| (0..5).filter(|bit| set >> bit & 1 == 1).collect::<Vec<u8>>();
-        let rows = |set| Arc::new(members(set).into_iter().map(Arc::new).collect::<Vec<_>>());
-        for (from, to) in (0..32).flat_map(|from| (0..32).map(move |to| (from, to))) {
-            let (read, changed) = (rows(from), members((from ^ to) | 0b100));
-            let mut moved = read.clone();
-            replace(
-                &mut moved,
-                changed.iter().collect(),
-                |row| row,
-                |key| members(to).contains(key).then_some(*key),
-            );
-            assert_eq!((read, moved), (rows(from), rows(to)));
-        }
     }
 }

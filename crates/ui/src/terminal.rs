@@ -8,7 +8,7 @@ use crate::changes::Parts;
 /// Rows that are kept above the screen.
 const SCROLLBACK: usize = 500;
 const COLUMNS_MAX: usize = 400;
-const ROWS_MAX: usize = 200;
+pub const ROWS_MAX: usize = 200;
 
 /// A terminal and what the browser has seen of it.
 pub struct Screen {
@@ -101,22 +101,5 @@ fn basic(colour: Color) -> u8 {
         }
         Color::Indexed(grey) => 7 * u8::from(grey > 243),
         Color::RGB(rgb) => mix(rgb.r > 127, rgb.g > 127, rgb.b > 127),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn output_becomes_escaped_rows_even_if_a_character_is_split() {
-        let mut screen = Screen::default();
-        "\x1b[31m<é>\x1b[0m\r\n".bytes().for_each(|byte| screen.write(&[byte]));
-        assert!(screen.patch().contains(r#"<span class=\"fg1\">&lt;é&gt;</span>"#));
-        screen.write(b"next\x1b[?1h");
-        let patch = screen.patch();
-        assert!(patch.contains("next") && !patch.contains('é'), "{patch}");
-        assert_eq!(screen.keys("\x1b[A"), "\x1bOA");
-        assert_eq!(screen.resize(0, usize::MAX), (10, ROWS_MAX));
     }
 }

@@ -73,7 +73,7 @@ impl Url {
 
     /// [`Url::keep_region`] for every link in the markup, so that no page can forget one. Text cannot look like a link, because
     /// its `"` is escaped.
-    pub(crate) fn keep_region_in(&self, markup: Markup) -> String {
+    pub fn keep_region_in(&self, markup: Markup) -> String {
         const LINK: &str = " href=\"";
         let markup = markup.into_string();
         if !self.has("region") {
@@ -185,27 +185,4 @@ pub(crate) fn exec(alloc: &model::Allocation, task: &str) -> String {
 
 pub(crate) fn variable(namespace: &str, path: &str) -> String {
     format!("/ui/variables/var/{}@{}", encode_path(path), encode(namespace))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_links_to_pages_without_a_region_get_the_chosen_one() {
-        let url = Url::parse("/ui/jobs?region=a%22b");
-        for (link, kept) in [
-            ("/ui/jobs", "/ui/jobs?region=a%22b"),
-            ("/ui/jobs?subregion=x#top", "/ui/jobs?subregion=x&region=a%22b#top"),
-            ("/ui/jobs?page=2&region=east", "/ui/jobs?page=2&region=east"),
-            ("/ui/assets/1/main.js", "/ui/assets/1/main.js"),
-            ("https://example.com/ui/jobs", "https://example.com/ui/jobs"),
-            ("#main", "#main"),
-        ] {
-            let markup = |link| maud::html! { a href=(link) { " href=\"/ui/text\"" } };
-            assert_eq!(url.keep_region(link), kept);
-            assert_eq!(url.keep_region_in(markup(link)), markup(kept).into_string());
-            assert_eq!(Url::parse("/ui/jobs").keep_region(link), link);
-        }
-    }
 }

@@ -36,22 +36,22 @@ use crate::promise::Promise;
 pub(crate) const STOPPED: u64 = 999_999;
 
 /// A register: a job or a variable.
-pub(crate) type Key = String;
+pub type Key = String;
 
 /// One operation of one client.
 #[derive(Debug, Clone)]
-pub(crate) struct Operation {
-    pub(crate) client: usize,
-    pub(crate) key: Key,
+pub struct Operation {
+    pub client: usize,
+    pub key: Key,
     /// Logical times of call and return, from a counter shared by all clients. An unanswered operation never returns.
-    pub(crate) called: u64,
-    pub(crate) returned: u64,
-    pub(crate) what: OperationKind,
+    pub called: u64,
+    pub returned: u64,
+    pub what: OperationKind,
 }
 
 /// An operation's kind and result.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum OperationKind {
+pub enum OperationKind {
     /// A successful write, conditional if `expected` is set.
     Wrote { value: u64, index: u64, expected: Option<u64> },
     /// A write with unknown outcome.
@@ -65,16 +65,16 @@ pub(crate) enum OperationKind {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct History {
+pub struct History {
     operations: Vec<Operation>,
     clock: u64,
 }
 
-pub(crate) struct Verdict {
+pub struct Verdict {
     /// Number of checks per promise.
     pub(crate) checked: Vec<(Promise, u64)>,
     /// The first contradiction.
-    pub(crate) broken: Option<(Promise, String)>,
+    pub broken: Option<(Promise, String)>,
 }
 
 impl History {
@@ -85,7 +85,7 @@ impl History {
     }
 
     /// Records a finished operation.
-    pub(crate) fn push(&mut self, operation: Operation) {
+    pub fn push(&mut self, operation: Operation) {
         self.operations.push(operation);
     }
 
@@ -96,7 +96,7 @@ impl History {
     }
 
     /// Checks every register.
-    pub(crate) fn check(&self) -> Verdict {
+    pub fn check(&self) -> Verdict {
         let mut by_key: BTreeMap<&Key, Vec<&Operation>> = BTreeMap::new();
         for operation in &self.operations {
             by_key.entry(&operation.key).or_default().push(operation);
@@ -227,56 +227,4 @@ fn conditions(all: &[&Operation], writes: &BTreeMap<u64, u64>) -> Result<u64, Co
         }
     }
     Ok(looked_at)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn history(operations: Vec<(u64, u64, OperationKind)>) -> Option<Promise> {
-        let mut history = History::default();
-        for (called, returned, what) in operations {
-            history.push(Operation { client: 0, key: "k".into(), called, returned, what });
-        }
-        history.check().broken.map(|(promise, _)| promise)
-    }
-
-    fn wrote(value: u64, index: u64, expected: Option<u64>) -> OperationKind {
-        OperationKind::Wrote { value, index, expected }
-    }
-
-    fn read(modified: u64, value: u64) -> OperationKind {
-        OperationKind::Read { modified, value }
-    }
-
-    #[test]
-    fn sound_histories_pass() {
-        assert_eq!(history(vec![(1, 2, wrote(7, 10, Some(0))), (3, 4, read(10, 7))]), None);
-        // Concurrent: the read may come before the write.
-        assert_eq!(history(vec![(1, 4, wrote(7, 10, None)), (2, 3, read(0, 0))]), None);
-        // A write without an answer that a read shows, and one that never happens.
-        let open = OperationKind::MayHaveWritten { value: 8 };
-        assert_eq!(history(vec![(1, u64::MAX, open.clone()), (5, 6, read(11, 8))]), None);
-        assert_eq!(history(vec![(1, u64::MAX, open), (5, 6, read(0, 0))]), None);
-    }
-
-    #[test]
-    fn every_rule_detects_its_violation() {
-        // A stale read, a lost write, and a value that was never written.
-        assert_eq!(history(vec![(1, 2, wrote(7, 10, None)), (3, 4, read(0, 0))]), Some(Promise::Durability));
-        assert_eq!(
-            history(vec![(1, 2, wrote(7, 10, None)), (3, 4, wrote(8, 12, None)), (5, 6, read(10, 7))]),
-            Some(Promise::Durability)
-        );
-        assert_eq!(history(vec![(1, 2, read(3, 9))]), Some(Promise::Durability));
-        // Two successful writes that expect the same index, and an unfounded refusal.
-        let both = vec![
-            (1, 2, wrote(7, 10, Some(0))),
-            (3, 6, wrote(8, 12, Some(10))),
-            (4, 7, wrote(9, 13, Some(10))),
-        ];
-        assert_eq!(history(both), Some(Promise::CheckAndSet));
-        let refused = OperationKind::Refused { index: 11, expected: 5, actual: Some(5) };
-        assert_eq!(history(vec![(1, 2, refused)]), Some(Promise::CheckAndSet));
-    }
 }

@@ -8,7 +8,7 @@
 mod agent;
 mod client;
 mod faults;
-mod history;
+pub mod history;
 mod leader;
 mod network;
 pub mod promise;

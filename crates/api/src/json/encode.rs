@@ -61,22 +61,3 @@ pub fn to_vec<T: Serialize + ?Sized>(value: &T, pretty: bool) -> Result<Vec<u8>,
     }
     Ok(bytes)
 }
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn responses_and_cli_output_format_floats_differently() {
-        let value = json!({ "a": [1.0, 2], "b": 1e-7 });
-        assert_eq!(to_vec(&value, false).unwrap(), br#"{"a":[1.0,2],"b":1e-07}"#);
-        let indented = "{\n    \"a\": [\n        1.0,\n        2\n    ],\n    \"b\": 1e-07\n}\n";
-        assert_eq!(String::from_utf8(to_vec(&value, true).unwrap()).unwrap(), indented);
-        let mut bytes = Vec::new();
-        let printed = Numbers::printed(CompactFormatter);
-        value.serialize(&mut Serializer::with_formatter(&mut bytes, printed)).unwrap();
-        assert_eq!(bytes, br#"{"a":[1,2],"b":1e-7}"#);
-    }
-}

@@ -33,19 +33,3 @@ fn new_line(out: &mut Vec<u8>, depth: usize) {
     out.push(b'\n');
     out.resize(out.len() + 4 * depth, b' ');
 }
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-    use crate::json::to_vec;
-
-    #[test]
-    fn indenting_compact_json_equals_encoding_it_pretty() {
-        let nested = json!({ "a": [1.0, {}, [], [null]], "b\":{": "[,]\\", "c": { "é": 1e-7 } });
-        for value in [nested, json!([]), json!("{")] {
-            assert_eq!(indent(&to_vec(&value, false).unwrap()), to_vec(&value, true).unwrap(), "{value}");
-        }
-    }
-}

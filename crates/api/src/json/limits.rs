@@ -3,16 +3,16 @@
 use super::JsonError;
 
 /// Objects in a body. Two bytes of text can become a task of more than a kilobyte.
-const OBJECTS_MAX: usize = 100_000;
+pub const OBJECTS_MAX: usize = 100_000;
 /// Entries of one list. Some checks compare each entry with all others.
-const ENTRIES_MAX: usize = 20_000;
+pub const ENTRIES_MAX: usize = 20_000;
 /// The memory that any decoded answer may take.
 const ANSWER_MEMORY_BYTES: usize = 256 << 20;
 /// A larger one may take this multiple of its text, so that the lists of a large cluster can be read.
 const ANSWER_GROWTH_MAX: usize = 16;
 
 /// Reads only the punctuation. The decoder reports what is malformed.
-pub(super) fn check(body: &[u8]) -> Result<(), JsonError> {
+pub fn check(body: &[u8]) -> Result<(), JsonError> {
     if body.len() <= 2 * ENTRIES_MAX {
         return Ok(());
     }
@@ -83,36 +83,5 @@ fn skip_text(bytes: &mut std::slice::Iter<'_, u8>) {
             return;
         }
         bytes.next();
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn list(entry: &str, count: usize) -> String {
-        format!("[{}]", vec![entry; count].join(","))
-    }
-
-    #[test]
-    fn lists_and_objects_are_counted() {
-        assert_eq!(check(list("10", ENTRIES_MAX).as_bytes()), Ok(()));
-        assert!(
-            check(list("10", ENTRIES_MAX + 1).as_bytes()).unwrap_err().to_string().contains("20000 entries")
-        );
-        assert_eq!(check(list(&list("{}", 1_000), 100).as_bytes()), Ok(()));
-        assert!(
-            check(list(&list("{}", 1_000), 101).as_bytes())
-                .unwrap_err()
-                .to_string()
-                .contains("100000 objects")
-        );
-    }
-
-    #[test]
-    fn punctuation_in_texts_and_keys_of_objects_do_not_count() {
-        let text = format!(r#"["\"{}"]"#, "{,".repeat(OBJECTS_MAX + 1));
-        assert_eq!(check(text.as_bytes()), Ok(()));
-        assert_eq!(check(format!("[{{{}}}]", r#""a":1,"#.repeat(ENTRIES_MAX + 1)).as_bytes()), Ok(()));
     }
 }

@@ -52,24 +52,3 @@ impl fmt::Display for Rollback {
         write!(f, "not rolling back to stable job version {version} as {why}")
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_description_gives_its_rollback_back() {
-        let reason = "Failed due to unhealthy allocations";
-        for rollback in [
-            Rollback::To(12),
-            Rollback::NoStableVersion,
-            Rollback::SameSpecification(0),
-            Rollback::SameRelease(1),
-            Rollback::Forbidden(3),
-        ] {
-            assert_eq!(Rollback::of_description(&rollback.describe(reason)), Some(rollback));
-        }
-        assert_eq!(Rollback::To(1).describe(reason), format!("{reason} - rolling back to job version 1"));
-        assert_eq!(Rollback::of_description(reason), None);
-    }
-}

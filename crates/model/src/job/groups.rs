@@ -66,7 +66,7 @@ impl Groups {
     }
 
     /// The first group of this name.
-    pub(super) fn named(&self, name: &str) -> Option<&Arc<TaskGroup>> {
+    pub fn named(&self, name: &str) -> Option<&Arc<TaskGroup>> {
         if self.len() <= SEARCHED_MAX {
             return self.0.list.iter().find(|group| group.name == name);
         }
@@ -148,24 +148,5 @@ impl<'de> Deserialize<'de> for Groups {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Groups, D::Error> {
         let list = Vec::deserialize(deserializer)?;
         Ok(Groups(Arc::new(Indexed { list, places: OnceLock::new() })))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_change_renews_the_index_and_leaves_other_copies_alone() {
-        let group = |count| TaskGroup { name: format!("g{count}"), count, ..TaskGroup::default() };
-        let count = |groups: &Groups, name| groups.named(name).map(|group| group.count);
-        let before: Groups = (0..20).map(group).collect();
-        assert_eq!(count(&before, "g7"), Some(7));
-        let mut after = before.clone();
-        after[0].name = "other".into();
-        assert_eq!(
-            [count(&after, "g7"), count(&after, "g0"), count(&before, "g0")],
-            [Some(7), None, Some(0)]
-        );
     }
 }

@@ -120,19 +120,3 @@ impl Job {
         !self.rollout_id.is_nil() && matches!(self.kind, JobType::Service | JobType::System)
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_regions_count_makes_no_release() {
-        let job = |name: &str, count| {
-            let region = MultiregionRegion { name: name.into(), count: Some(count), ..Default::default() };
-            let block = Multiregion { regions: vec![region].into(), strategy: None };
-            Job { multiregion: Some(Box::new(block)), ..Job::default() }
-        };
-        assert!(job("east", 1).same_release(&job("east", 5)));
-        assert!(!job("east", 1).same_release(&job("west", 1)));
-    }
-}

@@ -59,18 +59,3 @@ pub fn computed_class(node: &Node) -> String {
         u64::from_be_bytes(digest[..8].try_into().expect("a SHA-256 digest has more than eight bytes"));
     format!("v1:{number}")
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn unique_attributes_do_not_affect_the_class() {
-        let mut node = Node { datacenter: "dc1".into(), ..Node::default() };
-        let before = computed_class(&node);
-        node.attributes.insert("unique.hostname".into(), "a".into());
-        assert_eq!(before, computed_class(&node));
-        node.attributes.insert("kernel.name".into(), "linux".into());
-        assert_ne!(before, computed_class(&node));
-    }
-}

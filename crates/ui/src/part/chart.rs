@@ -15,11 +15,11 @@ use crate::{Call, Context, Interrupt};
 const MINUTE_NS: i64 = 60_000_000_000;
 
 /// What a node, a task or some allocations use, beside what they have.
-pub(crate) struct Chart {
+pub struct Chart {
     /// By time, ns since 1970.
-    past: BTreeMap<i64, ResourceAmount>,
-    now: ResourceAmount,
-    limit: ResourceAmount,
+    pub past: BTreeMap<i64, ResourceAmount>,
+    pub now: ResourceAmount,
+    pub limit: ResourceAmount,
 }
 
 impl Chart {
@@ -46,7 +46,7 @@ impl Chart {
     }
 
     /// The sum. It ends with the newest sample that both have, because agents finish a round at different moments.
-    pub(crate) fn plus(mut self, other: Chart) -> Chart {
+    pub fn plus(mut self, other: Chart) -> Chart {
         let end_ns = [&self, &other].iter().filter_map(|one| one.past.keys().next_back().copied()).min();
         for (time_ns, used) in other.past {
             let sum = self.past.entry(time_ns).or_default();
@@ -60,7 +60,7 @@ impl Chart {
         !self.past.is_empty()
     }
 
-    pub(crate) fn render(&self) -> Markup {
+    pub fn render(&self) -> Markup {
         html! {
             div.columns {
                 (self.figure("CPU", megahertz, |amount| amount.cpu))
@@ -114,25 +114,4 @@ fn by_time(samples: Option<Vec<UsageSample>>) -> BTreeMap<i64, ResourceAmount> {
 
 fn amount(mhz: f64, bytes: u64) -> ResourceAmount {
     ResourceAmount { cpu: mhz as i64, memory_mb: bytes.div_ceil(1 << 20) as i64, disk_mb: 0 }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_sum_may_exceed_the_reservation_and_ends_with_the_last_common_sample() {
-        let chart = |mhz: &[f64]| Chart {
-            past: (1..).zip(mhz).map(|(minute, mhz)| (minute * MINUTE_NS, amount(*mhz, 0))).collect(),
-            now: amount(0.0, 0),
-            limit: amount(50.0, 0),
-        };
-        let sum =
-            chart(&[100.0, 200.0, 900.0]).plus(chart(&[50.0, 100.0])).plus(chart(&[])).render().into_string();
-        for part in
-            ["0 MHz of 150 MHz", "Peak of 300 MHz over 2 minutes", "L0.0 52L66.7 6L100 98", r#"y1="52""#]
-        {
-            assert!(sum.contains(part), "{part}: {sum}");
-        }
-    }
 }

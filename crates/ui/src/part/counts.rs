@@ -15,7 +15,7 @@ const GENERATIONS: [Generation; 3] = [Generation::Old, Generation::New, Generati
 
 /// The part that an allocation plays in an update.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Generation {
+pub enum Generation {
     /// It is alive, and of an earlier version than its job.
     Old,
     New,
@@ -63,10 +63,10 @@ impl Generation {
 
 /// Counts in the order of [`GENERATIONS`], and within each in the order of [`STATES`].
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Counts([[i64; 7]; 3]);
+pub struct Counts([[i64; 7]; 3]);
 
 impl Counts {
-    pub(crate) fn add(&mut self, generation: Generation, word: &str, count: i64) {
+    pub fn add(&mut self, generation: Generation, word: &str, count: i64) {
         if let Some(at) = STATES.iter().position(|state| *state == word) {
             self.0[generation as usize][at] += count;
         }
@@ -77,7 +77,7 @@ impl Counts {
     }
 
     /// True while old allocations or canaries are alive.
-    pub(crate) fn is_updating(&self) -> bool {
+    pub fn is_updating(&self) -> bool {
         self.generations().next().is_some()
     }
 
@@ -95,7 +95,7 @@ impl Counts {
 
     /// The strip, and how many of all allocations run or are done. Canaries come on top of a group's count, so the
     /// fraction leaves them out.
-    pub(crate) fn strip(&self) -> Markup {
+    pub fn strip(&self) -> Markup {
         let ([old, new, canaries], total) = (self.0, self.total());
         let (running, complete, regular) = (old[0] + new[0], new[1], total - canaries.iter().sum::<i64>());
         let words = |pairs: Vec<(&str, i64)>| {
@@ -143,25 +143,6 @@ impl Counts {
                     }
                 }
             }
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_canary_is_drawn_apart_and_is_no_part_of_the_count() {
-        let mut counts = Counts::default();
-        counts.add(Generation::New, "running", 1);
-        assert!(!counts.is_updating() && !counts.strip().0.contains("new"));
-        counts.add(Generation::Old, "running", 2);
-        counts.add(Generation::Canary, "running", 1);
-        let strip = counts.strip().0;
-        let boxes = ["M0.0 6h9.8v4h-9.8zM12.0 6h", "M24.0 0h9.8v10", "M36.0 5l4.9-5"];
-        for part in [">3/3<", "\"4 running\"", ">2 old, 1 new, 1 canary<"].into_iter().chain(boxes) {
-            assert!(strip.contains(part), "{part} in {strip}");
         }
     }
 }

@@ -1,0 +1,12 @@
+//! Tests of the API's JSON, and of its conversions to and from the model.
+#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+
+mod canonical;
+mod decoding;
+mod encoding;
+mod jobdiff;
+mod limits;
+mod query;
+mod roundtrip;
+mod texts;
+mod validate;

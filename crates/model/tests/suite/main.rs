@@ -1,0 +1,28 @@
+//! Tests of the domain types.
+#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+
+mod by_name;
+mod codec;
+mod cores;
+mod cron;
+mod csi_clash;
+mod csi_update;
+mod devices;
+mod extra_claims;
+mod fit;
+mod go_duration;
+mod groups;
+mod index_conflict;
+mod injected_faults;
+mod keyword;
+mod multiregion;
+mod namespace;
+mod node_class;
+mod ports;
+mod rare;
+mod rollback;
+mod schedule;
+mod task_event;
+mod used;
+mod variable;
+mod without_consul;

@@ -1,0 +1,6 @@
+//! Tests of templates through the public interface.
+
+mod answers;
+mod functions;
+mod hostile;
+mod vectors;
