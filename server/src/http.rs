@@ -5,17 +5,17 @@
 //! row in `routes`. The other modules hold what the handlers share.
 
 pub(crate) mod forwarded;
-pub(crate) mod handlers;
-pub(crate) mod pipeline;
+pub mod handlers;
+pub mod pipeline;
 pub(crate) mod proxy;
-pub(crate) mod serve;
+pub mod serve;
 
-mod blocking;
-mod filter_types;
+pub mod blocking;
+pub mod filter_types;
 mod http_app;
-mod lookup;
-mod page;
-mod routes;
+pub mod lookup;
+pub mod page;
+pub mod routes;
 
-pub(crate) use http_app::HttpApp;
+pub use http_app::HttpApp;
 pub(crate) use routes::path_parameter;

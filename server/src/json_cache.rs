@@ -15,9 +15,9 @@ use app::error::ApiError;
 use app::job_summary::summary_of;
 
 /// Capacity of each of the two generations, in bytes.
-const GENERATION_BYTES: usize = 16 << 20;
+pub const GENERATION_BYTES: usize = 16 << 20;
 /// Stale entries are not pruned until the young generation holds this many bytes.
-const PRUNE_MIN_BYTES: usize = 1 << 20;
+pub const PRUNE_MIN_BYTES: usize = 1 << 20;
 /// The size of an entry, not counting its JSON.
 const ENTRY_OVERHEAD: usize = size_of::<(CacheKey, Fragment)>();
 
@@ -51,7 +51,7 @@ impl Fragment {
 /// A two-generation cache: when the young generation is full, it replaces the old one. Stale entries are also pruned
 /// whenever the young generation has doubled since the last pruning.
 #[derive(Default)]
-pub(crate) struct JsonCache(Mutex<Generations>);
+pub struct JsonCache(Mutex<Generations>);
 
 #[derive(Default)]
 struct Generations {
@@ -61,6 +61,13 @@ struct Generations {
     bytes: usize,
     /// The value of `bytes` after the last pruning.
     pruned_bytes: usize,
+}
+
+/// How many entries each generation has, and how much memory the young one takes.
+pub struct CacheSize {
+    pub young: usize,
+    pub old: usize,
+    pub young_bytes: usize,
 }
 
 /// The cache key: the form, and the addresses of the job and its summary.
@@ -75,16 +82,22 @@ impl CacheKey {
 
 impl JsonCache {
     /// A job as `GET /v1/job/:id` shows it.
-    pub(crate) fn job(&self, job: &Arc<model::Job>) -> Result<Bytes, ApiError> {
+    pub fn job(&self, job: &Arc<model::Job>) -> Result<Bytes, ApiError> {
+        self.job_or(job, || encoded(&Job::from(&**job)))
+    }
+
+    /// The text that is kept for a job, or else the one from `encode`, which is then kept.
+    pub fn job_or(
+        &self,
+        job: &Arc<model::Job>,
+        encode: impl FnOnce() -> Result<Bytes, ApiError>,
+    ) -> Result<Bytes, ApiError> {
         let key = CacheKey::of(Form::Job, job, None);
-        self.get(key, || {
-            let text = encoded(&Job::from(&**job))?;
-            Ok(Fragment { job: Arc::downgrade(job), summary: None, text })
-        })
+        self.get(key, || Ok(Fragment { job: Arc::downgrade(job), summary: None, text: encode()? }))
     }
 
     /// A job as lists show it.
-    pub(crate) fn stub(
+    pub fn stub(
         &self,
         job: &Arc<model::Job>,
         summary: &Arc<JobSummary>,
@@ -95,6 +108,11 @@ impl JsonCache {
             let text = encoded(&JobStub::new(job, summary_of(job, summary), meta))?;
             Ok(Fragment { job: Arc::downgrade(job), summary: Some(Arc::downgrade(summary)), text })
         })
+    }
+
+    pub fn size(&self) -> CacheSize {
+        let kept = self.0.lock();
+        CacheSize { young: kept.young.len(), old: kept.old.len(), young_bytes: kept.bytes }
     }
 
     fn get(
@@ -140,13 +158,13 @@ impl Generations {
     }
 }
 
-pub(crate) fn encoded<S: Serialize>(shown: &S) -> Result<Bytes, ApiError> {
+pub fn encoded<S: Serialize>(shown: &S) -> Result<Bytes, ApiError> {
     let bytes = api::json::to_vec(shown, false);
     bytes.map(Bytes::from).map_err(|error| ApiError::Internal(format!("encoding the answer: {error}")))
 }
 
 /// Joins encoded values into a JSON array.
-pub(crate) fn list(fragments: &[Bytes]) -> Bytes {
+pub fn list(fragments: &[Bytes]) -> Bytes {
     let length = fragments.iter().map(|fragment| fragment.len() + 1).sum::<usize>() + 2;
     let mut list = Vec::with_capacity(length);
     list.push(b'[');
@@ -158,63 +176,4 @@ pub(crate) fn list(fragments: &[Bytes]) -> Bytes {
     }
     list.push(b']');
     list.into()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn job(id: &str) -> Arc<model::Job> {
-        Arc::new(model::Job { id: id.to_owned(), ..model::Job::default() })
-    }
-
-    #[test]
-    fn cached_json_equals_a_fresh_encoding() {
-        let fragments = JsonCache::default();
-        let (job, summary) = (job("a"), Arc::new(JobSummary::default()));
-        for meta in [false, true, false] {
-            let stub = JobStub::new(&job, summary_of(&job, &summary), meta);
-            assert_eq!(fragments.stub(&job, &summary, meta).unwrap(), encoded(&stub).unwrap());
-        }
-        let text = fragments.job(&job).unwrap();
-        assert_eq!(text, encoded(&Job::from(&*job)).unwrap());
-        assert_eq!(text.as_ptr(), fragments.job(&job).unwrap().as_ptr(), "it was encoded again");
-        assert_eq!(
-            (Arc::strong_count(&job), Arc::strong_count(&summary)),
-            (1, 1),
-            "the cache holds a strong reference"
-        );
-        let changed = Arc::new(model::Job { priority: 7, ..(*job).clone() });
-        assert_ne!(fragments.job(&changed).unwrap(), text);
-        assert_eq!(&list(&[])[..], b"[]");
-        assert_eq!(&list(&["1".into(), "2".into()])[..], b"[1,2]");
-    }
-
-    #[test]
-    fn the_cache_holds_at_most_two_generations() {
-        let fragments = JsonCache::default();
-        let text = Bytes::from(vec![b'x'; GENERATION_BYTES / 8]);
-        let jobs: Vec<_> = (0..100).map(|number| job(&number.to_string())).collect();
-        for job in &jobs {
-            let fragment = Fragment { job: Arc::downgrade(job), summary: None, text: text.clone() };
-            let key = CacheKey::of(Form::Job, job, None);
-            fragments.get(key, || Ok(fragment)).unwrap();
-        }
-        let kept = fragments.0.lock();
-        assert!(kept.young.len() + kept.old.len() <= 20, "{} and {}", kept.young.len(), kept.old.len());
-    }
-
-    #[test]
-    fn replaced_job_versions_are_pruned() {
-        let fragments = JsonCache::default();
-        let (lasting, summary) = (job("lasting"), Arc::new(JobSummary::default()));
-        let text = fragments.job(&lasting).unwrap();
-        for priority in 0..10_000 {
-            let changed = Arc::new(model::Job { priority, ..(*lasting).clone() });
-            fragments.stub(&changed, &summary, false).unwrap();
-        }
-        assert_eq!(fragments.job(&lasting).unwrap().as_ptr(), text.as_ptr());
-        let kept = fragments.0.lock();
-        assert!(kept.bytes <= 2 * PRUNE_MIN_BYTES && kept.old.is_empty(), "{} bytes", kept.bytes);
-    }
 }

@@ -5,11 +5,11 @@
 mod audit;
 mod csi_view;
 mod equal_queries;
-mod http;
-mod json_cache;
-mod open_pages;
+pub mod http;
+pub mod json_cache;
+pub mod open_pages;
 mod options;
-mod rpc;
+pub mod rpc;
 
 use std::net::SocketAddr;
 use std::sync::Arc;

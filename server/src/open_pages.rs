@@ -13,13 +13,13 @@ use ui::Overview;
 use ui::changes::Parts;
 
 /// How long the overview is kept after its last use. It holds on to a snapshot, and so to objects that are long gone.
-const OVERVIEW_LIFETIME: Duration = Duration::from_secs(600);
+pub const OVERVIEW_LIFETIME: Duration = Duration::from_secs(600);
 
 /// A page's URL and the secret of its viewers' token.
 pub(crate) type RoomKey = (String, String);
 
 #[derive(Default)]
-pub(crate) struct OpenPages {
+pub struct OpenPages {
     overview: Arc<KeptOverview>,
     pub(crate) rooms: Mutex<BTreeMap<RoomKey, watch::Sender<Arc<Rendering>>>>,
     /// Rooms queue here before they render.
@@ -46,9 +46,14 @@ struct KeptOverview {
 
 impl OpenPages {
     /// The overview of this snapshot, made from that of the last page.
-    pub(crate) fn overview(&self, state: &State) -> Overview {
+    pub fn overview(&self, state: &State) -> Overview {
         // The first one reads every job while other pages wait for the lock. Heartbeats must not wait with them.
         runtime::blocking::in_place(|| self.move_overview(state))
+    }
+
+    /// True while the overview of the last page is kept.
+    pub fn has_overview(&self) -> bool {
+        self.overview.last.lock().is_some()
     }
 
     fn move_overview(&self, state: &State) -> Overview {
@@ -66,20 +71,5 @@ impl KeptOverview {
     async fn drop_when_unused(self: Arc<Self>) {
         while tokio::time::timeout(OVERVIEW_LIFETIME, self.used.notified()).await.is_ok() {}
         self.last.lock().take();
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn the_overview_is_kept_only_while_pages_use_it() {
-        let pages = OpenPages::default();
-        for (tenths, kept) in [(9, true), (9, true), (11, false), (9, true), (11, false)] {
-            pages.overview(&State::new());
-            tokio::time::sleep(OVERVIEW_LIFETIME / 10 * tenths).await;
-            assert_eq!(pages.overview.last.lock().is_some(), kept);
-        }
     }
 }

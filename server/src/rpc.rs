@@ -1,6 +1,6 @@
 //! The RPC listener for raft peers, other servers, other regions and client agents.
 
-mod agent;
+pub mod agent;
 mod federation;
 mod peer;
 mod template_data;

@@ -4,8 +4,8 @@
 //! jobs, `Drain` of nodes, `JobVersion` of allocations). The types are derived from the API types, so a new field needs
 //! no entry here.
 
-mod derive;
-mod differences;
+pub mod derive;
+pub mod differences;
 
 use std::sync::LazyLock;
 
@@ -16,7 +16,7 @@ use serde_json::Value;
 static SHAPES: LazyLock<Shapes> = LazyLock::new(derive::shapes);
 
 /// Presents the items of a list to a filter.
-pub(super) struct FilterView<T> {
+pub struct FilterView<T> {
     shape: Shape,
     json: fn(&T) -> Value,
     /// Encodes a single field, where that is cheap.
@@ -25,7 +25,7 @@ pub(super) struct FilterView<T> {
 
 impl<T> FilterView<T> {
     /// `name` is the items' Go type, and `json` encodes one item.
-    pub(super) fn new(name: &str, json: fn(&T) -> Value) -> Self {
+    pub fn new(name: &str, json: fn(&T) -> Value) -> Self {
         // An unknown name acts as a struct without fields, so every selector is rejected.
         FilterView { shape: Shape::parse(name).unwrap_or(Shape::Any), json, field: |_, _| None }
     }
@@ -36,7 +36,7 @@ impl<T> FilterView<T> {
     }
 
     /// True if the item matches the filter.
-    pub(super) fn passes(&self, filter: &Filter, item: &T) -> Result<bool, EvalError> {
+    pub fn passes(&self, filter: &Filter, item: &T) -> Result<bool, EvalError> {
         let fields = filter.fields().iter().map(|name| Some((name.clone(), (self.field)(item, name)?)));
         let datum = fields.collect::<Option<_>>().map_or_else(|| (self.json)(item), Value::Object);
         filter.matches_as(&datum, &SHAPES, &self.shape)
@@ -44,7 +44,7 @@ impl<T> FilterView<T> {
 }
 
 /// Encodes one of the job fields that filters select most often.
-pub(super) fn job_field(job: &model::Job, name: &str) -> Option<Value> {
+pub fn job_field(job: &model::Job, name: &str) -> Option<Value> {
     Some(match name {
         "ID" => json(&job.id),
         "Name" => json(&job.name),
@@ -62,32 +62,6 @@ pub(super) fn job_field(job: &model::Job, name: &str) -> Option<Value> {
     })
 }
 
-pub(super) fn json<S: Serialize>(object: S) -> Value {
+pub fn json<S: Serialize>(object: S) -> Value {
     serde_json::to_value(object).unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn single_fields_of_a_job_are_those_of_its_json() {
-        let job = model::Job { id: "a".into(), name: "b".into(), priority: 7, ..model::Job::default() };
-        for (name, whole) in json(api::job::Job::from(&job)).as_object().unwrap() {
-            assert!(job_field(&job, name).is_none_or(|single| single == *whole), "{name}");
-        }
-    }
-
-    #[test]
-    fn filters_see_the_stored_object() {
-        let node = |node: &model::Node| json(api::nodes::Node::from(node));
-        let passes = |text: &str| {
-            let filter_view = FilterView::new("*Node", node);
-            let node = model::Node { name: "n".into(), ..model::Node::default() };
-            filter_view.passes(&Filter::parse(text).unwrap(), &node)
-        };
-        assert_eq!(passes("Name == \"n\""), Ok(true));
-        assert!(passes("Drain == true").is_err() && passes("Address == \"x\"").is_err());
-        assert_eq!(passes("DrainStrategy is nil"), Ok(true));
-    }
 }

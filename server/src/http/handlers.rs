@@ -12,7 +12,7 @@ pub(crate) mod deployment_actions;
 pub(crate) mod deployments;
 pub(crate) mod eval_actions;
 pub(crate) mod evaluations;
-pub(crate) mod events;
+pub mod events;
 pub(crate) mod explain;
 pub(crate) mod fuzzy;
 pub(crate) mod job_actions;

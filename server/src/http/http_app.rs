@@ -11,7 +11,7 @@ use crate::json_cache::JsonCache;
 use crate::open_pages::OpenPages;
 
 /// The [`App`], with what only HTTP needs: its options, and the answers that are made once for many readers.
-pub(crate) struct HttpApp {
+pub struct HttpApp {
     app: Arc<App>,
     pub(super) http_options: HttpOptions,
     pub(super) json_cache: JsonCache,
@@ -20,7 +20,7 @@ pub(crate) struct HttpApp {
 }
 
 impl HttpApp {
-    pub(crate) fn new(app: Arc<App>, http_options: HttpOptions) -> Arc<HttpApp> {
+    pub fn new(app: Arc<App>, http_options: HttpOptions) -> Arc<HttpApp> {
         Arc::new(HttpApp {
             app,
             http_options,

@@ -6,7 +6,7 @@ use app::error::ApiError;
 
 /// Parses an id. `table` names the table in errors: `alloc lookup failed: index error: …`. A hexadecimal string of the
 /// right length that is not a UUID yields the nil id, which matches nothing.
-pub(super) fn id(text: &str, table: &str) -> Result<Uuid, ApiError> {
+pub fn id(text: &str, table: &str) -> Result<Uuid, ApiError> {
     if text.len() != 36 {
         return Err(failed(table, "UUID must be 36 characters"));
     }
@@ -33,7 +33,7 @@ fn bare(error: ApiError) -> ApiError {
 }
 
 /// True if the id starts with the prefix, ignoring case and hyphens.
-pub(super) fn begins(id: &Uuid, prefix: &str) -> bool {
+pub fn begins(id: &Uuid, prefix: &str) -> bool {
     if prefix.is_empty() {
         return true;
     }
@@ -50,7 +50,7 @@ pub(super) fn ids_with(prefix: &str) -> std::ops::RangeInclusive<Uuid> {
 }
 
 /// Validates an id prefix: an even number of hexadecimal digits, not counting hyphens.
-pub(super) fn prefix(text: &str, table: &str) -> Result<(), ApiError> {
+pub fn prefix(text: &str, table: &str) -> Result<(), ApiError> {
     if text.len() > 36 {
         let fault = format!("Invalid UUID length. UUID have 36 characters; got {}", text.len());
         return Err(failed(table, &fault));
@@ -78,33 +78,4 @@ fn digits(text: &str) -> Result<(), String> {
 
 fn failed(table: &str, fault: &str) -> ApiError {
     ApiError::Refused(format!("{table} lookup failed: index error: {fault}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn invalid_ids_and_prefixes_get_nomads_errors() {
-        let text = |result: Result<(), ApiError>| match result {
-            Err(ApiError::Refused(text)) => text,
-            other => panic!("{other:?}"),
-        };
-        assert_eq!(
-            text(prefix("xyz", "alloc")),
-            "alloc lookup failed: index error: Input (without hyphens) must be even length"
-        );
-        assert_eq!(
-            text(prefix("zz", "node")),
-            "node lookup failed: index error: Invalid UUID: encoding/hex: invalid byte: U+007A 'z'"
-        );
-        assert!(prefix("", "node").is_ok() && prefix("ab-cd", "node").is_ok());
-        assert_eq!(
-            text(id("1234", "eval").map(drop)),
-            "eval lookup failed: index error: UUID must be 36 characters"
-        );
-        let known = Uuid::from_u64_pair(0xABCD_EF01_2345_6789, 1);
-        assert!(begins(&known, "abcdef0123") && begins(&known, "ABCDEF01-23") && !begins(&known, "ab01"));
-        assert_eq!(id("00000000-0000-0000-0000-000000000000", "eval"), Ok(Uuid::nil()));
-    }
 }

@@ -10,7 +10,7 @@ use sorting::SliceOrder;
 use super::blocking::Found;
 use super::filter_types::FilterView;
 use app::error::ApiError;
-pub(super) use token::Token;
+pub use token::Token;
 
 /// The requested page of `items`, which may come in any order. No two may have the same token.
 pub(super) fn sort_and_take<T>(

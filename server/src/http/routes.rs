@@ -4,15 +4,9 @@
 //! and variable paths may contain, and ends where the pattern's suffix begins. The first matching path wins, so
 //! `/v1/job/*job/summary` must precede `/v1/job/*job`.
 
-#[cfg(test)]
-mod contract_tests;
 mod document;
-#[cfg(test)]
-mod openapi_tests;
-mod pattern;
-mod table;
-#[cfg(test)]
-mod tests;
+pub mod pattern;
+pub mod table;
 
 use std::sync::Arc;
 
@@ -23,8 +17,8 @@ use crate::http::HttpApp;
 use app::access::Rule;
 use app::error::ApiError;
 use app::message::{Request, Response};
-pub(super) use document::openapi_document;
-pub(super) use pattern::Args;
+pub use document::openapi_document;
+pub use pattern::Args;
 
 /// Which server can answer a route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,7 +37,7 @@ pub(super) enum Access {
 
 /// The method of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Verb {
+pub enum Verb {
     Get,
     /// A GET with side effects.
     Act,
@@ -58,9 +52,9 @@ pub(super) type Handler =
     for<'a> fn(&'a Arc<HttpApp>, &'a Request, &'a Args) -> BoxFuture<'a, Result<Response, ApiError>>;
 
 /// One route: a method and path with everything needed to serve and document it.
-pub(super) struct Row {
-    pub(super) verb: Verb,
-    pub(super) path: &'static str,
+pub struct Row {
+    pub verb: Verb,
+    pub path: &'static str,
     pub(super) access: Access,
     /// Who may ask while ACLs are on.
     pub(super) rule: Rule,
@@ -72,9 +66,9 @@ pub(super) struct Row {
 }
 
 /// A matched row and its path parameters.
-pub(super) struct Route {
-    pub(super) row: &'static Row,
-    pub(super) args: Args,
+pub struct Route {
+    pub row: &'static Row,
+    pub args: Args,
 }
 
 /// The name and value of the first parameter in a request's path, such as `job` and its id.
@@ -96,7 +90,7 @@ impl Verb {
 }
 
 impl Row {
-    fn refuses_with_500(&self) -> bool {
+    pub fn refuses_with_500(&self) -> bool {
         table::status_500::ROWS.iter().any(|(path, verbs)| *path == self.path && verbs.contains(&self.verb))
     }
 
@@ -107,7 +101,7 @@ impl Row {
 }
 
 impl Route {
-    pub(super) fn find(method: &Method, path: &str) -> Result<Route, ApiError> {
+    pub fn find(method: &Method, path: &str) -> Result<Route, ApiError> {
         // Once decoded, the request to deregister `a/delete` would be the one that deletes the data of `a`.
         if path.starts_with("/v1/volume/") && ["%2F", "%2f"].iter().any(|slash| path.contains(slash)) {
             return Err(ApiError::BadRequest("the id of a volume cannot contain a slash".to_owned()));

@@ -75,7 +75,7 @@ async fn answer(
 }
 
 /// Converts a response for axum.
-pub(super) fn outgoing(answer: Response) -> AxumResponse {
+pub fn outgoing(answer: Response) -> AxumResponse {
     let body = match answer.body {
         Body::Full(bytes) => AxumBody::from(bytes),
         Body::Stream(stream) => AxumBody::from_stream(stream),

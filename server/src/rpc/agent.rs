@@ -1,13 +1,13 @@
 //! A client agent's session: authenticates the agent, pushes its allocations and receives its updates.
 
-mod admit;
+pub mod admit;
 mod answer;
 mod bodies;
 mod desired;
-mod encoded_jobs;
+pub mod encoded_jobs;
 mod inventory;
 mod messages;
-mod refusals;
+pub mod refusals;
 
 use std::pin::Pin;
 use std::sync::Arc;

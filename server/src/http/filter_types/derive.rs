@@ -27,7 +27,7 @@ const ROOTS: &[(&str, Schema)] = &[
 ];
 
 /// Go types by struct name and field name.
-type FieldTypes = BTreeMap<(String, String), String>;
+pub type FieldTypes = BTreeMap<(String, String), String>;
 
 /// The API types reachable from [`ROOTS`], adjusted to match Nomad's stored types.
 pub(super) fn shapes() -> Shapes {
@@ -45,7 +45,7 @@ pub(super) fn shapes() -> Shapes {
     shapes
 }
 
-fn api_types() -> FieldTypes {
+pub fn api_types() -> FieldTypes {
     let mut registry = SchemaRegistry::default();
     let roots: Vec<_> = ROOTS.iter().map(|(name, schema)| (*name, schema(&mut registry))).collect();
     let mut types = FieldTypes::new();
@@ -101,27 +101,6 @@ fn referenced(schema: &Value) -> Option<&str> {
     schema["$ref"].as_str()?.rsplit('/').next()
 }
 
-fn key(name: &str, field: &str) -> (String, String) {
+pub fn key(name: &str, field: &str) -> (String, String) {
     (name.to_owned(), field.to_owned())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_listed_difference_differs_from_the_api_type() {
-        let types = api_types();
-        let derived = |name: &str, field: &str| types.get(&key(name, field));
-        for (name, fields) in API_ONLY {
-            assert!(fields.iter().all(|field| derived(name, field).is_some()), "{name} {fields:?}");
-        }
-        for (name, fields, _) in STORED_ONLY {
-            assert!(fields.iter().all(|field| derived(name, field).is_none()), "{name} {fields:?}");
-        }
-        for (name, fields, filter_view) in RETYPED {
-            let differs = |field: &&str| derived(name, field).is_some_and(|derived| derived != filter_view);
-            assert!(fields.iter().all(differs), "{name} {fields:?}");
-        }
-    }
 }

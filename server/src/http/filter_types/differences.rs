@@ -3,10 +3,10 @@
 //! A struct is named as in `derive::ROOTS`, or else like its schema in the OpenAPI document.
 
 /// A struct, some of its fields, and their Go type.
-type TypedFields = (&'static str, &'static [&'static str], &'static str);
+pub type TypedFields = (&'static str, &'static [&'static str], &'static str);
 
 /// Fields that the API has and Nomad does not store. A filter that selects one is rejected.
-pub(super) const API_ONLY: &[(&str, &[&str])] = &[
+pub const API_ONLY: &[(&str, &[&str])] = &[
     ("Job", &["ConsulToken", "Migrate", "Reschedule", "VaultToken"]),
     ("Node", &["Drain"]),
     ("VariableMetadata", &["Items"]),
@@ -19,7 +19,7 @@ pub(super) const API_ONLY: &[(&str, &[&str])] = &[
 ];
 
 /// Fields that Nomad stores and the API lacks. A filter sees the zero value unless the item's JSON has the field.
-pub(super) const STORED_ONLY: &[TypedFields] = &[
+pub const STORED_ONLY: &[TypedFields] = &[
     ("Allocation", &["SignedIdentities"], "map[string]string"),
     ("Evaluation", &["LeaderACL"], "string"),
     ("Node", &["Reserved", "Resources"], "any"),
@@ -38,7 +38,7 @@ pub(super) const STORED_ONLY: &[TypedFields] = &[
 ];
 
 /// Fields that Nomad stores with another type.
-pub(super) const RETYPED: &[TypedFields] = &[
+pub const RETYPED: &[TypedFields] = &[
     // Times, which the API shows as strings.
     ("Evaluation", &["WaitUntil"], "time.Time"),
     ("AllocHealth", &["Timestamp"], "time.Time"),

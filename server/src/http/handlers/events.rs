@@ -2,7 +2,7 @@
 
 mod kind;
 mod line;
-mod subscription;
+pub mod subscription;
 
 use std::collections::BTreeSet;
 use std::io;

@@ -8,7 +8,7 @@ use api::query::{ReadOptions, percent_decode};
 /// All items of one list have the same parts. The parts are compared one by one: as one text, `a-b.x` would sort before
 /// `a.x`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::http) struct Token {
+pub struct Token {
     index: Option<u64>,
     namespace: Option<String>,
     name: String,
@@ -21,7 +21,7 @@ impl Token {
     }
 
     /// For a list in the order of namespaces, and of names within each.
-    pub(in crate::http) fn in_namespace(namespace: &str, name: &str) -> Token {
+    pub fn in_namespace(namespace: &str, name: &str) -> Token {
         Token { namespace: Some(namespace.to_owned()), ..Token::name(name) }
     }
 
@@ -31,13 +31,13 @@ impl Token {
     }
 
     /// Orders by `index` first. One write can give many objects the same.
-    pub(in crate::http) fn at(self, index: u64) -> Token {
+    pub fn at(self, index: u64) -> Token {
         Token { index: Some(index), ..self }
     }
 
     /// True if the item belongs to an earlier page than the requested one. Clients also make tokens themselves: one that
     /// ends early stands for all items that begin so, and one without its number for the first page.
-    pub(super) fn is_before_page(&self, options: &ReadOptions) -> bool {
+    pub fn is_before_page(&self, options: &ReadOptions) -> bool {
         let count = 1 + usize::from(self.index.is_some()) + usize::from(self.namespace.is_some());
         let mut parts = options.next_token.splitn(count, '.');
         let mut order = Ordering::Equal;
@@ -71,29 +71,4 @@ fn escape(text: &str, reserved: &[u8], out: &mut fmt::Formatter<'_>) -> fmt::Res
         true => out.write_char(byte.into()),
         false => write!(out, "%{byte:02X}"),
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_page_begins_at_its_token_in_both_directions() {
-        let names = ["a", "a\n", "a%41", "a-b", "a.b", "字"];
-        let all: Vec<_> = names
-            .iter()
-            .flat_map(|namespace| names.map(|name| Token::in_namespace(namespace, name).at(7)))
-            .collect();
-        let skipped = |next_token: String, reverse| {
-            let options = ReadOptions { next_token, reverse, ..ReadOptions::default() };
-            all.iter().filter(|token| token.is_before_page(&options)).count()
-        };
-        for (at, token) in all.iter().enumerate() {
-            assert_eq!(
-                [false, true].map(|reverse| skipped(token.to_string(), reverse)),
-                [at, all.len() - 1 - at]
-            );
-        }
-        assert_eq!(["6", "7", "8", "x"].map(|index| skipped(index.to_owned(), true)), [all.len(), 0, 0, 0]);
-    }
 }

@@ -11,7 +11,7 @@ const OPEN: [&str; 4] =
     ["/v1/client/stats", "/v1/client/allocation/", "/v1/client/metadata", "/v1/client/identity"];
 
 /// How CORS applies to a request.
-pub(crate) enum Cors {
+pub enum Cors {
     /// The request gets no CORS headers.
     None,
     /// An allowed cross-origin request.
@@ -21,7 +21,7 @@ pub(crate) enum Cors {
 }
 
 impl Cors {
-    pub(crate) fn of(method: &Method, path: &str, headers: &HeaderMap) -> Cors {
+    pub fn of(method: &Method, path: &str, headers: &HeaderMap) -> Cors {
         if !OPEN.iter().any(|open| path.starts_with(open)) || !headers.contains_key(ORIGIN) {
             return Cors::None;
         }
@@ -54,25 +54,4 @@ impl Cors {
 
 fn set(headers: &mut HeaderMap, name: &'static str, value: HeaderValue) {
     headers.insert(HeaderName::from_static(name), value);
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_listed_paths_allow_other_origins() {
-        let headers = HeaderMap::from_iter([
-            (ORIGIN, HeaderValue::from_static("http://ui")),
-            (HeaderName::from_static("access-control-request-method"), HeaderValue::from_static("GET")),
-        ]);
-        for path in ["/v1/jobs", "/v1/vars", "/v1/var/a", "/v1/client/fs/cat/a", "/v1/client/fs/logs/a"] {
-            assert!(matches!(Cors::of(&Method::GET, path, &headers), Cors::None), "{path}");
-        }
-        assert!(matches!(Cors::of(&Method::GET, "/v1/client/stats", &headers), Cors::Open));
-        let Cors::Preflight(answer) = Cors::of(&Method::OPTIONS, "/v1/client/stats", &headers) else {
-            panic!("expected a preflight response");
-        };
-        assert_eq!(answer.headers["access-control-allow-methods"], "GET");
-    }
 }

@@ -8,19 +8,19 @@ use serde::Deserializer;
 use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
 
 #[derive(Debug, Default, PartialEq)]
-pub(crate) struct JobNames {
-    pub(crate) request_region: Option<String>,
-    pub(crate) request_namespace: Option<String>,
-    pub(crate) id: Option<String>,
-    pub(crate) region: Option<String>,
-    pub(crate) namespace: Option<String>,
+pub struct JobNames {
+    pub request_region: Option<String>,
+    pub request_namespace: Option<String>,
+    pub id: Option<String>,
+    pub region: Option<String>,
+    pub namespace: Option<String>,
     /// Those of the `multiregion` block, up to as many as a job may have.
-    pub(crate) regions: Vec<String>,
+    pub regions: Vec<String>,
 }
 
 impl JobNames {
     /// A body that cannot be read has no names; the handler then says what is wrong.
-    pub(crate) fn of(body: &[u8]) -> JobNames {
+    pub fn of(body: &[u8]) -> JobNames {
         let (text, mut names) =
             (body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body), JobNames::default());
         let read =
@@ -83,22 +83,5 @@ impl<'de> Visitor<'de> for Skimmer<'_> {
             }
         }
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_long_list_of_regions_is_not_kept() {
-        let list = [r#"{"Name":"a"}"#; 1_000].join(",");
-        let body =
-            format!(r#"{{"Regions":[{list}],"job":{{"Multiregion":{{"Regions":[{list}]}},"ID":"j"}}}}"#);
-        let regions = vec!["a".to_owned(); REGIONS_MAX];
-        assert_eq!(
-            JobNames::of(body.as_bytes()),
-            JobNames { id: Some("j".into()), regions, ..JobNames::default() }
-        );
     }
 }

@@ -21,7 +21,7 @@ use app::message::Origin;
 const REFUSALS_MAX: usize = 256;
 
 /// Accepts connections for a router until `cancel`.
-pub(crate) async fn accept(
+pub async fn accept(
     router: axum::Router,
     listener: TcpListener,
     options: HttpOptions,

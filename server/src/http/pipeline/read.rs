@@ -17,7 +17,7 @@ use app::message::{Origin, Request, Response};
 use app::upload::{self, Upload};
 
 /// The time limit of a body begins again after this many bytes, so a slow link passes it and a trickle does not.
-const STEP_BYTES: usize = 64 << 10;
+pub const STEP_BYTES: usize = 64 << 10;
 /// How long a caller may go on sending a body that has been refused.
 const DISCARD_LIMIT: Duration = Duration::from_secs(5);
 
@@ -83,7 +83,7 @@ async fn read_body(
     Ok(())
 }
 
-async fn whole(pieces: &mut BodyDataStream, limits: &Limits) -> Result<Bytes, ApiError> {
+pub async fn whole(pieces: &mut BodyDataStream, limits: &Limits) -> Result<Bytes, ApiError> {
     let timeout = if limits.http_body_timeout.is_zero() { Duration::MAX } else { limits.http_body_timeout };
     let late = |_elapsed| {
         ApiError::BadRequest(format!(
@@ -113,26 +113,4 @@ async fn read_step(
         bytes.extend_from_slice(&piece);
     }
     Ok(true)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Reads ten pieces of this size, which come half a time limit apart.
-    async fn read_in_pieces(bytes: usize) -> Result<Bytes, ApiError> {
-        let limits = Limits::default();
-        let pause = limits.http_body_timeout / 2;
-        let pieces = futures::stream::iter(0..10).then(move |_| async move {
-            tokio::time::sleep(pause).await;
-            Ok::<_, std::io::Error>(vec![0; bytes])
-        });
-        whole(&mut axum::body::Body::from_stream(pieces).into_data_stream(), &limits).await
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_slow_body_arrives_and_a_trickle_does_not() {
-        assert_eq!(read_in_pieces(STEP_BYTES).await.unwrap().len(), 10 * STEP_BYTES);
-        assert!(matches!(read_in_pieces(100).await, Err(ApiError::BadRequest(_))));
-    }
 }

@@ -12,7 +12,7 @@ use app::access::{Requester, RequesterKind};
 use app::error::ApiError;
 
 /// Idle callers are not removed while there are fewer than this.
-const SWEEP_MIN: usize = 1_024;
+pub const SWEEP_MIN: usize = 1_024;
 
 /// What each caller of one agent has used.
 #[derive(Default)]
@@ -26,7 +26,7 @@ struct Callers {
 }
 
 #[derive(PartialEq, Eq, Hash)]
-enum Key {
+pub enum Key {
     Token(String),
     Address(IpAddr),
     Login(IpAddr),
@@ -39,7 +39,7 @@ struct Usage {
 }
 
 /// Counts as one open request until it is dropped.
-pub(crate) type OpenRequest = Arc<()>;
+pub type OpenRequest = Arc<()>;
 
 impl Throttle {
     pub(crate) fn login(&self, limits: &Limits, ip: IpAddr) -> Result<(), ApiError> {
@@ -70,8 +70,13 @@ impl Throttle {
         Ok(open)
     }
 
+    /// How many callers are remembered.
+    pub fn caller_count(&self) -> usize {
+        self.0.lock().usage.len()
+    }
+
     /// Takes one of `limit` requests in `period`. Returns it and the number of open ones, or else the time to wait.
-    fn take(
+    pub fn take(
         &self,
         key: Key,
         limit: u32,
@@ -97,23 +102,4 @@ impl Throttle {
 fn refusal(limit: u32, unit: &str, key: &str, wait: Duration) -> ApiError {
     let text = format!("more than {limit} {unit}; raise limits.{key} to allow more");
     ApiError::Throttled { text, retry_after_seconds: wait.as_secs() + 1 }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_allowance_returns_evenly_and_idle_callers_are_forgotten() {
-        let (throttle, start, ms) = (Throttle::default(), Instant::now(), Duration::from_millis);
-        let take = |caller: u64, at| {
-            throttle.take(Key::Token(caller.to_string()), 2, ms(1000), start + ms(at)).err()
-        };
-        assert_eq!(
-            [0, 0, 100, 500, 500].map(|at| take(0, at)),
-            [None, None, Some(ms(400)), None, Some(ms(500))]
-        );
-        assert!((1..10_000).all(|caller| take(caller, caller * 10).is_none()));
-        assert!(throttle.0.lock().usage.len() <= SWEEP_MIN);
-    }
 }

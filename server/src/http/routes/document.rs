@@ -6,7 +6,7 @@ use api::openapi::Endpoint;
 use super::{Verb, table};
 use app::access::Rule;
 
-pub(in crate::http) fn openapi_document() -> serde_json::Value {
+pub fn openapi_document() -> serde_json::Value {
     let (mut endpoints, mut refused) = (Vec::new(), table::NOT_IMPLEMENTED.to_vec());
     for (section, rows) in table::SECTIONS {
         for row in *rows {

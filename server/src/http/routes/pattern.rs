@@ -2,7 +2,7 @@
 
 /// Path parameters by name.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(in crate::http) struct Args(Vec<(&'static str, String)>);
+pub struct Args(Vec<(&'static str, String)>);
 
 impl Args {
     /// The value of the last path parameter, which names the object that a rule is about.
@@ -11,13 +11,13 @@ impl Args {
     }
 
     /// The value of a path parameter, or "" if the pattern has none of that name.
-    pub(in crate::http) fn get(&self, name: &str) -> &str {
+    pub fn get(&self, name: &str) -> &str {
         self.0.iter().find(|(known, _)| *known == name).map_or("", |(_, value)| value)
     }
 }
 
 /// Matches a decoded path against a pattern and returns its parameters.
-pub(super) fn fit(pattern: &'static str, path: &str) -> Option<Args> {
+pub fn fit(pattern: &'static str, path: &str) -> Option<Args> {
     let mut args = Args::default();
     let Some((before, after)) = pattern.split_once('*') else {
         return segments(pattern, path, &mut args).then_some(args);

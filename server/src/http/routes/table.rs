@@ -15,9 +15,9 @@ mod quotas;
 mod rules;
 mod scheduling;
 mod sentinel;
-pub(super) mod status_500;
+pub mod status_500;
 mod volumes;
-pub(super) mod with_acls;
+pub mod with_acls;
 
 use super::Row;
 
@@ -42,7 +42,7 @@ pub(super) const NOT_IMPLEMENTED: &[(&str, &str)] =
     &[("/v1/operator/upgrade-check/*rest", "Answers 501, because it is not built.")];
 
 /// Every row, in the order in which paths are matched.
-pub(super) fn all() -> impl Iterator<Item = &'static Row> {
+pub fn all() -> impl Iterator<Item = &'static Row> {
     SECTIONS.iter().flat_map(|(_, rows)| *rows)
 }
 

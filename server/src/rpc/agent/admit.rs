@@ -52,7 +52,7 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused
 
 /// Only a wrong secret is fatal. After a fatal refusal the agent backs off for as long as its node may be absent, and
 /// other errors (a full disk, an unknown outcome) clear up sooner.
-fn not_registered(error: &CommandError) -> Refused {
+pub fn not_registered(error: &CommandError) -> Refused {
     let reason = error.to_string();
     Refused { fatal: *error == CommandError::WrongNodeSecret, reason, servers: Vec::new() }
 }
@@ -92,18 +92,4 @@ fn check_cluster(app: &App, theirs: &str, node: NodeId, secret_hash: &str) -> Re
          cluster with `drover operator snapshot restore`, or stop the agent, run it once with -end-tasks and \
          remove its data directory"
     ))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use app::nodes::{from_reply, reply};
-
-    #[test]
-    fn only_a_wrong_secret_is_a_fatal_refusal() {
-        let fatal_at_a_follower = |error| not_registered(&from_reply(reply(Err(error))).unwrap_err()).fatal;
-        assert!(!fatal_at_a_follower(CommandError::Unknown("not committed in time".into())));
-        assert!(!fatal_at_a_follower(CommandError::Busy));
-        assert!(fatal_at_a_follower(CommandError::WrongNodeSecret));
-    }
 }

@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 const BYTES_MAX: usize = 4 << 20;
 
 #[derive(Default)]
-pub(super) struct EncodedJobs(Mutex<Kept>);
+pub struct EncodedJobs(Mutex<Kept>);
 
 #[derive(Default)]
 struct Kept {
@@ -22,7 +22,7 @@ struct Kept {
 }
 
 impl EncodedJobs {
-    pub(super) fn of(&self, job: &Arc<Job>) -> Bytes {
+    pub fn of(&self, job: &Arc<Job>) -> Bytes {
         let address = Arc::as_ptr(job).addr();
         if let Some((_, encoded)) = self.0.lock().by_address.get(&address) {
             return encoded.clone();
@@ -36,21 +36,9 @@ impl EncodedJobs {
         kept.by_address.insert(address, (Arc::downgrade(job), encoded.clone()));
         encoded
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_job_gets_its_own_encoding_and_memory_stays_bounded() {
-        let jobs = EncodedJobs::default();
-        for version in 0..100 {
-            let mut job = Arc::new(Job { version, name: "n".repeat(100_000), ..Job::default() });
-            assert_eq!(jobs.of(&job).as_ptr(), jobs.of(&job).as_ptr());
-            Arc::make_mut(&mut job).stop = true;
-            assert_eq!(jobs.of(&job), encode(&*job));
-        }
-        assert!(jobs.0.lock().by_address.len() < 50);
+    /// How many encodings are kept.
+    pub fn count(&self) -> usize {
+        self.0.lock().by_address.len()
     }
 }

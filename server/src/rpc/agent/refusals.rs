@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use proto::v1::Hello;
 use runtime::Ticks;
 
-const QUIET: Duration = Duration::from_secs(60);
+pub const QUIET: Duration = Duration::from_secs(60);
 /// The most refusals to remember. Callers choose their own IDs, so there can be any number.
 const REMEMBERED_MAX: usize = 16_384;
 /// The most characters of a name to log. The name of a refused node has not been validated.
@@ -19,7 +19,7 @@ const NAME_MAX: usize = 128;
 
 /// When each refusal was last logged, by a hash of node and reason.
 #[derive(Default)]
-pub(super) struct RefusalLog(Mutex<HashMap<u64, Ticks>>);
+pub struct RefusalLog(Mutex<HashMap<u64, Ticks>>);
 
 impl RefusalLog {
     pub(super) fn write(&self, hello: &Hello, reason: &str, now: Ticks) {
@@ -31,7 +31,7 @@ impl RefusalLog {
         }
     }
 
-    fn is_due(&self, node: &str, reason: &str, now: Ticks) -> bool {
+    pub fn is_due(&self, node: &str, reason: &str, now: Ticks) -> bool {
         let mut hasher = DefaultHasher::new();
         (node, reason).hash(&mut hasher);
         let mut logged = self.0.lock();
@@ -43,19 +43,5 @@ impl RefusalLog {
         }
         logged.insert(hasher.finish(), now);
         true
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_repeat_within_a_minute_is_left_out() {
-        let (log, start) = (RefusalLog::default(), runtime::Clock::fixed(0).ticks());
-        assert!(log.is_due("a", "wrong cluster", start));
-        assert!(!log.is_due("a", "wrong cluster", start.plus(QUIET / 2)));
-        assert!(log.is_due("b", "wrong cluster", start) && log.is_due("a", "wrong secret", start));
-        assert!(log.is_due("a", "wrong cluster", start.plus(QUIET)));
     }
 }

@@ -78,7 +78,7 @@ pub(crate) fn checked_topics(request: &Request) -> Result<BTreeMap<String, Vec<S
 }
 
 /// Parses repeated `topic=Job:web` parameters. Without any, all topics match.
-fn topics(request: &Request) -> Result<BTreeMap<String, Vec<String>>, String> {
+pub fn topics(request: &Request) -> Result<BTreeMap<String, Vec<String>>, String> {
     let mut topics: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for pair in request.query.split('&') {
         let Some(("topic", value)) = pair.split_once('=') else { continue };
@@ -97,24 +97,4 @@ fn topics(request: &Request) -> Result<BTreeMap<String, Vec<String>>, String> {
         topics.insert("*".to_owned(), vec!["*".to_owned()]);
     }
     Ok(topics)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn asked(query: &str) -> Result<BTreeMap<String, Vec<String>>, String> {
-        let target = format!("/v1/event/stream?{query}");
-        let headers = http::HeaderMap::new();
-        topics(&Request::new(http::Method::GET, &target, headers, bytes::Bytes::new(), 0))
-    }
-
-    #[test]
-    fn topics_are_read_as_documented() {
-        let topics = asked("topic=Job:a&topic=Job:b&topic=Node").unwrap();
-        assert_eq!(topics["Job"], ["a", "b"]);
-        assert_eq!(topics["Node"], ["*"]);
-        assert_eq!(asked("index=1").unwrap()["*"], ["*"]);
-        assert_eq!(asked("topic=Job:a:b"), Err("Invalid key value pair for topic, topic: Job:a:b".into()));
-    }
 }

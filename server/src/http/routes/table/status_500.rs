@@ -5,7 +5,7 @@
 
 use crate::http::routes::Verb::{self, Act, Delete, Get, Put};
 
-pub(in crate::http::routes) const ROWS: &[(&str, &[Verb])] = &[
+pub const ROWS: &[(&str, &[Verb])] = &[
     ("/v1/jobs", &[Put]),
     ("/v1/job/*job/versions", &[Get]),
     ("/v1/job/*job/action", &[Get]),

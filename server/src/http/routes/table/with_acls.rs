@@ -13,7 +13,7 @@ pub(in crate::http::routes) const PREFIXES: [&str; 2] = ["/v1/agent/", "/v1/volu
 pub(in crate::http::routes) const WRONG_METHODS: [(&str, &str); 2] =
     [("PUT", "/v1/jobs/statuses"), ("PUT", "/v1/operator/utilization")];
 
-pub(in crate::http::routes) const ROWS: &[Row] = rows! {
+pub const ROWS: &[Row] = rows! {
     Other "/v1/agent/keyring/*rest" Local [AGENT_WRITE] => unsupported::no_gossip_key();
     Delete "/v1/volume/host/:volume/delete" Write [Namespace(&[HostVolumeDelete])]
         => volumes::delete(volume), no_query();

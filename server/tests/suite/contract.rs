@@ -1,8 +1,9 @@
 //! Compares the route table with Nomad's routes in `tests/contract/routes.txt`.
 
-use super::*;
+use http::Method;
+use server::http::routes::{Route, Row, Verb, table};
 
-const CONTRACT: &str = include_str!("../../../../tests/contract/routes.txt");
+const CONTRACT: &str = include_str!("../../../tests/contract/routes.txt");
 
 /// Prefixes of Nomad's routes that are not served yet, with the reason.
 const NOT_SERVED: &[(&str, &str)] = &[

@@ -1,6 +1,8 @@
 //! Tests of route matching and of the order of rows.
 
-use super::*;
+use app::error::ApiError;
+use http::Method;
+use server::http::routes::{Route, Verb, pattern, table};
 
 fn found(method: &Method, path: &str) -> (&'static str, String) {
     let route = Route::find(method, path).unwrap_or_else(|error| panic!("{path}: {error:?}"));

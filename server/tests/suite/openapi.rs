@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-
-use super::openapi_document;
+use server::http::routes::openapi_document;
 
 const RECORDINGS: [&str; 3] = [
-    include_str!("../../../../tests/contract/recordings/jobs.tags.json"),
-    include_str!("../../../../tests/contract/recordings/jobs.register.new_and_read.json"),
-    include_str!("../../../../tests/contract/recordings/jobs.versions.diffs.json"),
+    include_str!("../../../tests/contract/recordings/jobs.tags.json"),
+    include_str!("../../../tests/contract/recordings/jobs.register.new_and_read.json"),
+    include_str!("../../../tests/contract/recordings/jobs.versions.diffs.json"),
 ];
 
 /// Collects the places where a value violates a schema.

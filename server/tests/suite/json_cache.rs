@@ -1,0 +1,62 @@
+//! The cache of the JSON of jobs.
+
+use std::sync::Arc;
+
+use api::job::Job;
+use api::jobs::JobStub;
+use app::job_summary::summary_of;
+use bytes::Bytes;
+use server::json_cache::{GENERATION_BYTES, JsonCache, PRUNE_MIN_BYTES, encoded, list};
+use state::JobSummary;
+
+fn job(id: &str) -> Arc<model::Job> {
+    Arc::new(model::Job { id: id.to_owned(), ..model::Job::default() })
+}
+
+#[test]
+fn cached_json_equals_a_fresh_encoding() {
+    let fragments = JsonCache::default();
+    let (job, summary) = (job("a"), Arc::new(JobSummary::default()));
+    for meta in [false, true, false] {
+        let stub = JobStub::new(&job, summary_of(&job, &summary), meta);
+        assert_eq!(fragments.stub(&job, &summary, meta).unwrap(), encoded(&stub).unwrap());
+    }
+    let text = fragments.job(&job).unwrap();
+    assert_eq!(text, encoded(&Job::from(&*job)).unwrap());
+    assert_eq!(text.as_ptr(), fragments.job(&job).unwrap().as_ptr(), "it was encoded again");
+    assert_eq!(
+        (Arc::strong_count(&job), Arc::strong_count(&summary)),
+        (1, 1),
+        "the cache holds a strong reference"
+    );
+    let changed = Arc::new(model::Job { priority: 7, ..(*job).clone() });
+    assert_ne!(fragments.job(&changed).unwrap(), text);
+    assert_eq!(&list(&[])[..], b"[]");
+    assert_eq!(&list(&["1".into(), "2".into()])[..], b"[1,2]");
+}
+
+#[test]
+fn the_cache_holds_at_most_two_generations() {
+    let fragments = JsonCache::default();
+    let text = Bytes::from(vec![b'x'; GENERATION_BYTES / 8]);
+    let jobs: Vec<_> = (0..100).map(|number| job(&number.to_string())).collect();
+    for job in &jobs {
+        fragments.job_or(job, || Ok(text.clone())).unwrap();
+    }
+    let kept = fragments.size();
+    assert!(kept.young + kept.old <= 20, "{} and {}", kept.young, kept.old);
+}
+
+#[test]
+fn replaced_job_versions_are_pruned() {
+    let fragments = JsonCache::default();
+    let (lasting, summary) = (job("lasting"), Arc::new(JobSummary::default()));
+    let text = fragments.job(&lasting).unwrap();
+    for priority in 0..10_000 {
+        let changed = Arc::new(model::Job { priority, ..(*lasting).clone() });
+        fragments.stub(&changed, &summary, false).unwrap();
+    }
+    assert_eq!(fragments.job(&lasting).unwrap().as_ptr(), text.as_ptr());
+    let kept = fragments.size();
+    assert!(kept.young_bytes <= 2 * PRUNE_MIN_BYTES && kept.old == 0, "{} bytes", kept.young_bytes);
+}
