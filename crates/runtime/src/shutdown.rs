@@ -119,8 +119,6 @@ impl Stream for Occurrences {
 mod tests {
     use super::*;
     use nix::sys::signal::{Signal as Number, kill};
-    use std::time::Duration;
-
     fn send(number: Number) {
         kill(nix::unistd::Pid::this(), number).unwrap();
     }
@@ -139,7 +137,7 @@ mod tests {
 
     #[tokio::test]
     async fn signals_arrive() {
-        let limit = Duration::from_secs(10);
+        let limit = eventually::TIMEOUT;
         let (mut reloads, mut dumps) = (reloads().unwrap(), dumps().unwrap());
         send(Number::SIGHUP);
         assert_eq!(tokio::time::timeout(limit, reloads.next()).await, Ok(Some(())));

@@ -4,7 +4,6 @@
 use std::io::Read;
 use std::net::TcpListener;
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
 
 const PARENT: &str = "DROVER_TEST_TRACEPARENT";
 const LOG_FILE: &str = "DROVER_TEST_LOG_FILE";
@@ -91,7 +90,7 @@ fn an_endpoint_is_spoken_to_over_grpc() {
     let child =
         child("", &[("OTEL_EXPORTER_OTLP_ENDPOINT", &endpoint), ("OTEL_EXPORTER_OTLP_TIMEOUT", "500")]);
     let (mut stream, _) = collector.accept().unwrap();
-    stream.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
+    stream.set_read_timeout(Some(eventually::TIMEOUT)).unwrap();
     let mut preface = [0u8; 14];
     stream.read_exact(&mut preface).unwrap();
     assert_eq!(&preface, b"PRI * HTTP/2.0");

@@ -179,7 +179,7 @@ mod tests {
     use crate::tests::fixture::{Applied, open, register};
     use crate::{Rows, Tables};
 
-    const LIMIT: Duration = Duration::from_secs(30);
+    const LIMIT: Duration = eventually::TIMEOUT;
 
     /// Registers a job and returns the changed rows.
     fn apply(state: &mut State, number: u64) -> Vec<RowKey> {

@@ -38,7 +38,7 @@ fn begin(start: impl FnOnce(Done) -> io::Result<()>) -> Receiver<io::Result<()>>
 }
 
 fn finish(receiver: &Receiver<io::Result<()>>) {
-    receiver.recv_timeout(Duration::from_secs(20)).unwrap().unwrap();
+    receiver.recv_timeout(eventually::TIMEOUT).unwrap().unwrap();
 }
 
 fn append(wal: &Wal, indexes: std::ops::Range<u64>, size: usize) {
@@ -267,7 +267,7 @@ fn a_failed_write_is_fatal_and_never_acknowledged() {
     fs::remove_dir_all(dir.path().join("wal")).unwrap();
     let (sender, results) = channel();
     let mut index = 1;
-    let deadline = Instant::now() + Duration::from_secs(20);
+    let deadline = Instant::now() + eventually::TIMEOUT;
     let failed = loop {
         assert!(Instant::now() < deadline, "the log never failed");
         let sender = sender.clone();

@@ -37,7 +37,7 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine, TempDir> for Builder {
         let identity = Arc::new(Identity::open(&Disk::Real, dir.path(), false).unwrap());
         let (wal, opened) = Wal::open(options).unwrap();
         let start =
-            load::load((&Disk::Real, dir.path()), &identity, &wal, false, Duration::from_secs(20)).unwrap();
+            load::load((&Disk::Real, dir.path()), &identity, &wal, false, eventually::TIMEOUT).unwrap();
         let machine = StateMachine { machine: Arc::new(start.machine) };
         Ok((dir, LogStore::new(1, wal, opened.vote, None), machine))
     }
@@ -82,7 +82,7 @@ async fn the_log_stays_until_the_snapshot_that_replaces_it_is_installed() {
     let mut file = other.begin_receiving_snapshot().await.unwrap();
     file.write_all(&bytes).await.unwrap();
     other.install_snapshot(&built.meta, file).await.unwrap();
-    timeout(Duration::from_secs(10), purged).await.unwrap().unwrap().unwrap();
+    timeout(eventually::TIMEOUT, purged).await.unwrap().unwrap().unwrap();
 
     // A broken transfer leaves no file.
     drop(other.begin_receiving_snapshot().await.unwrap());

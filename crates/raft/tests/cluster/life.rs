@@ -8,7 +8,9 @@ use std::{fs, thread};
 use raft::{Options, ProposeError, SubscriptionError};
 use state::Outcome;
 
-use crate::server::{Server, eventually, follow_up, leader, noop, put_key, settle, stop_all, three, write};
+use crate::server::{
+    Server, TIMEOUT, eventually, follow_up, leader, noop, put_key, settle, stop_all, three, write,
+};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_command_has_its_own_index_and_outcome() {
@@ -183,8 +185,7 @@ async fn a_subscription_has_no_gap_or_says_so() {
         write(&servers, put_key(&format!("k{number}"), 10)).await;
     }
     while expected < 21 {
-        let batch =
-            tokio::time::timeout(Duration::from_secs(10), subscription.next()).await.unwrap().unwrap();
+        let batch = tokio::time::timeout(TIMEOUT, subscription.next()).await.unwrap().unwrap();
         assert!(batch.state.index() > expected);
         for (index, _) in &batch.events {
             assert!(*index > expected && *index <= batch.state.index());

@@ -12,7 +12,7 @@ use state::{Envelope, State};
 use super::fixture::{Applied, open, register};
 use crate::{Rows, Target, fuzz_database, writer};
 
-const LIMIT: Duration = Duration::from_secs(30);
+const LIMIT: Duration = eventually::TIMEOUT;
 /// So few jobs are registered over and over that sled fills most of its file a second time.
 const JOBS: u64 = 300;
 const BATCHES: u64 = 400;
@@ -31,14 +31,14 @@ fn change(number: u64) -> Envelope {
     register(&format!("job-{}", number * 7 % JOBS), &format!("change {number}"), number)
 }
 
-/// Writes many batches below `root`. Returns the digest of the state after each, by index.
-fn used(root: &Path) -> BTreeMap<u64, u32> {
+/// Writes many batches below `root`. Returns the state after each, by index.
+fn used(root: &Path) -> BTreeMap<u64, State> {
     let (mut loaded, _) = open(root, LIMIT).unwrap();
     let (mut state, mut known) = (State::new(), BTreeMap::new());
     for batch in 0..BATCHES {
         let numbers = batch * IN_BATCH..(batch + 1) * IN_BATCH;
         let dirty: Rows = numbers.flat_map(|number| state.apply(change(number)).dirty).collect();
-        known.insert(state.index(), digest(&state));
+        known.insert(state.index(), state.clone());
         let applied = Applied { index: state.index() };
         let target = Target { state: Arc::new(state.clone()), applied };
         let write = if batch % 10 == 9 { writer::catch_up } else { writer::write_rows };
@@ -69,14 +69,15 @@ fn damaged_tables_load_a_past_state_or_none() {
     let root = tempfile::tempdir().unwrap();
     let states = used(root.path());
     let tables = root.path().join("0");
-    let last = states.last_key_value().map(|(index, digest)| (*index, *digest));
+    let last = states.last_key_value().map(|(index, state)| (*index, digest(state)));
     assert_eq!(found(&tables, None), last, "whole tables are of the last state");
     let whole = fs::read(tables.join("db")).unwrap();
     let places = PLACES[usize::from(std::env::var_os("DROVER_FUZZ_SECONDS").is_some())];
     for place in 0..places {
         let at = whole.len() * place / places + place;
-        if let Some((index, digest)) = found(&tables, Some((at, whole[at] ^ 4))) {
-            assert_eq!(states.get(&index), Some(&digest), "a bit at {at} makes another state at {index}");
+        if let Some((index, loaded)) = found(&tables, Some((at, whole[at] ^ 4))) {
+            let past = states.get(&index).map(digest);
+            assert_eq!(past, Some(loaded), "a bit at {at} makes another state at {index}");
         }
     }
 }

@@ -14,7 +14,7 @@ use crate::{Tables, Waiting};
 /// Tells the test that it is the process whose files may not grow.
 const INSIDE: &str = "DROVER_TEST_FULL_DISK";
 const NAME: &str = "tests::full_disk::tables_are_written_once_there_is_room_again";
-const LIMIT: Duration = Duration::from_secs(30);
+const LIMIT: Duration = eventually::TIMEOUT;
 
 /// How large a file may become: beyond it, a write fails as it does on a full disk.
 fn allow(bytes: u64) {
