@@ -3,9 +3,6 @@
 //!
 //! The state machine keeps one blocked evaluation per job (per job and node for system jobs) and cancels the others.
 
-#[cfg(test)]
-mod tests;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -2,8 +2,6 @@
 //!
 //! Deadlines use a monotonic clock, so a jump of the wall clock neither shortens nor extends them.
 
-#[cfg(test)]
-mod tests;
 mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};

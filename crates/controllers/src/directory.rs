@@ -4,8 +4,6 @@
 //! is a hint: an address that is worth a call.
 
 mod liveness;
-#[cfg(test)]
-mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +13,7 @@ use sorting::Inserted;
 pub use liveness::{FAILED_MS, SILENT_MS, Status};
 
 /// How long a hint is followed after it was last given.
-const HINT_MS: u64 = 10_000;
+pub const HINT_MS: u64 = 10_000;
 const HINTS_MAX: usize = REGIONS_MAX * SERVERS_MAX;
 
 /// A region's name and the RPC address of one of its servers.

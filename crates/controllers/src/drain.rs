@@ -8,8 +8,6 @@ mod group;
 mod health;
 mod moves;
 mod plugins;
-#[cfg(test)]
-mod tests;
 
 use std::collections::BTreeSet;
 

@@ -3,9 +3,6 @@
 //! A worker always evaluates the job's latest state. Of the evaluations queued behind the current one, only the newest
 //! is therefore processed; the others are cancelled.
 
-#[cfg(test)]
-mod tests;
-
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -60,22 +60,3 @@ pub fn fault(
         (now.last_contact_ms > contact_max_ms).then_some(Fault::CutOff)
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_server_lags_when_it_stands_still_or_is_far_behind() {
-        let at = |applied| Report { applied, ..Report::default() };
-        let judge = |before, now| {
-            fault(2, &now, &[(1, at(1_000)), (2, at(before))].into(), &AutopilotConfiguration::initial())
-        };
-        assert_eq!(judge(1_000, at(1_000)), None);
-        assert_eq!(judge(500, at(952)), None);
-        assert_eq!(judge(952, at(952)), Some(Fault::Lags(48)));
-        assert_eq!(judge(500, at(600)), Some(Fault::Lags(400)));
-        assert_eq!(judge(1_000, Report { disk_full: true, ..at(1_000) }), Some(Fault::DiskFull));
-        assert_eq!(judge(1_000, Report { last_contact_ms: 2_000, ..at(1_000) }), Some(Fault::CutOff));
-    }
-}

@@ -1,8 +1,6 @@
 //! Tracks node liveness with one deadline per node and reports only changes. See `docs/internals/overload.md`.
 
 mod mass_silence;
-#[cfg(test)]
-mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -130,7 +128,7 @@ impl Heartbeats {
     }
 
     /// Extends all deadlines after the leader itself could not receive heartbeats.
-    fn postpone(&mut self, now_ms: u64) {
+    pub fn postpone(&mut self, now_ms: u64) {
         for (node, deadline) in self.deadline.clone() {
             self.renew(node, now_ms, self.times.failover_ms.max(deadline.saturating_sub(now_ms)));
         }

@@ -23,3 +23,5 @@ pub mod replica;
 pub mod root_keys;
 pub mod turns;
 pub mod volumes;
+
+pub use redelivery::REDELIVER_AFTER_MS;

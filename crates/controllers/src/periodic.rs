@@ -3,9 +3,6 @@
 //! The last launch time is in the state. After a stall or a leader change, missed launches collapse into one, for the
 //! latest due time. `state/src/apply/periodic_launch.rs` enforces `prohibit_overlap`.
 
-#[cfg(test)]
-mod tests;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::PeriodicSchedule;

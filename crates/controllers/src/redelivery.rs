@@ -9,7 +9,7 @@ use std::sync::Arc;
 use model::Evaluation;
 use model::id::EvalId;
 
-pub(crate) const REDELIVER_AFTER_MS: u64 = 30_000;
+pub const REDELIVER_AFTER_MS: u64 = 30_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct RedeliveryQueue {

@@ -2,9 +2,6 @@
 //!
 //! Each region decides only for itself, from what the others say of themselves. See `docs/internals/multiregion.md`.
 
-#[cfg(test)]
-mod tests;
-
 use model::job::multiregion::OnFailure;
 use model::{Deployment, DeploymentStatus, Job, JobType};
 use state::{Standing, TurnStep};

@@ -6,7 +6,7 @@ pub(crate) mod by_creation;
 pub mod capacity;
 pub(crate) mod cluster;
 pub(crate) mod csi;
-pub(crate) mod job_links;
+pub mod job_links;
 pub mod jobs;
 pub mod named;
 pub mod nodes;

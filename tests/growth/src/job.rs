@@ -9,8 +9,8 @@ use scheduler::explain;
 use serde_json::{Value, json};
 use state::Command;
 
-use crate::cluster::{self, Cluster};
 use crate::meter::Meter;
+use crate::server::{self, Server};
 use crate::site::parsed;
 use crate::subject::{Played, decode, refuse};
 
@@ -33,7 +33,7 @@ pub(crate) fn play(input: &str, meter: &mut Meter) -> Played {
     meter.stage("preserve", || preserved.merge(&job, &mut next, JOB_MAX_COUNT))?;
     let shown = meter.stage("show", || api::job::Job::from(&job));
     meter.stage("compare", || api::diff::job(Some(&shown), &api::job::Job::from(&changed(&job))));
-    live(&mut Cluster::new(meter, cluster::devices()), job)
+    live(&mut Server::new(meter, server::devices()), job)
 }
 
 /// The limit on a sum or a product that the job is past.
@@ -42,34 +42,34 @@ pub(crate) fn total_fault(input: &str) -> Option<String> {
     job.in_region("global").into_model().ok()?.total_fault(JOB_MAX_COUNT)
 }
 
-pub(crate) fn live(cluster: &mut Cluster<'_>, mut job: Job) -> Played {
-    cluster.provide_volumes(&job)?;
-    cluster.meter.phase = "run: ";
-    register(cluster, &job)?;
+pub(crate) fn live(server: &mut Server<'_>, mut job: Job) -> Played {
+    server.provide_volumes(&job)?;
+    server.meter.phase = "run: ";
+    register(server, &job)?;
     if let Some(awaited) = job.dependencies().last() {
-        cluster.meter.phase = "release: ";
+        server.meter.phase = "release: ";
         let other = Job { meta: awaited.meta.clone().unwrap_or_default(), ..batch(&awaited.job) };
-        register(cluster, &other)?;
-        cluster.report(&other, ClientStatus::Complete)?;
+        register(server, &other)?;
+        server.report(&other, ClientStatus::Complete)?;
     }
-    cluster.report(&job, ClientStatus::Running)?;
-    cluster.meter.phase = "update in place: ";
+    server.report(&job, ClientStatus::Running)?;
+    server.meter.phase = "update in place: ";
     job.priority += 1;
     // A request shares nothing with the stored version.
     job.task_groups = job.task_groups.iter().cloned().collect();
-    register(cluster, &job)?;
-    cluster.meter.phase = "replace: ";
-    register(cluster, &changed(&job))?;
-    cluster.meter.phase = "fail: ";
-    cluster.report(&job, ClientStatus::Failed)?;
-    cluster.meter.phase = "purge: ";
-    let eval = cluster.eval(&job);
-    cluster.submit(Command::DeregisterJob { job: job.key(), purge: true, eval, origin: None })
+    register(server, &job)?;
+    server.meter.phase = "replace: ";
+    register(server, &changed(&job))?;
+    server.meter.phase = "fail: ";
+    server.report(&job, ClientStatus::Failed)?;
+    server.meter.phase = "purge: ";
+    let eval = Box::new(server.cluster.eval(&job));
+    server.submit(Command::DeregisterJob { job: job.key(), purge: true, eval, origin: None })
 }
 
 /// Each entry names a job, and the one that it waits for.
 pub(crate) fn chain(input: &str, meter: &mut Meter) -> Played {
-    let (input, mut cluster, model) = (parsed(input), Cluster::new(meter, Vec::new()), batch(""));
+    let (input, mut server, model) = (parsed(input), Server::new(meter, Vec::new()), batch(""));
     let entries = input.as_object().into_iter().flatten().filter_map(|(_, list)| list.as_array()).flatten();
     for (id, awaited) in entries.filter_map(|entry| entry.as_str()?.split_once(' ')) {
         if awaited.len() > model::job::limits::NAME_MAX {
@@ -77,7 +77,7 @@ pub(crate) fn chain(input: &str, meter: &mut Meter) -> Played {
         }
         let awaited =
             Dependency { job: awaited.to_owned(), condition: DependencyCondition::Complete, meta: None };
-        register(&mut cluster, &Job { id: id.to_owned(), depends_on: vec![awaited], ..model.clone() })?;
+        register(&mut server, &Job { id: id.to_owned(), depends_on: vec![awaited], ..model.clone() })?;
     }
     Ok(())
 }
@@ -103,13 +103,13 @@ fn changed(job: &Job) -> Job {
     job
 }
 
-fn register(cluster: &mut Cluster<'_>, job: &Job) -> Played {
-    let state = &cluster.state;
-    cluster.meter.stage("admit", || {
+fn register(server: &mut Server<'_>, job: &Job) -> Played {
+    let state = &server.cluster.state;
+    server.meter.stage("admit", || {
         black_box(state.dependency_hold(job, None).map(|hold| explain::dependencies(state, job, &hold)));
     });
-    let (eval, job) = (cluster.eval(job), Box::new(job.clone()));
-    cluster.submit(Command::RegisterJob {
+    let (eval, job) = (Box::new(server.cluster.eval(job)), Box::new(job.clone()));
+    server.submit(Command::RegisterJob {
         job,
         eval,
         enforce_index: None,

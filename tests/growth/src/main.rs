@@ -2,9 +2,9 @@
 //! refused, or ten times its size may cost twenty times the work at most. See `docs/internals/bounded-work.md`.
 
 mod case;
-mod cluster;
 mod job;
 mod meter;
+mod server;
 mod site;
 mod subject;
 mod verdict;

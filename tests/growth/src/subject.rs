@@ -8,9 +8,9 @@ use model::csi::{Replaced, Volume};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use crate::cluster::Cluster;
 use crate::job;
 use crate::meter::Meter;
+use crate::server::Server;
 use crate::site::{self, Site, parsed};
 
 /// A subject whose work is quadratic, to show that the check finds that. It runs only when it is named.
@@ -100,9 +100,9 @@ fn csi_volume(input: &str, meter: &mut Meter) -> Played {
     let volume = Volume { namespace: "default".to_owned(), ..meter.stage("convert", || asked.into()) };
     refuse(meter.stage("validate", || volume.faults()))?;
     meter.stage("merge", || volume.updated_by(volume.clone(), Replaced::default()))?;
-    let mut cluster = Cluster::new(meter, Vec::new());
-    cluster.put_volume(volume)?;
-    job::live(&mut cluster, job::plain(json!({})))
+    let mut server = Server::new(meter, Vec::new());
+    server.put_volume(volume)?;
+    job::live(&mut server, job::plain(json!({})))
 }
 
 fn host_volume(input: &str, meter: &mut Meter) -> Played {
@@ -137,7 +137,7 @@ fn device_file(input: &str, meter: &mut Meter) -> Played {
     let devices = meter.stage("read", || client_agent::devices_in(input))?;
     // With a comment, the same text is only YAML.
     meter.stage("read as YAML", || client_agent::devices_in(&format!("# YAML\n{input}")))?;
-    job::live(&mut Cluster::new(meter, devices), job::plain(json!({ "Devices": [{ "Name": "gpu" }] })))
+    job::live(&mut Server::new(meter, devices), job::plain(json!({ "Devices": [{ "Name": "gpu" }] })))
 }
 
 fn planted(input: &str, meter: &mut Meter) -> Played {

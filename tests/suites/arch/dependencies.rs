@@ -13,6 +13,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("eventually", &[]),
     ("require", &[]),
     ("test-features", &[]),
+    ("test-cluster", &["model", "scheduler", "state"]),
     ("artifact", &["transport"]),
     ("gotext", &[]),
     ("model", &["gotext"]),

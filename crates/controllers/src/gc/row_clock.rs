@@ -29,25 +29,9 @@ impl Ages {
     }
 
     /// True when a row that was last changed at that time and index is `age_ns` old.
-    pub(super) fn reached(&self, time_ns: i64, index: u64, age_ns: i64) -> bool {
+    pub fn reached(&self, time_ns: i64, index: u64, age_ns: i64) -> bool {
         let since = &self.marks[self.marks.partition_point(|(seen, _)| *seen < index)..];
         let known_ns = since.first().zip(since.last()).map_or(0, |((_, first), (_, now))| now - first);
         known_ns >= age_ns || time_ns.saturating_add(age_ns) <= self.wall_ns
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_row_with_a_time_in_the_future_grows_old_too() {
-        assert!(Ages::at(100).reached(7_300, 5, 0), "a forced collection takes it");
-        let mut ages = Ages::default();
-        ages.advance(5, 100, 0);
-        ages.advance(9, 160, 60);
-        assert!(ages.reached(7_300, 5, 60) && !ages.reached(7_300, 5, 61));
-        assert!(!ages.reached(7_300, 6, 60));
-        assert!(ages.reached(100, 10, 60));
     }
 }

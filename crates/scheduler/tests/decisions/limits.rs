@@ -3,12 +3,12 @@
 use model::job::UpdateStrategy;
 use model::job::limits::CANARIES_MAX;
 
-use crate::cluster::{Cluster, job};
+use crate::fixtures::{job, with_one_node};
 use crate::request;
 
 #[test]
 fn canaries_end_at_their_limit() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     let version = |cpu| {
         let mut job = job(&request::job(&format!("web cpu={cpu}"))).unwrap();
         job.task_groups[0].update =

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::cluster::job;
+use crate::fixtures::job;
 use crate::play::Play;
 use crate::request;
 

@@ -14,8 +14,9 @@ use model::{
     Node, TaskState, Trigger,
 };
 use state::{Command, DeploymentAction, Operation};
+use test_cluster::Cluster;
 
-use crate::cluster::{Cluster, job, one_node};
+use crate::fixtures::{job, one_node};
 use crate::request;
 
 /// The last printed state of an allocation.
@@ -60,11 +61,13 @@ impl Play {
             "reschedule" => self.reschedule(rest),
             "promote" | "fail-deployment" | "pause" | "resume" => self.change_deployment(verb, rest),
             "after" => self.cluster.now_ns += request::ns(rest),
-            "preempt" => self.configure(|config| {
+            "preempt" => self.cluster.configure(|config| {
                 config.preemption.service = true;
                 config.preemption.batch = true;
             }),
-            "algorithm-spread" => self.configure(|config| config.algorithm = SchedulerAlgorithm::Spread),
+            "algorithm-spread" => {
+                self.cluster.configure(|config| config.algorithm = SchedulerAlgorithm::Spread)
+            }
             other => panic!("no command: {other}"),
         }
         self.settle();
@@ -224,13 +227,6 @@ impl Play {
         let eval_id = EvalId(self.cluster.mint());
         self.cluster
             .apply(Command::Operate { operation: Operation::ChangeDeployment { id, action, eval_id } });
-    }
-
-    fn configure(&mut self, change: impl FnOnce(&mut model::SchedulerConfiguration)) {
-        let mut config = (*self.cluster.state.scheduler_configuration()).clone();
-        change(&mut config);
-        let operation = Operation::SetSchedulerConfiguration { config: Box::new(config), cas: None };
-        self.cluster.apply(Command::Operate { operation });
     }
 
     /// Processes due and unblocked evaluations and deployment effects.

@@ -4,7 +4,7 @@ use model::{EvalStatus, Evaluation};
 use serde_json::json;
 use state::Command;
 
-use crate::cluster::{Cluster, job};
+use crate::fixtures::{job, with_one_node};
 
 #[test]
 fn an_evaluation_of_an_earlier_version_hands_on_the_present_priority() {
@@ -13,7 +13,7 @@ fn an_evaluation_of_an_earlier_version_hands_on_the_present_priority() {
         let groups = json!([{"Name": "g", "Tasks": [task]}]);
         let large =
             |priority| job(&json!({"ID": "large", "Priority": priority, "TaskGroups": groups})).unwrap();
-        let mut cluster = Cluster::with_one_node();
+        let mut cluster = with_one_node();
         cluster.register(large(before));
         let blocked = cluster.state.evals().find(|eval| eval.status == EvalStatus::Blocked).unwrap();
         let woken = Evaluation { status: EvalStatus::Pending, ..Evaluation::clone(blocked) };

@@ -4,8 +4,9 @@ use model::node::{DeviceInstance, NodeDevice};
 use model::{EvalStatus, Namespace, Node, Quota};
 use serde_json::json;
 use state::{Command, Operation, Outcome, State};
+use test_cluster::Cluster;
 
-use crate::cluster::{Cluster, job, one_node};
+use crate::fixtures::{job, one_node, with_one_node};
 use crate::request;
 
 fn limit(cluster: &mut Cluster, limits: serde_json::Value) {
@@ -35,7 +36,7 @@ fn run(cluster: &mut Cluster, request: &serde_json::Value) -> (Vec<u64>, String)
 
 #[test]
 fn an_update_takes_the_share_of_what_it_replaces_and_stops_nothing_in_vain() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     run(&mut cluster, &request::job("web cpu=100"));
     limit(&mut cluster, json!({"CPU": 150}));
     assert_eq!(
@@ -64,7 +65,7 @@ fn devices_count_under_the_name_of_their_model() {
 
 #[test]
 fn the_pool_all_counts_in_every_pool_and_usage_survives_a_load() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     limit(&mut cluster, json!({"NodePools": [{"NodePool": "default", "Count": 1}]}));
     let mut request = request::job("web count=2");
     request["NodePool"] = json!("all");
@@ -78,7 +79,7 @@ fn the_pool_all_counts_in_every_pool_and_usage_survives_a_load() {
 
 #[test]
 fn a_system_job_does_not_wait_for_nodes_that_it_cannot_use() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     cluster.add_node(Node { drivers: [].into(), attributes: [].into(), ..one_node() });
     limit(&mut cluster, json!({"Count": 1}));
     assert_eq!(run(&mut cluster, &request::job("logs type=system")), (vec![0], String::new()));
@@ -86,10 +87,10 @@ fn a_system_job_does_not_wait_for_nodes_that_it_cannot_use() {
 
 #[test]
 fn of_two_plans_from_one_snapshot_only_one_gets_the_rest() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     limit(&mut cluster, json!({"Count": 1}));
     let decisions = ["a", "b"].map(|id| {
-        let key = cluster.submit(job(&request::job(id)).unwrap());
+        let key = cluster.submit(job(&request::job(id)).unwrap()).job_key();
         let eval = cluster.state.evals_of_job(&key).next().unwrap().clone();
         cluster.decide(&eval)
     });

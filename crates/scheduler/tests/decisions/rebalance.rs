@@ -3,8 +3,9 @@
 use model::{AllocUpdate, ClientStatus, Node, NodeId};
 use serde_json::{Value, json};
 use state::{Command, Seed};
+use test_cluster::Cluster;
 
-use crate::cluster::{Cluster, job, one_node};
+use crate::fixtures::{job, one_node};
 
 fn node(rack: &str) -> Node {
     let mut node = Node { name: rack.into(), ..one_node() };

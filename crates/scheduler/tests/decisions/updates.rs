@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::cluster::{self, Cluster};
+use model::Job;
 use serde_json::{Value, json};
 use state::Command;
 use state::command::Seed;
+use test_cluster::Cluster;
+
+use crate::fixtures::{job, one_node, with_one_node};
 
 const CASES: &str = include_str!("../../../../tests/vectors/jobdiff.json");
 
@@ -31,6 +34,20 @@ fn recorded(case: &Value) -> Counts {
     groups.iter().map(|(group, updates)| (group.clone(), counts(updates))).collect()
 }
 
+/// The counts other than zero that `job plan` would show for a job, by group.
+fn annotations(cluster: &mut Cluster, job: Job) -> BTreeMap<String, BTreeMap<String, u64>> {
+    let annotations = cluster.preview(job).eval.plan_annotations.unwrap_or_default();
+    let shown = api::evaluations::Annotations::from(&annotations);
+    let shown = serde_json::to_value(&shown.desired_tg_updates).expect("counts are JSON");
+    let counts = |updates: &Value| {
+        let updates = updates.as_object().into_iter().flatten();
+        let counts = updates.map(|(name, count)| (name.clone(), count.as_u64().unwrap_or(0)));
+        counts.filter(|(_, count)| *count > 0).collect()
+    };
+    let groups = shown.as_object().into_iter().flatten();
+    groups.map(|(group, updates)| (group.clone(), counts(updates))).collect()
+}
+
 #[test]
 fn update_annotations_match_nomad() {
     let cases: Vec<Value> = serde_json::from_str(CASES).expect("the vectors are JSON");
@@ -38,9 +55,9 @@ fn update_annotations_match_nomad() {
     let mut looked_at = 0;
     for case in &cases {
         let name = case["name"].as_str().unwrap_or_default();
-        let mut cluster = Cluster::with_one_node();
+        let mut cluster = with_one_node();
         let old = Some(&case["old"]).filter(|old| !old.is_null());
-        let (old, new) = (old.map(cluster::job), cluster::job(&case["new"]));
+        let (old, new) = (old.map(job), job(&case["new"]));
         let (Some(new), true) = (new, old.as_ref().is_none_or(Option::is_some)) else {
             continue;
         };
@@ -51,7 +68,7 @@ fn update_annotations_match_nomad() {
                 cluster.settle();
             }
         }
-        let got = cluster.plan(new);
+        let got = annotations(&mut cluster, new);
         let want = recorded(case);
         let known = DIFFERENT.iter().any(|(different, _)| *different == name);
         if (got != want) != known {
@@ -67,19 +84,19 @@ fn a_new_count_gets_no_canaries_for_a_node_that_has_changed() {
         let rack = json!({"LTarget": "${meta.rack}", "Operand": "=", "RTarget": rack});
         let task = json!({"Name": "t", "Driver": "raw_exec"});
         let group = json!({"Name": "g", "Count": count, "Update": {"Canary": 1}, "Tasks": [task]});
-        cluster::job(&json!({"ID": "web", "Constraints": [rack], "TaskGroups": [group]})).unwrap()
+        job(&json!({"ID": "web", "Constraints": [rack], "TaskGroups": [group]})).unwrap()
     };
     let mut cluster = Cluster::default();
-    let id = cluster.add_node(cluster::one_node());
+    let id = cluster.add_node(one_node());
     cluster.register(web(2, "r1"));
     cluster.settle();
-    assert_eq!(cluster.plan(web(1, "r2"))["g"].get("Canary"), Some(&1));
+    assert_eq!(annotations(&mut cluster, web(1, "r2"))["g"].get("Canary"), Some(&1));
 
     let mut node = Box::new((**cluster.state.node(id).unwrap()).clone());
     node.meta.insert("rack".into(), "r2".into());
     let seed = Seed(cluster.mint());
     cluster.apply(Command::RegisterNode { node, seed });
-    cluster.add_node(cluster::one_node());
+    cluster.add_node(one_node());
     let moved = [("DestructiveUpdate".into(), 1), ("Stop".into(), 1)];
-    assert_eq!(cluster.plan(web(1, "r1"))["g"], moved.into());
+    assert_eq!(annotations(&mut cluster, web(1, "r1"))["g"], moved.into());
 }

@@ -4,8 +4,9 @@ use controllers::autoscale::{Pause, Policy, Survey};
 use model::job::ScalingPolicy;
 use model::{AllocUpdate, ClientStatus, Job, JobKey, JobStatus, JobType, Node};
 use serde_json::json;
+use test_cluster::Cluster;
 
-use crate::cluster::{Cluster, job, one_node};
+use crate::fixtures::{job, one_node, with_one_node};
 
 fn batch(id: &str, needs: &[&str]) -> Job {
     let needs: Vec<_> = needs.iter().map(|job| json!({"Job": job, "Condition": "complete"})).collect();
@@ -25,7 +26,7 @@ fn told(cluster: &Cluster, key: &JobKey) -> String {
 
 #[test]
 fn a_job_says_what_it_waits_for_until_that_has_succeeded() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     let waiter = cluster.register(batch("load", &["schema"]));
     let waits = "The job waits until job \"schema\" is complete.";
     assert_eq!(told(&cluster, &waiter), format!("{waits} That job does not exist yet."));
@@ -54,7 +55,7 @@ fn a_job_says_what_it_waits_for_until_that_has_succeeded() {
 
 #[test]
 fn a_version_that_would_wait_cannot_rename_a_running_group() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     let key = cluster.register(batch("load", &[]));
     let mut renamed = batch("load", &["schema"]);
     renamed.task_groups[0].name = "h".into();
@@ -67,7 +68,7 @@ fn a_version_that_would_wait_cannot_rename_a_running_group() {
 
 #[test]
 fn a_cycle_is_refused_and_shown() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     cluster.register(batch("a", &["other", "b"]));
     cluster.register(batch("b", &["c"]));
     let cycle = |job| cluster.state.dependency_cycle(&job).unwrap_or_default();
@@ -80,7 +81,7 @@ fn a_cycle_is_refused_and_shown() {
 
 #[test]
 fn a_system_job_is_told_which_node_lacks_room() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     let mut small = Node { name: "small".into(), ..one_node() };
     small.resources.memory_mb = 100;
     cluster.add_node(small);
@@ -93,7 +94,7 @@ fn a_system_job_is_told_which_node_lacks_room() {
 
 #[test]
 fn a_node_that_distinct_hosts_excludes_is_not_said_to_lack_room() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     let group = json!({"Name": "g", "Count": 2, "Tasks": [{"Name": "t", "Driver": "raw_exec"}]});
     let apart = json!({"ID": "apart", "Constraints": [{"Operand": "distinct_hosts"}], "TaskGroups": [group]});
     let key = cluster.register(job(&apart).unwrap());
@@ -103,7 +104,7 @@ fn a_node_that_distinct_hosts_excludes_is_not_said_to_lack_room() {
 
 #[test]
 fn the_autoscaler_does_not_run_finished_work_again() {
-    let mut cluster = Cluster::with_one_node();
+    let mut cluster = with_one_node();
     let mut load = batch("load", &[]);
     load.task_groups[0].count = 2;
     let key = cluster.register(load);

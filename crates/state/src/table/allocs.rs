@@ -3,7 +3,7 @@
 //! Only the rows point to allocations; an index holds ids with their create indexes. Every write copies a path of each
 //! tree that it changes, and copying a pointer costs a visit to what it points to.
 
-mod on_node;
+pub mod on_node;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

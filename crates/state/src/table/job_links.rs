@@ -9,7 +9,7 @@ use model::{Job, JobStatus};
 use sorting::Inserted;
 
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct JobLinks {
+pub struct JobLinks {
     /// For a job and a condition, the jobs that wait for it now.
     pub(crate) waiting: OrdMap<(JobKey, DependencyCondition), OrdSet<JobKey>>,
     /// For a job, those that name it in `depends_on` and are not stopped. Children are left out.
@@ -17,16 +17,16 @@ pub(crate) struct JobLinks {
     /// The children that `dependents` leaves out.
     dependent_children: OrdMap<JobKey, OrdSet<JobKey>>,
     /// By parent.
-    pub(crate) queues: OrdMap<JobKey, Queue>,
+    pub queues: OrdMap<JobKey, Queue>,
     /// The child that a parent has dispatched for each idempotency token.
     pub(crate) by_token: OrdMap<(JobKey, String), OrdSet<JobKey>>,
 }
 
 /// The dispatched children of one job that are not dead.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct Queue {
+pub struct Queue {
     /// Sorted by the index at which they joined. A vector tells a child's place without counting those before it.
-    pub(crate) waiting: Vector<(u64, JobKey)>,
+    pub waiting: Vector<(u64, JobKey)>,
     /// How many do not wait.
     pub(crate) running: usize,
 }
@@ -38,7 +38,7 @@ impl JobLinks {
     }
 
     /// Enters a job, or with `present` false takes out one that was entered.
-    pub(crate) fn note(&mut self, key: &JobKey, job: &Job, present: bool) {
+    pub fn note(&mut self, key: &JobKey, job: &Job, present: bool) {
         let other = |id: &str| JobKey::new(&job.namespace, id);
         for dependency in job.hold.iter().flat_map(|hold| &hold.awaited) {
             note_in(&mut self.waiting, (other(&dependency.job), dependency.condition.clone()), key, present);
@@ -128,31 +128,5 @@ fn note_in<K: Ord + Clone>(index: &mut OrdMap<K, OrdSet<JobKey>>, under: K, key:
     }
     if keys.is_empty() {
         index.remove(&under);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use model::job::Hold;
-
-    use super::*;
-
-    #[test]
-    fn a_long_queue_keeps_its_order_when_children_leave_anywhere() {
-        let child = |number: u64| Job {
-            id: format!("p/{number}"),
-            parent_id: "p".into(),
-            dispatched: true,
-            hold: Some(Hold { queued_index: number, ..Hold::default() }.into()),
-            ..Job::default()
-        };
-        let mut links = JobLinks::default();
-        let mut note = |number, present| links.note(&child(number).key(), &child(number), present);
-        // 7,919 is prime, so its multiples visit every number once.
-        let shuffled = || (0..2_000).map(|number| number * 7_919 % 2_000 + 1);
-        shuffled().for_each(|number| note(number, true));
-        shuffled().filter(|number| number % 3 != 0).for_each(|number| note(number, false));
-        let left = links.queues[&JobKey::new("", "p")].waiting.iter().map(|(index, _)| *index);
-        assert!(left.eq((3..=2_000).step_by(3)));
     }
 }
