@@ -11,4 +11,5 @@ mod openapi;
 mod paths;
 mod purity;
 mod recorded;
+mod test_programs;
 mod wording;
