@@ -1,13 +1,19 @@
-"""Runs `contract.py`, which stays as it made the recordings, with two rules of Drover's own.
+"""Replays scenarios on a fresh agent: `replay.py NEEDS ADDRESS PREFIX...`.
 
-A read never has the index 0, and an answer has no `null` where Nomad's has no key.
+`contract.py` and the scenarios stay as they made the recordings, and wait as `patient.py` says. Drover adds two rules
+of its own: a read never has the index 0, and an answer has no `null` where Nomad's has no key.
 """
 
+import functools
+import http.client
 import sys
+
+import patient
 
 import contract
 
-recorded_differ, recorded_compare = contract.differ, contract.compare
+needs, address, *prefixes = sys.argv[1:]
+recorded_differ, recorded_compare, recorded_load = contract.differ, contract.compare, contract.load
 
 
 def differ(want, got, at=""):
@@ -25,5 +31,17 @@ def compare(recorded, new):
     return recorded_compare(recorded, new)
 
 
-contract.differ, contract.compare = differ, compare
+def load(folder):
+    recorded_load(folder)
+    every = contract.SCENARIOS | {"rest.blocking": ("server", patient.blocking_queries)}
+    contract.SCENARIOS = {
+        name: (kind, functools.partial(patient.Client.play, name=name, needs=kind, steps=steps))
+        for name, (kind, steps) in every.items()
+        if name.startswith(tuple(prefixes))
+    }
+
+
+contract.differ, contract.compare, contract.load, contract.Client = differ, compare, load, patient.Client
+http.client.HTTPConnection = patient.Connection
+sys.argv[1:] = ["check", "-v", "--needs", needs, "--addr", address]
 sys.exit(contract.main())

@@ -1,7 +1,7 @@
 //! Replays HTTP exchanges recorded from Nomad against Drover.
 //!
 //! `open.txt` lists the steps that do not match yet, with what they need and why. An unlisted mismatch fails the suite,
-//! and so does a listed step that matches, unless it is marked `timing`.
+//! and so does a listed step that matches. `tests/contract/conditions.py` says what a step waits for.
 
 mod acl;
 mod agent;
@@ -10,25 +10,28 @@ mod reference;
 mod tap;
 mod walk;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::fs;
 use std::path::Path;
 use std::process::Command;
 
 use agent::Agent;
+pub(crate) use agent::PATIENT;
 use described::Described;
-use require::{repeated, require};
+use require::require_some;
 
 const OPEN: &str = include_str!("contract/open.txt");
 /// Maximum length of `open.txt`. Lower it when a step is fixed.
-const OPEN_MAX: usize = 13;
+const OPEN_MAX: usize = 12;
+/// The scenarios for each kind of agent run in two halves, which these prefixes of their names choose.
+const JOBS: &[&str] = &["acl.", "jobs.", "run."];
+const REST: &[&str] = &["rest."];
 
 /// A step that does not match yet.
 struct Open {
     needs: &'static str,
     scenario: &'static str,
     step: &'static str,
-    /// Differs on a slow machine and matches on a fast one.
-    sometimes: bool,
 }
 
 fn open_steps() -> Vec<Open> {
@@ -39,30 +42,27 @@ fn open_steps() -> Vec<Open> {
             panic!("open.txt: not `needs | scenario | step | issue | reason`: {line}");
         };
         assert!(!issue.is_empty() && !reason.is_empty(), "open.txt: no reason: {line}");
-        Open { needs, scenario, step, sometimes: issue == "timing" }
+        Open { needs, scenario, step }
     });
     steps.collect()
 }
 
-/// Replays the scenarios for one kind of agent. Returns the differing steps with their scenarios.
-fn replay(agent: &Agent, needs: &str, only: &str) -> Vec<(String, String)> {
-    replay_with(agent, needs, only, &[])
+fn begins_with(scenario: &str, prefixes: &[&str]) -> bool {
+    prefixes.iter().any(|prefix| scenario.starts_with(prefix))
 }
 
-/// Like `replay`, with more flags for the checker.
-fn replay_with(agent: &Agent, needs: &str, only: &str, flags: &[&str]) -> Vec<(String, String)> {
+/// Replays the scenarios for one kind of agent whose names have one of the prefixes. Returns each difference with its
+/// scenario, or `None` without Python, in which the checker that made the recordings is written.
+fn replay(agent: &Agent, needs: &str, prefixes: &[&str]) -> Option<Vec<(String, String)>> {
     let checker = Path::new(env!("CARGO_MANIFEST_DIR")).join("contract/replay.py");
     let mut command = Command::new("python3");
-    command.arg(checker).args(["check", "--needs", needs, "--addr", &agent.address()]).args(flags);
-    if !only.is_empty() {
-        command.args(["--only", only]);
-    }
-    let output = command.env("CONTRACT_PATIENCE", "1").output().unwrap();
+    command.arg("-B").arg(checker).args([needs, &agent.address()]).args(prefixes);
+    let output = require_some("python3", command.output().ok())?;
     let report = String::from_utf8_lossy(&output.stdout).into_owned();
     let summary = report.lines().last().unwrap_or_default();
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(summary.contains("steps match, "), "the replay broke off: {report}{errors}");
-    println!("{needs} {only}: {summary}");
+    println!("{needs} {prefixes:?}: {summary}");
     let mut scenario = String::new();
     let mut different = Vec::new();
     for line in report.lines() {
@@ -70,14 +70,15 @@ fn replay_with(agent: &Agent, needs: &str, only: &str, flags: &[&str]) -> Vec<(S
             Some(difference) => different.push((scenario.clone(), difference.to_owned())),
             None => scenario = line.split(": ").next().unwrap_or_default().to_owned(),
         }
-        assert!(!line.contains("; stopped: "), "a scenario broke off: {line}");
+        assert!(!line.contains("; stopped: "), "a scenario broke off: {line}\n{}", agent.log());
     }
-    different
+    Some(different)
 }
 
-fn check(needs: &'static str, start: fn() -> Agent) {
-    let agent = &start();
-    let open: Vec<Open> = open_steps().into_iter().filter(|open| open.needs == needs).collect();
+fn check(agent: &Agent, needs: &str, prefixes: &[&str]) {
+    let Some(different) = replay(agent, needs, prefixes) else { return };
+    let mut open = open_steps();
+    open.retain(|open| open.needs == needs && begins_with(open.scenario, prefixes));
     let mut hit = BTreeSet::new();
     let mut known = |(scenario, difference): &(String, String)| {
         let at = open.iter().position(|open| {
@@ -85,20 +86,10 @@ fn check(needs: &'static str, start: fn() -> Agent) {
         });
         at.map(|at| hit.insert(at)).is_some()
     };
-    let first: Vec<_> = replay(agent, needs, "").into_iter().filter(|step| !known(step)).collect();
-    // On a busy machine a state may be observed too early or too late, so failed scenarios are retried once on a fresh
-    // agent.
-    let again: BTreeMap<&String, &String> =
-        first.iter().rev().map(|(scenario, text)| (scenario, text)).collect();
-    let second = again.into_iter().flat_map(|(scenario, difference)| {
-        repeated(scenario, difference);
-        replay(&start(), needs, scenario)
-    });
-    let unknown: Vec<_> = second.filter(|step| !known(step)).collect();
-    let unknown: Vec<_> =
-        unknown.into_iter().map(|(name, difference)| format!("{name}: {difference}")).collect();
+    let unknown = different.iter().filter(|step| !known(step));
+    let unknown: Vec<_> = unknown.map(|(name, difference)| format!("{name}: {difference}")).collect();
     assert!(unknown.is_empty(), "differs from the recording:\n{}\n{}", unknown.join("\n"), agent.log());
-    let matching = open.iter().enumerate().filter(|(at, open)| !open.sometimes && !hit.contains(at));
+    let matching = open.iter().enumerate().filter(|(at, _)| !hit.contains(at));
     let matching: Vec<_> = matching.map(|(_, open)| format!("{}: {}", open.scenario, open.step)).collect();
     assert!(matching.is_empty(), "now matches; remove from open.txt:\n{}", matching.join("\n"));
     as_described(agent);
@@ -107,7 +98,7 @@ fn check(needs: &'static str, start: fn() -> Agent) {
 /// Asserts that every recorded exchange matches the agent's OpenAPI document.
 fn as_described(agent: &Agent) {
     let mut described = Described::new(&agent.get("/v1/openapi.json").unwrap());
-    let recorded = agent.exchanges();
+    let recorded = agent.all_exchanges();
     assert!(recorded.len() > 50, "only {} responses were recorded", recorded.len());
     let faults: Vec<String> = recorded.iter().filter_map(|recorded| described.fault(recorded)).collect();
     let (answered, all) = (&described.answered, described.operations());
@@ -117,30 +108,38 @@ fn as_described(agent: &Agent) {
     assert!(faults.is_empty(), "{count} answers are not as the document describes them:\n{shown}");
 }
 
-/// True if Python is available. The checker is the script that made the recordings.
-#[track_caller]
-fn python() -> bool {
-    let there = Command::new("python3").arg("--version").output().is_ok_and(|output| output.status.success());
-    require("python3", there)
-}
-
 #[test]
 fn the_list_of_open_steps_only_shrinks() {
     assert_eq!(open_steps().len(), OPEN_MAX);
 }
 
 #[test]
-fn a_server_answers_as_recorded() {
-    if python() {
-        check("server", Agent::server);
+fn every_scenario_is_in_one_half() {
+    let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("contract/recordings")).unwrap();
+    let recorded = files.map(|file| file.unwrap().file_name().into_string().unwrap());
+    for name in recorded.chain(open_steps().iter().map(|open| open.scenario.to_owned())) {
+        assert_ne!(begins_with(&name, JOBS), begins_with(&name, REST), "{name}");
     }
 }
 
 #[test]
-fn a_dev_agent_answers_as_recorded() {
-    if python() {
-        check("dev", Agent::dev);
-    }
+fn a_server_answers_about_jobs_as_recorded() {
+    check(&Agent::server(), "server", JOBS);
+}
+
+#[test]
+fn a_server_answers_about_the_rest_as_recorded() {
+    check(&Agent::server(), "server", REST);
+}
+
+#[test]
+fn a_dev_agent_answers_about_jobs_as_recorded() {
+    check(&Agent::dev(), "dev", JOBS);
+}
+
+#[test]
+fn a_dev_agent_answers_about_the_rest_as_recorded() {
+    check(&Agent::dev(), "dev", REST);
 }
 
 #[test]

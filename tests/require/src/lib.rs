@@ -1,7 +1,7 @@
-//! Records what a test skips or repeats, so that a green run says what ran. `.ci/require` does the same for scripts.
+//! Records what a test skips, so that a green run says what ran. `.ci/require` does the same for scripts.
 //!
 //! Each note goes to the standard error stream. If `DROVER_NOTES` names a file, the note is also appended there as one
-//! line of three fields between tabs: `skipped` or `repeated`, the subject, and the place.
+//! line of three fields between tabs: `skipped`, the need, and the place.
 
 use std::fs::File;
 use std::io::Write;
@@ -14,7 +14,7 @@ use std::panic::Location;
 #[must_use = "the caller has to skip"]
 pub fn require(need: &str, met: bool) -> bool {
     if !met {
-        note("skipped", need, &place());
+        note(need, &place());
     }
     met
 }
@@ -25,13 +25,6 @@ pub fn require_some<T>(need: &str, found: Option<T>) -> Option<T> {
     if require(need, found.is_some()) { found } else { None }
 }
 
-/// Records that `scenario` runs a second time, and the `difference` that its first run showed.
-#[track_caller]
-pub fn repeated(scenario: &str, difference: &str) {
-    let difference: String = difference.chars().take(200).collect();
-    note("repeated", scenario, &format!("{}: {difference}", place()));
-}
-
 /// The test's name, which is that of its thread, and the caller's line.
 #[track_caller]
 fn place() -> String {
@@ -39,13 +32,13 @@ fn place() -> String {
     format!("{} ({}:{})", thread.name().unwrap_or("a test"), caller.file(), caller.line())
 }
 
-fn note(kind: &str, subject: &str, place: &str) {
-    let [subject, place] = [subject, place].map(|text| text.replace(['\t', '\n'], " "));
+fn note(need: &str, place: &str) {
+    let [need, place] = [need, place].map(|text| text.replace(['\t', '\n'], " "));
     // The test harness would hide `eprintln!` in a test that passes. A closed stream is no reason to fail.
-    let _ = std::io::stderr().write_all(format!("{kind} ({subject}): {place}\n").as_bytes());
+    let _ = std::io::stderr().write_all(format!("skipped ({need}): {place}\n").as_bytes());
     let Some(path) = std::env::var_os("DROVER_NOTES") else { return };
     // One write to a file in append mode, so that the lines of parallel tests do not mix.
-    let line = format!("{kind}\t{subject}\t{place}\n");
+    let line = format!("skipped\t{need}\t{place}\n");
     let written = File::options()
         .create(true)
         .append(true)

@@ -5,16 +5,21 @@ use std::collections::BTreeSet;
 use require::require;
 
 use super::agent::Agent;
-use super::{as_described, python, replay_with};
+use super::{as_described, replay};
 
 const OVERRIDES: &str = include_str!("overrides.txt");
 /// Begins a line with requests that differ whatever the token is.
 const EVERY_STEP: &str = "in every step: ";
-/// The secret with which the checker bootstraps a server.
-const ROOT: &str = "b0075742-9a1c-4c1e-8d5b-0f6a2e7d1c03";
 /// The scenarios that need neither the 28,000 requests of the matrices nor a minute for a token to expire.
-const QUICK: [&str; 6] =
-    ["acl.anonymous", "acl.auth_methods", "acl.filtered", "acl.login", "acl.onetime", "acl.tokens"];
+const QUICK: [&str; 7] = [
+    "acl.anonymous",
+    "acl.auth_methods",
+    "acl.bootstrap",
+    "acl.filtered",
+    "acl.login",
+    "acl.onetime",
+    "acl.tokens",
+];
 
 /// The overridden answers as `scenario | step | request`.
 fn overrides(dev: bool) -> BTreeSet<String> {
@@ -34,7 +39,7 @@ fn overrides(dev: bool) -> BTreeSet<String> {
 
 fn replay_all(dev: bool) {
     let agent = Agent::with_acls(dev);
-    let differences = replay_with(&agent, if dev { "devacl" } else { "acl" }, "", &["-v"]);
+    let Some(differences) = replay(&agent, if dev { "devacl" } else { "acl" }, &[""]) else { return };
     let place = |(scenario, line): &(String, String)| {
         let (step, rest) = line.split_once(": .").unwrap_or((line, ""));
         format!("{scenario} | {step} | {}", rest.split([':', '[']).next().unwrap())
@@ -51,23 +56,16 @@ fn replay_all(dev: bool) {
 
 #[test]
 fn a_dev_agent_with_acls_answers_as_recorded() {
-    if python() {
-        replay_all(true);
-    }
+    replay_all(true);
 }
 
 #[test]
 fn a_server_with_acls_answers_as_recorded() {
-    if !python() {
-        return;
-    }
     if require("DROVER_ACL_MATRICES", std::env::var_os("DROVER_ACL_MATRICES").is_some()) {
         return replay_all(false);
     }
     let agent = Agent::with_acls(false);
-    assert_eq!(replay_with(&agent, "acl", "acl.bootstrap", &[]), []);
-    for scenario in QUICK {
-        assert_eq!(replay_with(&agent, "acl", scenario, &["--token", ROOT]), []);
-    }
+    let Some(differences) = replay(&agent, "acl", &QUICK) else { return };
+    assert_eq!(differences, []);
     as_described(&agent);
 }

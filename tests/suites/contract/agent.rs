@@ -2,14 +2,16 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+use eventually::TIMEOUT;
+use eventually::blocking::eventually;
 use tests::agent;
 
 use super::tap::{Exchange, Tap};
 
-/// How long a stream is read.
-const STREAM_READ_TIME: Duration = Duration::from_secs(2);
+/// Keeps the node of an agent in development mode up while the process stalls.
+pub(crate) const PATIENT: &str = "server { heartbeat_grace = \"2m\" }\n";
 
 pub(crate) struct Agent {
     agent: agent::Agent,
@@ -22,13 +24,16 @@ impl Agent {
         Agent::with_tap(agent::Agent::server(tests::bin()))
     }
 
-    /// Server and client in one, with a node that is ready.
+    /// Server and client in one, whose node may not be ready yet.
     pub(crate) fn dev() -> Self {
-        Agent::with_tap(agent::Agent::dev(tests::bin()))
+        Agent::with_tap(agent::Agent::dev_with(tests::bin(), PATIENT))
     }
 
     pub(crate) fn with_acls(dev: bool) -> Self {
-        Agent::with_tap(agent::Agent::with_acls(tests::bin(), dev))
+        Agent::with_tap(match dev {
+            true => agent::Agent::dev_with(tests::bin(), &format!("{PATIENT}acl {{ enabled = true }}\n")),
+            false => agent::Agent::with_acls(tests::bin(), false),
+        })
     }
 
     /// Has ACLs, a log file and an issuer, which examples of the reference need.
@@ -52,20 +57,23 @@ impl Agent {
         agent::ask(self.tap.port(), method, path, body)
     }
 
-    /// Reads a stream briefly and returns everything received, including the headers.
-    pub(crate) fn listen(&self, path: &str) -> String {
+    /// Reads a stream until a whole chunk with `awaited` has come. Returns everything received, including the headers.
+    pub(crate) fn listen(&self, path: &str, awaited: &str) -> String {
         let mut stream = TcpStream::connect(("127.0.0.1", self.tap.port())).unwrap();
-        stream.set_read_timeout(Some(STREAM_READ_TIME)).unwrap();
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
         stream.write_all(format!("GET {path} HTTP/1.1\r\nHost: agent\r\n\r\n").as_bytes()).unwrap();
-        let (mut recorded, mut buffer, end) =
-            (Vec::new(), vec![0; 64 << 10], Instant::now() + STREAM_READ_TIME);
-        while Instant::now() < end {
+        let (mut received, mut buffer) = (String::new(), vec![0; 64 << 10]);
+        // Heartbeats would keep the reads from ever timing out.
+        let deadline = Instant::now() + TIMEOUT;
+        while !received.split_once(awaited).is_some_and(|(_, rest)| rest.contains("\r\n")) {
             match stream.read(&mut buffer) {
-                Ok(length) if length > 0 => recorded.extend_from_slice(&buffer[..length]),
+                Ok(length) if length > 0 && Instant::now() < deadline => {
+                    received.push_str(&String::from_utf8_lossy(&buffer[..length]));
+                }
                 _ => break,
             }
         }
-        String::from_utf8_lossy(&recorded).into_owned()
+        received
     }
 
     /// The address of the tap, for the checker.
@@ -75,6 +83,12 @@ impl Agent {
 
     /// The exchanges recorded since the last call.
     pub(crate) fn exchanges(&self) -> Vec<Exchange> {
+        self.tap.take()
+    }
+
+    /// Like [`Agent::exchanges`], once every connection has ended and its exchange is recorded.
+    pub(crate) fn all_exchanges(&self) -> Vec<Exchange> {
+        eventually("the end of all connections", || self.tap.is_idle());
         self.tap.take()
     }
 

@@ -24,7 +24,13 @@ pub(crate) struct Exchange {
 
 pub(crate) struct Tap {
     port: u16,
-    recorded: Arc<Mutex<Vec<Exchange>>>,
+    recorded: Arc<Mutex<Recorded>>,
+}
+
+#[derive(Default)]
+struct Recorded {
+    exchanges: Vec<Exchange>,
+    open_connections: usize,
 }
 
 impl Tap {
@@ -33,15 +39,18 @@ impl Tap {
     pub(crate) fn before(agent: u16) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port();
-        let recorded: Arc<Mutex<Vec<Exchange>>> = Arc::default();
+        let recorded: Arc<Mutex<Recorded>> = Arc::default();
         let recorder = recorded.clone();
         thread::spawn(move || {
             for client in listener.incoming().flatten() {
                 let recorder = recorder.clone();
+                recorder.lock().open_connections += 1;
                 thread::spawn(move || {
                     // An exchange is not recorded if the client disconnects early.
-                    let Some(exchange) = pass_on(client, agent) else { return };
-                    recorder.lock().push(exchange);
+                    let exchange = pass_on(client, agent);
+                    let mut recorded = recorder.lock();
+                    recorded.exchanges.extend(exchange);
+                    recorded.open_connections -= 1;
                 });
             }
         });
@@ -52,9 +61,14 @@ impl Tap {
         self.port
     }
 
+    /// True if no connection is open.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.recorded.lock().open_connections == 0
+    }
+
     /// Returns and clears the recorded exchanges.
     pub(crate) fn take(&self) -> Vec<Exchange> {
-        std::mem::take(&mut *self.recorded.lock())
+        std::mem::take(&mut self.recorded.lock().exchanges)
     }
 }
 

@@ -1,15 +1,10 @@
 //! Calls the routes that the recordings do not cover, through the tap, on an agent with a running job.
 
-use std::thread::sleep;
-use std::time::{Duration, Instant};
-
+use eventually::blocking::eventually;
 use serde_json::{Value, json};
 use tests::job::raw_exec;
 
 use super::agent::Agent;
-
-/// How long the job may take to start.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The requests in order, as `METHOD path` and body. `{…}` is replaced by an id. All must succeed.
 fn requests() -> Vec<(&'static str, Value)> {
@@ -58,7 +53,7 @@ fn requests() -> Vec<(&'static str, Value)> {
             "PUT /v1/client/volume",
             json!({ "ID": "{eval}", "Name": "v", "Namespace": "default", "NodeID": "{node}", "PluginID": "mkdir" }),
         ),
-        ("GET /v1/volume/host/{eval}?index=1000000&wait=2s", none()),
+        ("GET /v1/volume/host/{eval}", none()),
         ("GET /v1/volumes?type=host", none()),
         ("DELETE /v1/volume/host/{eval}", none()),
         ("DELETE /v1/client/volume/{eval}", none()),
@@ -105,8 +100,14 @@ fn requests() -> Vec<(&'static str, Value)> {
     ]
 }
 
-/// Routes that stream until the client disconnects.
-const STREAMS: [&str; 2] = ["/v1/event/stream?index=1", "/v1/agent/monitor?log_level=trace"];
+/// The requests that only succeed after work in the background. Each waits until a `GET` of its own path succeeds.
+const DELAYED: [&str; 2] = ["GET /v1/volume/host/{eval}", "GET /v1/operator/autopilot/health"];
+
+/// Routes that stream until the client disconnects, each with the text up to which it is read.
+const STREAMS: [(&str, &str); 2] = [
+    ("/v1/event/stream?index=1", r#""ClientStatus":"running""#),
+    ("/v1/agent/monitor?log_level=trace", r#"{"Data":"#),
+];
 
 fn read(agent: &Agent, path: &str) -> Value {
     serde_json::from_str(&agent.get(path).unwrap()).unwrap()
@@ -118,16 +119,11 @@ pub(crate) fn ask_everything(agent: &Agent) -> Vec<String> {
     job["Job"]["TaskGroups"][0]["Services"] = json!([{ "Name": "walk", "Provider": "nomad", "Tags": ["t"] }]);
     let (status, body) = agent.ask("PUT", "/v1/jobs", &job.to_string()).unwrap();
     assert_eq!(status, 200, "{body}");
-    let deadline = Instant::now() + START_TIMEOUT;
-    let alloc = loop {
+    let alloc = eventually("the start of the job", || {
         let (_, body) = agent.ask("GET", "/v1/job/walk/allocations", "").unwrap();
-        let all: Value = serde_json::from_str(&body).unwrap();
-        match all.as_array().and_then(|all| all.iter().find(|alloc| alloc["ClientStatus"] == "running")) {
-            Some(alloc) => break alloc.clone(),
-            None => assert!(Instant::now() < deadline, "the job does not run: {all}\n{}", agent.log()),
-        }
-        sleep(Duration::from_millis(200));
-    };
+        let all: Vec<Value> = serde_json::from_str(&body).unwrap();
+        all.into_iter().find(|alloc| alloc["ClientStatus"] == "running").ok_or_else(|| (body, agent.log()))
+    });
     let id = |key: &str| alloc[key].as_str().unwrap().to_owned();
     let server =
         read(agent, "/v1/operator/raft/configuration")["Servers"][0]["ID"].as_str().unwrap().to_owned();
@@ -135,15 +131,18 @@ pub(crate) fn ask_everything(agent: &Agent) -> Vec<String> {
         [("{alloc}", id("ID")), ("{eval}", id("EvalID")), ("{node}", id("NodeID")), ("{server}", server)];
     let filled = |text: &str| ids.iter().fold(text.to_owned(), |text, (name, id)| text.replace(name, id));
     let mut refused = Vec::new();
-    for path in STREAMS {
-        let recorded = agent.listen(path);
-        if !recorded.contains("HTTP/1.1 200") || !recorded.contains("{") {
+    for (path, awaited) in STREAMS {
+        let recorded = agent.listen(path, awaited);
+        if !recorded.contains("HTTP/1.1 200") || !recorded.contains(awaited) {
             refused.push(format!("GET {path}: {recorded}"));
         }
     }
     for (question, body) in requests() {
         let (method, path) = question.split_once(' ').unwrap();
         let body = if body.is_null() { String::new() } else { filled(&body.to_string()) };
+        if DELAYED.contains(&question) {
+            eventually(question, || agent.get(&filled(path)));
+        }
         match agent.ask(method, &filled(path), &body) {
             Some((status, _)) if (200..300).contains(&status) => {}
             other => refused.push(format!("{question}: {other:?}")),
