@@ -21,6 +21,9 @@ const IGNORED: &[(&str, &str)] = &[
 /// The OpenAPI document, tightened to reject undeclared fields.
 pub(crate) struct Described {
     document: Value,
+    /// The document's paths, each split at its slashes.
+    templates: Vec<Vec<String>>,
+    /// By the text of their schema, which many operations share.
     validators: BTreeMap<String, Validator>,
     /// Operations that have succeeded at least once.
     pub(crate) answered: BTreeSet<String>,
@@ -35,7 +38,9 @@ impl Described {
             .iter_mut()
             .filter(|(name, _)| !name.ends_with("Input") && !name.ends_with("Request"))
             .for_each(|(_, schema)| close(schema));
-        Described { document, validators: BTreeMap::new(), answered: BTreeSet::new() }
+        let paths = document["paths"].as_object().unwrap().keys();
+        let templates = paths.map(|path| path.split('/').map(str::to_owned).collect()).collect();
+        Described { document, templates, validators: BTreeMap::new(), answered: BTreeSet::new() }
     }
 
     pub(crate) fn operations(&self) -> BTreeSet<String> {
@@ -79,13 +84,15 @@ impl Described {
             Ok(values) => values,
             Err(fault) => return say(&fault),
         };
-        let key = format!("{name} {} {kind}", recorded.status);
-        let validator =
-            self.validators.entry(key).or_insert_with(|| validator(&self.document, &content["schema"]));
+        let validator = self.validator(&content["schema"]);
         let faults = values.iter().flat_map(|value| validator.iter_errors(value)).take(3);
         let faults: Vec<String> =
             faults.map(|error| format!("{} at {}", error.masked(), error.instance_path())).collect();
         if faults.is_empty() { None } else { say(&faults.join("; ")) }
+    }
+
+    fn validator(&mut self, schema: &Value) -> &Validator {
+        self.validators.entry(schema.to_string()).or_insert_with(|| validator(&self.document, schema))
     }
 
     /// The documented response of an operation for a status.
@@ -118,34 +125,29 @@ impl Described {
         }
         let body: Value = serde_json::Deserializer::from_slice(&recorded.asked).into_iter().next()?.ok()?;
         let schema = content["schema"].clone();
-        let validator = self
-            .validators
-            .entry(format!("{method} {template} body"))
-            .or_insert_with(|| validator(&self.document, &schema));
-        let fault = validator.iter_errors(&body).next()?;
+        let fault = self.validator(&schema).iter_errors(&body).next()?;
         Some(format!("body: {} at {}", fault.masked(), fault.instance_path()))
     }
 
     /// Finds a request's operation: the matching path with the most literal segments.
     pub(crate) fn find(&self, recorded: &Exchange) -> Option<(String, String)> {
         let path = api::query::percent_decode(recorded.target.split('?').next()?, false);
-        let fitting =
-            self.document["paths"].as_object()?.iter().filter(|(template, _)| fits(template, &path));
-        let fixed = |template: &str| template.split('/').filter(|part| !part.starts_with('{')).count();
-        let (template, methods) = fitting.max_by_key(|(template, _)| fixed(template))?;
+        let given: Vec<&str> = path.split('/').collect();
+        let fitting = self.templates.iter().filter(|template| fits(template, &given));
+        let fixed = |template: &[String]| template.iter().filter(|part| !part.starts_with('{')).count();
+        let template = fitting.max_by_key(|template| fixed(template))?.join("/");
         let method = recorded.method.to_lowercase();
-        methods.get(&method).map(|_| (method, template.clone()))
+        self.document["paths"][&template].get(&method).map(|_| (method, template))
     }
 }
 
 /// True if a path matches a template. The last parameter may contain slashes.
-fn fits(template: &str, path: &str) -> bool {
-    let (wanted, given): (Vec<_>, Vec<_>) = (template.split('/').collect(), path.split('/').collect());
+fn fits(wanted: &[String], given: &[&str]) -> bool {
     let Some(more) = given.len().checked_sub(wanted.len()) else { return false };
-    let varies = |part: &&str| part.starts_with('{');
-    let Some(wide) = wanted.iter().position(varies) else { return template == path };
-    let same = |(wanted, given): (&&str, &&str)| varies(wanted) || wanted == given;
-    wanted[..wide].iter().zip(&given).all(same)
+    let varies = |part: &String| part.starts_with('{');
+    let Some(wide) = wanted.iter().position(varies) else { return wanted == given };
+    let same = |(wanted, given): (&String, &&str)| varies(wanted) || wanted == given;
+    wanted[..wide].iter().zip(given).all(same)
         && wanted[wide + 1..].iter().zip(&given[wide + 1 + more..]).all(same)
 }
 
