@@ -1,28 +1,15 @@
 """A client of the agent under test, with its OpenAPI document."""
 
-import http.client
-import json
-import socket
-import time
-from collections import namedtuple
-from urllib.parse import urlsplit
+import functools
 
-PATIENCE_SECONDS = 30
-Answer = namedtuple("Answer", "status index token body")
-
-
-def read(response):
-    body = response.read()
-    is_json = body and response.getheader("Content-Type", "").startswith("application/json")
-    index = response.getheader("X-Nomad-Index")
-    body = json.loads(body) if is_json else body.decode(errors="replace")
-    return Answer(response.status, index and int(index), response.getheader("X-Nomad-NextToken"), body)
+from changes import Cluster
+from connection import Connection
 
 
 class Client:
     def __init__(self, address, token):
-        self.host, self.token = urlsplit(address).netloc, token
-        self.connection = None
+        self.address, self.token = address, token
+        self.connection, self.cluster = Connection(address, token), Cluster(address, token)
         self.document = self.get("/v1/openapi.json")
         self.faults = {}
 
@@ -31,15 +18,13 @@ class Client:
         self.faults.setdefault(kind, example)
 
     def send(self, method, path, body=None, connection=None):
-        connection = connection or http.client.HTTPConnection(self.host, timeout=PATIENCE_SECONDS)
-        data = None if body is None else json.dumps(body)
-        connection.request(method, path, data, {"X-Nomad-Token": self.token})
-        connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        """Returns the connection on which the answer will come. Without one, it opens a new one."""
+        connection = connection or Connection(self.address, self.token)
+        connection.send(method, path, body)
         return connection
 
     def ask(self, method, path, body=None):
-        self.connection = self.send(method, path, body, self.connection)
-        return read(self.connection.getresponse())
+        return self.send(method, path, body, self.connection).receive()
 
     def must(self, method, path, body=None):
         answer = self.ask(method, path, body)
@@ -59,17 +44,12 @@ class Client:
             return self.resolved(self.document["components"][section][name])
         return self.resolved(schema["anyOf"][0]) if "anyOf" in schema else schema
 
+    @functools.cached_property
     def readable_routes(self):
         """Each path that takes GET, with the types of its query parameters by name."""
+        routes = []
         for path, methods in self.document["paths"].items():
             if "get" in methods:
                 given = map(self.resolved, methods["get"].get("parameters", []))
-                yield path, {one["name"]: one["schema"].get("type") for one in given if one["in"] == "query"}
-
-
-def eventually(attempt):
-    """The first true result, or the last one when the patience is over."""
-    end = time.monotonic() + PATIENCE_SECONDS
-    while not (result := attempt()) and time.monotonic() < end:
-        time.sleep(0.05)
-    return result
+                routes.append((path, {one["name"]: one["schema"].get("type") for one in given if one["in"] == "query"}))
+        return routes

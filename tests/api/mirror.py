@@ -1,10 +1,11 @@
 """Rebuilds lists from the event stream, and compares them with those of the server."""
 
+import http.client
 import json
 import queue
 import threading
 
-from client import eventually
+from rig.wait import PATIENCE_SECONDS, within
 
 # For each topic, its list and the name of its object in a payload.
 TOPICS = {
@@ -31,8 +32,8 @@ def name(listed):
 class Mirror:
     def __init__(self, client):
         self.client, self.events, self.types = client, queue.SimpleQueue(), set()
-        connection = client.send("GET", "/v1/event/stream?namespace=*&index=1")
-        connection.sock.settimeout(None)
+        connection = http.client.HTTPConnection(client.address.removeprefix("http://"))
+        connection.request("GET", "/v1/event/stream?namespace=*&index=1", headers={"X-Nomad-Token": client.token})
         threading.Thread(target=self.listen, args=[connection.getresponse()], daemon=True).start()
         self.lists = {topic: self.listed(topic) for topic in TOPICS}
 
@@ -68,10 +69,15 @@ class Mirror:
 
     def compare(self, write):
         for topic in list(self.lists):
-            if not eventually(lambda topic=topic: not self.differences(topic)):
+            if not within(PATIENCE_SECONDS, lambda topic=topic: not self.differences(topic)):
                 self.client.fault(f"{topic}: the events do not give the list", f"{write}: {self.differences(topic)}")
                 del self.lists[topic]
 
+    def has_all_types(self):
+        self.follow()
+        return self.types >= set(TYPES.split())
+
     def check_types(self):
+        within(PATIENCE_SECONDS, self.has_all_types)
         for missing in set(TYPES.split()) - self.types:
             self.client.fault(f"no event has the type {missing}", "")

@@ -4,7 +4,6 @@ import re
 from urllib.parse import quote
 
 import objects
-from client import eventually
 
 NAMESPACES = ["team", "team-a", "team-a-b"]
 NAMES = ["team", "team-a", "team_a"]
@@ -32,13 +31,14 @@ def populate(client):
         }
         task = {"Services": group["Services"]}
         client.put("/v1/jobs" + within, {"Job": objects.job("runs", group=group, task=task)})
-    assert eventually(lambda: len(client.get("/v1/service/team?namespace=team")) == 2), "no service runs"
+    client.cluster.holds("the services", "/v1/service/team?namespace=team", lambda found: len(found) == 2)
     # The end of one job releases all of these in one write, so they get the same index.
     for name in NAMES:
         waiting = objects.job(name, "batch", "nowhere", DependsOn=[{"Job": "first", "Condition": "complete"}])
         client.put("/v1/jobs", {"Job": waiting | {"ID": f"after-{name}"}})
     client.put("/v1/jobs", {"Job": objects.job("first", "batch", task={"Config": {"command": "/bin/true"}})})
-    assert eventually(lambda: client.get("/v1/job/first")["Status"] == "dead"), "the first job has not ended"
+    client.cluster.holds("the end of the first job", "/v1/job/first", lambda job: job["Status"] == "dead")
+    client.cluster.rest()
 
 
 def write(client, random):
@@ -78,7 +78,7 @@ def walk(client, random, route, url, size):
 def run(client, random, size):
     populate(client)
     walked = set()
-    for route, parameters in client.readable_routes():
+    for route, parameters in client.readable_routes:
         if not {"per_page", "reverse"} <= parameters.keys():
             continue
         path = re.sub(r"\{(\w+)\}", lambda found: PATH_VALUES.get(found[1], "team"), route)

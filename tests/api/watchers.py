@@ -10,7 +10,6 @@ import select
 import time
 from urllib.parse import quote
 
-from client import eventually, read
 from mirror import Mirror
 from writes import writes
 
@@ -62,9 +61,9 @@ class Watcher:
             fault("the answer has changed under the same index")
         if not self.query or self.seen.index < before.index:
             self.block(None)
-        elif self.seen.index > before.index or select.select([self.query.sock], [], [], 0)[0]:
+        elif self.seen.index > before.index or select.select([self.query.socket], [], [], 0)[0]:
             try:
-                if read(self.query.getresponse()).index <= before.index and time.monotonic() < self.deadline:
+                if self.query.receive().index <= before.index and time.monotonic() < self.deadline:
                     fault("the blocking query has not waited")
                 self.block(self.query)
             except TimeoutError:
@@ -87,15 +86,9 @@ def ids(client):
     }
 
 
-def is_settled(client):
-    """A deployment can be promoted only when its canary has been placed and runs."""
-    waiting = ["evaluations?status=pending", "allocations?filter=ClientStatus==pending"]
-    return not any(client.get(f"/v1/{path}&namespace=team") for path in waiting)
-
-
 def urls(client, known):
     """Each route with the URLs under which it is watched."""
-    for route, parameters in client.readable_routes():
+    for route, parameters in client.readable_routes:
         if UNWATCHED.match(route):
             continue
         switches = [name for name, kind in parameters.items() if kind == "boolean"]
@@ -115,7 +108,8 @@ def run(client, random, size):
     for number, (method, path, body) in enumerate(planned):
         row = json.dumps([path, body])
         if "{deployment}" in path and number < len(planned) - size:
-            eventually(lambda: is_settled(client))
+            # A deployment can be promoted only when its canary has been placed and runs.
+            client.cluster.rest()
         for kind, found in ids(client).items():
             known[kind] = (known[kind] + [new for new in found[-1:] if new not in known[kind]])[-OBJECTS_MAX:]
             # The end of a queue's oldest child moves the others up.
