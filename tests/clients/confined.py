@@ -7,19 +7,15 @@ no task driver.
 import contextlib
 import json
 import os
-import subprocess
 import sys
-import time
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
-import requests
+from rig.agent import Agent
 
 ADDRESS = "http://127.0.0.1:4646"
 # It also hides the machine's Unix sockets, such as Docker's.
 SCRATCH = Path("/run")
-TIMEOUT_SECONDS = 120
 CONFIG = {
     "log_level": "INFO",
     "acl": {"enabled": True},
@@ -41,41 +37,15 @@ def enter() -> None:
         sys.exit("DROVER_CONFINED is set, but the script is not confined")
 
 
-class Agent:
-    """The agent's API, with a management token."""
-
-    def __init__(self) -> None:
-        self.log = SCRATCH / "agent.log"
-        self.session = requests.Session()
-
-    def ask(self, method: str, path: str, body: Any = None) -> Any:
-        answer = self.session.request(method, ADDRESS + path, json=body, timeout=TIMEOUT_SECONDS)
-        if not answer.ok:
-            raise requests.HTTPError(f"{method} {path}: {answer.status_code} {answer.text}")
-        return answer.json() if answer.content else None
-
-    def eventually(self, method: str, path: str, body: Any = None) -> Any:
-        """Returns the first answer that is not empty."""
-        deadline = time.monotonic() + TIMEOUT_SECONDS
-        while time.monotonic() < deadline:
-            with contextlib.suppress(requests.RequestException):
-                if answer := self.ask(method, path, body):
-                    return answer
-            time.sleep(0.2)
-        sys.exit(f"{method} {path} had no answer within {TIMEOUT_SECONDS} s\n{self.log.read_text()}")
-
-
 @contextlib.contextmanager
 def agent(program: str) -> Iterator[Agent]:
-    config, own = SCRATCH / "agent.json", Agent()
+    """A development agent, whose requests carry a management token."""
+    config = SCRATCH / "agent.json"
     config.write_text(json.dumps(CONFIG))
-    command = [program, "agent", "-dev", f"-config={config}"]
-    with own.log.open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
-        try:
-            own.session.headers["X-Nomad-Token"] = own.eventually("PUT", "/v1/acl/bootstrap")["SecretID"]
-            drivers = own.eventually("GET", "/v1/nodes")[0]["Drivers"] or {}
-            if any(driver["Detected"] for driver in drivers.values()):
-                sys.exit(f"the agent could run generated jobs: {drivers}")
-            yield own
-        finally:
-            process.kill()
+    with Agent([program, "agent", "-dev", f"-config={config}"], ADDRESS, SCRATCH / "agent.log") as own:
+        own.bootstrap_acls()
+        own.await_ready(nodes=1)
+        drivers = own.call("/v1/nodes")[0]["Drivers"] or {}
+        if any(driver["Detected"] for driver in drivers.values()):
+            sys.exit(f"the agent could run generated jobs: {drivers}")
+        yield own

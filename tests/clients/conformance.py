@@ -16,15 +16,17 @@ import confined
 import hypothesis
 import requests
 import schemathesis
+from rig.agent import Agent
 from schemathesis.core.failures import FailureGroup
 from schemathesis.specs.openapi import checks
 
 HEAD_CHECKS = [checks.status_code_conformance, checks.content_type_conformance]
 # Reads come while the known objects are as they were made.
 METHODS = ["get", "put", "post", "delete"]
+TIMEOUT_SECONDS = 120
 
 
-def known_objects(agent: confined.Agent) -> dict[str, list[str]]:
+def known_objects(agent: Agent) -> dict[str, list[str]]:
     """Makes objects, and returns values for parameters that lead to them. Generated names would only get 404."""
     task = {"Name": "known", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}
     job = {"ID": "known", "TaskGroups": [{"Name": "known", "Tasks": [task], "Scaling": {"Max": 3}}]}
@@ -32,17 +34,17 @@ def known_objects(agent: confined.Agent) -> dict[str, list[str]]:
     rules = {"Rules": 'node { policy = "read" }'}
     kinds = {"namespace": {}, "node/pool": {}, "quota": {}, "acl/policy": rules, "sentinel/policy": policy}
     for kind, body in kinds.items():
-        agent.ask("PUT", f"/v1/{kind}/known", {"Name": "known"} | body)
-    agent.eventually("PUT", "/v1/var/known", {"Items": {"a": "b"}})
+        agent.call(f"/v1/{kind}/known", {"Name": "known"} | body)
+    agent.call("/v1/var/known", {"Items": {"a": "b"}})
     volume = {"Volume": {"Name": "known", "PluginID": "mkdir"}}
     return {name: ["known"] for name in ["job", "pool", "quota", "variable"]} | {
-        "eval": [agent.ask("PUT", "/v1/jobs", {"Job": job})["EvalID"]],
-        "deployment": [agent.eventually("GET", "/v1/deployments")[0]["ID"]],
-        "node": [agent.ask("GET", "/v1/nodes")[0]["ID"]],
-        "volume": [agent.eventually("PUT", "/v1/volume/host/create", volume)["Volume"]["ID"]],
-        "role": [agent.ask("PUT", "/v1/acl/role", {"Name": "known", "Policies": [{"Name": "known"}]})["ID"]],
-        "token": [agent.ask("PUT", "/v1/acl/token", {"Type": "management"})["AccessorID"]],
-        "policy": ["known", agent.ask("GET", "/v1/scaling/policies")[0]["ID"]],
+        "eval": [agent.call("/v1/jobs", {"Job": job})["EvalID"]],
+        "deployment": [agent.eventually("a deployment", lambda: agent.call("/v1/deployments"))[0]["ID"]],
+        "node": [agent.call("/v1/nodes")[0]["ID"]],
+        "volume": [agent.eventually("a volume", lambda: agent.call("/v1/volume/host/create", volume))["Volume"]["ID"]],
+        "role": [agent.call("/v1/acl/role", {"Name": "known", "Policies": [{"Name": "known"}]})["ID"]],
+        "token": [agent.call("/v1/acl/token", {"Type": "management"})["AccessorID"]],
+        "policy": ["known", agent.call("/v1/scaling/policies")[0]["ID"]],
         "namespace": ["default", "default", "known", "*"],
         "type": ["host", "csi"],
         "what": ["ls", "stat", "cat"],
@@ -94,27 +96,29 @@ def cases(operation: Any, examples: int, seed: int) -> list[schemathesis.Case]:
     return made
 
 
-def run(agent: confined.Agent, options: argparse.Namespace) -> bool:
-    document, known = agent.ask("GET", "/v1/openapi.json"), known_objects(agent)
+def run(agent: Agent, options: argparse.Namespace) -> bool:
+    document, known = agent.call("/v1/openapi.json"), known_objects(agent)
     # A generated token would replace the real one.
     del document["security"]
     operations = [result.ok() for result in schemathesis.openapi.from_dict(document).get_all_operations()]
     operations = [operation for operation in operations if re.search(options.only, operation.label)]
     statuses: collections.Counter[int] = collections.Counter()
+    session = requests.Session()
+    session.headers["X-Nomad-Token"] = agent.token
     failed = 0
     for operation in sorted(operations, key=lambda operation: METHODS.index(operation.method.lower())):
         dice, faults = random.Random(f"{options.seed} {operation.label}"), {}
         for case in cases(operation, options.examples, options.seed):
             steer(case, known, dice)
             request = case.as_transport_kwargs(base_url=confined.ADDRESS)
-            with agent.session.request(**request, stream=True, timeout=confined.TIMEOUT_SECONDS) as answer:
+            with session.request(**request, stream=True, timeout=TIMEOUT_SECONDS) as answer:
                 statuses[answer.status_code] += 1
                 if why := fault(case, answer):
                     faults[why[:40]] = f"{why}\n    {answer.request.path_url[:300]} {answer.request.body!r:.500}"
         failed += bool(faults)
         for why in faults.values():
             print(f"{operation.label}: {why}", flush=True)
-    panics = [line for line in agent.log.read_text(errors="replace").splitlines() if "panicked" in line]
+    panics = [line for line in agent.process.log.read_text(errors="replace").splitlines() if "panicked" in line]
     print(*panics, f"seed {options.seed}: {failed} of {len(operations)} operations failed", sep="\n")
     print(f"{statuses.total()} answers by status: {dict(sorted(statuses.items()))}")
     return bool(operations) and not failed and not panics

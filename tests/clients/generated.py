@@ -11,27 +11,15 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import httpx
 from openapi_spec_validator import OpenAPIV31SpecValidator
+from rig.agent import Agent
+from rig.wait import eventually
 
 DOCUMENT = Path(__file__).resolve().parents[2] / "docs/reference/openapi.json"
-TIMEOUT_SECONDS = 120
-
-
-def eventually(what: str, ask: Callable[[], Any]) -> Any:
-    """Returns the first true answer."""
-    deadline = time.monotonic() + TIMEOUT_SECONDS
-    while time.monotonic() < deadline:
-        with contextlib.suppress(httpx.TransportError):
-            if answer := ask():
-                return answer
-        time.sleep(0.2)
-    sys.exit(f"{what} did not happen within {TIMEOUT_SECONDS} s")
 
 
 def generate(directory: Path) -> None:
@@ -52,11 +40,10 @@ def development_agent(program: str, directory: Path) -> Iterator[str]:
         http, rpc, serf = (listener.getsockname()[1] for listener in listeners)
     config = directory / "agent.hcl"
     config.write_text(f"ports {{\n  http = {http}\n  rpc = {rpc}\n  serf = {serf}\n}}\n")
-    with subprocess.Popen([program, "agent", "-dev", f"-config={config}"], stdout=subprocess.DEVNULL) as agent:
-        try:
-            yield f"http://127.0.0.1:{http}"
-        finally:
-            agent.terminate()
+    words = [program, "agent", "-dev", f"-config={config}"]
+    with Agent(words, f"http://127.0.0.1:{http}", directory / "agent.log") as agent:
+        agent.await_ready(nodes=1)
+        yield agent.address
 
 
 def register_and_read(address: str) -> None:
@@ -66,7 +53,7 @@ def register_and_read(address: str) -> None:
     from drover_client.api.scheduling import get_v1_allocation_alloc
 
     client = Client(base_url=address, raise_on_unexpected_status=True, httpx_args={"trust_env": False})
-    eventually("the agent's start", lambda: isinstance(get_v1_nodes.sync(client=client), list))
+    assert isinstance(get_v1_nodes.sync(client=client), list)
 
     task = models.TaskInput.from_dict({"Name": "greet", "Driver": "raw_exec", "Config": {"command": "/bin/true"}})
     group = models.TaskGroupInput(name="app", tasks=[task])

@@ -1,10 +1,13 @@
 """Starts an agent of either program on loopback, and sends it requests and command lines."""
 
-import http.client
 import json
 import os
 import subprocess
-import time
+from pathlib import Path
+from typing import Any
+
+from rig.agent import Agent
+from rig.api import decoded
 
 CONFIGURATION = """
 name = "compared"
@@ -55,69 +58,32 @@ plugin "raw_exec" {{
 """
 
 
-def until(condition, seconds):
-    """The first true result of `condition`, or None when the time is over."""
-    deadline, pause = time.monotonic() + seconds, 0.002
-    while time.monotonic() < deadline:
-        if result := condition():
-            return result
-        time.sleep(pause)
-        pause = min(pause * 2, 0.1)
-    return None
-
-
-class Agent:
+class Compared(Agent):
     """A server, with or without a client. It takes `port` and the two ports behind it. `more` is configuration."""
 
-    def __init__(self, program, folder, port, client, more=""):
-        self.port, self.folder, self.client = port, folder, client
+    def __init__(self, program: str, folder: Path, port: int, client: bool, more: str = "") -> None:
+        self.folder, self.client = folder, client
         folder.mkdir()
         values = dict(folder=folder, port=port, rpc=port + 1, serf=port + 2, client=json.dumps(client))
         (folder / "agent.hcl").write_text(CONFIGURATION.format(**values))
         (folder / "more.hcl").write_text(more)
         self.env = {"PATH": os.environ["PATH"], "HOME": str(folder), "TZ": "UTC", "CHECKPOINT_DISABLE": "1"}
-        with open(folder / "log", "w") as log:
-            line = [program, "agent", "-config", folder / "agent.hcl", "-config", folder / "more.hcl"]
-            self.process = subprocess.Popen(line, stdout=log, stderr=log, env=self.env)
+        words = [program, "agent", f"-config={folder}/agent.hcl", f"-config={folder}/more.hcl"]
+        super().__init__(words, f"http://127.0.0.1:{port}", folder / "log", self.env)
 
-    def await_ready(self):
-        def ready():
-            if self.process.poll() is not None or self.ask("PUT", "/v1/var/up", {"Items": {"a": "b"}})["status"] != 200:
-                return False
-            return not self.client or any(node["Status"] == "ready" for node in self.get("/v1/nodes"))
+    def answer(self, method: str, path: str, body: Any = None) -> dict[str, Any]:
+        """What is compared of an answer: status, body and page token. The status is 0 when the agent gave none."""
+        answer = self.ask(method, path, body, timeout=30)
+        body = answer.body if answer.status else "no answer"
+        return {"status": answer.status, "body": body, "next": answer.headers["X-Nomad-NextToken"]}
 
-        if not until(ready, 60):
-            raise SystemExit(f"an agent did not start:\n{(self.folder / 'log').read_text()}")
-        self.ask("DELETE", "/v1/var/up")
-
-    def stop(self):
-        self.process.terminate()
-        try:
-            self.process.wait(15)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-
-    def ask(self, method, path, body=None):
-        """Status, body and page token of the answer. The status is 0 when the agent gave none."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=30)
-        try:
-            connection.request(method, path, None if body is None else json.dumps(body).encode())
-            response = connection.getresponse()
-            text = response.read().decode(errors="replace")
-        except (OSError, http.client.HTTPException):
-            return {"status": 0, "body": "no answer", "next": None}
-        finally:
-            connection.close()
-        return {"status": response.status, "body": decoded(text), "next": response.getheader("X-Nomad-NextToken")}
-
-    def get(self, path):
+    def get(self, path: str) -> Any:
         answer = self.ask("GET", path)
-        return (answer["status"] == 200 and answer["body"]) or []
+        return (answer.status == 200 and answer.body) or []
 
-    def run(self, program, words, namespace, stdin):
+    def run(self, program: str, words: list[str], namespace: str, stdin: str) -> dict[str, Any]:
         """Exit status and output of a command line that talks to this agent."""
-        env = dict(self.env, NOMAD_ADDR=f"http://127.0.0.1:{self.port}", NOMAD_NAMESPACE=namespace)
-        env["NOMAD_CLI_SHOW_HINTS"] = "0"
+        env = dict(self.env, NOMAD_ADDR=self.address, NOMAD_NAMESPACE=namespace, NOMAD_CLI_SHOW_HINTS="0")
         try:
             done = subprocess.run(
                 [program, *words], input=stdin, env=env, cwd=self.folder, capture_output=True, text=True, timeout=30
@@ -125,10 +91,3 @@ class Agent:
         except subprocess.TimeoutExpired:
             return {"status": "no end", "stdout": "", "stderr": ""}
         return {"status": done.returncode, "stdout": decoded(done.stdout), "stderr": done.stderr}
-
-
-def decoded(text):
-    try:
-        return json.loads(text)
-    except ValueError:
-        return text

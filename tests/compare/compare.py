@@ -17,7 +17,7 @@ sys.dont_write_bytecode = True
 import cluster_requests
 import command_lines
 import job_requests
-from agents import Agent
+from agents import Compared
 from pair import Diverged, Pair
 from tally import Tally
 
@@ -65,10 +65,10 @@ def compare(options, tally, stack):
     folder.chmod(0o755)
     agents = []
     for number, (client, program) in enumerate(itertools.product((False, True), programs)):
-        agents.append(Agent(program, folder / str(number), options.port + 3 * number, client))
-        stack.callback(agents[-1].stop)
+        agents.append(Compared(program, folder / str(number), options.port + 3 * number, client))
+        stack.enter_context(agents[-1])
     for agent in agents:
-        agent.await_ready()
+        agent.await_ready(nodes=int(agent.client))
     for number, sort in episodes(options, tally):
         chance = random.Random(f"{options.seed} {number}")
         table = REQUESTS if sort == "requests" else command_lines.EPISODES
@@ -84,8 +84,8 @@ def compare(options, tally, stack):
         finally:
             pair.clear()
         for agent in agents:
-            if agent.process.poll() is not None:
-                raise SystemExit(f"an agent ended in episode {number}:\n{(agent.folder / 'log').read_text()[-3000:]}")
+            if agent.process.has_ended():
+                raise SystemExit(f"an agent ended in episode {number}:\n{agent.process.tail()}")
 
 
 def main():

@@ -7,8 +7,9 @@ import subprocess
 from dataclasses import dataclass, field
 from typing import Any
 
-from agents import Agent, until
+from agents import Compared
 from node_files import FileServer
+from rig.wait import within
 
 END = "== end"
 NEXT = "== next"
@@ -53,17 +54,17 @@ def job_of(name: str, case: Case) -> dict[str, Any]:
     return {"Job": {"ID": name, "Name": name, "Type": "batch", "TaskGroups": [group]}}
 
 
-def observe(agent: Agent, name: str, case: Case) -> dict[str, Any]:
+def observe(agent: Compared, name: str, case: Case) -> dict[str, Any]:
     """The `status` is "ran" or "failed", and errors are not compared by their words."""
     with FileServer(case.files) as server:
         job = json.loads(json.dumps(job_of(name, case)).replace("@SERVER@", server.address))
-        answer = agent.ask("PUT", "/v1/jobs", job)
+        answer = agent.answer("PUT", "/v1/jobs", job)
         try:
             refusal = {"status": "refused", "why": answer["body"]}
             seen = watch(agent, name, case.titles) if answer["status"] == 200 else refusal
         finally:
             agent.ask("DELETE", f"/v1/job/{name}")
-            until(lambda: all(one["ClientStatus"] in ("complete", "failed") for one in allocations(agent, name)), 30)
+            within(30, lambda: all(one["ClientStatus"] in ("complete", "failed") for one in allocations(agent, name)))
             agent.ask("DELETE", f"/v1/job/{name}?purge=true")
         if seen["status"] != "ran":
             return {"status": seen["status"], "body": Unworded(seen["why"])}
@@ -82,11 +83,11 @@ class Unworded(str):
     __hash__ = str.__hash__
 
 
-def allocations(agent: Agent, name: str) -> list[dict[str, Any]]:
+def allocations(agent: Compared, name: str) -> list[dict[str, Any]]:
     return agent.get(f"/v1/job/{name}/allocations")
 
 
-def watch(agent: Agent, name: str, titles: list[str]) -> dict[str, Any]:
+def watch(agent: Compared, name: str, titles: list[str]) -> dict[str, Any]:
     def settled() -> tuple[dict[str, Any], str] | None:
         for alloc in allocations(agent, name):
             output = str(agent.get(f"/v1/client/fs/cat/{alloc['ID']}?path=alloc/logs/t.stdout.0"))
@@ -94,7 +95,7 @@ def watch(agent: Agent, name: str, titles: list[str]) -> dict[str, Any]:
                 return alloc, output
         return None
 
-    alloc, output = until(settled, TIMEOUT) or ({}, "")
+    alloc, output = within(TIMEOUT, settled) or ({}, "")
     if END not in output:
         events = ((alloc.get("TaskStates") or {}).get("t") or {}).get("Events") or []
         why = "; ".join(event["DisplayMessage"] for event in events if re.search("Fail|Kill|Termin", event["Type"]))
@@ -135,11 +136,11 @@ def container(alloc_id: str) -> dict[str, Any]:
     return (plain(described) or {}) | {"Env": environment}
 
 
-def services(agent: Agent, alloc: dict[str, Any]) -> list[dict[str, Any]]:
+def services(agent: Compared, alloc: dict[str, Any]) -> list[dict[str, Any]]:
     group = alloc["Job"]["TaskGroups"][0]
     count = len((group["Services"] or []) + (group["Tasks"][0]["Services"] or []))
     path = f"/v1/allocation/{alloc['ID']}/services"
-    until(lambda: len(agent.get(path)) == count, 20)
+    within(20, lambda: len(agent.get(path)) == count)
     return (
         plain([{key: one[key] for key in ("ServiceName", "Address", "Port", "Tags")} for one in agent.get(path)]) or []
     )

@@ -15,7 +15,7 @@ from pathlib import Path
 import node_artifacts
 import node_containers
 import node_templates
-from agents import Agent
+from agents import Compared
 from node_observation import Case, observe
 from tally import Tally
 
@@ -63,7 +63,7 @@ def arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def start(options: argparse.Namespace, stack: contextlib.ExitStack) -> list[Agent]:
+def start(options: argparse.Namespace, stack: contextlib.ExitStack) -> list[Compared]:
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="compare-", ignore_cleanup_errors=True)))
     folder.chmod(0o755)
     stack.enter_context(node_containers.image())
@@ -74,11 +74,11 @@ def start(options: argparse.Namespace, stack: contextlib.ExitStack) -> list[Agen
         port = options.port + 200 * number
         values = dict(number=number, subnet=16 * number, first_port=port + 10, last_port=port + 199)
         more = CONFIGURATION.format(image=node_containers.IMAGE, **values)
-        agents.append(Agent(os.path.abspath(program), folder / str(number), port, client=True, more=more))
-        stack.callback(agents[-1].stop)
+        agents.append(Compared(os.path.abspath(program), folder / str(number), port, client=True, more=more))
+        stack.enter_context(agents[-1])
         stack.callback(agents[-1].ask, "GET", "/v1/client/gc")
     for agent in agents:
-        agent.await_ready()
+        agent.await_ready(nodes=1)
         agent.ask("PUT", "/v1/var/nomad/jobs", {"Items": node_templates.ITEMS})
     return agents
 

@@ -4,7 +4,7 @@ import json
 import time
 import urllib.parse
 
-from agents import until
+from rig.wait import within
 
 
 class Diverged(Exception):
@@ -29,7 +29,7 @@ class Pair:
 
     def learn(self, name, path, find):
         """Makes `@name@` stand for a value that each agent has made up itself, such as an id."""
-        for own, agent in zip(self.own, self.agents):
+        for own, agent in zip(self.own, self.agents, strict=True):
             try:
                 own[name] = find(agent.get(self.target(path, {})))
             except (LookupError, TypeError):
@@ -53,8 +53,8 @@ class Pair:
     def ask(self, method, route, name="", body=None, **query):
         """Compares a request, and returns Nomad's answer. `name` takes the place of `{}` in the route."""
         step = [method, self.target(route.format(name), query), body]
-        answers = [agent.ask(*self.filled(side, step)) for side, agent in enumerate(self.agents)]
-        for own, answer in zip(self.own, answers):
+        answers = [agent.answer(*self.filled(side, step)) for side, agent in enumerate(self.agents)]
+        for own, answer in zip(self.own, answers, strict=True):
             own["next"] = urllib.parse.quote(answer["next"] or "")
         self.tally.note("requests", f"{method} {route}", self.number, step, *answers)
         reads = method == "GET" or any(word in route for word in ("validate", "parse", "plan", "search"))
@@ -65,7 +65,7 @@ class Pair:
         step = [*command.split(), *(part for word in words for part in ([word] if isinstance(word, str) else word))]
         answers = [
             agent.run(program, [str(word) for word in self.filled(side, step)], self.namespace, stdin)
-            for side, (agent, program) in enumerate(zip(self.agents, self.programs))
+            for side, (agent, program) in enumerate(zip(self.agents, self.programs, strict=True))
         ]
         kind = "nomad command lines" if self.programs[0] == self.programs[1] else "drover command lines"
         self.tally.note(kind, command, self.number, [step, stdin], *answers)
@@ -84,7 +84,7 @@ class Pair:
 
     def wait(self, path, condition, seconds=20):
         for agent in self.agents:
-            until(lambda: condition(agent.get(self.target(path, {}))), seconds)
+            within(seconds, lambda agent=agent: condition(agent.get(self.target(path, {}))))
 
     def settle(self):
         """Waits for the schedulers: no evaluation is due, and no job has two that are blocked."""

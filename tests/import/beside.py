@@ -11,7 +11,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 import estate
-from machine import PAGE, ROOT, Agent, Machine, eventually, fetch, isolate, machine
+from machine import CONSUL, PAGE, ROOT, Machine, fetch, isolate, machine
+from rig.wait import eventually
 
 IMAGE, PAUSE = "beside:1", "beside-pause:1"
 HTTPD = 'command = "/bin/busybox"\nargs = ["httpd", "-f", "-p", "8000", "-h", "/bin"]'
@@ -44,7 +45,7 @@ def printed(*words: str) -> str:
 
 
 def consul(path: str, body: dict | None = None) -> dict:
-    return Agent("http://127.0.0.1:8500", "", None).call(f"/v1/agent/{path}", body)
+    return CONSUL.call(f"/v1/agent/{path}", body)
 
 
 def start_engine(site: Machine) -> None:
@@ -113,17 +114,15 @@ def live_beside(site: Machine, jobs: list[str], check: Callable[[str], None], **
     check("while Drover runs the same jobs")
     node = drover.call("/v1/nodes")[0]["ID"]
     drover.process.kill()
-    drover.process.wait()
     consul("service/register", {"ID": LEFTOVER, "Name": "leftover", "Meta": {"drover-node": node}})
-    drover.process = site.drover_process(SETTINGS, **variables)
+    drover.start_again()
     eventually("Drover's look for leftovers", lambda: LEFTOVER not in consul("services"))
     assert_answering(2 + services)
     check("after a restart of Drover")
     for name in jobs:
         drover.call(f"/v1/job/{name}?purge=true", method="DELETE")
     eventually("the collection", lambda: drover.call("/v1/client/gc") or not any(site.dir.glob("drover/alloc/*-*")))
-    drover.process.terminate()
-    drover.process.wait()
+    drover.process.stop()
     assert_answering(2)
     check("after Drover has cleaned up")
     shutil.rmtree(site.dir / "drover")

@@ -2,7 +2,7 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from machine import Agent
+from machine import Scheduler
 
 NAMESPACES = ["default", "team", "team-b", "data"]
 JOB = """job "%(id)s" {
@@ -64,7 +64,7 @@ def numbered(number: int) -> tuple[str, str, str]:
     return namespace, name, job(name, namespace, **parts)
 
 
-def fill(nomad: Agent, jobs: int, variables: int) -> str:
+def fill(nomad: Scheduler, jobs: int, variables: int) -> str:
     """Returns the secret of a token that may read jobs through a role."""
     for name in NAMESPACES[1:]:
         nomad.call(f"/v1/namespace/{name}", {"Name": name, "Meta": {"owner": name}})

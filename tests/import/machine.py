@@ -1,23 +1,24 @@
 """A machine of its own for a test: namespaces, the programs that run in them, and the agents of Nomad and Drover."""
 
 import contextlib
-import json
 import os
 import re
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.request
-import uuid
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+
+from rig.agent import Agent
+from rig.api import Api
+from rig.process import Process
+from rig.wait import eventually
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = (ROOT / "docs/start/coming-from-nomad.md").read_text()
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+CONSUL = Api("http://127.0.0.1:8500")
 # What both agents read. Nomad must ask no outside address.
 CONFIGURATION = """
 name = "one"
@@ -60,38 +61,13 @@ def isolate(test: str, *programs: str) -> None:
     sys.exit(again.returncode)
 
 
-def eventually(what: str, look: Callable[[], Any], seconds: float = 180) -> Any:
-    deadline, last = time.monotonic() + seconds, None
-    while time.monotonic() < deadline:
-        try:
-            if last := look():
-                return last
-        except OSError as error:
-            last = error
-        time.sleep(0.25)
-    raise AssertionError(f"waited in vain for {what}: {last}")
-
-
 def fetch(url: str) -> bytes:
     with OPENER.open(url, timeout=10) as answer:
         return answer.read()
 
 
-@dataclass
-class Agent:
-    address: str
-    token: str
-    process: subprocess.Popen
-
-    def call(self, path: str, body: Any = None, method: str | None = None) -> Any:
-        data = None if body is None else json.dumps(body).encode()
-        method = method or ("GET" if body is None else "PUT")
-        request = urllib.request.Request(self.address + path, data, {"X-Nomad-Token": self.token}, method=method)
-        try:
-            with OPENER.open(request, timeout=60) as answer:
-                return json.loads(answer.read() or "null")
-        except urllib.error.HTTPError as error:
-            raise OSError(f"{method} {path}: {error.code} {error.read().decode()}") from None
+class Scheduler(Agent):
+    """The one agent of Nomad or of Drover."""
 
     def run(self, source: str) -> None:
         job = self.call("/v1/jobs/parse", {"JobHCL": source, "Canonicalize": True})
@@ -105,34 +81,37 @@ class Machine:
     def __init__(self, drover: str):
         self.dir, self.drover = Path(tempfile.mkdtemp()), os.path.abspath(drover)
         self.dir.chmod(0o755)
-        self.programs: list[subprocess.Popen] = []
+        self.programs = contextlib.ExitStack()
 
     def file(self, name: str, text: str) -> str:
         (self.dir / name).write_text(text)
         return str(self.dir / name)
 
-    def start(self, name: str, *words: str, **variables: str) -> subprocess.Popen:
-        with open(self.dir / f"{name}.log", "a") as log:
-            self.programs.append(subprocess.Popen(words, stdout=log, stderr=log, env=os.environ | variables))
-        return self.programs[-1]
+    def start(self, name: str, *words: str) -> None:
+        self.programs.enter_context(Process(words, self.dir / f"{name}.log"))
 
     def start_consul(self) -> None:
         self.start("consul", "consul", "agent", "-dev", "-log-level=warn", "-hcl=disable_update_check=true")
-        eventually("Consul", lambda: len(fetch("http://127.0.0.1:8500/v1/status/leader")) > 4)
+        eventually("Consul", lambda: CONSUL.call("/v1/status/leader"))
 
-    def start_nomad(self, more: str = "", client: bool = True) -> Agent:
+    def start_nomad(self, more: str = "", client: bool = True) -> Scheduler:
         self.file("nomad.hcl", CONFIGURATION % {"dir": self.dir, "client": str(client).lower()})
         files = [f"-config={self.dir}/nomad.hcl", f"-config={self.file('more.hcl', more)}"]
-        return ready(self.start("nomad", os.environ["NOMAD_BIN"], "agent", *files), 4646, client)
+        return self.start_agent("nomad", [os.environ["NOMAD_BIN"], "agent", *files], 4646, client)
 
-    def drover_process(self, more: str = "", **variables: str) -> subprocess.Popen:
+    def start_drover(self, more: str = "", client: bool = True, **variables: str) -> Scheduler:
         """With Nomad's configuration and the second file of the manual."""
-        beside = re.search(r"beside\.hcl <<END\n(.*?)^END$", PAGE, re.S | re.M)[1].replace("$PWD", str(self.dir))
+        beside = re.findall(r"beside\.hcl <<END\n(.*?)^END$", PAGE, re.S | re.M)[0].replace("$PWD", str(self.dir))
         files = [self.dir / "nomad.hcl", self.file("beside.hcl", beside), self.file("own.hcl", more)]
-        return self.start("drover", self.drover, "agent", *(f"-config={file}" for file in files), **variables)
+        words = [self.drover, "agent", *(f"-config={file}" for file in files)]
+        return self.start_agent("drover", words, 5646, client, **variables)
 
-    def start_drover(self, more: str = "", client: bool = True, **variables: str) -> Agent:
-        return ready(self.drover_process(more, **variables), 5646, client)
+    def start_agent(self, name: str, words: list[str], port: int, client: bool, **variables: str) -> Scheduler:
+        agent = Scheduler(words, f"http://127.0.0.1:{port}", self.dir / f"{name}.log", os.environ | variables)
+        self.programs.enter_context(agent)
+        agent.bootstrap_acls()
+        agent.await_ready(nodes=int(client))
+        return agent
 
     def imports(self, nomad: Agent, drover: Agent, *words: str, status: int = 0) -> str:
         variables = {"NOMAD_ADDR": drover.address, "NOMAD_TOKEN": drover.token, "DROVER_FROM_TOKEN": nomad.token}
@@ -140,17 +119,6 @@ class Machine:
         done = subprocess.run(command, env=variables, capture_output=True, text=True)
         assert done.returncode == status, f"import {words}: status {done.returncode}\n{done.stdout}{done.stderr}"
         return done.stderr if status == 1 else done.stdout
-
-
-def ready(process: subprocess.Popen, port: int, client: bool) -> Agent:
-    agent = Agent(f"http://127.0.0.1:{port}", "", process)
-    agent.token = eventually(
-        "the bootstrap", lambda: agent.call("/v1/acl/bootstrap", {"BootstrapSecret": str(uuid.uuid4())})
-    )["SecretID"]
-    eventually("a root key", lambda: agent.call("/v1/operator/keyring/keys"))
-    if client:
-        eventually("a ready node", lambda: any(node["Status"] == "ready" for node in agent.call("/v1/nodes")))
-    return agent
 
 
 @contextlib.contextmanager
@@ -164,6 +132,4 @@ def machine(drover: str) -> Iterator[Machine]:
             print(f"--- the end of {log.name}:", *log.read_text().splitlines()[-12:], sep="\n")
         raise
     finally:
-        for program in reversed(own.programs):
-            program.terminate()
-            program.wait()
+        own.programs.close()

@@ -11,7 +11,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import estate
-from machine import Agent, Machine, eventually, fetch, isolate, machine
+from machine import Machine, Scheduler, fetch, isolate, machine
+from rig.api import Api
+from rig.wait import eventually
 
 JOBS, VARIABLES = 200, 1000
 # Each service has the name of its provider, and a Traefik of its own.
@@ -60,7 +62,7 @@ class Load(threading.Thread):
             self.answers[self.last] += 1
 
 
-def start_proxies(site: Machine, nomad: Agent, token: str) -> None:
+def start_proxies(site: Machine, nomad: Scheduler, token: str) -> None:
     def source(provider: str, address: str, *more: str) -> list[str]:
         options = [f"endpoint.address={address}", "watch=true", "exposedByDefault=false", *more]
         return [f"--providers.{provider}.{option}" for option in options]
@@ -76,17 +78,17 @@ def start_proxies(site: Machine, nomad: Agent, token: str) -> None:
         site.start(f"traefik-{name}", "traefik", f"--entrypoints.web.address=127.0.0.1:{port}", *sources[name], *quiet)
 
 
-def indexes(agent: Agent) -> list:
+def indexes(agent: Scheduler) -> list:
     lists = ["namespaces", "acl/policies", "acl/roles", "acl/auth-methods", "acl/tokens", "vars?namespace=*"]
     found = [[one["ModifyIndex"] for one in agent.call(f"/v1/{path}")] for path in lists]
     return [*found, [job["JobModifyIndex"] for job in agent.call("/v1/jobs?namespace=*")]]
 
 
-def started(agent: Agent) -> list[str]:
+def started(agent: Scheduler) -> list[str]:
     return sorted(job["ID"] for job in agent.call("/v1/jobs?namespace=*") if not job["Stop"])
 
 
-def copy(site: Machine, nomad: Agent, drover: Agent, token: str) -> None:
+def copy(site: Machine, nomad: Scheduler, drover: Scheduler, token: str) -> None:
     theirs, ours = indexes(nomad), indexes(drover)
     report = site.imports(nomad, drover, "-dry-run")
     assert all(f"\njob-{number} " in report for number in range(JOBS)) and "would not run" not in report, report
@@ -103,7 +105,7 @@ def copy(site: Machine, nomad: Agent, drover: Agent, token: str) -> None:
     for stub in nomad.call("/v1/vars?namespace=*"):
         path = f"/v1/var/{stub['Path']}?namespace={stub['Namespace']}"
         assert drover.call(path)["Items"] == nomad.call(path)["Items"], path
-    pipeline = Agent(drover.address, token, drover.process)
+    pipeline = Api(drover.address, token)
     for namespace, name, source in map(estate.numbered, range(JOBS)):
         assert pipeline.call(f"/v1/job/{name}/submission?namespace={namespace}&version=0")["Source"] == source, name
     # Without its record, the import must find each of Nomad's objects equal to its copy.
@@ -113,7 +115,7 @@ def copy(site: Machine, nomad: Agent, drover: Agent, token: str) -> None:
     assert "changed in Drover" not in report, report
 
 
-def move(site: Machine, nomad: Agent, drover: Agent, loads: list[Load]) -> None:
+def move(site: Machine, nomad: Scheduler, drover: Scheduler, loads: list[Load]) -> None:
     def way(direction: str, *jobs: str) -> None:
         for load in loads:
             load.phase = f"since {direction}"
@@ -137,7 +139,7 @@ def move(site: Machine, nomad: Agent, drover: Agent, loads: list[Load]) -> None:
     eventually("answers from Nomad", lambda: all(load.last == "nomad" for load in loads))
 
 
-def fail_to_move(site: Machine, nomad: Agent, drover: Agent) -> None:
+def fail_to_move(site: Machine, nomad: Scheduler, drover: Scheduler) -> None:
     """A job that stops on Nomad first, and fails on Drover."""
     picky = 'command = "/bin/sh"\nargs = ["-c", "[ ${meta.side} = nomad ] && exec sleep 3600"]'
     group = estate.SOON + 'restart { attempts = 0 }\nnetwork {\nport "a" { static = 2999 }\n}'
@@ -162,7 +164,7 @@ def main() -> None:
         volume = nomad.call("/v1/volume/host/create", {"Volume": {"Name": "data", "PluginID": "mkdir"}})["Volume"]
         mount = 'volume "v" {\ntype = "host"\nsource = "data"\n}'
         drover = site.start_drover('client { meta { side = "drover" } }\ndiscovery { consul_port = 8501 }')
-        eventually("Nomad's tasks", lambda: len(nomad.running()) == JOBS * 6 // 20 + 4)
+        eventually("Nomad's tasks", lambda: len(nomad.running()) == JOBS * 6 // 20 + 4, 180)
         start_proxies(site, nomad, token)
         loads = [Load(port) for port in PROXIES.values()]
         copy(site, nomad, drover, token)

@@ -4,7 +4,8 @@
 import sys
 
 import estate
-from machine import eventually, isolate, machine
+from machine import isolate, machine
+from rig.wait import eventually
 
 HOUR = 3600 * 10**9
 SERVICE = 'network {\nport "p" {}\n}\nservice {\nname = "db"\nprovider = "nomad"\nport = "p"\n}\n'

@@ -43,8 +43,7 @@ def measure(scale: int) -> list[float]:
             began = time.monotonic()
             site.imports(nomad, drover)
             runs.append([*run, time.monotonic() - began])
-            drover.process.terminate()
-            drover.process.wait()
+            drover.process.stop()
             shutil.rmtree(site.dir / "drover")
     return [statistics.median(column) for column in zip(*runs, strict=True)]
 

@@ -8,7 +8,8 @@ import sys
 from pathlib import Path
 
 import estate
-from machine import Agent, eventually, isolate, machine
+from machine import Scheduler, isolate, machine
+from rig.wait import eventually
 
 PLUGIN = """csi_plugin {
   id                     = "disks"
@@ -31,7 +32,7 @@ def settings(side: str) -> str:
     return f'client {{\nmeta {{ side = "{side}" }}\n{root}\n}}'
 
 
-def await_plugin(agent: Agent) -> None:
+def await_plugin(agent: Scheduler) -> None:
     fields = ("ControllersHealthy", "NodesHealthy")
     eventually("the plugin", lambda: all(agent.call("/v1/plugin/csi/disks")[field] for field in fields), 60)
 

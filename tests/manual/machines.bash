@@ -21,7 +21,7 @@ make_machines() {
 make_machine() {
     unshare --net --mount sleep infinity &
     local process=$! address=10.0.0.$1
-    until [ "$(cat "/proc/$process/comm")" = sleep ]; do sleep 0.05; done
+    eventually grep -qx sleep "/proc/$process/comm"
     echo "$process" >"$MACHINES/$address"
     ip link add "to$1" type veth peer name eth0 netns "$process" && ip link set "to$1" master lan up || return
     ssh "root@$address" sh -es "$address" <<'END'

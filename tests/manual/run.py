@@ -13,6 +13,7 @@ from pathlib import Path
 import output
 from page import Block, blocks
 from places import ROOT, beside_nomad, checkout_with_docker, empty_directory, machines, small_cluster, with_dig
+from rig.wait import attempts
 from terminal import Stuck, Terminal
 
 # The other pages that run on `machines` continue this one, so its blocks run before theirs.
@@ -67,18 +68,15 @@ def run_block(terminal: Terminal, block: Block, adapt: Callable[[str], str]) -> 
         status, printed = terminal.paste(block.after, BLOCK_LIMIT)
         if status:
             raise Differs(f"{block.after} failed:\n{printed}")
-    deadline = time.monotonic() + REPEAT_LIMIT
-    while True:
+    for _ in attempts(REPEAT_LIMIT if block.repeat else 0):
         status, printed = terminal.paste(adapt(block.commands), BLOCK_LIMIT)
         as_shown = block.output is None or output.matches(adapt(block.output), printed, block.varying)
         if status == block.status and as_shown:
             return printed
-        if not block.repeat or time.monotonic() > deadline:
-            raise Differs(
-                f"\n{block.commands}--- ended with status {status} and printed:\n{printed}"
-                f"--- the page expects status {block.status} and shows:\n{block.output or ''}"
-            )
-        time.sleep(1)
+    raise Differs(
+        f"\n{block.commands}--- ended with status {status} and printed:\n{printed}"
+        f"--- the page expects status {block.status} and shows:\n{block.output or ''}"
+    )
 
 
 def run_page(page: str, options: argparse.Namespace) -> bool:

@@ -2,9 +2,10 @@
 # Checks what docs/operate/securing.md says about certificates. The page's blocks have set `agent`.
 # shellcheck disable=SC2154
 
+all_reloads_are_logged() { [ "$(grep -c 'configuration reloaded' agent.log)" = "$reloads" ]; }
 the_agent_has_reloaded() {
     reloads=$((reloads + 1))
-    until [ "$(grep -c 'configuration reloaded' agent.log)" = "$reloads" ]; do sleep 0.2; done
+    eventually all_reloads_are_logged
 }
 reachable_by_name() { drover node status -tls-server-name drover.example.com; }
 

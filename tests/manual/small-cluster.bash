@@ -5,8 +5,10 @@ start_server() {
     drover agent -server -bootstrap-expect 1 -acl-enabled -node server1 -bind 127.0.0.1 -data-dir "$PWD/$1" \
         >"$1.log" 2>&1 &
     agents[0]=$!
-    until curl -sf http://127.0.0.1:4646/v1/status/leader >/dev/null; do sleep 0.5; done
+    eventually curl -sf -o /dev/null http://127.0.0.1:4646/v1/status/leader
 }
+
+node_is_ready() { drover node status | grep -q "$1 .* ready"; }
 
 # start_client NUMBER
 start_client() {
@@ -19,7 +21,7 @@ END
     drover agent -client -config "client$1.hcl" -node "client$1" -bind 127.0.0.1 -data-dir "$PWD/client$1" \
         -servers 127.0.0.1:4647 >"client$1.log" 2>&1 &
     agents+=($!)
-    until drover node status | grep -q "client$1 .* ready"; do sleep 0.5; done
+    eventually node_is_ready "client$1"
 }
 
 a_cluster_with_a_job() {

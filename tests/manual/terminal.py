@@ -31,6 +31,7 @@ class Terminal:
             text=True,
             start_new_session=True,
         )
+        self.paste(Path(__file__).with_name("wait.bash").read_text(), 60)
 
     def paste(self, commands: str, seconds: float) -> tuple[int, str]:
         """Returns the status of the last command that failed, or 0, and all that the commands printed."""

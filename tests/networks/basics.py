@@ -6,6 +6,8 @@ import subprocess
 import threading
 import time
 
+from rig.wait import within
+
 now, sleep = time.monotonic, time.sleep
 
 
@@ -27,17 +29,8 @@ def sh(line, text=None):
 
 
 def soon(test, seconds):
-    end = now() + seconds
-    while True:
-        try:
-            found = test()
-            if found:
-                return found
-        except (OSError, Setup, LookupError, TypeError, ValueError):
-            pass
-        if now() > end:
-            return None
-        sleep(0.25)
+    """The first true result, or None. These errors come from a server that does not answer yet, or not in full."""
+    return within(seconds, test, (OSError, Setup, LookupError, TypeError, ValueError))
 
 
 def noise(size):

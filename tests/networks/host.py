@@ -2,16 +2,17 @@
 
 import collections
 import fcntl
-import http.client
 import json
 import mmap
 import os
 import random
 import select
 import struct
-import subprocess
+from pathlib import Path
 
 from basics import Setup, noise, now, sh
+from rig.api import Api
+from rig.process import Process
 
 
 def tap(name):
@@ -141,44 +142,21 @@ class Host:
         env = dict(os.environ)
         if net.disks and self.server:
             env.update(LD_PRELOAD=net.dir + "/disk.so", SLOW_DISK=self.dir + ".disk")
-        with open(self.dir + ".log", "a") as log:
-            self.proc = subprocess.Popen(
-                [
-                    "nsenter",
-                    "--net=/run/netns/" + self.name,
-                    net.bin,
-                    "agent",
-                    "-config",
-                    net.dir + "/base.hcl",
-                    "-config",
-                    self.dir + ".hcl",
-                ],
-                stdout=log,
-                stderr=log,
-                stdin=subprocess.DEVNULL,
-                env=env,
-            )
+        configs = ["-config", net.dir + "/base.hcl", "-config", self.dir + ".hcl"]
+        words = ["nsenter", "--net=/run/netns/" + self.name, net.bin, "agent", *configs]
+        self.proc = Process(words, Path(self.dir + ".log"), env)
 
     def kill(self):
         self.proc.kill()
-        self.proc.wait()
         self.proc = None
 
     def ask(self, method, path, body=None, timeout=5):
-        """The status and the answer; status 0 if there was none."""
-        link = http.client.HTTPConnection(self.adm, 4646, timeout=timeout)
+        """The status and the answer; status 0 if there was none. A long answer that is not JSON comes as bytes."""
+        answer = Api("http://%s:4646" % self.adm).ask(method, path, body, timeout)
         try:
-            link.request(method, path, body if body is None or isinstance(body, bytes) else json.dumps(body))
-            answer = link.getresponse()
-            data = answer.read()
-        except (OSError, http.client.HTTPException) as error:
-            return 0, "no answer (%s)" % error
-        finally:
-            link.close()
-        try:
-            return answer.status, json.loads(data)
+            return answer.status, json.loads(answer.data)
         except ValueError:
-            return answer.status, data if len(data) > 2000 else data.decode(errors="replace").strip()
+            return answer.status, answer.data if len(answer.data) > 2000 else answer.text.strip()
 
     def get(self, path, timeout=5):
         status, answer = self.ask("GET", path, None, timeout)

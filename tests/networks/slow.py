@@ -62,9 +62,9 @@ def pausing_sender(net):
     last = net.fill(70, 40, "meanwhile")
     for _ in range(3):
         sleep(1)
-        leader.proc.send_signal(signal.SIGSTOP)
+        leader.proc.signal(signal.SIGSTOP)
         sleep(1.15)
-        leader.proc.send_signal(signal.SIGCONT)
+        leader.proc.signal(signal.SIGCONT)
     net.within(50, "the new server has the state", lambda: new.has(last))
     installed = pathlib.Path(new.dir + ".log").read_text().count("installed a snapshot")
     if installed != 1:

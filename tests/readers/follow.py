@@ -15,6 +15,7 @@ import time
 from pathlib import Path
 
 from programs import Programs, fetch, start_cluster, start_readers
+from rig.wait import eventually
 
 REQUIRE = Path(__file__).resolve().parents[2] / ".ci/require"
 
@@ -78,14 +79,6 @@ class Load(threading.Thread):
         return failed[-1] - failed[0] + 0.05 if failed else 0
 
 
-def eventually(what, holds):
-    end = time.time() + 120
-    while not holds():
-        if time.time() > end:
-            sys.exit(f"{what} did not come within two minutes")
-        time.sleep(0.3)
-
-
 def scenario(programs, binary, is_drover):
     api, command, second_agent = start_cluster(programs, binary, is_drover)
     proxies, targets = start_readers(programs, api, is_drover)
@@ -131,12 +124,11 @@ def scenario(programs, binary, is_drover):
         lost = {one["Port"] for one in registered("live") if one["NodeID"] == node}
         assert lost, "no instance runs on the second node"
         # A machine without power falls silent; it does not close its connections.
-        second_agent.send_signal(signal.SIGSTOP)
+        second_agent.process.signal(signal.SIGSTOP)
         for port in lost:
             os.kill(int((programs.dir / f"{port}/pid").read_text()), signal.SIGKILL)
         settle(4, lost)
 
-    eventually("two nodes", lambda: sum(node["Status"] == "ready" for node in fetch(f"{api}/v1/nodes") or []) == 2)
     scale(6)
     steps = {"scale down": lambda: scale(2), "scale up": lambda: scale(4), "sick for 15 s": sick, "canary": canary, "node lost": lose_node}
     for title, step in steps.items():

@@ -6,8 +6,11 @@ import json
 import os
 import signal
 import subprocess
-import time
 import urllib.request
+
+from rig.agent import Agent
+from rig.process import Process
+from rig.wait import within
 
 HOST = "127.0.36.1"
 DISCOVERY = f'discovery {{ bind_addr = "{HOST}" dns_port = 8600 consul_port = 8500 }}'
@@ -22,7 +25,10 @@ client {
   enabled = true
   network_interface = "lo"
   cpu_total_compute = 4000
-  options { "fingerprint.denylist" = "env_aws,env_gce,env_azure,env_digitalocean,consul,vault" "driver.allowlist" = "raw_exec" }
+  options {
+    "fingerprint.denylist" = "env_aws,env_gce,env_azure,env_digitalocean,consul,vault"
+    "driver.allowlist" = "raw_exec"
+  }
 }
 plugin "raw_exec" { config { enabled = true } }
 consul { auto_advertise = false client_auto_join = false server_auto_join = false }
@@ -61,36 +67,39 @@ class Programs(contextlib.ExitStack):
         return str(self.dir / name)
 
     def start(self, *words):
-        with open(self.dir / "log", "a") as log:
-            child = self.enter_context(subprocess.Popen(words, cwd=self.dir, stdout=log, stderr=log))
-        self.callback(child.terminate)
-        return child
+        self.enter_context(Process(words, self.dir / "log", cwd=self.dir))
 
 
 def start_cluster(programs, binary, is_drover):
-    """A server with a node, and a second node, with default timings. Returns the API, the command line and the second agent."""
+    """A server with a node, and a second node, with default timings.
+
+    Returns the API's address, the command line and the second agent.
+    """
 
     def agent(name, host, ports, more):
         text = AGENT % dict(name=name, host=host, server=HOST, ports=ports, ports_end=ports + 3999) + more
-        return programs.start(binary, "agent", f"-data-dir={programs.dir / name}", "-config", programs.file(f"{name}.hcl", text))
+        words = [binary, "agent", f"-data-dir={programs.dir / name}", "-config", programs.file(f"{name}.hcl", text)]
+        return programs.enter_context(Agent(words, f"http://{host}:4646", programs.dir / "log"))
 
     def command(*words):
         subprocess.run([binary, *words], env=os.environ | {"NOMAD_ADDR": api}, check=True, capture_output=True)
 
     api = f"http://{HOST}:4646"
-    agent("first", HOST, 20000, "server { enabled = true bootstrap_expect = 1 }\n" + (DISCOVERY if is_drover else ""))
+    server = "server { enabled = true bootstrap_expect = 1 }\n" + (DISCOVERY if is_drover else "")
+    first = agent("first", HOST, 20000, server)
     second = agent("second", "127.0.36.2", 24000, "")
+    first.await_ready(nodes=2)
+
+    def collected():
+        for one in (first, second):
+            one.ask("GET", "/v1/client/gc", timeout=2)
+        return not any(programs.dir.glob("*/alloc/*/web"))
 
     def remove_tasks():
         """Tasks and their mounts would outlive the agents."""
-        second.send_signal(signal.SIGCONT)
+        second.process.signal(signal.SIGCONT)
         command("job", "stop", "-purge", "-detach", "-no-shutdown-delay", "web")
-        for _ in range(30):
-            for host in (HOST, "127.0.36.2"):
-                fetch(f"http://{host}:4646/v1/client/gc")
-            if not any(programs.dir.glob("*/alloc/*/web")):
-                return
-            time.sleep(1)
+        within(30, collected)
 
     programs.callback(remove_tasks)
     return api, command, second
@@ -100,7 +109,8 @@ def start_readers(programs, api, is_drover):
     """Returns the URL of each proxy, and for each other reader a function that gives the ports that it sees."""
 
     def traefik(port, provider, address):
-        options = [f"--providers.{provider}.{option}" for option in (f"endpoint.address={address}", "watch=true", "exposedByDefault=false")]
+        settings = (f"endpoint.address={address}", "watch=true", "exposedByDefault=false")
+        options = [f"--providers.{provider}.{setting}" for setting in settings]
         quiet = ["--global.checkNewVersion=false", "--global.sendAnonymousUsage=false"]
         programs.start("traefik", f"--entrypoints.web.address={HOST}:{port}", *options, *quiet)
         return f"http://{HOST}:{port}"
@@ -115,7 +125,9 @@ def start_readers(programs, api, is_drover):
         return proxies, {}
     programs.start("haproxy", "-f", programs.file("haproxy.cfg", HAPROXY))
     discovery = {"server": f"{HOST}:8500", "tags": ["live"], "refresh_interval": "1s"}
-    programs.file("prometheus.yml", json.dumps({"scrape_configs": [{"job_name": "web", "consul_sd_configs": [discovery]}]}))
+    scraped = {"job_name": "web", "consul_sd_configs": [discovery]}
+    programs.file("prometheus.yml", json.dumps({"scrape_configs": [scraped]}))
     programs.start("prometheus", f"--web.listen-address={HOST}:9090")
-    proxies |= {"Traefik consulCatalog": traefik(8081, "consulcatalog", f"{HOST}:8500"), "HAProxy": f"http://{HOST}:8082"}
+    proxies["Traefik consulCatalog"] = traefik(8081, "consulcatalog", f"{HOST}:8500")
+    proxies["HAProxy"] = f"http://{HOST}:8082"
     return proxies, {"Prometheus": targets}

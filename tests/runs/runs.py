@@ -10,6 +10,7 @@ agent a run needs and which directives a case can hold. Standard library only. E
 import argparse, base64, concurrent.futures, glob, json, os, re, sys, time
 from agent import Agent, Trouble, quoted
 from outcome import difference, event, lines, normalise, pretty, reworded, timeless, without
+from rig.wait import attempts, within
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ENDED = ("complete", "failed", "lost")
@@ -67,11 +68,8 @@ class Case:
 
     def do_until(self, rest):
         subject, text = rest.split(" ", 1)
-        end = time.time() + self.timeout
-        while text not in self.seen(subject):
-            if time.time() > end:
-                raise Trouble(f"waited {self.timeout:g} s until {rest}")
-            time.sleep(0.2)
+        if not within(self.timeout, lambda: text in self.seen(subject), tolerated=()):
+            raise Trouble(f"waited {self.timeout:g} s until {rest}")
 
     def do_update(self, rest):
         old, new = rest.split(" => ")
@@ -148,8 +146,8 @@ class Case:
 
     def settle(self):
         """Wait until nothing changes any more: a batch job has ended, a service runs, or either waits for something."""
-        seen, since, end = None, time.time(), time.time() + self.timeout
-        while time.time() < end:
+        seen, since = None, time.time()
+        for _ in attempts(self.timeout):
             allocs = self.allocations()
             now = [(a["ID"], a["ClientStatus"], a["DesiredStatus"], a["TaskStates"]) for a in allocs]
             # A failed allocation may be replaced later; such an evaluation says until when it waits.
@@ -158,7 +156,6 @@ class Case:
                 seen, since = now, time.time()
             if time.time() - since > self.patience([a for a in allocs if a["ClientStatus"] not in ENDED]):
                 return
-            time.sleep(0.25)
         raise Trouble(f"did not settle within {self.timeout:g} s")
 
     def patience(self, going):
@@ -202,9 +199,7 @@ class Case:
             self.agent.call("DELETE", f"/v1/job/{quoted(job)}?purge=true")
         for path in self.variables:
             self.agent.call("DELETE", f"/v1/var/{path}")
-        end = time.time() + 40
-        while time.time() < end and any(a["ClientStatus"] not in ENDED for job in jobs for a in self.agent.get(f"/v1/job/{quoted(job)}/allocations") or []):
-            time.sleep(0.2)
+        within(40, lambda: all(a["ClientStatus"] in ENDED for job in jobs for a in self.agent.get(f"/v1/job/{quoted(job)}/allocations") or []), tolerated=())
 
 
 def run(case):
