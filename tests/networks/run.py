@@ -2,7 +2,8 @@
 """run.py DROVER [CASE...]: three servers and their nodes on networks and disks that are not perfect.
 
 All timers are the defaults. Each case runs in network, mount and PID namespaces of its own, which have no route out.
-It needs root, ip, tc, ss, nft, /dev/net/tun and cc. Standard error gets the measurements.
+It needs root, ip, tc, ss, nft, /dev/net/tun, cc, mkfs.ext4 and loop devices.
+Standard error gets the measurements.
 JOBS=2 runs two cases at once. KEEP=1 keeps the logs. SERVER='raft_multiplier = 5' adds to every server's block.
 """
 
@@ -16,6 +17,7 @@ import tempfile
 import traceback
 
 import broken
+import full_disk
 import slow
 from basics import Setup, Wrong, now, sleep, spawn
 from net import Net
@@ -80,6 +82,8 @@ CASES = {
     "follower_disk_300ms": lambda net: broken.slow_follower(net, 300),
     "leader_disk_stalls": lambda net: broken.stalled_leader(net, 20),
     "leader_disk_stalls_40s": lambda net: broken.stalled_leader(net, 40),
+    "leader_disk_full": lambda net: full_disk.fills_up(net, "leader"),
+    "follower_disk_full": lambda net: full_disk.fills_up(net, "follower"),
 }
 
 

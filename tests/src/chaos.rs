@@ -166,11 +166,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn default_schedules_of_processes_and_namespaces_include_a_clock_jump() {
-        for kinds in [loopback::KINDS, loopback::HOST_KINDS] {
-            let mut steps = (1..=3).flat_map(|seed| Plan::draw(seed, kinds, Duration::from_secs(40)).steps);
-            assert!(steps.any(|step| step.kind == Kind::ClockJump));
-        }
+    fn default_schedules_include_a_clock_jump() {
+        let plans = (1..=3).map(|seed| Plan::draw(seed, loopback::KINDS, Duration::from_secs(40)));
+        assert!(plans.flat_map(|plan| plan.steps).any(|step| step.kind == Kind::ClockJump));
     }
 
     #[test]

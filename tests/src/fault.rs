@@ -2,7 +2,6 @@
 
 pub mod damage;
 pub mod host;
-pub mod namespace;
 pub mod owner;
 pub mod process;
 pub mod proxy;

@@ -7,15 +7,17 @@ use tests::chaos::{Kind, Plan, run};
 const KINDS: [Kind; 6] =
     [Kind::KillLeader, Kind::MinorityLeads, Kind::KillAgent, Kind::TornTail, Kind::Wipe, Kind::PauseLeader];
 
+/// Operations a second. The rate of the `chaos` program would take all processors from the quick build and the other tests.
+const RATE: f64 = 40.0;
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn faults_under_load_break_no_promise() {
-    let plan = Plan::of(1, &KINDS);
+    let plan = Plan { rate: RATE, ..Plan::of(1, &KINDS) };
     let options = Options {
         bin: tests::bin().to_owned(),
         dir: std::env::temp_dir(),
         servers: plan.servers,
         clients: 5,
-        namespaces: false,
         planted: None,
         seed: plan.seed,
     };

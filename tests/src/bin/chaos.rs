@@ -12,14 +12,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use clap::{Parser, ValueEnum};
-use require::require;
 use tests::chaos::bugs::{ATTEMPTS, BUG_SEARCHES, BugSearch};
 use tests::chaos::containers::{self, Containers};
 use tests::chaos::loopback::{self, Loopback};
 use tests::chaos::outcome::Outcome;
 use tests::chaos::site::Site;
 use tests::chaos::{Kind, Plan, RATE, run};
-use tests::fault::namespace::{Hosts, not_permitted};
 use tests::invariant::Promise;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -29,7 +27,7 @@ const INTERRUPTED: u8 = 130;
 #[derive(Parser)]
 #[command(about = "Injects faults into a cluster under load and checks Drover's promises")]
 struct Arguments {
-    /// Where the servers run. The letters b, c and d are aliases, in this order.
+    /// Where the servers run. The letters b and d are aliases, in this order.
     #[arg(long, value_enum, default_value_t = Level::Processes)]
     level: Level,
     /// How many schedules, each with a cluster of its own.
@@ -93,9 +91,6 @@ enum Level {
     /// Processes on loopback behind a proxy.
     #[value(alias = "b")]
     Processes,
-    /// Processes in network namespaces, each on a small disk of its own; needs root.
-    #[value(alias = "c")]
-    Namespaces,
     /// The compose cluster.
     #[value(alias = "d")]
     Containers,
@@ -109,7 +104,7 @@ fn fault_of_containers(name: &str) -> anyhow::Result<Kind> {
 
 #[tokio::main]
 async fn main() -> anyhow::Result<ExitCode> {
-    // On a signal, dropping the run removes its processes, namespaces and disks.
+    // On a signal, dropping the run removes its processes and files.
     tokio::select! {
         ended = all_runs(Arguments::parse()) => ended,
         asked = asked_to_end() => asked.map(|()| ExitCode::from(INTERRUPTED)),
@@ -152,28 +147,17 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
     if arguments.bugs {
         return find_all_bugs(&arguments).await;
     }
-    if arguments.level == Level::Namespaces {
-        let refusal = Hosts::make(1).err();
-        if let Some(why) = &refusal {
-            ensure!(not_permitted(why), "{why:#}");
-            println!("this system does not permit the level namespaces: {why:#}");
-        }
-        if !require("the right to make network namespaces", refusal.is_none()) {
-            return Ok(ExitCode::SUCCESS);
-        }
-    }
     let mut all = Outcome::default();
     let mut failed = Vec::new();
     let level = match arguments.level {
         Level::Processes => "processes",
-        Level::Namespaces => "namespaces",
         Level::Containers => "containers",
     };
     for seed in arguments.seed..arguments.seed + arguments.schedules {
         let plan = plan(&arguments, seed);
         let again = format!("--seed {seed} --time {} --rate {}", arguments.time, arguments.rate);
         let replay = match arguments.level {
-            Level::Processes | Level::Namespaces => {
+            Level::Processes => {
                 format!("{} --level {level} --schedules 1 {again}", std::env::current_exe()?.display())
             }
             Level::Containers => {
@@ -183,9 +167,7 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
         };
         println!("schedule {seed}, {} servers: {replay}", plan.servers);
         let outcome = match arguments.level {
-            Level::Processes | Level::Namespaces => {
-                schedule(&arguments, &plan, arguments.planted.clone()).await?
-            }
+            Level::Processes => schedule(&arguments, &plan, arguments.planted.clone()).await?,
             Level::Containers => compose(&arguments, &plan).await?,
         };
         let found = outcome.faults_found(f64::from(arguments.min_rate.unwrap_or(arguments.rate / 4)));
@@ -210,7 +192,6 @@ fn plan(arguments: &Arguments, seed: u64) -> Plan {
     let time = Duration::from_secs(arguments.time);
     let plan = match arguments.level {
         Level::Processes => Plan::draw(seed, loopback::KINDS, time),
-        Level::Namespaces => Plan::draw(seed, loopback::HOST_KINDS, time),
         Level::Containers => {
             let kinds = if arguments.faults.is_empty() { containers::KINDS } else { &arguments.faults };
             let mut plan =
@@ -254,7 +235,6 @@ async fn schedule(arguments: &Arguments, plan: &Plan, planted: Option<String>) -
         dir: arguments.dir.clone().unwrap_or_else(std::env::temp_dir),
         servers: plan.servers,
         clients: 10,
-        namespaces: arguments.level == Level::Namespaces,
         planted,
         seed: plan.seed,
     };

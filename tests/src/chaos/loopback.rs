@@ -1,12 +1,8 @@
-//! The processes and namespaces levels. Both run real servers, simulated client agents, and one real client agent with
-//! real tasks.
-//!
-//! At the processes level, servers talk through a proxy on loopback. At the namespaces level, each has its own network
-//! namespace and a small disk, and the kernel drops packets.
+//! The processes level: real servers that talk through a proxy on loopback, simulated client agents, and one real
+//! client agent with real tasks.
 
 mod absence;
 mod faults;
-mod net;
 
 use std::path::PathBuf;
 use std::time::Instant;
@@ -19,15 +15,13 @@ use super::site::{FaultContext, Site};
 use super::{Kind, Step};
 use crate::cluster::{Cluster, Setup, Times};
 use crate::fault::host::BadHosts;
-use crate::fault::namespace::Hosts;
-use crate::fault::proxy::End;
+use crate::fault::proxy::{End, Links};
 use crate::invariant::Promise;
 use crate::invariant::restarts::{self, Files, Start};
 use crate::invariant::settled::Copies;
 use crate::invariant::tasks::{self, Tasks};
 use crate::swarm::{self, Swarm};
 use crate::workload::http::Http;
-use net::Net;
 
 /// The faults of the processes level, in schedule order.
 pub const KINDS: &[Kind] = &[
@@ -61,39 +55,10 @@ pub const KINDS: &[Kind] = &[
     Kind::Restore,
 ];
 
-/// The faults of the namespaces level, which cannot delay or reset connections.
-pub const HOST_KINDS: &[Kind] = &[
-    Kind::MinorityLeads,
-    Kind::FullDisk,
-    Kind::PauseLeader,
-    Kind::OneWay,
-    Kind::ClockJump,
-    Kind::KillLeader,
-    Kind::Bridge,
-    Kind::KillAgent,
-    Kind::MajorityLeads,
-    Kind::TornTail,
-    Kind::KillAll,
-    Kind::PauseFollower,
-    Kind::Wipe,
-    Kind::HangingDisk,
-    Kind::KillFollower,
-    Kind::Transfer,
-    Kind::FlipLog,
-    Kind::Replace,
-    Kind::SlowDisk,
-    Kind::FlipTables,
-    Kind::FailingDisk,
-    Kind::Rolling,
-    Kind::LoseQuorum,
-    Kind::AgentAway,
-    Kind::Restore,
-];
-
 /// Frequent snapshots and a short log, so that even short runs install snapshots.
 const SERVER_LINES: &str = "  raft_snapshot_threshold = 400\n  raft_trailing_logs = 50\n";
 /// An agent pauses for up to five seconds between its attempts to connect.
-const TIMES: Times = Times { silent_ms: 3_000, away_ms: 15_000 };
+const TIMES: Times = Times { silent_ms: 3_000, away_ms: 15_000, ..Times::USUAL };
 /// Number of log lines to show when a server exits.
 const TAIL: usize = 15;
 
@@ -105,8 +70,6 @@ pub struct Options {
     pub servers: usize,
     /// How many simulated client agents.
     pub clients: usize,
-    /// Each server in a namespace and on a disk of its own.
-    pub namespaces: bool,
     /// The bug that is planted in every process.
     pub planted: Option<String>,
     pub seed: u64,
@@ -123,8 +86,7 @@ pub struct Loopback {
     planted: Option<String>,
     seed: u64,
     keep: PathBuf,
-    /// Declared last, so that the disks are removed after the processes have been killed.
-    net: Net,
+    links: Links,
 }
 
 impl Loopback {
@@ -133,21 +95,19 @@ impl Loopback {
     /// # Errors
     /// If the cluster is not ready in time.
     pub async fn start(options: &Options) -> anyhow::Result<Loopback> {
-        // The order matters: if the start fails, the processes are killed before their disks are removed.
-        let (net, mut cluster) = match options.namespaces {
-            true => in_namespaces(options)?,
-            false => behind_proxies(options).await?,
-        };
+        let setup = Setup { server_lines: SERVER_LINES.into(), times: TIMES, ..Setup::default() };
+        let (links, mut cluster) =
+            Cluster::prepare_behind_proxies(&options.bin, &options.dir, options.servers, setup).await?;
         let built = BadHosts::build(cluster.dir());
         let built = built.inspect_err(|why| println!("  no disk and clock faults: {why:#}"));
         let hosts = require_some("the library for disk and clock faults", built.ok());
         let environment = Environment { hosts: &hosts, planted: options.planted.as_deref() };
         for server in 0..options.servers {
-            environment.spawn(&mut cluster, &net, server)?;
+            environment.spawn(&mut cluster, &links, server)?;
         }
         let agent = cluster
             .add_client_with(&format!("  node_pool = \"{}\"\n", tasks::POOL), &environment.of(None))?;
-        net.assign(process(&cluster, agent)?, End::Clients);
+        links.assign(process(&cluster, agent)?, End::Clients);
         cluster.leader().await?;
         let swarm = Swarm::begin(swarm::Options {
             servers: cluster.reached_at(),
@@ -161,17 +121,17 @@ impl Loopback {
         let tasks = Tasks::begin(cluster.dir(), &Http::new()?, &cluster.addresses()).await?;
         let (servers, planted) = (options.servers, options.planted.clone());
         let (seed, keep) = (options.seed, options.dir.clone());
-        Ok(Loopback { cluster, servers, agent, hosts, swarm, tasks, planted, seed, keep, net })
+        Ok(Loopback { cluster, servers, agent, hosts, swarm, tasks, planted, seed, keep, links })
     }
 
     /// Starts an agent that does not run.
     fn spawn(&mut self, number: usize) -> anyhow::Result<()> {
         let environment = Environment { hosts: &self.hosts, planted: self.planted.as_deref() };
         if number < self.servers {
-            return environment.spawn(&mut self.cluster, &self.net, number);
+            return environment.spawn(&mut self.cluster, &self.links, number);
         }
         self.cluster.spawn_with(number, &pairs(&environment.of(None)))?;
-        self.net.assign(process(&self.cluster, number)?, End::Clients);
+        self.links.assign(process(&self.cluster, number)?, End::Clients);
         Ok(())
     }
 
@@ -224,23 +184,6 @@ impl Loopback {
     }
 }
 
-/// Servers that reach each other by proxies of this process only.
-async fn behind_proxies(options: &Options) -> anyhow::Result<(Net, Cluster)> {
-    let setup = Setup { server_lines: SERVER_LINES.into(), times: TIMES, ..Setup::default() };
-    let (links, cluster) =
-        Cluster::prepare_behind_proxies(&options.bin, &options.dir, options.servers, setup).await?;
-    Ok((Net::Proxy(links), cluster))
-}
-
-/// Servers with a network and a disk of their own.
-fn in_namespaces(options: &Options) -> anyhow::Result<(Net, Cluster)> {
-    let hosts = Hosts::make(options.servers)?;
-    let setup =
-        Setup { server_lines: SERVER_LINES.into(), hosts: hosts.hosts(), times: TIMES, ..Setup::default() };
-    let cluster = Cluster::prepare_with(&options.bin, &options.dir, options.servers, &setup)?;
-    Ok((Net::Kernel(hosts), cluster))
-}
-
 /// The environment variables of the agent processes.
 struct Environment<'a> {
     hosts: &'a Option<BadHosts>,
@@ -263,16 +206,16 @@ impl Environment<'_> {
         planted.into_iter().chain(bad.into_iter().flatten()).collect()
     }
 
-    fn spawn(&self, cluster: &mut Cluster, net: &Net, server: usize) -> anyhow::Result<()> {
+    fn spawn(&self, cluster: &mut Cluster, links: &Links, server: usize) -> anyhow::Result<()> {
         cluster.spawn_with(server, &pairs(&self.of(Some(server))))?;
-        net.assign(process(cluster, server)?, End::Server(server));
+        links.assign(process(cluster, server)?, End::Server(server));
         Ok(())
     }
 }
 
 impl Site for Loopback {
     fn kinds(&self) -> &'static [Kind] {
-        if matches!(self.net, Net::Kernel(_)) { HOST_KINDS } else { KINDS }
+        KINDS
     }
 
     fn promises(&self) -> Vec<Promise> {

@@ -1,4 +1,4 @@
-//! The interface to a fault level: processes, namespaces or containers.
+//! The interface to a fault level: processes or containers.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Injects and heals each fault of the processes and namespaces levels.
+//! Injects and heals each fault of the processes level.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,7 +8,6 @@ use reqwest::Method;
 use tokio::time::sleep;
 
 use super::Loopback;
-use super::net::Net;
 use crate::chaos::health::{self, id_of};
 use crate::chaos::site::FaultContext;
 use crate::chaos::{Kind, Step};
@@ -86,14 +85,7 @@ impl Loopback {
             Kind::SlowLink | Kind::FarServer | Kind::LongCut => {
                 anyhow::bail!("{} is not supported at this level", step.kind)
             }
-            Kind::FullDisk => match &self.net {
-                Net::Proxy(_) => self.disk(context, leader, Disk::IsFull, length).await,
-                Net::Kernel(hosts) => {
-                    hosts.fill(leader)?;
-                    sleep(length).await;
-                    hosts.empty(leader)
-                }
-            },
+            Kind::FullDisk => self.disk(context, leader, Disk::IsFull, length).await,
         }
     }
 
@@ -138,9 +130,9 @@ impl Loopback {
     }
 
     async fn cut(&mut self, links: impl IntoIterator<Item = Link>, length: Duration) -> anyhow::Result<()> {
-        self.net.cut(links.into_iter().collect())?;
+        self.links.cut(links);
         sleep(length).await;
-        self.net.heal()?;
+        self.links.heal();
         Ok(())
     }
 
@@ -158,7 +150,7 @@ impl Loopback {
     ) -> anyhow::Result<()> {
         let majority = (0..self.servers).filter(|server| !minority.contains(server));
         let links = majority.flat_map(|one| minority.iter().flat_map(move |other| both(one, *other)));
-        self.net.cut(links.collect())?;
+        self.links.cut(links);
         sleep(LEASE).await;
         let addresses = self.cluster.addresses();
         let mark = context.mint.below(1 << 30);
@@ -177,7 +169,7 @@ impl Loopback {
         // The partition lasts until every probe has finished or timed out.
         join_all(minority.iter().map(probe)).await;
         sleep(length.saturating_sub(LEASE)).await;
-        self.net.heal()?;
+        self.links.heal();
         Ok(())
     }
 
@@ -192,18 +184,18 @@ impl Loopback {
         for one in 0..self.servers {
             for other in (0..self.servers).filter(|other| *other != one) {
                 let by = context.between(Duration::ZERO, DELAY_MAX);
-                self.net.delay((End::Server(one), End::Server(other)), by);
+                self.links.delay([(End::Server(one), End::Server(other))], by);
             }
         }
         sleep(length).await;
-        self.net.heal()?;
+        self.links.heal();
         Ok(())
     }
 
     async fn reset(&mut self, length: Duration) -> anyhow::Result<()> {
         const TIMES: u32 = 5;
         for _ in 0..TIMES {
-            self.net.reset();
+            self.links.reset();
             sleep(length / TIMES).await;
         }
         Ok(())
