@@ -25,7 +25,8 @@ pub(crate) fn job<'a>(id: &str, words: impl Iterator<Item = &'a str>) -> Job {
             "type" => job.kind = JobType::from(value),
             "priority" => job.priority = number(value),
             "groups" => groups = number(value),
-            "periodic" => job.periodic = Some(every_twenty_seconds()),
+            "periodic" => job.periodic = Some(schedule("*/20 * * * * * *")),
+            "yearly" => job.periodic = Some(schedule("0 0 1 1 *")),
             "parameterized" => job.parameterized_job = Some(ParameterizedJob::default()),
             "max_running" => job.parameterized_job.get_or_insert_default().max_running = Some(number(value)),
             "needs" => job.depends_on.push(dependency(value)),
@@ -160,8 +161,8 @@ fn disconnect(group: &mut TaskGroup) -> &mut Disconnect {
     group.disconnect.get_or_insert_default()
 }
 
-fn every_twenty_seconds() -> PeriodicConfig {
-    let (spec, spec_type) = (Some("*/20 * * * * * *".into()), Some("cron".into()));
+fn schedule(cron: &str) -> PeriodicConfig {
+    let (spec, spec_type) = (Some(cron.into()), Some("cron".into()));
     PeriodicConfig { enabled: Some(true), spec, spec_type, ..PeriodicConfig::default() }
 }
 

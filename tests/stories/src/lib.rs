@@ -7,6 +7,8 @@
 //! A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps. One whose
 //! first line is `volumes` is judged by the promises about volumes; `storage.rs` lists its steps. One whose first
 //! line is `level N` begins at that feature level, until the step `raise`.
+//!
+//! A test that expects more than the promises tells its story through a [`Script`].
 
 mod check;
 mod ending;
@@ -20,6 +22,7 @@ mod process;
 mod random;
 mod restore;
 mod scaling;
+mod script;
 mod shrink;
 mod step;
 mod storage;
@@ -27,6 +30,7 @@ mod world;
 
 pub use check::Breach;
 pub use invent::{invent, invent_pacing, invent_regions, invent_restores};
+pub use script::{Alloc, Script, Seen};
 pub use shrink::shrink;
 pub use storage::invent_volumes;
 

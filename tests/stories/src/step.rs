@@ -218,6 +218,10 @@ impl World {
             (std::cmp::Reverse(alloc.create_index), alloc.index(), alloc.node_name.clone())
         });
         let Some(alloc) = allocs.get(number.unsigned_abs() as usize % allocs.len().max(1)) else { return };
+        self.change_alloc(verb, job, alloc);
+    }
+
+    pub(crate) fn change_alloc(&mut self, verb: &str, job: &Job, alloc: &Allocation) {
         let transition = match verb {
             "crash" => {
                 let processes =

@@ -1,5 +1,14 @@
 //! The short stories of mended faults, and a few generated ones. `.ci/run` tells thousands.
 
+/// Rules of the scheduler and the controllers, as scripts that state what they expect.
+mod rules {
+    mod canaries;
+    mod counts;
+    mod finality;
+    mod nodes;
+    mod updates;
+}
+
 use stories::{invent, invent_pacing, invent_regions, invent_restores, invent_volumes, tell};
 
 #[test]

@@ -1,7 +1,6 @@
 //! `job wait`, `dispatch -wait`, `-attach` and `depends_on` agree on whether batch work is done.
 
 use serde_json::json;
-use tests::eventually::eventually;
 
 use crate::promises::job_file::{NEVER, NO_RESTART, block, of_type, only_on};
 use crate::promises::site::Site;
@@ -100,20 +99,6 @@ async fn work_is_done_if_its_second_attempt_succeeds() {
     let work = of_type("batch", "work").with_on_job("parameterized {}\n").with(NO_RESTART).with(again);
     site.run(&work.runs(format!("[ -e {tried} ] || ! touch {tried}"))).await;
     site.prints("job dispatch -wait work", 0, "has done its work").await;
-}
-
-#[tokio::test]
-async fn a_job_ends_with_its_work_although_its_node_was_silent_meanwhile() {
-    let site = Site::watchful(1).await;
-    let patient = block("disconnect", r#"lost_after = "1h", replace = false"#);
-    let script = format!("until [ -e {} ]; do sleep 0.2; done", site.file("go"));
-    site.run(&of_type("batch", "work").with(patient).runs(script)).await;
-    site.until("work", "its start", |job| job.count("running") == 1).await;
-    site.silence(1).await;
-    site.until("work", "the silence", |job| job.count("unknown") == 1).await;
-    site.write("go", "");
-    site.resume(1).await;
-    eventually("the job's end", async || site.get("/v1/job/work").await["Status"] == "dead").await;
 }
 
 #[tokio::test]

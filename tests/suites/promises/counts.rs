@@ -36,22 +36,6 @@ async fn a_lower_count_that_comes_with_canaries_waits_for_their_promotion() {
 }
 
 #[tokio::test]
-async fn a_lower_count_removes_the_failed_allocation_and_keeps_the_healthy_ones() {
-    let site = Site::start(1).await;
-    let script = format!("until [ -e {}$NOMAD_ALLOC_INDEX ]; do sleep 0.1; done; exit 1", site.file("die"));
-    site.deploy(
-        &service("web").count(3).with(update("max_parallel = 3")).with(NO_RESTART).with(NEVER).runs(script),
-    )
-    .await;
-    site.write("die0", "");
-    let healthy = ids(site.until("web", "the failure", |web| web.count("failed") == 1).await.live());
-    scale(&site, "web", 2).await;
-    site.until("web", "the new count", |web| web.deployment(1) == "successful").await;
-    let seen = site.evaluated("web").await;
-    assert_eq!((ids(seen.live()), seen.allocs.len()), (healthy, 3), "{seen:?}");
-}
-
-#[tokio::test]
 async fn a_count_that_finds_no_room_is_not_reverted_and_is_filled_later() {
     let mut site = Site::start(2).await;
     let rules =
@@ -66,20 +50,6 @@ async fn a_count_that_finds_no_room_is_not_reverted_and_is_filled_later() {
     site.prints("job wait web", 0, "").await;
     let seen = site.until("web", "the third", |web| web.live().len() == 3).await;
     assert_eq!(seen.allocs.len(), 3, "{seen:?}");
-}
-
-#[tokio::test]
-async fn a_count_without_room_is_still_filled_after_a_stop() {
-    let mut site = Site::start(1).await;
-    let rules = update(r#"max_parallel = 3, healthy_deadline = "4s", progress_deadline = "5s""#);
-    let web = service("web").with(rules).with(block("constraint", "distinct_hosts = true"));
-    site.deploy(&web).await;
-    site.stop("web").await;
-    site.until("web", "the stop", |web| web.count("complete") == 1).await;
-    site.run(&web.count(2)).await;
-    site.until("web", "the deadline", |web| web.deployment(2) == "failed").await;
-    site.add_node("").await;
-    site.until("web", "the second", |web| web.live().len() == 2).await;
 }
 
 #[tokio::test]
@@ -100,18 +70,6 @@ async fn a_release_that_began_without_allocations_is_scaled_like_any_other() {
     site.deploy(&web.count(2).changed().changed()).await;
     site.prints("job revert -detach web", 0, "").await;
     assert_eq!(site.get("/v1/job/web").await["TaskGroups"][0]["Tasks"][0]["Env"]["RELEASE"], "1");
-}
-
-#[tokio::test]
-async fn a_first_release_that_never_fitted_is_filled_after_a_new_count() {
-    let mut site = Site::start(1).await;
-    let rules = update(r#"max_parallel = 3, healthy_deadline = "4s", progress_deadline = "5s""#);
-    site.run(&service("web").count(3).with(rules).with(block("constraint", "distinct_hosts = true"))).await;
-    site.until("web", "the deadline", |web| web.deployment(0) == "failed").await;
-    scale(&site, "web", 2).await;
-    site.until("web", "the next deadline", |web| web.deployment(1) == "failed").await;
-    site.add_node("").await;
-    site.until("web", "the second", |web| web.live().len() == 2).await;
 }
 
 #[tokio::test]
@@ -144,20 +102,6 @@ async fn a_revert_passes_over_releases_that_never_ran_and_over_their_counts() {
     let seen = site.until("web", "the revert", |web| web.deployment(4) == "successful").await;
     assert_eq!(ids(seen.live()), before);
     site.prints("job revert -detach web 0", 0, "The present version 4 is the same as version 0").await;
-}
-
-#[tokio::test]
-async fn a_revert_to_a_count_that_never_fitted_is_filled_later() {
-    let mut site = Site::start(1).await;
-    let rules = r#"auto_revert = true, max_parallel = 3, healthy_deadline = "4s", progress_deadline = "5s""#;
-    let web = service("web").with(update(rules)).with(block("constraint", "distinct_hosts = true"));
-    let web = web.with(NO_RESTART).with(NEVER);
-    site.deploy(&web).await;
-    scale(&site, "web", 2).await;
-    site.run(&web.count(2).runs("exit 1")).await;
-    site.until("web", "the revert's deadline", |web| web.deployment(3) == "failed").await;
-    site.add_node("").await;
-    site.until("web", "the second", |web| web.live_of(3).len() == 2).await;
 }
 
 #[tokio::test]

@@ -2,9 +2,7 @@
 
 use serde_json::json;
 
-use crate::promises::job_file::{
-    JobFile, NEVER, NO_RESTART, SOON, block, likes, of_type, only_on, service, update,
-};
+use crate::promises::job_file::{JobFile, NO_RESTART, SOON, block, likes, of_type, only_on, service, update};
 use crate::promises::site::Site;
 
 /// A service `web` with these keys in its `disconnect` block.
@@ -20,36 +18,6 @@ async fn cut_off(job: &JobFile) -> Site {
     site.silence(1).await;
     site.until("web", "the verdict on the allocation", |web| web.allocs[0].status != "running").await;
     site
-}
-
-#[tokio::test]
-async fn a_disconnected_node_is_down_when_its_last_allocation_is_lost() {
-    let site = Site::watchful(1).await;
-    site.deploy(&web(r#"lost_after = "2s""#)).await;
-    site.silence(1).await;
-    site.until("web", "the loss", |web| web.count("lost") == 1).await;
-    site.until_node(1, "the status down", |node| node["Status"] == "down").await;
-}
-
-#[tokio::test]
-async fn an_unknown_allocation_is_not_replaced_with_rescheduling_off() {
-    let site = cut_off(&web(r#"lost_after = "1h""#).with(NEVER)).await;
-    let web = site.evaluated("web").await;
-    assert_eq!((web.allocs.len(), web.count("unknown")), (1, 1), "{web:?}");
-}
-
-#[tokio::test]
-async fn an_outdated_allocation_that_reconnects_gives_way_to_its_updated_replacement() {
-    let job = web(r#"lost_after = "1h", reconcile = "keep_replacement""#).with(likes(1)).with(SOON);
-    let site = cut_off(&job).await;
-    site.until("web", "a replacement", |web| web.nodes() == [2]).await;
-    site.run(&job.changed()).await;
-    let before = site.until("web", "the update", |web| web.healthy(1).len() == 1).await;
-    site.resume(1).await;
-    site.until("web", "the end of the outdated one", |web| web.allocs[0].status == "complete").await;
-    let web = site.evaluated("web").await;
-    let live: Vec<_> = web.live().iter().map(|alloc| &alloc.id).collect();
-    assert_eq!(live, [&before.healthy(1)[0].id], "{web:?}");
 }
 
 #[tokio::test]
@@ -71,26 +39,6 @@ async fn replace_false_starts_no_second_copy_also_without_lost_after() {
     site.prints("job explain web", 0, "forbids a replacement until an operator stops the allocation").await;
     site.stop_alloc(&web.allocs[0]).await;
     site.until("web", "a replacement", |web| web.nodes() == [2]).await;
-}
-
-#[tokio::test]
-async fn an_unknown_allocation_that_an_operator_stops_is_replaced() {
-    let site = cut_off(&web(r#"lost_after = "1h", replace = false"#)).await;
-    let web = site.evaluated("web").await;
-    assert_eq!((web.allocs.len(), web.count("unknown")), (1, 1), "{web:?}");
-    site.stop_alloc(&web.allocs[0]).await;
-    site.until("web", "a replacement", |web| web.nodes() == [2]).await;
-}
-
-#[tokio::test]
-async fn an_allocation_that_was_stopped_on_a_silent_node_is_lost_with_the_node() {
-    let site = Site::watchful(1).await;
-    let web = service("web").with(update(""));
-    site.deploy(&web).await;
-    site.suspend(1);
-    site.run(&web.changed()).await;
-    site.until_node(1, "the status down", |node| node["Status"] == "down").await;
-    site.until("web", "the loss", |web| web.allocs[0].status == "lost").await;
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tests::eventually::eventually;
 
-use crate::promises::job_file::{block, of_type, update};
+use crate::promises::job_file::{block, of_type};
 use crate::promises::seen::text;
 use crate::promises::site::Site;
 
@@ -28,20 +28,4 @@ async fn a_parameterized_periodic_job_follows_its_schedule_only_when_dispatched(
     assert_eq!(site.children("report").await, [json!(null); 0]);
     let dispatched = site.put("/v1/job/report/dispatch", json!({})).await;
     await_children(&site, &text(&dispatched["DispatchedJobID"]), 1, "pending").await;
-}
-
-#[tokio::test]
-async fn a_finished_sysbatch_launch_does_not_run_on_a_node_that_joins_later() {
-    let mut site = Site::start(1).await;
-    let yearly = block("periodic", r#"crons = ["0 0 1 1 *"]"#);
-    site.run(&of_type("sysbatch", "tidy").with_on_job(yearly).runs("true")).await;
-    site.put("/v1/job/tidy/periodic/force", json!({})).await;
-    await_children(&site, "tidy", 1, "dead").await;
-    // A system job that reaches the new node shows that the node's evaluations exist.
-    site.deploy(&of_type("system", "agent").with(update(""))).await;
-    site.add_node("").await;
-    site.until("agent", "the new node's allocation", |agent| agent.nodes() == [1, 2]).await;
-    site.await_evaluations().await;
-    let tidy = site.see(&text(&site.children("tidy").await[0]["ID"])).await;
-    assert!(matches!(&tidy.allocs[..], [only] if only.node == 1), "{tidy:?}");
 }

@@ -1,7 +1,5 @@
 //! System jobs whose nodes change.
 
-use serde_json::json;
-
 use crate::promises::job_file::{block, of_type, only_on, update};
 use crate::promises::site::Site;
 
@@ -13,20 +11,6 @@ async fn a_system_job_leaves_the_nodes_that_a_new_constraint_excludes() {
     site.deploy(&agent.with(only_on(1))).await;
     let agent = site.evaluated("agent").await;
     assert_eq!(agent.nodes(), [1], "{agent:?}");
-}
-
-#[tokio::test]
-async fn a_node_that_is_drained_during_an_update_does_not_fail_it() {
-    let site = Site::start(3).await;
-    let agent = of_type("system", "agent");
-    site.deploy(&agent.with(update("max_parallel = 3"))).await;
-    let rules =
-        r#"min_healthy_time = "2s", healthy_deadline = "12s", progress_deadline = "15s", auto_revert = true"#;
-    site.run(&agent.with(update(rules)).changed()).await;
-    let agent = site.until("agent", "the first new allocation", |agent| agent.allocs.len() > 3).await;
-    site.on_node(agent.live_of(0)[0].node, "drain", json!({ "DrainSpec": { "Deadline": -1 } })).await;
-    let agent = site.until("agent", "the update's end", |agent| agent.deployment(1) != "running").await;
-    assert_eq!((agent.deployment(1), agent.healthy(1).len()), ("successful", 2), "{agent:?}");
 }
 
 #[tokio::test]
