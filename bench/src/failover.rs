@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, ensure};
 use parking_lot::Mutex;
 use tests::cluster::Cluster;
-use tests::eventually::eventually;
+use tests::eventually::measured;
 use tokio::task::JoinSet;
 
 use crate::report::Figure;
@@ -34,7 +34,7 @@ pub(crate) async fn run(cluster: &mut Cluster) -> anyhow::Result<Figure> {
     cluster.kill(leader)?;
     // An acknowledgement just after the kill may still be the old leader's, so this write begins after it.
     let after = unplaceable("after");
-    eventually("a commit by the new leader", || cluster.put(survivors[0], "/v1/jobs", &after)).await;
+    measured("a commit by the new leader", || cluster.put(survivors[0], "/v1/jobs", &after)).await?;
     let committed = Instant::now();
     tokio::time::sleep(CALM).await;
     writers.shutdown().await;

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde_json::json;
-use tests::cluster::Cluster;
+use tests::cluster::{Cluster, Setup, Times};
 use tests::job::{raw_exec, unplaceable};
 
 use crate::report::Figure;
@@ -46,7 +46,8 @@ pub(crate) struct Plan {
 
 /// Puts load on three servers and a client agent, and periodically prints the largest server's memory.
 pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
-    let cluster = Cluster::start(&plan.bin, &plan.dir, 3, 1).await?;
+    let setup = Setup { times: Times::USUAL, ..Setup::default() };
+    let cluster = Cluster::start_with(&plan.bin, &plan.dir, 3, 1, &setup).await?;
     let (start, time) = (Instant::now(), Duration::from_secs_f64(plan.minutes * 60.0));
     let counts = Arc::new((AtomicU64::new(0), AtomicU64::new(0)));
     let pause = Duration::from_secs_f64(WORKERS as f64 / plan.rate.max(0.1));

@@ -9,9 +9,9 @@ use std::time::{Duration, SystemTime};
 use anyhow::{Context, ensure};
 use futures::future::try_join_all;
 use serde_json::{Value, json};
-use tests::cluster::Cluster;
+use tests::cluster::{Cluster, Setup, Times};
 use tests::csi::{Call, Storage, may_mount, user_job, volume};
-use tests::eventually::eventually;
+use tests::eventually::{eventually, measured};
 
 use crate::acl::thread_times_ns;
 use crate::report::Figure;
@@ -46,7 +46,8 @@ pub(crate) struct Plan {
 pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
     ensure!(plan.turns > 0 && plan.volumes > 0 && plan.seconds > 0, "every number must be greater than zero");
     ensure!(may_mount(), "the plugin needs the right to mount");
-    let mut cluster = Cluster::start(&plan.bin, &plan.dir, 1, 2).await?;
+    let setup = Setup { times: Times::WATCHFUL, ..Setup::default() };
+    let mut cluster = Cluster::start_with(&plan.bin, &plan.dir, 1, 2, &setup).await?;
     let storage = Storage::new(cluster.dir(), &plan.plugin)?;
     cluster.put(0, "/v1/jobs", &storage.plugin_job(PLUGIN, "monolith")).await?;
     cluster.until(0, &format!("/v1/plugin/csi/{PLUGIN}"), |plugin| plugin["NodesHealthy"] == 2).await;
@@ -104,13 +105,13 @@ async fn loss_of_a_node(cluster: &mut Cluster, storage: &Storage) -> anyhow::Res
     let node = format!("/v1/node/{}", old["NodeID"].as_str().context("an allocation has a node")?);
     // The time counts from the last question to which the node was not yet down.
     let up_us = Cell::new(now_us());
-    eventually("the node's loss", async || {
+    measured("the node's loss", async || {
         let asked_us = now_us();
         let is_down = cluster.get(0, &node).await.is_ok_and(|node| node["Status"] == "down");
         up_us.set(if is_down { up_us.get() } else { asked_us });
         is_down
     })
-    .await;
+    .await?;
     let is_elsewhere = |call: &Call| call.call == "Attach" && old["NodeName"] != call.node;
     let attached =
         eventually("the next attach", async || storage.steps("moved").into_iter().find(is_elsewhere)).await;

@@ -9,7 +9,7 @@ pub mod containers;
 mod health;
 pub mod loopback;
 pub mod outcome;
-mod pulse;
+pub mod pulse;
 pub mod run;
 pub mod site;
 
@@ -156,30 +156,5 @@ impl Plan {
         };
         let steps = kinds.iter().map(step).collect();
         Plan { seed, servers: 3, steps, stop_at_violation: false, repeat_for: Duration::ZERO, rate: RATE }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-
-    #[test]
-    fn default_schedules_include_a_clock_jump() {
-        let plans = (1..=3).map(|seed| Plan::draw(seed, loopback::KINDS, Duration::from_secs(40)));
-        assert!(plans.flat_map(|plan| plan.steps).any(|step| step.kind == Kind::ClockJump));
-    }
-
-    #[test]
-    fn consecutive_seeds_cover_every_kind_and_plans_are_reproducible() {
-        let kinds = loopback::KINDS;
-        let time = Duration::from_secs(40);
-        let runs = (7..7 + kinds.len().div_ceil(8) as u64).map(|seed| Plan::draw(seed, kinds, time));
-        let hit: BTreeSet<Kind> = runs.flat_map(|plan| plan.steps).map(|step| step.kind).collect();
-        assert_eq!(hit, kinds.iter().copied().collect());
-        let describe = |seed| format!("{:?}", Plan::draw(seed, kinds, time));
-        assert_eq!(describe(3), describe(3));
-        assert_ne!(describe(3), describe(4));
     }
 }

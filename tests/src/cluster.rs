@@ -3,18 +3,18 @@
 mod acl;
 mod machine;
 mod proxied;
+mod requests;
 mod setup;
 mod waits;
 
 use std::fs;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 use eventually::within;
-use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::agent_process::{AgentProcess, tail};
@@ -22,14 +22,12 @@ use crate::fault::process::{self, Signal};
 use crate::reserve::free_ports;
 use machine::kill_below;
 use setup::server_block;
-pub use setup::{Host, Setup, Times};
+pub use setup::{Setup, Times};
 
-/// How long servers may take to find a leader.
-const TIMEOUT: Duration = Duration::from_secs(60);
-/// A new cluster holds the write of a variable for up to 30 s, until it has made its first key.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(40);
+/// A server answers within this time, if only to say that it has no leader or no key yet.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout of a graceful shutdown.
-const STOP_TIMEOUT: Duration = Duration::from_secs(15);
+const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Processes of one cluster.
 pub struct Cluster {
@@ -46,11 +44,14 @@ struct Agent {
     rpc_port: u16,
     /// The advertised RPC address.
     reached_at: SocketAddr,
-    host: Host,
     server: bool,
     child: Option<AgentProcess>,
     /// Overrides the cluster's binary.
     bin: Option<PathBuf>,
+}
+
+fn loopback(port: u16) -> SocketAddr {
+    (Ipv4Addr::LOCALHOST, port).into()
 }
 
 impl Cluster {
@@ -68,31 +69,26 @@ impl Cluster {
     /// Fails on I/O errors.
     pub fn prepare_with(bin: &Path, dir: &Path, servers: usize, setup: &Setup) -> anyhow::Result<Cluster> {
         let dir = tempfile::Builder::new().prefix("drover-cluster-").tempdir_in(dir)?;
-        let http = reqwest::Client::builder().timeout(Duration::from_secs(20)).build()?;
+        let http = reqwest::Client::builder().timeout(REQUEST_TIMEOUT).build()?;
         let mut cluster = Cluster { bin: bin.to_owned(), dir, agents: Vec::new(), http };
         let ports = free_ports(servers * 3)?;
-        let host = |server: usize| setup.hosts.get(server).cloned().unwrap_or_default();
         let own = || (0..servers).map(|server| ports[server * 3 + 1]).collect();
         let reached = setup.advertise.clone().unwrap_or_else(own);
         ensure!(reached.len() == servers, "as many advertised ports as servers");
-        let reached = reached.into_iter().enumerate();
-        let reached: Vec<_> = reached.map(|(server, port)| SocketAddr::new(host(server).ip, port)).collect();
+        let reached: Vec<_> = reached.into_iter().map(loopback).collect();
         let peers: Vec<_> = reached.iter().map(|address| format!("\"{address}\"")).collect();
         for server in 0..servers {
             let [http_port, rpc_port, serf] =
                 [ports[server * 3], ports[server * 3 + 1], ports[server * 3 + 2]];
             let block = server_block(servers, reached[server], &peers, setup);
-            let (name, host, reached_at) = (format!("server{server}"), host(server), reached[server]);
-            let (child, bin) = (None, None);
             cluster.agents.push(Agent {
-                name,
+                name: format!("server{server}"),
                 http_port,
                 rpc_port,
-                reached_at,
-                host,
+                reached_at: reached[server],
                 server: true,
-                child,
-                bin,
+                child: None,
+                bin: None,
             });
             cluster.write_config(server, serf, &block)?;
         }
@@ -151,13 +147,11 @@ impl Cluster {
             servers.join(", "),
         );
         let name = format!("client{number}");
-        let host = Host::default();
         self.agents.push(Agent {
             name,
             http_port: ports[0],
             rpc_port: ports[1],
-            reached_at: SocketAddr::new(host.ip, ports[1]),
-            host,
+            reached_at: loopback(ports[1]),
             server: false,
             child: None,
             bin: None,
@@ -177,10 +171,10 @@ impl Cluster {
         let ports = free_ports(3)?;
         let name = format!("server{number}");
         let peers = self.server_addresses();
-        let (http_port, rpc_port, host) = (ports[0], ports[1], Host::default());
-        let reached_at = SocketAddr::new(host.ip, rpc_port);
+        let (http_port, rpc_port) = (ports[0], ports[1]);
+        let reached_at = loopback(rpc_port);
         let (child, bin) = (None, None);
-        self.agents.push(Agent { name, http_port, rpc_port, reached_at, host, server: true, child, bin });
+        self.agents.push(Agent { name, http_port, rpc_port, reached_at, server: true, child, bin });
         self.write_config(
             number,
             ports[2],
@@ -202,14 +196,12 @@ impl Cluster {
     }
 
     fn write_config(&self, number: usize, serf: u16, block: &str) -> anyhow::Result<()> {
-        let Agent { name, http_port, rpc_port, host, .. } = &self.agents[number];
-        let dir = self.dir.path().canonicalize()?;
-        let data = host.data.clone().unwrap_or_else(|| dir.join(name));
+        let Agent { name, http_port, rpc_port, .. } = &self.agents[number];
+        let data = self.dir.path().canonicalize()?.join(name);
         let config = format!(
-            "name = \"{name}\"\ndata_dir = \"{}\"\nbind_addr = \"{}\"\nlog_level = \"INFO\"\n\
+            "name = \"{name}\"\ndata_dir = \"{}\"\nbind_addr = \"127.0.0.1\"\nlog_level = \"INFO\"\n\
              ports {{\n  http = {http_port}\n  rpc = {rpc_port}\n  serf = {serf}\n}}\n{block}limits {{\n  http_max_conns_per_client = 0\n}}\n",
             data.display(),
-            host.ip,
         );
         fs::write(self.config(name), config).with_context(|| format!("writing the configuration of {name}"))
     }
@@ -238,22 +230,11 @@ impl Cluster {
     pub fn spawn_with(&mut self, number: usize, env: &[(&str, &str)]) -> anyhow::Result<()> {
         let name = self.agents[number].name.clone();
         let log = self.dir.path().join(format!("{name}.log"));
-        let mut program = self.program(number);
+        let mut program = Command::new(self.agents[number].bin.as_ref().unwrap_or(&self.bin));
         let child = AgentProcess::start(program.envs(env.iter().copied()), &[], &self.config(&name), log)
             .with_context(|| format!("starting {program:?}"))?;
         self.agents[number].child = Some(child);
         Ok(())
-    }
-
-    /// The agent's command, in its network namespace if it has one. `ip` execs the program, so there is only one
-    /// process.
-    fn program(&self, number: usize) -> Command {
-        let agent = &self.agents[number];
-        let bin = agent.bin.as_ref().unwrap_or(&self.bin);
-        let Some(namespace) = &agent.host.namespace else { return Command::new(bin) };
-        let mut command = Command::new("ip");
-        command.args(["netns", "exec", namespace]).arg(bin);
-        command
     }
 
     /// Kills an agent as `kill -9` does.
@@ -303,13 +284,12 @@ impl Cluster {
 
     /// The address to which a server's RPC listener is bound.
     pub fn rpc_listens(&self, number: usize) -> SocketAddr {
-        SocketAddr::new(self.agents[number].host.ip, self.agents[number].rpc_port)
+        loopback(self.agents[number].rpc_port)
     }
 
     /// Where an agent keeps its data.
     pub fn data_dir(&self, number: usize) -> PathBuf {
-        let Agent { name, host, .. } = &self.agents[number];
-        host.data.clone().unwrap_or_else(|| self.dir.path().join(name))
+        self.dir.path().join(&self.agents[number].name)
     }
 
     /// Deletes an agent's data but keeps its name.
@@ -317,7 +297,6 @@ impl Cluster {
     /// # Errors
     /// Fails on I/O errors.
     pub fn wipe(&self, number: usize) -> anyhow::Result<()> {
-        // Keep the directory itself, because it may be a mount point.
         for entry in fs::read_dir(self.data_dir(number))? {
             let path = entry?.path();
             if path.is_dir() { fs::remove_dir_all(path)? } else { fs::remove_file(path)? }
@@ -344,69 +323,13 @@ impl Cluster {
 
     /// URL of an agent's HTTP API.
     pub fn address(&self, number: usize) -> String {
-        format!("http://{}", SocketAddr::new(self.agents[number].host.ip, self.agents[number].http_port))
+        format!("http://{}", loopback(self.agents[number].http_port))
     }
 
     /// URLs of all servers.
     pub fn addresses(&self) -> Vec<String> {
         let servers = (0..self.agents.len()).filter(|number| self.agents[*number].server);
         servers.map(|server| self.address(server)).collect()
-    }
-
-    /// The client of the methods below, for requests whose status or headers matter.
-    pub fn client(&self) -> &reqwest::Client {
-        &self.http
-    }
-
-    /// Sends a GET and returns the JSON response.
-    ///
-    /// # Errors
-    /// If the request fails or the status is not 200. The error includes the body.
-    pub async fn get(&self, number: usize, path: &str) -> anyhow::Result<Value> {
-        let answer = self.http.get(format!("{}{path}", self.address(number))).send().await?;
-        let (status, text) = (answer.status(), answer.text().await?);
-        ensure!(status.is_success(), "{status}: {text}");
-        Ok(serde_json::from_str(&text)?)
-    }
-
-    /// Sends a PUT with a JSON body.
-    ///
-    /// # Errors
-    /// If the request fails or the status is not 200. The error includes the body.
-    pub async fn put(&self, number: usize, path: &str, body: &Value) -> anyhow::Result<Value> {
-        let request = self.http.put(format!("{}{path}", self.address(number))).timeout(WRITE_TIMEOUT);
-        let answer = request.json(body).send().await?;
-        let (status, text) = (answer.status(), answer.text().await?);
-        ensure!(status.is_success(), "{status}: {text}");
-        Ok(if text.is_empty() { Value::Null } else { serde_json::from_str(&text)? })
-    }
-
-    /// Sends a DELETE.
-    ///
-    /// # Errors
-    /// If the request fails or the status is not 200. The error includes the body.
-    pub async fn delete(&self, number: usize, path: &str) -> anyhow::Result<Value> {
-        let answer = self.http.delete(format!("{}{path}", self.address(number))).send().await?;
-        let (status, text) = (answer.status(), answer.text().await?);
-        ensure!(status.is_success(), "{status}: {text}");
-        Ok(if text.is_empty() { Value::Null } else { serde_json::from_str(&text)? })
-    }
-
-    /// Waits for a ready leader and returns its number.
-    ///
-    /// # Errors
-    /// On timeout.
-    pub async fn leader(&self) -> anyhow::Result<usize> {
-        let leader = within(TIMEOUT, "an election", || async {
-            for server in self.running_servers() {
-                let agent = self.get(server, "/v1/agent/self").await;
-                if agent.is_ok_and(|agent| agent["stats"]["nomad"]["leader"] == "true") {
-                    return Some(server);
-                }
-            }
-            None
-        });
-        leader.await.with_context(|| format!("no leader; logs are in {}", self.dir.path().display()))
     }
 
     /// Resident memory of the largest server, MiB.

@@ -29,7 +29,8 @@ pub fn alone(name: &str) -> Reservation {
     eventually(&format!("the end of the test that holds {name}"), || attempt(name))
 }
 
-fn attempt(name: &str) -> std::io::Result<Reservation> {
+/// Takes the name, or fails at once if it has a holder.
+pub fn attempt(name: &str) -> std::io::Result<Reservation> {
     let address = SocketAddr::from_abstract_name(format!("drover-tests/{name}"))?;
     Ok(Reservation { _socket: UnixDatagram::bind_addr(&address)? })
 }
@@ -66,24 +67,4 @@ fn reserve_block() -> Option<(Reservation, u16)> {
 
 fn is_free(port: u16) -> bool {
     TcpListener::bind(("127.0.0.1", port)).is_ok() && UdpSocket::bind(("127.0.0.1", port)).is_ok()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_name_has_one_holder_at_a_time() {
-        let name = format!("example/{}", std::process::id());
-        let held = alone(&name);
-        assert!(attempt(&name).is_err());
-        drop(held);
-        alone(&name);
-    }
-
-    #[test]
-    fn no_port_is_given_twice() {
-        let ports = [free_ports(30).unwrap(), free_ports(30).unwrap()].concat();
-        assert_eq!(std::collections::BTreeSet::from_iter(&ports).len(), 60);
-    }
 }

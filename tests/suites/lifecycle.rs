@@ -28,7 +28,6 @@ mod without_consul;
 use serde_json::Value;
 use tests::bin;
 use tests::cluster::Cluster;
-use tests::eventually::eventually;
 
 pub(crate) async fn cluster(servers: usize, clients: usize) -> Cluster {
     Cluster::start(bin(), &std::env::temp_dir(), servers, clients).await.unwrap()
@@ -36,12 +35,11 @@ pub(crate) async fn cluster(servers: usize, clients: usize) -> Cluster {
 
 /// Waits until `count` allocations of a job have this client status, and returns them.
 pub(crate) async fn allocs(cluster: &Cluster, job: &str, status: &str, count: usize) -> Vec<Value> {
-    eventually(&format!("{count} allocations of {job} {status}"), || async {
-        let all =
-            cluster.get(0, &format!("/v1/job/{job}/allocations")).await.map_err(|error| error.to_string())?;
+    let what = format!("{count} allocations of {job} {status}");
+    let matching = |[all]: [Value; 1]| {
         let found: Vec<Value> =
             all.as_array().unwrap().iter().filter(|alloc| alloc["ClientStatus"] == status).cloned().collect();
-        if found.len() == count { Ok(found) } else { Err(all.to_string()) }
-    })
-    .await
+        if found.len() == count { Ok(found) } else { Err(all) }
+    };
+    cluster.watch(0, &what, [&format!("/v1/job/{job}/allocations")], matching).await
 }

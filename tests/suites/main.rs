@@ -12,5 +12,6 @@ mod lifecycle;
 mod operations;
 mod promises;
 mod provider;
+mod rig;
 mod session;
 mod ui;

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::ensure;
 use tests::cluster::Cluster;
+use tests::eventually::measured;
 use tests::reserve::free_ports;
 
 /// With its defaults, Nomad asks other machines for updates and cloud metadata, and looks for a Consul.
@@ -51,7 +52,7 @@ impl<'a> Program<'a> {
             std::fs::write(file, self.configuration(&cluster, server, &serf)?)?;
             cluster.spawn(server)?;
         }
-        cluster.leader().await?;
+        measured("an election", || cluster.leader_now()).await?;
         Ok(cluster)
     }
 

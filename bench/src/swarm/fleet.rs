@@ -13,7 +13,7 @@ const PER_CONNECTION: usize = 50;
 /// How long anything may take before the benchmark gives up.
 const TIMEOUT: Duration = Duration::from_secs(600);
 /// The shortest supported heartbeat timeouts, so that they do not dominate the measurement.
-pub(super) const AWAY: Times = Times { silent_ms: 3_000, away_ms: 2_000 };
+pub(super) const AWAY: Times = Times { silent_ms: 3_000, away_ms: 2_000, ..Times::USUAL };
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Clock ticks of `/proc/PID/stat` in a second: fixed in Linux.
 const TICKS: f64 = 100.0;

@@ -11,7 +11,8 @@ use crate::report::Figure;
 use crate::statistics::{Times, ms};
 
 /// The shortest supported heartbeat timeout. The default is 10 s.
-pub(super) const SHORT: tests::cluster::Times = tests::cluster::Times { silent_ms: 2_000, away_ms: 30_000 };
+pub(super) const SHORT: tests::cluster::Times =
+    tests::cluster::Times { silent_ms: 2_000, ..tests::cluster::Times::USUAL };
 
 /// Repeatedly silences the agent that runs a service's allocation.
 pub(crate) async fn run(fleet: &mut Fleet, rounds: usize) -> anyhow::Result<Figure> {

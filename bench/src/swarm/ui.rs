@@ -18,7 +18,7 @@ use crate::report::Figure;
 
 const URLS: usize = 100;
 /// Slow heartbeats, so that their cost does not hide that of the pages.
-const TIMES: Times = Times { silent_ms: 120_000, away_ms: 120_000 };
+const TIMES: Times = Times { silent_ms: 120_000, away_ms: 120_000, ..Times::USUAL };
 /// The pages whose work can grow with the cluster. `job-0` fits on no node, and `everywhere` runs on each.
 const PAGES: &str = "jobs jobs?search=77 jobs?sort=submitted&desc=true jobs?sort=name&page=200
     jobs?filter=Type==system jobs/job-1 jobs/job-0 jobs/everywhere jobs/everywhere/g jobs/everywhere/clients

@@ -9,7 +9,7 @@ use crate::workload::http::Http;
 
 /// Timeout for electing a leader and for becoming healthy.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(120);
-pub(super) const PAUSE: Duration = Duration::from_millis(50);
+pub(super) const PAUSE: Duration = Duration::from_millis(200);
 
 async fn read(http: &Http, url: String) -> Result<Value, String> {
     let answer = http.get(url.clone()).await.map_err(|failure| format!("{url}: {failure:?}"))?;

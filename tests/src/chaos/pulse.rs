@@ -62,24 +62,8 @@ async fn write(http: Http, addresses: Vec<String>, pace: Duration, acknowledged:
 }
 
 /// Counts from the last acknowledgement before `from`, because a pause may have begun there.
-fn longest_pause(acknowledged: &[Instant], from: Instant, until: Instant) -> Duration {
+pub fn longest_pause(acknowledged: &[Instant], from: Instant, until: Instant) -> Duration {
     let (earlier, later) = acknowledged.split_at(acknowledged.partition_point(|at| *at <= from));
     let times = [&[earlier.last().copied().unwrap_or(from)], later, &[until]].concat();
     times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_pause_counts_from_the_last_acknowledgement_and_up_to_the_end() {
-        let start = Instant::now();
-        let at = |seconds| start + Duration::from_secs(seconds);
-        let pause = |times: &[Instant], from, until| longest_pause(times, at(from), at(until)).as_secs();
-        let times = [at(0), at(9), at(13), at(14)];
-        assert_eq!(pause(&times, 10, 15), 4);
-        assert_eq!(pause(&times, 10, 20), 6);
-        assert_eq!(pause(&[], 10, 12), 2);
-    }
 }

@@ -1,12 +1,11 @@
 //! Turns ACLs on in a running cluster.
 
 use std::fs;
-use std::time::Duration;
 
 use reqwest::header::HeaderMap;
 use serde_json::json;
 
-use super::Cluster;
+use super::{Cluster, REQUEST_TIMEOUT};
 use crate::eventually::eventually;
 
 impl Cluster {
@@ -29,8 +28,7 @@ impl Cluster {
         let secret = runtime::Mint::random().id();
         let mut headers = HeaderMap::new();
         headers.insert("x-nomad-token", secret.parse()?);
-        self.http =
-            reqwest::Client::builder().timeout(Duration::from_secs(20)).default_headers(headers).build()?;
+        self.http = reqwest::Client::builder().timeout(REQUEST_TIMEOUT).default_headers(headers).build()?;
         eventually("the bootstrap", async || {
             // An attempt that failed during an election may still have been applied.
             let attempt = self.put(0, "/v1/acl/bootstrap", &json!({ "BootstrapSecret": secret })).await;

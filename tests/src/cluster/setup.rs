@@ -1,7 +1,6 @@
 //! The configuration of a test cluster's agents.
 
-use std::net::{IpAddr, SocketAddr};
-use std::path::PathBuf;
+use std::net::SocketAddr;
 
 /// Additional server settings.
 #[derive(Debug, Clone, Default)]
@@ -10,58 +9,45 @@ pub struct Setup {
     pub server_lines: String,
     /// Advertised RPC ports, if they differ from the bound ones.
     pub advertise: Option<Vec<u16>>,
-    /// The host of each server. If empty, all run on loopback.
-    pub hosts: Vec<Host>,
-    /// Node timeouts.
+    /// The timeouts of the servers.
     pub times: Times,
 }
 
-/// Timeouts after which a node's allocations are replaced. They are shorter than the defaults to keep tests fast.
+/// How long servers wait for a node and for each other.
 #[derive(Debug, Clone, Copy)]
 pub struct Times {
-    /// For a connected node that sends no heartbeats.
+    /// For a connected node that sends no heartbeats, ms.
     pub silent_ms: u64,
     /// For a node whose connection ended, and after a change of leader, ms.
     pub away_ms: u64,
+    /// Stretches the timers of elections.
+    pub raft_multiplier: u32,
 }
 
 impl Times {
+    /// The default. A busy machine that delays an agent causes neither the loss of a node nor an election.
+    pub const PATIENT: Times = Times { silent_ms: 120_000, away_ms: 120_000, raft_multiplier: 4 };
+    /// For a test that waits for the loss of a node.
+    pub const WATCHFUL: Times = Times { silent_ms: 6_000, away_ms: 8_000, ..Times::PATIENT };
     /// The program's own defaults.
-    pub const USUAL: Times = Times { silent_ms: 10_000, away_ms: 30_000 };
+    pub const USUAL: Times = Times { silent_ms: 10_000, away_ms: 30_000, raft_multiplier: 1 };
 }
 
 impl Default for Times {
     fn default() -> Times {
-        Times { silent_ms: 3_000, away_ms: 5_000 }
-    }
-}
-
-/// Where an agent runs.
-#[derive(Debug, Clone)]
-pub struct Host {
-    /// The host's address.
-    pub ip: IpAddr,
-    /// Its network namespace, if it has one.
-    pub namespace: Option<String>,
-    /// The data directory, if it is outside the cluster's directory.
-    pub data: Option<PathBuf>,
-}
-
-impl Default for Host {
-    fn default() -> Host {
-        Host { ip: IpAddr::from([127, 0, 0, 1]), namespace: None, data: None }
+        Times::PATIENT
     }
 }
 
 /// The blocks of a server that the others reach at `advertised`.
 pub(super) fn server_block(expect: usize, advertised: SocketAddr, peers: &[String], setup: &Setup) -> String {
-    let Times { silent_ms, away_ms } = setup.times;
+    let Times { silent_ms, away_ms, raft_multiplier } = setup.times;
     let (ttl_ms, grace_ms) = (silent_ms / 3, silent_ms - silent_ms / 3);
     format!(
         "advertise {{\n  rpc = \"{advertised}\"\n}}\n\
          server {{\n  enabled = true\n  bootstrap_expect = {expect}\n  server_join {{\n    retry_join = [{}]\n  }}\n\
          \x20 min_heartbeat_ttl = \"{ttl_ms}ms\"\n  heartbeat_grace = \"{grace_ms}ms\"\n\
-         \x20 failover_heartbeat_ttl = \"{away_ms}ms\"\n{}}}\n",
+         \x20 failover_heartbeat_ttl = \"{away_ms}ms\"\n  raft_multiplier = {raft_multiplier}\n{}}}\n",
         peers.join(", "),
         setup.server_lines,
     )

@@ -46,7 +46,7 @@ pub fn of(from: SocketAddr, to: SocketAddr, candidates: &[u32]) -> Owner {
 
 /// The inode of an open socket. Queries it directly, because after server restarts the kernel's table has thousands of
 /// entries, just when all servers reconnect.
-fn inode(from: SocketAddr, to: SocketAddr) -> io::Result<Option<u32>> {
+pub fn inode(from: SocketAddr, to: SocketAddr) -> io::Result<Option<u32>> {
     let mut socket = Socket::new(NETLINK_SOCK_DIAG)?;
     socket.bind_auto()?;
     socket.connect(&Kernel::new(0, 0))?;
@@ -85,42 +85,4 @@ fn question(from: SocketAddr, to: SocketAddr) -> Vec<u8> {
     let mut bytes = vec![0; message.buffer_len()];
     message.serialize(&mut bytes);
     bytes
-}
-
-#[cfg(test)]
-mod tests {
-    use std::net::TcpListener;
-    use std::os::fd::AsRawFd;
-
-    use tokio::net::{TcpSocket, TcpStream};
-
-    use super::*;
-
-    /// Connects from a source port that other connections may share.
-    async fn connect(from: SocketAddr, to: SocketAddr) -> TcpStream {
-        let socket = TcpSocket::new_v4().unwrap();
-        socket.set_reuseaddr(true).unwrap();
-        socket.bind(from).unwrap();
-        socket.connect(to).await.unwrap()
-    }
-
-    #[tokio::test]
-    async fn connections_from_one_port_are_distinguished() {
-        let listen = || TcpListener::bind("127.0.0.1:0").unwrap();
-        let (listener, other) = (listen(), listen());
-        let (to, elsewhere) = (listener.local_addr().unwrap(), other.local_addr().unwrap());
-        let first = connect("127.0.0.1:0".parse().unwrap(), to).await;
-        let from = first.local_addr().unwrap();
-        let second = connect(from, elsewhere).await;
-        for (stream, to) in [(&first, to), (&second, elsewhere)] {
-            let socket = fs::read_link(format!("/proc/self/fd/{}", stream.as_raw_fd())).unwrap();
-            assert_eq!(socket.to_str(), Some(&*format!("socket:[{}]", inode(from, to).unwrap().unwrap())));
-        }
-        let me = std::process::id();
-        assert_eq!(of(from, to, &[1, me]), Owner::Process(me));
-        assert_eq!(of(from, to, &[]), Owner::Unknown);
-        let _accepted = listener.accept().unwrap();
-        drop(first);
-        assert_eq!(of(from, to, &[me]), Owner::Closed, "a closed socket has no owner");
-    }
 }

@@ -165,6 +165,3 @@ fn describe(operation: &Operation) -> String {
     let Operation { key, client, start, end, call, outcome } = operation;
     format!("{client} {key} {call:?} → {outcome:?} ({start}–{end} µs)")
 }
-
-#[cfg(test)]
-mod tests;

@@ -6,7 +6,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::{bail, ensure};
+use anyhow::ensure;
+use eventually::within;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -17,7 +18,6 @@ use crate::workload::http::{Answer, Http};
 /// The pool of the real agents' nodes: nothing else is placed there.
 pub const POOL: &str = "real";
 const TIMEOUT: Duration = Duration::from_secs(60);
-const PAUSE: Duration = Duration::from_millis(50);
 const KEPT: &str = "kept";
 const COUNT: u64 = 3;
 /// The exit code of the short tasks.
@@ -76,17 +76,11 @@ impl Tasks {
     }
 
     async fn until(&self, id: &str, holds: impl Fn(&[Value]) -> bool) -> anyhow::Result<Vec<Value>> {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
+        let attempt = async || {
             let allocs = self.allocs(id).await;
-            if holds(&allocs) {
-                return Ok(allocs);
-            }
-            if Instant::now() >= deadline {
-                bail!("{id} did not reach the expected state: {}", Value::Array(allocs));
-            }
-            tokio::time::sleep(PAUSE).await;
-        }
+            if holds(&allocs) { Ok(allocs) } else { Err(allocs) }
+        };
+        Ok(within(TIMEOUT, &format!("the expected state of {id}"), attempt).await?)
     }
 
     /// Starts a task that fails when [`Tasks::release`] is called, which happens while its agent is down.

@@ -1,4 +1,4 @@
-//! The short stories of mended faults, and a few generated ones. `.ci/run` tells thousands.
+//! The short stories of mended faults, and a few generated ones. `.ci/soak` tells thousands.
 
 /// Rules of the scheduler and the controllers, as scripts that state what they expect.
 mod rules {

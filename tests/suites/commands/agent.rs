@@ -2,14 +2,13 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
-use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
 use tests::agent_process::{AgentProcess, tail};
-use tests::eventually::TIMEOUT;
 pub(crate) use tests::eventually::blocking::eventually;
+use tests::eventually::{TIMEOUT, Wait};
 
 /// A command for the binary, isolated from the developer's environment.
 pub(crate) fn drover(temporary: &Path) -> Command {
@@ -79,7 +78,7 @@ impl Agent {
     }
 
     pub(crate) fn wait_for_node(&self) {
-        eventually("a ready node", || self.run(&["node", "status"]).text().contains("ready").then_some(()));
+        eventually("a ready node", || self.run(&["node", "status"]).text().contains("ready"));
     }
 
     /// Runs a command against this agent.
@@ -154,9 +153,9 @@ impl Drop for Agent {
         }
         // Try SIGTERM first, so that a development agent stops its tasks.
         self.signal(Signal::SIGTERM);
-        let end = Instant::now() + TIMEOUT;
-        while Instant::now() < end && self.process.ended().is_none() {
-            std::thread::sleep(Duration::from_millis(50));
+        let wait = Wait::begin(TIMEOUT, "the end of the agent");
+        while let Ok(None) = wait.judge(self.process.ended()) {
+            std::thread::sleep(wait.pause());
         }
         if std::thread::panicking() {
             eprintln!("--- the agent's log\n{}", tail(&self.log()));

@@ -22,7 +22,9 @@ fn is_published(agent: &Agent, id: &str) -> bool {
 fn a_prepublished_key_waits_for_its_time_also_across_a_restart() {
     let data = tempfile::tempdir().unwrap();
     let flags = ["-server", "-bootstrap-expect=1", "-bind=127.0.0.1"];
-    let start = || Agent::start(&flags, &format!("data_dir = {:?}", data.path()));
+    // This server makes its first key itself, as every server outside the tests does.
+    let own_key = ["env", "-u", "DROVER_TEST_SIGNING_KEY"];
+    let start = || Agent::start_under(&own_key, &flags, &format!("data_dir = {:?}", data.path()));
     let mut agent = start();
     let rotate = |flags: &[&str]| agent.run(&[&["operator", "root", "keyring", "rotate"], flags].concat());
     let first = active(&agent);

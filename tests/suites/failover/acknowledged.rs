@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tests::cluster::Cluster;
-use tests::eventually::eventually;
+use tests::eventually::{eventually, in_memory};
 use tests::job::unplaceable;
 
 use super::servers;
@@ -44,7 +44,7 @@ async fn stored(cluster: &Cluster) -> BTreeSet<String> {
 /// Waits for `more` further acknowledgements.
 async fn progress(seen: &Arc<Mutex<Vec<String>>>, more: usize) {
     let target = seen.lock().unwrap().len() + more;
-    eventually("further acknowledgements", || async {
+    in_memory::eventually("further acknowledgements", || {
         let count = seen.lock().unwrap().len();
         if count >= target { Ok(()) } else { Err(count) }
     })

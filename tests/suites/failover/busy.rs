@@ -1,27 +1,19 @@
 //! What a busy cluster still does for operators and watchers.
 
-use anyhow::ensure;
 use tests::cluster::{Cluster, Setup, Times};
-use tests::eventually::eventually;
 
 use super::liveness::start;
 
 #[tokio::test]
 async fn a_query_of_one_nodes_allocations_is_woken_only_by_those() {
-    let (cluster, swarm) = start(Times::USUAL).await;
+    let (cluster, swarm) = start(Times::PATIENT).await;
     let place_on = async |number: usize| {
         let mut job = tests::job::raw_exec(&format!("on-{number}"), "service", 1, "/bin/true", &[]);
         let here = serde_json::json!([{ "LTarget": "${node.unique.id}", "Operand": "=", "RTarget": swarm.node(number) }]);
         job["Job"]["Constraints"] = here;
         cluster.put(0, "/v1/jobs", &job).await.unwrap();
-        eventually("a running allocation", || async {
-            ensure!(
-                cluster.get(0, &format!("/v1/job/on-{number}/allocations")).await?[0]["ClientStatus"]
-                    == "running"
-            );
-            Ok(())
-        })
-        .await;
+        let allocs = format!("/v1/job/on-{number}/allocations");
+        cluster.until(0, &allocs, |allocs| allocs[0]["ClientStatus"] == "running").await;
     };
     place_on(0).await;
     let index = &cluster.get(0, "/v1/job/on-0/allocations").await.unwrap()[0]["ModifyIndex"];

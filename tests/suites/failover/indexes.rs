@@ -1,8 +1,7 @@
 //! The API index: shared by all servers, preserved across restarts, and used by blocking queries.
 
-use std::time::Duration;
-
 use serde_json::json;
+use tests::eventually::TIMEOUT;
 use tests::job::unplaceable;
 
 use super::servers;
@@ -40,11 +39,11 @@ async fn a_blocking_query_wakes_for_its_table_and_not_before() {
     let timed_out = reqwest::get(url("100ms")).await.unwrap();
     assert_eq!(timed_out.status(), 200, "running out of time is no error");
     let job = cluster.get(1, "/v1/job/a").await.unwrap()["ModifyIndex"].as_u64().unwrap();
-    let waiting = tokio::spawn(reqwest::get(format!("{}/v1/job/a?index={job}&wait=30s", cluster.address(1))));
+    let waiting = tokio::spawn(reqwest::get(format!("{}/v1/job/a?index={job}&wait=10m", cluster.address(1))));
     let mut change = unplaceable("a");
     change["Job"]["Priority"] = json!(70);
     cluster.put(2, "/v1/jobs", &change).await.unwrap();
-    let answer = tokio::time::timeout(Duration::from_secs(20), waiting).await.unwrap().unwrap().unwrap();
+    let answer = tokio::time::timeout(TIMEOUT, waiting).await.unwrap().unwrap().unwrap();
     let woken: u64 = answer.headers()["x-nomad-index"].to_str().unwrap().parse().unwrap();
     assert!(woken > job);
 }

@@ -20,7 +20,7 @@ pub(super) async fn start(times: Times) -> (Cluster, Swarm) {
 
 #[tokio::test]
 async fn a_known_node_opens_a_session_without_a_write() {
-    let (cluster, mut swarm) = start(Times::USUAL).await;
+    let (cluster, mut swarm) = start(Times::PATIENT).await;
     // The first key is the last thing that a new cluster writes by itself.
     eventually("the first root key", || async {
         ensure!(cluster.get(0, "/.well-known/jwks.json").await?["keys"][0].is_object());
@@ -47,7 +47,7 @@ async fn a_known_node_opens_a_session_without_a_write() {
 
 #[tokio::test]
 async fn a_leader_that_hears_no_node_says_so_and_marks_few_down() {
-    let (cluster, swarm) = start(Times::default()).await;
+    let (cluster, swarm) = start(Times::WATCHFUL).await;
     (0..AGENTS).for_each(|number| swarm.set_silent(number, true));
     eventually("the first node marked down", || async {
         ensure!(cluster.nodes_marked_down() > 0);

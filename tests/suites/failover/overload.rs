@@ -32,8 +32,9 @@ struct Site {
 impl Site {
     async fn start(usual_timers: bool) -> Site {
         // Beside other tests, a server may get no processor for longer than the default lease.
-        let (times, multiplier) = if usual_timers { (Times::USUAL, 1) } else { (Times::default(), 10) };
-        let server_lines = format!("  eval_backlog_limit = 32\n  raft_multiplier = {multiplier}\n");
+        let times =
+            if usual_timers { Times::USUAL } else { Times { raft_multiplier: 10, ..Times::WATCHFUL } };
+        let server_lines = "  eval_backlog_limit = 32\n".to_owned();
         let setup = Setup { server_lines, times, ..Setup::default() };
         let cluster =
             Cluster::start_with(crate::failover::bin(), &std::env::temp_dir(), 3, 0, &setup).await.unwrap();

@@ -1,7 +1,7 @@
 //! A planted panic in each kind of task is seen, and the next job runs.
 
 use serde_json::Value;
-use tests::cluster::{Cluster, Setup, Times};
+use tests::cluster::Cluster;
 use tests::eventually::eventually;
 use tests::{bin, job};
 
@@ -9,8 +9,7 @@ const SERVER: usize = 0;
 const NODE: usize = 1;
 
 async fn start() -> Cluster {
-    let setup = Setup { times: Times { silent_ms: 60_000, away_ms: 60_000 }, ..Setup::default() };
-    Cluster::start_with(bin(), &std::env::temp_dir(), 1, 1, &setup).await.unwrap()
+    Cluster::start(bin(), &std::env::temp_dir(), 1, 1).await.unwrap()
 }
 
 fn restart(cluster: &mut Cluster, agent: usize, planted: &str) {

@@ -3,11 +3,10 @@
 use std::path::Path;
 use std::process::{Command, Output};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use serde_json::{Value, json};
-use tests::cluster::Cluster;
-use tests::eventually::eventually;
+use tests::cluster::{Cluster, Setup, Times};
+use tests::eventually::{TIMEOUT, eventually};
 use tests::job::{raw_exec, unplaceable};
 
 use super::{bin, servers};
@@ -134,7 +133,8 @@ async fn settled(cluster: &Cluster, node: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_snapshot_restores_everything_on_other_servers() {
-    let mut old = servers(3).await;
+    let setup = Setup { times: Times::WATCHFUL, ..Setup::default() };
+    let mut old = Cluster::start_with(bin(), &std::env::temp_dir(), 3, 0, &setup).await.unwrap();
     fill(&mut old).await;
     let dir = tempfile::tempdir().unwrap();
     let (busy, quiet) = (dir.path().join("busy.snap"), dir.path().join("quiet.snap"));
@@ -250,7 +250,7 @@ async fn a_restore_undoes_writes_and_reuses_no_index() {
         .into_iter()
         .flat_map(|path| (0..3).map(move |server| (server, path)))
         .map(|(server, path)| {
-            let url = format!("{}{path}?index={}&wait=60s", cluster.address(server), highest + 100);
+            let url = format!("{}{path}?index={}&wait=5m", cluster.address(server), highest + 100);
             tokio::spawn(async move { reqwest::get(url).await.unwrap() })
         })
         .collect();
@@ -258,15 +258,11 @@ async fn a_restore_undoes_writes_and_reuses_no_index() {
     let stream = tokio::spawn(stream.bytes());
     succeeds(&snapshot(&cluster, 1, "restore", &file));
     for one in waiting {
-        let answer = tokio::time::timeout(Duration::from_secs(20), one).await.unwrap().unwrap();
+        let answer = tokio::time::timeout(TIMEOUT, one).await.unwrap().unwrap();
         let index: u64 = answer.headers()["x-nomad-index"].to_str().unwrap().parse().unwrap();
         assert!(index > highest + 100, "{index}");
     }
-    tokio::time::timeout(Duration::from_secs(20), stream)
-        .await
-        .expect("streams of before end")
-        .unwrap()
-        .unwrap();
+    tokio::time::timeout(TIMEOUT, stream).await.expect("streams of before end").unwrap().unwrap();
 
     let job = cluster.get(2, "/v1/job/a").await.unwrap();
     assert_eq!((job["JobModifyIndex"].as_u64(), &job["Priority"]), (Some(first), &json!(50)));

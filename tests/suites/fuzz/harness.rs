@@ -2,8 +2,8 @@
 //! them but must not panic or hang.
 //!
 //! Each input is derived from the corpus and one number. A failure prints that number, and `DROVER_FUZZ_ONE=<number>`
-//! reproduces it. `DROVER_FUZZ_SEED` seeds a whole run, and `DROVER_FUZZ_SECONDS` sets the total time. Failing inputs
-//! are kept in the corpus, whose entries are first tried unchanged.
+//! reproduces it. `DROVER_FUZZ_SEED` seeds a whole run, and `DROVER_FUZZ_SECONDS` sets the total processor time. Failing
+//! inputs are kept in the corpus, whose entries are first tried unchanged.
 
 use std::fs;
 use std::os::unix::fs::FileExt;
@@ -12,13 +12,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use nix::time::ClockId;
 use parking_lot::Mutex;
 
-/// Default total time for all targets.
-const SECONDS: u64 = 60;
+/// Default processor time for all targets together. By the clock, a busy machine would try fewer inputs.
+const SECONDS: u64 = 30;
 /// Targets that share the time.
 const TARGETS: u32 = 18;
-/// Time limit for one input in an unoptimized build.
+/// Limit of processor time for one input in an unoptimized build.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Unoptimized builds need much more stack than releases.
 const STACK: usize = 16 << 20;
@@ -64,12 +65,12 @@ fn run(target: &Target) {
         std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).map_or(0, |now| now.as_nanos());
     let seed = number("DROVER_FUZZ_SEED").unwrap_or(clock as u64);
     let time = Duration::from_secs(number("DROVER_FUZZ_SECONDS").unwrap_or(SECONDS)) / TARGETS;
-    let end = Instant::now() + time;
+    let end = processor_time() + time;
     let _watching = Watch::begin(target.name, now.clone());
     let tried = Tried::begin(target.name);
     corpus.iter().for_each(|text| attempt(target, 0, text, &now));
     let mut count = 0;
-    while Instant::now() < end {
+    while processor_time() < end {
         let own = mix(seed.wrapping_add(count));
         tried.note(own);
         attempt(target, own, &mutated(&corpus, target.words, own), &now);
@@ -82,13 +83,18 @@ type Now = Arc<Mutex<(u64, Vec<u8>)>>;
 
 fn attempt(target: &Target, seed: u64, input: &[u8], now: &Now) {
     *now.lock() = (seed, input.to_vec());
-    let begin = Instant::now();
+    let begin = processor_time();
     let done = catch_unwind(AssertUnwindSafe(|| (target.run)(input)));
-    let took = begin.elapsed();
+    let took = processor_time() - begin;
     if done.is_err() || took > TIMEOUT {
         let what = if done.is_err() { "panicked" } else { "took too long" };
         panic!("{}", failure_message(target.name, what, seed, input));
     }
+}
+
+/// How long this thread has computed.
+fn processor_time() -> Duration {
+    ClockId::CLOCK_THREAD_CPUTIME_ID.now().unwrap().into()
 }
 
 fn failure_message(name: &str, what: &str, seed: u64, input: &[u8]) -> String {
@@ -134,7 +140,7 @@ impl Watch {
                 if at != last {
                     (last, since) = (at, Instant::now());
                 }
-                if since.elapsed() > TIMEOUT * 3 {
+                if since.elapsed() > eventually::TIMEOUT {
                     eprintln!("{}", failure_message(name, "does not end", last.0, &last.1));
                     std::process::exit(101);
                 }

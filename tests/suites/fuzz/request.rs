@@ -3,9 +3,9 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::sync::Mutex;
-use std::time::Duration;
 
 use tests::cluster::Cluster;
+use tests::eventually::TIMEOUT;
 
 use super::harness::{Target, fuzz};
 
@@ -13,8 +13,6 @@ use super::harness::{Target, fuzz};
 static AGENT: Mutex<String> = Mutex::new(String::new());
 /// The connection, for as long as the agent keeps it.
 static OPEN: Mutex<Option<TcpStream>> = Mutex::new(None);
-/// Timeout of a non-blocking request.
-const LIMIT: Duration = Duration::from_secs(8);
 
 /// Sends an input of the form `METHOD target`, a line feed and a body.
 fn ask(input: &[u8]) {
@@ -50,7 +48,7 @@ fn once(open: &mut Option<TcpStream>, request: &[u8]) -> std::io::Result<String>
         Some(stream) => stream,
         None => TcpStream::connect(AGENT.lock().unwrap().trim_start_matches("http://"))?,
     };
-    stream.set_read_timeout(Some(LIMIT))?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
     stream.write_all(request)?;
     let (mut answer, mut buffer) = (Vec::new(), [0; 16 << 10]);
     loop {
@@ -80,7 +78,7 @@ fn requests() {
     let bin = tests::bin();
     let cluster = runtime.block_on(Cluster::start(bin, &std::env::temp_dir(), 1, 0)).unwrap();
     *AGENT.lock().unwrap() = cluster.address(0);
-    // This waits for the cluster's first key, which can take a busy machine longer than `LIMIT`.
+    // This waits for the cluster's first key, without which no input could write a variable.
     runtime.block_on(cluster.put(0, "/v1/var/first", &serde_json::json!({ "Items": { "a": "b" } }))).unwrap();
     let words = &[
         "%2F",

@@ -1,21 +1,19 @@
 //! Fuzzes client agent messages against a dedicated server: a hello, then arbitrary messages.
 
 use std::sync::Mutex;
-use std::time::Duration;
 
 use prost::Message;
 use proto::v1::agent_message::Body;
 use proto::v1::node_agent_client::NodeAgentClient;
 use proto::v1::{AgentMessage, Hello};
 use tests::cluster::Cluster;
+use tests::eventually::TIMEOUT;
 use tokio::runtime::Runtime;
 
 use super::harness::{Target, fuzz};
 
 /// The runtime for requests, and the server's address.
 static SERVER: Mutex<Option<(Runtime, String)>> = Mutex::new(None);
-/// Timeout of one session.
-const LIMIT: Duration = Duration::from_secs(5);
 const NODE: &str = "6f3c1c1e-0000-4000-8000-000000000001";
 
 fn hello() -> AgentMessage {
@@ -44,7 +42,7 @@ fn say(input: &[u8]) {
         // Both a rejection and a normal close end the session.
         while let Ok(Some(_)) = answers.message().await {}
     };
-    let ended = runtime.block_on(async { tokio::time::timeout(LIMIT, session).await });
+    let ended = runtime.block_on(async { tokio::time::timeout(TIMEOUT, session).await });
     ended.expect("a session whose agent has gone ends");
 }
 

@@ -17,7 +17,7 @@ const SILENT: usize = 2;
 /// A server with a long timeout for disconnected agents, and an agent with a service and a batch task. Each task start
 /// appends a line to a file.
 async fn busy() -> Cluster {
-    let times = Times { away_ms: 120_000, ..Times::default() };
+    let times = Times { away_ms: 120_000, ..Times::WATCHFUL };
     let setup = Setup { times, ..Setup::default() };
     let cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 1, &setup).await.unwrap();
     let dir = cluster.dir().display();

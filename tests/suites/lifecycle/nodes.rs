@@ -1,28 +1,24 @@
 //! Nodes that fall silent and come back.
 
-use tests::eventually::eventually;
+use tests::cluster::{Cluster, Setup, Times};
 use tests::job::raw_exec;
 
-use super::{allocs, cluster};
+use super::{allocs, bin};
 
 #[tokio::test]
 async fn allocations_of_a_lost_node_are_replaced() {
-    let mut cluster = cluster(1, 2).await;
+    let setup = Setup { times: Times::WATCHFUL, ..Setup::default() };
+    let mut cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 2, &setup).await.unwrap();
     cluster.put(0, "/v1/jobs", &raw_exec("web", "service", 4, "/bin/sleep", &["600"])).await.unwrap();
     let running = allocs(&cluster, "web", "running", 4).await;
     let doomed = running.iter().filter(|alloc| alloc["NodeName"] == "client1").count();
     cluster.kill(1).unwrap();
     let survivors = allocs(&cluster, "web", "running", 4).await;
-    eventually("four running on the other node", || async {
-        let all = cluster.get(0, "/v1/job/web/allocations").await.unwrap();
-        let here = all
-            .as_array()
-            .unwrap()
-            .iter()
-            .filter(|alloc| alloc["ClientStatus"] == "running" && alloc["NodeName"] == "client2");
-        if here.count() == 4 { Ok(()) } else { Err(all.to_string()) }
-    })
-    .await;
+    let runs_on_the_other =
+        |alloc: &&serde_json::Value| alloc["ClientStatus"] == "running" && alloc["NodeName"] == "client2";
+    let all_moved =
+        |all: &serde_json::Value| all.as_array().unwrap().iter().filter(runs_on_the_other).count() == 4;
+    cluster.until(0, "/v1/job/web/allocations", all_moved).await;
     assert_eq!(survivors.len(), 4);
     allocs(&cluster, "web", "lost", doomed).await;
     cluster.spawn(1).unwrap();

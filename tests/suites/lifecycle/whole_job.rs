@@ -17,7 +17,7 @@ use super::{allocs, bin};
 
 const CLIENT: usize = 1;
 /// Default duration of the agent outage.
-const ABSENCE_SECONDS: u64 = 4;
+const ABSENCE_SECONDS: u64 = 7;
 
 /// The job file with this version of its page.
 fn write_job(cluster: &Cluster, artifacts: &str, version: &str) -> PathBuf {
@@ -99,7 +99,8 @@ async fn a_full_featured_job_survives_an_update_and_an_agent_outage() {
     if !image::made() {
         return;
     }
-    let times = Times { away_ms: 60_000, ..Times::default() };
+    // The absence of the agent outlasts the time for which a node may be silent.
+    let times = Times { silent_ms: 6_000, ..Times::PATIENT };
     let setup = Setup { times, ..Setup::default() };
     let mut cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
     let goods = cluster.dir().join("goods");
@@ -176,7 +177,7 @@ async fn a_full_featured_job_survives_an_update_and_an_agent_outage() {
             assert!(page(instance, "version").await.unwrap().starts_with("second"));
         }
         finds("second").await;
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
     cluster.spawn(CLIENT).unwrap();
     cluster.await_ready_nodes(1).await.unwrap();

@@ -12,7 +12,7 @@ mod tasks;
 use std::cell::RefCell;
 
 use serde_json::{Value, json};
-use tests::cluster::{Cluster, Setup, Times};
+use tests::cluster::Cluster;
 use tests::eventually::eventually;
 
 const ACL: &str =
@@ -33,19 +33,10 @@ struct World {
 
 #[tokio::test]
 async fn acls_guard_a_running_cluster() {
-    let setup = Setup { times: Times { silent_ms: 60_000, away_ms: 120_000 }, ..Setup::default() };
-    let mut cluster =
-        Cluster::start_with(super::bin(), &std::env::temp_dir(), SERVERS, 1, &setup).await.unwrap();
+    let mut cluster = Cluster::start(super::bin(), &std::env::temp_dir(), SERVERS, 1).await.unwrap();
     let alloc = tasks::start(&cluster).await;
     for server in 0..SERVERS {
-        // Rare elections, because the matrix repeats no request.
-        cluster
-            .restart_with(
-                server,
-                &format!("{ACL} server {{ raft_multiplier = 3 }} audit {{ enabled = true }}"),
-            )
-            .await
-            .unwrap();
+        cluster.restart_with(server, &format!("{ACL} audit {{ enabled = true }}")).await.unwrap();
         cluster.kill(server).unwrap();
         let traces = cluster.dir().join(format!("traces{server}"));
         cluster.spawn_with(server, &[("DROVER_TRACE_FILE", traces.to_str().unwrap())]).unwrap();

@@ -49,7 +49,7 @@ fn job(id: &str, cooldown: &str, check: &Value) -> Value {
 
 async fn start(servers: usize, clients: usize, keys: &str) -> Cluster {
     let server_lines = format!("autoscaling {{\nenabled = true\n{keys}\n}}\n");
-    let setup = Setup { server_lines, times: Times::USUAL, ..Setup::default() };
+    let setup = Setup { server_lines, ..Setup::default() };
     Cluster::start_with(bin(), &std::env::temp_dir(), servers, clients, &setup).await.unwrap()
 }
 
@@ -122,7 +122,8 @@ async fn usage_is_read_through_the_server_that_holds_the_session() {
 
 #[tokio::test]
 async fn the_usage_of_a_group_is_unknown_while_one_of_its_nodes_is_disconnected() {
-    let setup = Setup { server_lines: "autoscaling {\nenabled = true\n}\n".into(), ..Setup::default() };
+    let server_lines = "autoscaling {\nenabled = true\n}\n".into();
+    let setup = Setup { server_lines, times: Times::WATCHFUL, ..Setup::default() };
     let mut cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 1, &setup).await.unwrap();
     let strategy = json!([{ "threshold": [{ "lower_bound": 0, "value": 1, "within_bounds_trigger": 1 }] }]);
     let mut web = job("web", "0s", &json!({ "query": "sum_memory", "strategy": strategy }));

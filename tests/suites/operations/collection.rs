@@ -1,14 +1,15 @@
 //! `system gc` removes a running service's terminal allocations and their dead node.
 
 use serde_json::{Value, json};
-use tests::cluster::Cluster;
+use tests::cluster::{Cluster, Setup, Times};
 
 use super::tasks::{self, until};
 use super::{bin, succeeds};
 
 #[tokio::test]
 async fn terminal_allocations_and_their_dead_node_are_collected() {
-    let mut cluster = Cluster::start(bin(), &std::env::temp_dir(), 1, 1).await.unwrap();
+    let setup = Setup { times: Times::WATCHFUL, ..Setup::default() };
+    let mut cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 1, &setup).await.unwrap();
     tasks::run(&cluster, "web").await;
     let first = cluster.get(0, "/v1/allocations").await.unwrap()[0]["ID"].clone();
     cluster.put(0, &format!("/v1/allocation/{}/stop", first.as_str().unwrap()), &json!({})).await.unwrap();

@@ -25,7 +25,7 @@ async fn volumes_reach_their_tasks_and_say_why_they_wait() {
     if !may_mount() {
         return;
     }
-    let site = &Site::start("", 1, 1, Times::USUAL).await;
+    let site = &Site::start("", 1, 1, Times::PATIENT).await;
     tokio::join!(
         mounts::calls_come_in_order_and_secrets_stay_with_the_plugin(site),
         mounts::readers_and_writers_share_one_staging(site),
@@ -53,7 +53,7 @@ async fn mounts_survive_the_death_of_agent_plugin_and_machine() {
         return;
     }
     // No socket's path fits below this directory.
-    let site = &mut Site::start(&"long".repeat(20), 1, 1, Times::USUAL).await;
+    let site = &mut Site::start(&"long".repeat(20), 1, 1, Times::PATIENT).await;
     deaths::at_each_step(site, "agent", |site| site.restart(1)).await;
     deaths::at_each_step(site, "plugin", |site| site.kill_plugin(1)).await;
     deaths::mounts_stay_or_are_made_again(site).await;
@@ -64,7 +64,7 @@ async fn attachments_survive_the_loss_of_leader_and_node() {
     if !may_mount() {
         return;
     }
-    let site = &mut Site::start("", 3, 2, Times::default()).await;
+    let site = &mut Site::start("", 3, 2, Times::WATCHFUL).await;
     servers::the_leader_dies_during_an_attach_and_a_detach(site).await;
     servers::a_lost_node_is_detached_first_and_unmounts_when_it_returns(site).await;
 }
@@ -74,7 +74,7 @@ async fn operators_see_and_manage_volumes() {
     if !may_mount() {
         return;
     }
-    let site = &mut Site::start("", 1, 1, Times::USUAL).await;
+    let site = &mut Site::start("", 1, 1, Times::PATIENT).await;
     operator::commands_manage_a_volume(site).await;
     operator::a_wait_shows_everywhere_and_can_be_ended(site).await;
     operator::a_failing_detach_needs_attention(site).await;

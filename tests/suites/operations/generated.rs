@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use require::require;
-use tests::cluster::{Cluster, Setup, Times};
+use tests::cluster::Cluster;
 use tests::csi::Storage;
 
 use super::{bin, tasks};
@@ -12,8 +12,7 @@ async fn check(name: &str) {
     if !require("python3", Command::new("python3").arg("--version").output().is_ok()) {
         return;
     }
-    let setup = Setup { times: Times::USUAL, ..Setup::default() };
-    let mut cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
+    let mut cluster = Cluster::start(bin(), &std::env::temp_dir(), 1, 0).await.unwrap();
     cluster.restart_with(0, "acl { enabled = true }").await.unwrap();
     let root = cluster.bootstrap_acls().await.unwrap();
     cluster.add_client("").unwrap();

@@ -11,7 +11,10 @@ use super::bin;
 
 /// A cluster with one client agent and the default timeout for disconnected nodes.
 pub(crate) async fn cluster(servers: usize) -> Cluster {
-    let setup = Setup { times: Times { silent_ms: 10_000, away_ms: 30_000 }, ..Setup::default() };
+    let setup = Setup {
+        times: Times { raft_multiplier: Times::PATIENT.raft_multiplier, ..Times::USUAL },
+        ..Setup::default()
+    };
     Cluster::start_with(bin(), &std::env::temp_dir(), servers, 1, &setup).await.unwrap()
 }
 

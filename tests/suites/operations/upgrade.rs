@@ -29,7 +29,7 @@ async fn running_work_survives_an_upgrade_in_any_order() {
     let seed = std::env::var("DROVER_UPGRADE_SEED").unwrap_or_default();
     let order = shuffled(SERVERS + CLIENTS, &seed);
     println!("seed {seed:?}: the agents are upgraded in the order {order:?}");
-    let setup = Setup { times: Times { silent_ms: 10_000, away_ms: 30_000 }, ..Setup::default() };
+    let setup = Setup { times: Times::USUAL, ..Setup::default() };
     let mut cluster =
         Cluster::start_with(&previous, &std::env::temp_dir(), SERVERS, CLIENTS, &setup).await.unwrap();
     let backup = backup_of_this_build(cluster.dir()).await;

@@ -20,13 +20,12 @@ impl Site {
 
     /// The same with further lines in the `server` block.
     pub(crate) async fn start_with(nodes: usize, server_lines: &str) -> Site {
-        let times = Times { silent_ms: 60_000, away_ms: 60_000 };
-        Site::of(nodes, &Setup { server_lines: server_lines.to_owned(), times, ..Setup::default() }).await
+        Site::of(nodes, &Setup { server_lines: server_lines.to_owned(), ..Setup::default() }).await
     }
 
-    /// A cluster that misses a silent node after three seconds.
+    /// A cluster that misses a silent node after six seconds.
     pub(crate) async fn watchful(nodes: usize) -> Site {
-        Site::of(nodes, &Setup::default()).await
+        Site::of(nodes, &Setup { times: Times::WATCHFUL, ..Setup::default() }).await
     }
 
     /// A server with access control and no node. The requests of this type carry a management token.
@@ -47,7 +46,7 @@ impl Site {
     }
 
     pub(crate) async fn list(&self, path: &str) -> Vec<Value> {
-        serde_json::from_value::<Option<_>>(self.get(path).await).unwrap().unwrap_or_default()
+        items(self.get(path).await)
     }
 
     pub(crate) async fn put(&self, path: &str, body: Value) -> Value {
@@ -80,5 +79,14 @@ impl Site {
     pub(crate) fn words(&self, name: &str) -> Vec<String> {
         let text = std::fs::read_to_string(self.file(name)).unwrap_or_default();
         text.split_whitespace().map(str::to_owned).collect()
+    }
+}
+
+/// The items of a list, which some routes give as null if it is empty.
+fn items(list: Value) -> Vec<Value> {
+    match list {
+        Value::Array(items) => items,
+        Value::Null => Vec::new(),
+        other => panic!("not a list: {other}"),
     }
 }

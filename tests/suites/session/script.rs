@@ -6,7 +6,6 @@
 //! - `  # on a terminal` records the last frame and then types `q`.
 
 use std::process::Stdio;
-use std::time::Duration;
 
 use tests::eventually::{TIMEOUT, eventually};
 use tokio::io::AsyncReadExt;
@@ -133,7 +132,7 @@ impl Session {
         tokio::time::timeout(TIMEOUT, reading).await.unwrap_or_else(|_| panic!("{words:?}: no {text:?}"));
         let pid = child.id().unwrap().to_string();
         Command::new("kill").args([interrupt(), &pid]).status().await.unwrap();
-        tokio::time::timeout(Duration::from_secs(10), child.wait()).await.unwrap().unwrap();
+        tokio::time::timeout(tests::eventually::TIMEOUT, child.wait()).await.unwrap().unwrap();
         String::from_utf8(printed).unwrap() + "^C\n"
     }
 }

@@ -1,7 +1,6 @@
 //! Captures the last frame of a full-screen program.
 
 use std::sync::LazyLock;
-use std::time::Duration;
 
 use pty_process::{Command, Size};
 use regex::Regex;
@@ -35,7 +34,7 @@ pub(crate) async fn picture(words: &[String], env: &[(String, String)]) -> Strin
         }
     };
     tokio::time::timeout(TIMEOUT, drawing).await.expect("a program on a terminal ends with q");
-    let status = tokio::time::timeout(Duration::from_secs(10), child.wait()).await.unwrap().unwrap();
+    let status = tokio::time::timeout(tests::eventually::TIMEOUT, child.wait()).await.unwrap().unwrap();
     assert!(status.success(), "{words:?} ended with {status}");
     let text = String::from_utf8(drawn).unwrap();
     let last = text.rsplit(CORNER).next().unwrap_or_default();

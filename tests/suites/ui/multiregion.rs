@@ -1,7 +1,5 @@
 //! The pages of a job that runs in the regions east and west, one after the other.
 
-use std::time::{Duration, Instant};
-
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
 use tests::fault::process::{self, Signal};
@@ -72,9 +70,14 @@ async fn a_rollout_is_followed_unblocked_and_stopped_in_all_regions() {
         std::fs::read_dir(&threads).unwrap().flatten().all(is_stopped).then_some(()).ok_or("it runs")
     })
     .await;
-    let began = Instant::now();
-    visitor.get("jobs/shop").await.is(200, ">unreachable<");
-    assert!(began.elapsed() < Duration::from_secs(5), "{:?}", began.elapsed());
+    // The page does not wait for that region as long as a forwarded request does.
+    tokio::select! {
+        biased;
+        answer = east.get(0, "/v1/job/shop?region=west") => panic!("the page came later than {answer:?}"),
+        page = visitor.get("jobs/shop") => {
+            page.is(200, ">unreachable<");
+        }
+    }
 }
 
 fn job(order: [&str; 2]) -> Value {

@@ -1,8 +1,7 @@
 //! A cluster with jobs in every state, and the URL of every page on it.
 
 use serde_json::{Value, json};
-use tests::cluster::{Cluster, Setup, Times};
-use tests::eventually::eventually;
+use tests::cluster::Cluster;
 use tests::job::raw_exec;
 use tests::region::Region;
 
@@ -14,16 +13,11 @@ const SERVE: &str = r#"n=0; while :; do n=$((n+1)); printf '%s \033[32m200\033[0
     [ $((n % 4)) = 0 ] && echo "$(date -u +%FT%TZ) slow query for order $n" >&2; sleep 1; done"#;
 
 pub(crate) async fn cluster(servers: usize, clients: usize) -> Cluster {
-    // A browser beside the cluster may starve an agent for seconds.
-    let setup = Setup { times: Times { silent_ms: 60_000, away_ms: 60_000 }, ..Setup::default() };
-    let program = tests::bin();
-    Cluster::start_with(program, &std::env::temp_dir(), servers, clients, &setup).await.unwrap()
+    Cluster::start(tests::bin(), &std::env::temp_dir(), servers, clients).await.unwrap()
 }
 
 /// A region of one server, with further lines in its configuration.
 pub(crate) async fn region(name: &str, clients: usize, lines: &str) -> Cluster {
-    // A browser beside the cluster may starve an agent for seconds.
-    let lines = &format!("server {{ heartbeat_grace = \"60s\" failover_heartbeat_ttl = \"60s\" }}\n{lines}");
     let region = Region { name, servers: 1, clients, lines, behind: None };
     region.start(tests::bin(), &std::env::temp_dir()).await.unwrap()
 }
@@ -132,10 +126,7 @@ pub(crate) async fn seed_hostile(cluster: &Cluster) {
 
 /// The first object of a list.
 pub(crate) async fn first(cluster: &Cluster, list: &str) -> Value {
-    eventually(list, || async {
-        cluster.get(0, &format!("/v1/{list}")).await.unwrap().get(0).cloned().ok_or(())
-    })
-    .await
+    cluster.until(0, &format!("/v1/{list}"), |list| list.get(0).is_some()).await[0].take()
 }
 
 /// Every page as a name, a path and a text that it must show. `alloc` is an allocation of the job `shop`.

@@ -22,7 +22,7 @@ async fn no_request_fails_no_process_ends_and_no_work_runs_twice() {
     if !super::may_mount() || !require("busybox", Command::new("busybox").output().await.is_ok()) {
         return;
     }
-    let site = &mut Site::start("", SERVERS, 2, Times::USUAL).await;
+    let site = &mut Site::start("", SERVERS, 2, Times::PATIENT).await;
     // Without ACLs, the empty servers would tell Traefik that there are no services.
     for server in 0..SERVERS {
         site.cluster.restart_with(server, "acl { enabled = true }").await.unwrap();

@@ -25,7 +25,7 @@ async fn random_faults_break_no_rule_and_leave_nothing_attached() {
     let seed = number("DROVER_CSI_SEED").unwrap_or(1);
     println!("DROVER_CSI_SEED={seed}");
     // No node is away for long enough to be lost, so every detach has to follow the unmount.
-    let (site, mint) = (&mut Site::start("", SERVERS, 2, Times::USUAL).await, Mint::seeded(seed));
+    let (site, mint) = (&mut Site::start("", SERVERS, 2, Times::PATIENT).await, Mint::seeded(seed));
     for name in VOLUMES {
         site.create(&volume(name, "dirs", ONE_WRITER)).await;
         run(site, name, SERVERS).await;

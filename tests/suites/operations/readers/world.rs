@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use tests::cluster::{Cluster, Setup, Times};
+use tests::cluster::{Cluster, Setup};
 use tests::csi::Storage;
 use tests::eventually::TIMEOUT;
 
@@ -30,7 +30,7 @@ pub(super) struct World {
 impl World {
     pub(super) async fn start() -> World {
         let server_lines = "autoscaling { enabled = true }\nevent_buffer_size = 1000\n".to_owned();
-        let setup = Setup { server_lines, times: Times::USUAL, ..Setup::default() };
+        let setup = Setup { server_lines, ..Setup::default() };
         let mut cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
         cluster.restart_with(0, "acl { enabled = true }").await.unwrap();
         let root = cluster.bootstrap_acls().await.unwrap();

@@ -1,10 +1,9 @@
 //! Submits jobs, acts on them and waits for them.
 
 use serde_json::{Value, json};
-use tests::eventually::eventually;
 
-use super::Site;
-use crate::promises::job_file::{JobFile, service};
+use super::{Site, items};
+use crate::promises::job_file::JobFile;
 use crate::promises::seen::{Alloc, Seen, text};
 
 impl Site {
@@ -27,11 +26,12 @@ impl Site {
 
     /// Waits until something `holds` for a job, and returns the job as it was then.
     pub(crate) async fn until(&self, job: &str, what: &str, holds: impl Fn(&Seen) -> bool) -> Seen {
-        eventually(what, || async {
-            let seen = self.see(job).await;
+        let paths = [format!("/v1/job/{job}/deployments"), format!("/v1/job/{job}/allocations")];
+        let judge = |[deployments, allocs]: [Value; 2]| {
+            let seen = Seen::new(items(deployments), items(allocs));
             if holds(&seen) { Ok(seen) } else { Err(seen) }
-        })
-        .await
+        };
+        self.cluster.watch(0, what, paths.each_ref().map(String::as_str), judge).await
     }
 
     /// Has a job evaluated, and returns it once the scheduler has nothing more to do for it now.
@@ -47,10 +47,10 @@ impl Site {
             let wait_until = eval["WaitUntil"].as_str().and_then(api::time::parse_rfc3339);
             eval["Status"] == "pending" && wait_until.unwrap_or(0) <= runtime::Clock::system().now_ns()
         };
-        eventually("the end of all evaluations", || async {
-            self.list("/v1/evaluations").await.into_iter().find(due).map_or(Ok(()), Err)
-        })
-        .await;
+        let none_due = |[evals]: [Value; 1]| items(evals).into_iter().find(due).map_or(Ok(()), Err);
+        self.cluster
+            .watch(0, "the end of all evaluations", ["/v1/evaluations?status=pending"], none_due)
+            .await;
     }
 
     pub(crate) async fn stop(&self, job: &str) {
@@ -79,16 +79,5 @@ impl Site {
     /// The jobs that a periodic or parameterized job has launched.
     pub(crate) async fn children(&self, job: &str) -> Vec<Value> {
         self.list(&format!("/v1/jobs?prefix={job}/")).await
-    }
-
-    /// Collects garbage. A stopped job that disappears is the sign that a collection has run.
-    pub(crate) async fn collect(&self) {
-        self.run(&service("garbage").count(0)).await;
-        self.stop("garbage").await;
-        eventually("a collection", || async {
-            self.put("/v1/system/gc", json!({})).await;
-            self.list("/v1/jobs?prefix=garbage").await.pop().map_or(Ok(()), Err)
-        })
-        .await;
     }
 }

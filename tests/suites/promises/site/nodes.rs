@@ -1,10 +1,9 @@
 //! Adds, drains and silences nodes, which tests name by the numbers of their agents.
 
 use serde_json::{Value, json};
-use tests::eventually::eventually;
 use tests::fault::process::{self, Signal};
 
-use super::Site;
+use super::{Site, items};
 use crate::promises::seen::text;
 
 const HOUR_NS: i64 = 3_600_000_000_000;
@@ -18,13 +17,12 @@ impl Site {
 
     /// Waits until something `holds` for a node's entry in the list of nodes, and returns the entry.
     pub(crate) async fn until_node(&self, node: usize, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
-        eventually(&format!("{what} of node {node}"), || async {
-            let nodes = self.list("/v1/nodes").await;
-            let found = nodes.into_iter().find(|entry| entry["Name"] == format!("client{node}"));
+        let judge = |[nodes]: [Value; 1]| {
+            let found = items(nodes).into_iter().find(|entry| entry["Name"] == format!("client{node}"));
             let found = found.unwrap_or_default();
             if !found.is_null() && holds(&found) { Ok(found) } else { Err(found["Status"].clone()) }
-        })
-        .await
+        };
+        self.cluster.watch(0, &format!("{what} of node {node}"), ["/v1/nodes"], judge).await
     }
 
     /// Sends a PUT to a route below a node's.

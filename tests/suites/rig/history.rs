@@ -1,6 +1,7 @@
 //! Linearizable and non-linearizable histories.
 
-use super::*;
+use tests::history::check::check;
+use tests::history::{Call, Operation, Outcome};
 
 fn write(start: u64, end: u64, value: &str, expected: Option<u64>, outcome: Outcome) -> Operation {
     let call = Call::Write { value: value.into(), expected };
