@@ -10,7 +10,7 @@ const WAITING_MAX: usize = 1_024;
 /// How long one of them waits before it is refused.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-pub(crate) struct Backlog {
+pub struct Backlog {
     /// The key `server.eval_backlog_limit`.
     limit: usize,
     /// The state index from which new jobs wait. Each command that the broker has not seen may hold an evaluation.
@@ -23,7 +23,7 @@ pub(crate) struct Backlog {
 }
 
 /// Counts a registration until it is applied or has failed.
-pub(super) struct Admitted<'a>(&'a AtomicU64);
+pub struct Admitted<'a>(&'a AtomicU64);
 
 impl Drop for Admitted<'_> {
     fn drop(&mut self) {
@@ -32,13 +32,13 @@ impl Drop for Admitted<'_> {
 }
 
 impl Backlog {
-    pub(super) fn new(limit: usize) -> Self {
+    pub fn new(limit: usize) -> Self {
         let (full_at, places) = (watch::Sender::new(u64::MAX), Semaphore::new(WAITING_MAX.min(limit)));
         Backlog { limit, full_at, admitted: AtomicU64::new(0), places, first: Mutex::default() }
     }
 
     /// The broker has seen the state up to `index`, and `ready` evaluations wait for a worker.
-    pub(crate) fn note(&self, index: u64, ready: usize) {
+    pub fn note(&self, index: u64, ready: usize) {
         self.full_at.send_replace(index + self.limit.saturating_sub(ready) as u64);
     }
 
@@ -48,7 +48,7 @@ impl Backlog {
     }
 
     /// Waits for room. `index` returns that of the newest state. `None` if too many wait, or no room comes in time.
-    pub(super) async fn admit(&self, index: impl Fn() -> u64) -> Option<Admitted<'_>> {
+    pub async fn admit(&self, index: impl Fn() -> u64) -> Option<Admitted<'_>> {
         let has_room = |full_at: &u64| index() + self.admitted.load(Ordering::Relaxed) < *full_at;
         let others_wait = self.places.available_permits() < WAITING_MAX.min(self.limit);
         if others_wait || !has_room(&self.full_at.borrow()) {
@@ -62,24 +62,5 @@ impl Backlog {
         }
         self.admitted.fetch_add(1, Ordering::Relaxed);
         Some(Admitted(&self.admitted))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use futures::FutureExt;
-
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn a_job_waits_for_room_and_is_refused_if_none_comes() {
-        let backlog = Backlog::new(3);
-        backlog.note(10, 1);
-        let _admitted = backlog.admit(|| 11).now_or_never().unwrap().unwrap();
-        assert!(backlog.admit(|| 11).await.is_none(), "one is ready, one unseen and one under way");
-        let mut waiting = Box::pin(backlog.admit(|| 11));
-        assert!((&mut waiting).now_or_never().is_none());
-        backlog.note(11, 1);
-        assert!(waiting.await.is_some());
     }
 }

@@ -17,7 +17,7 @@ const KEPT_MAX: usize = 1_024;
 const EVENTS_MAX: usize = 32_768;
 /// An old job or evaluation takes kilobytes for each of its groups. Commands beyond this many further groups are dropped
 /// even from the configured buffer, so that a job with thousands of groups cannot fill the memory with its history.
-const FURTHER_GROUPS_MAX: usize = 16_384;
+pub const FURTHER_GROUPS_MAX: usize = 16_384;
 
 /// The events of one command.
 pub struct CommandEvents {
@@ -149,39 +149,4 @@ fn further_groups(event: &Event) -> usize {
         _ => 0,
     };
     groups.saturating_sub(1)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn batch(indexes: std::ops::Range<u64>) -> Batch {
-        let events = indexes.map(|index| (index, Event::Tenure(index))).collect();
-        Batch { events, state: Arc::new(state::State::new()) }
-    }
-
-    #[tokio::test]
-    async fn a_subscriber_gets_every_event_or_its_stream_ends() {
-        let events = Events::new(100);
-        events.keep(&batch(1..301));
-        assert_eq!(events.number_at(0), 201);
-        let first = events.number_at(7);
-        // One batch that is larger than the buffer.
-        events.keep(&batch(301..3_301));
-        assert!(events.next(first).await.is_none());
-        assert!(events.has_lost(300) && !events.has_lost(301));
-        assert_eq!(events.next(301).await.unwrap().index, 301);
-        assert_eq!(events.next(3_300).await.unwrap().index, 3_300);
-    }
-
-    #[test]
-    fn few_versions_of_an_object_with_many_groups_are_kept() {
-        let failed_tg_allocs = (0..2_001).map(|group| (format!("g{group:04}"), Box::default())).collect();
-        let eval = Arc::new(model::Evaluation { failed_tg_allocs, ..model::Evaluation::default() });
-        let events = Events::new(100);
-        for index in 1..=50 {
-            events.keep(&Batch { events: vec![(index, Event::Eval(eval.clone()))], ..batch(0..0) });
-        }
-        assert_eq!(Arc::strong_count(&eval) - 1, FURTHER_GROUPS_MAX / 2_000);
-    }
 }

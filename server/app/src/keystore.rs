@@ -3,6 +3,7 @@
 //! They never appear in a command or row, and a backup holds them only sealed. Servers exchange them directly
 //! (`app/keys.rs`). A root key signs (RSA, 2048 bits) and encrypts variables (AES-256-GCM).
 
+mod signing_key;
 pub mod snapshot_key;
 
 use std::collections::BTreeMap;
@@ -18,15 +19,14 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, EncodingKey};
 use model::RootKey;
 use parking_lot::Mutex;
+use rsa::RsaPrivateKey;
 use rsa::pkcs1::EncodeRsaPrivateKey;
 use rsa::pkcs8::{DecodePrivateKey, EncodePrivateKey};
 use rsa::traits::PublicKeyParts;
-use rsa::{RsaPrivateKey, rand_core};
 use runtime::Mint;
 use serde::{Deserialize, Serialize};
 use workdir::durable_file;
 
-const RSA_BITS: usize = 2_048;
 /// Size of a nonce, bytes.
 const NONCE: usize = 12;
 
@@ -80,8 +80,8 @@ impl Keystore {
     }
 
     /// Generates a key and writes its file. Takes about a second of CPU time.
-    pub(crate) fn make(&self, mint: &Mint) -> io::Result<Arc<Secrets>> {
-        let signing_key = RsaPrivateKey::new(&mut MintRng(mint), RSA_BITS).map_err(io::Error::other)?;
+    pub fn make(&self, mint: &Mint) -> io::Result<Arc<Secrets>> {
+        let signing_key = self.new_signing_key(mint)?;
         let mut data_key = [0u8; 32];
         mint.fill(&mut data_key);
         let document = signing_key.to_pkcs8_der().map_err(io::Error::other)?;
@@ -92,6 +92,17 @@ impl Keystore {
         };
         let file = serde_json::to_vec(&content).map_err(io::Error::other)?;
         self.keep(Secrets { id: content.id, data_key, signing_key, file })
+    }
+
+    fn new_signing_key(&self, mint: &Mint) -> io::Result<RsaPrivateKey> {
+        // Only the first key is shared, so that a rotation changes the key also in tests.
+        #[cfg(debug_assertions)]
+        if !self.dir.exists()
+            && let Some(shared) = signing_key::of_test_run(mint)
+        {
+            return shared;
+        }
+        signing_key::make(mint)
     }
 
     /// Stores a key from another server. The write runs on a blocking thread, so a hung disk does not stall requests.
@@ -196,68 +207,4 @@ fn seal(key: &[u8; 32], mint: &Mint, plain: &[u8], context: &[u8]) -> Option<Vec
 fn open(key: &[u8; 32], sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
     let (nonce, sealed) = sealed.split_first_chunk::<NONCE>()?;
     Aes256Gcm::new(key.into()).decrypt(&Nonce::from(*nonce), Payload { msg: sealed, aad: context }).ok()
-}
-
-/// Adapts the mint to the random number interface of the RSA crate.
-struct MintRng<'a>(&'a Mint);
-
-impl rand_core::RngCore for MintRng<'_> {
-    fn next_u32(&mut self) -> u32 {
-        rand_core::impls::next_u32_via_fill(self)
-    }
-
-    fn next_u64(&mut self) -> u64 {
-        rand_core::impls::next_u64_via_fill(self)
-    }
-
-    fn fill_bytes(&mut self, bytes: &mut [u8]) {
-        self.0.fill(bytes);
-    }
-
-    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), rand_core::Error> {
-        self.0.fill(bytes);
-        Ok(())
-    }
-}
-
-impl rand_core::CryptoRng for MintRng<'_> {}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_key_encrypts_reloads_and_transfers_to_another_keystore() {
-        let (here, there) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let mint = Mint::random();
-        let made = Keystore::new(here.path().to_owned()).make(&mint).unwrap();
-        let sealed = made.seal(&mint, b"secret", b"default\0a/b").unwrap();
-        assert!(!sealed.windows(6).any(|window| window == b"secret"));
-        let read = Keystore::new(here.path().to_owned()).get(&made.id).unwrap();
-        assert_eq!(read.open(&sealed, b"default\0a/b").as_deref(), Some(&b"secret"[..]));
-        assert_eq!(read.open(&sealed, b"default\0other"), None);
-        // Receiving a key again replaces a file that a full disk truncated.
-        let path = there.path().join(format!("{}.json", made.id));
-        std::fs::write(&path, "").unwrap();
-        let cut_off = Keystore::new(there.path().to_owned());
-        assert!(cut_off.get(&made.id).is_none());
-        cut_off.store(made.file().to_vec()).unwrap();
-        assert!(Keystore::new(there.path().to_owned()).get(&made.id).is_some());
-        std::fs::remove_file(path).unwrap();
-        let store = Keystore::new(there.path().to_owned());
-        store.store(made.file().to_vec()).unwrap();
-        assert_eq!(store.get(&made.id).unwrap().public(), made.public());
-        assert!(store.get("../x").is_none());
-        Keystore::new(there.path().join("removed/keystore"))
-            .store(made.file().to_vec())
-            .map(drop)
-            .unwrap_err();
-        let token = made.token(&serde_json::json!({ "sub": "x" })).unwrap();
-        let (signed, signature) = token.rsplit_once('.').unwrap();
-        let signature = rsa::pkcs1v15::Signature::try_from(&*URL_SAFE_NO_PAD.decode(signature).unwrap());
-        let verifier =
-            rsa::pkcs1v15::VerifyingKey::<rsa::sha2::Sha256>::new(made.signing_key.to_public_key());
-        rsa::signature::Verifier::verify(&verifier, signed.as_bytes(), &signature.unwrap()).unwrap();
-        assert_eq!((made.public().modulus.len(), made.public().exponent), (256, vec![1, 0, 1]));
-    }
 }

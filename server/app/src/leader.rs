@@ -2,12 +2,12 @@
 //! rebuilds them from the state.
 
 pub(crate) mod autopilot;
-mod autoscaler;
-mod backups;
+pub mod autoscaler;
+pub mod backups;
 mod feature_level;
 pub(crate) mod gc;
 pub(crate) mod keys;
-pub(crate) mod liveness;
+pub mod liveness;
 pub(crate) mod locks;
 mod node_status;
 mod orders;

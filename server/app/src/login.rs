@@ -4,7 +4,7 @@ mod assertion;
 mod bind;
 pub(crate) mod credentials;
 mod oidc;
-mod provider;
+pub mod provider;
 mod redeem;
 mod verify;
 

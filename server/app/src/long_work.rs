@@ -35,7 +35,7 @@ impl LongWork {
         LongWork::new(threads, if acls_enabled { threads / 2 } else { threads })
     }
 
-    fn new(threads: usize, threads_per_caller: usize) -> Self {
+    pub fn new(threads: usize, threads_per_caller: usize) -> Self {
         LongWork { threads: Arc::new(Semaphore::new(threads)), threads_per_caller, shares: Mutex::default() }
     }
 
@@ -92,52 +92,5 @@ impl Turn {
             span.in_scope(work)
         });
         done.await.map_err(|error| ApiError::Internal(error.to_string()))?
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn holder(accessor_id: &str) -> Caller {
-        let mut caller = Caller::UNCHECKED;
-        let token = model::acl::Token { accessor_id: accessor_id.to_owned(), ..Default::default() };
-        caller.identity = Identity::Token(Arc::new(token));
-        caller
-    }
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-    async fn a_future_leaves_its_thread_to_others_and_has_no_turn_while_it_waits() {
-        let (room, (wake, woken)) = (Arc::new(LongWork::new(2, 1)), tokio::sync::oneshot::channel());
-        let work = Box::pin({
-            let room = room.clone();
-            async move {
-                let (end, ended) = std::sync::mpsc::channel();
-                runtime::task::spawn(async move {
-                    end.send(room.turn(&holder("busy")).now_or_never().is_none()).unwrap();
-                    room.turn(&holder("busy")).await;
-                    wake.send(()).unwrap();
-                });
-                let had_the_turn = ended.recv().unwrap();
-                had_the_turn && woken.await.is_ok()
-            }
-        });
-        assert!(
-            runtime::task::spawn(async move { room.in_turns(&holder("busy"), work).await }).await.unwrap()
-        );
-    }
-
-    #[tokio::test]
-    async fn a_caller_waits_behind_its_own_work_and_leaves_room_for_others() {
-        let (room, busy) = (LongWork::new(2, 1), holder("busy"));
-        let (end, ended) = std::sync::mpsc::channel();
-        // This test has one thread, and the request is dropped as when its caller leaves.
-        assert!(room.turn(&busy).await.run(move || Ok(ended.recv())).now_or_never().is_none());
-        let mut next = Box::pin(room.turn(&busy));
-        assert!((&mut next).now_or_never().is_none());
-        let other = room.turn(&holder("other")).now_or_never();
-        assert!(other.is_some() && room.turn(&holder("third")).now_or_never().is_none());
-        end.send(()).unwrap();
-        next.await;
     }
 }

@@ -1,6 +1,6 @@
 //! Sentinel policies: writing and deleting them. `judge` is their part of admission. See `docs/internals/policies.md`.
 
-mod cache;
+pub mod cache;
 mod dry_run;
 mod judge;
 mod precheck;

@@ -1,6 +1,6 @@
 //! The client agent sessions on this server: wakes them, sends them requests and reports their heartbeats.
 
-mod pace;
+pub mod pace;
 pub(crate) mod report;
 
 use std::collections::BTreeMap;

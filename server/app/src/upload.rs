@@ -21,7 +21,7 @@ const UPLOAD_BYTES: u64 = 4 << 30;
 /// The longest pause of an upload. It has no limit as a whole, because only an operator can send one.
 const PART_TIMEOUT: Duration = Duration::from_secs(60);
 /// Chunk size for forwarding an upload, in bytes.
-const PART: usize = 128 << 10;
+pub const PART: usize = 128 << 10;
 
 /// A body in a file.
 #[derive(Debug, Clone)]
@@ -75,7 +75,8 @@ impl Upload {
     }
 }
 
-async fn spool<E>(
+/// Like [`Upload::receive`], with a limit in bytes that the caller chooses.
+pub async fn spool<E>(
     body: impl Stream<Item = Result<Bytes, E>>,
     dir: &Path,
     limit: u64,
@@ -106,26 +107,4 @@ fn timed_out() -> ApiError {
     ApiError::BadRequest(format!(
         "the request body did not arrive in time: a backup may pause for {PART_TIMEOUT:?}"
     ))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use futures::TryStreamExt;
-
-    #[tokio::test]
-    async fn an_upload_is_stored_whole_and_can_be_read_repeatedly() {
-        let part = |byte: u8| Ok::<_, io::Error>(Bytes::from(vec![byte; 700_000]));
-        let body = || futures::stream::iter([part(1), part(2), part(3)]);
-        let upload = Upload::receive(body(), &std::env::temp_dir()).await.unwrap();
-        for _ in 0..2 {
-            let parts: Vec<Bytes> = upload.parts().try_collect().await.unwrap();
-            assert_eq!(parts.concat(), [vec![1; 700_000], vec![2; 700_000], vec![3; 700_000]].concat());
-            assert!(parts.iter().all(|part| part.len() <= PART));
-        }
-        let refused = spool(body(), &std::env::temp_dir(), 1_000_000).await.unwrap_err();
-        assert!(matches!(refused, ApiError::TooLarge(_)));
-        let broken = futures::stream::iter([part(1), Err(io::Error::other("reset"))]);
-        assert!(matches!(spool(broken, &std::env::temp_dir(), 1 << 20).await, Err(ApiError::BadRequest(_))));
-    }
 }

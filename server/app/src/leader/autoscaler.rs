@@ -1,7 +1,7 @@
 //! Acts on the `scaling` policies of groups while this server leads. Each policy has a task of its own, so a slow query
 //! delays only the policy that makes it. Each job has one [`writer`], because every write copies the whole job.
 
-mod prometheus;
+pub mod prometheus;
 mod sources;
 mod usage;
 mod writer;
@@ -18,6 +18,7 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, MissedTickBehavior};
 
 use crate::App;
+pub use sources::SourceError;
 use sources::Sources;
 use writer::{Finding, Writer};
 

@@ -2,7 +2,7 @@
 //!
 //! The names of the files tell when the next one is due, so neither a restart nor a new leader starts the clock again.
 
-mod directory;
+pub mod directory;
 
 use std::io;
 use std::path::PathBuf;

@@ -54,9 +54,9 @@ impl Listener {
 /// The end of a node's connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Ended {
-    pub(crate) at_ms: u64,
+    pub at_ms: u64,
     /// For how long before that the node could not have been heard.
-    pub(crate) deaf_ms: u64,
+    pub deaf_ms: u64,
 }
 
 /// The changes since the last [`Liveness::take`]. No node is in both collections.
@@ -64,7 +64,7 @@ pub struct LivenessChanges {
     pub heard: BTreeSet<NodeId>,
     pub ended: BTreeMap<NodeId, Ended>,
     /// For how long this server could not have heard a node that opens a session, ms.
-    pub(crate) deaf_ms: u64,
+    pub deaf_ms: u64,
 }
 
 impl Liveness {
@@ -100,7 +100,7 @@ impl Liveness {
     }
 
     /// Notes that this server stops reporting because there is no node. The gap will excuse no later node.
-    pub(crate) fn pause_own_reports(&self) {
+    pub fn pause_own_reports(&self) {
         let mut inner = self.inner.lock();
         inner.servers.remove(&self.me);
         inner.excused_ms = 0;
@@ -136,12 +136,12 @@ impl Liveness {
     }
 
     /// For how long the server with the node's session could not have heard it, ms. No time is returned twice.
-    pub(crate) fn excuse(&self, node: NodeId, now_ms: u64) -> u64 {
+    pub fn excuse(&self, node: NodeId, now_ms: u64) -> u64 {
         self.inner.lock().excuse(node, now_ms)
     }
 
     /// The server that holds a node's session, as far as the leader knows.
-    pub(crate) fn holder(&self, node: NodeId) -> Option<u64> {
+    pub fn holder(&self, node: NodeId) -> Option<u64> {
         self.inner.lock().holders.get(&node).map(|holder| holder.server)
     }
 
@@ -172,60 +172,5 @@ impl Inner {
         self.holders.remove(&node);
         self.heard.remove(&node);
         self.ended.insert(node, Ended { at_ms, deaf_ms });
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn node(number: u64) -> NodeId {
-        NodeId(uuid::Uuid::from_u64_pair(0, number))
-    }
-
-    #[test]
-    fn the_end_of_a_connection_counts_unless_the_node_has_moved() {
-        let liveness = Liveness::new(0);
-        liveness.note(1, [node(1), node(2)].into_iter(), [].into_iter(), 0);
-        liveness.note(2, [node(2)].into_iter(), [].into_iter(), 100);
-        liveness.note(1, [].into_iter(), [node(1), node(2)].into_iter(), 200);
-        let signs = liveness.take(200);
-        assert_eq!(
-            (signs.heard, signs.ended),
-            ([node(2)].into(), [(node(1), Ended { at_ms: 200, deaf_ms: 0 })].into())
-        );
-        assert_eq!((liveness.holder(node(1)), liveness.holder(node(2))), (None, Some(2)));
-    }
-
-    #[test]
-    fn a_silent_server_ends_the_connections_that_it_held() {
-        let liveness = Liveness::new(0);
-        liveness.note(1, [node(1)].into_iter(), [].into_iter(), 0);
-        liveness.note(2, [node(2)].into_iter(), [].into_iter(), 500);
-        assert!(liveness.take(4_999).ended.is_empty());
-        assert_eq!(liveness.take(5_000).ended, [(node(1), Ended { at_ms: 5_000, deaf_ms: 4_500 })].into());
-        assert!(liveness.take(5_400).ended.is_empty());
-    }
-
-    #[test]
-    fn a_pause_of_the_own_reports_excuses_no_node_but_a_later_gap_does() {
-        let liveness = Liveness::new(0);
-        liveness.note(0, [].into_iter(), [].into_iter(), 0);
-        assert_eq!(liveness.take(2_500).deaf_ms, 2_000);
-        liveness.pause_own_reports();
-        assert_eq!(liveness.take(60_000).deaf_ms, 0);
-        liveness.note(0, [].into_iter(), [].into_iter(), 60_000);
-        assert_eq!(liveness.take(61_500).deaf_ms, 1_000);
-    }
-
-    #[test]
-    fn a_node_is_excused_once_for_each_late_report_of_its_server() {
-        let liveness = Liveness::new(0);
-        liveness.note(1, [node(1)].into_iter(), [].into_iter(), 0);
-        liveness.note(1, [].into_iter(), [].into_iter(), 250);
-        assert_eq!(liveness.excuse(node(1), 700), 0);
-        assert_eq!(liveness.excuse(node(1), 2_750), 2_000);
-        liveness.note(1, [].into_iter(), [].into_iter(), 3_750);
-        assert_eq!(liveness.excuse(node(1), 4_000), 1_000);
     }
 }

@@ -132,7 +132,7 @@ impl Provider {
 }
 
 /// Some libraries put a zero before an RSA modulus (RFC 7518, 6.3.1.1), which the verifier refuses.
-fn trimmed(key: &Value) -> Value {
+pub fn trimmed(key: &Value) -> Value {
     let mut key = key.clone();
     if let Some(modulus) =
         key["n"].as_str().and_then(|text| URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok())
@@ -141,19 +141,4 @@ fn trimmed(key: &Value) -> Value {
         key["n"] = URL_SAFE_NO_PAD.encode(digits).into();
     }
     key
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn a_modulus_loses_its_leading_zero_and_its_padding() {
-        for written in ["AIAB", "gAE", "gAE="] {
-            assert_eq!(trimmed(&json!({ "n": written })), json!({ "n": "gAE" }));
-        }
-        assert_eq!(trimmed(&json!("no key")), json!("no key"));
-    }
 }

@@ -16,7 +16,7 @@ use state::State;
 const BYTES_MAX: usize = 64 << 20;
 
 #[derive(Default)]
-pub(crate) struct Cache(Mutex<Kept>);
+pub struct Cache(Mutex<Kept>);
 
 #[derive(Default)]
 struct Kept {
@@ -25,15 +25,25 @@ struct Kept {
     bytes: usize,
 }
 
-pub(super) struct Parsed {
+pub struct Parsed {
     pub(super) stored: Arc<SentinelPolicy>,
     /// Only a policy that another version of Drover accepted can fail to parse.
-    pub(super) program: Result<sentinel::Policy, SyntaxError>,
+    pub program: Result<sentinel::Policy, SyntaxError>,
 }
 
 impl Cache {
+    /// How many policies are kept.
+    pub fn count(&self) -> usize {
+        self.0.lock().by_name.len()
+    }
+
+    /// The memory that they take.
+    pub fn bytes(&self) -> usize {
+        self.0.lock().bytes
+    }
+
     /// Forgets the policies that the state no longer has.
-    pub(super) fn follow(&self, state: &State) {
+    pub fn follow(&self, state: &State) {
         let mut kept = self.0.lock();
         kept.by_name.retain(|name, _| state.sentinel_policy(name).is_some());
         kept.bytes = kept.by_name.values().map(|(_, bytes)| bytes).sum();
@@ -49,7 +59,7 @@ impl Cache {
     }
 
     /// Lends a parsed policy, and keeps it afterwards if it fits. No lock is held while it is parsed or used.
-    pub(super) fn with<T>(&self, stored: &Arc<SentinelPolicy>, evaluate: impl FnOnce(&Parsed) -> T) -> T {
+    pub fn with<T>(&self, stored: &Arc<SentinelPolicy>, evaluate: impl FnOnce(&Parsed) -> T) -> T {
         let known = self.0.lock().get(stored);
         let parsed = known.unwrap_or_else(|| {
             Arc::new(Parsed { stored: stored.clone(), program: sentinel::Policy::parse(&stored.policy) })
@@ -70,25 +80,5 @@ impl Kept {
     fn get(&self, stored: &Arc<SentinelPolicy>) -> Option<Arc<Parsed>> {
         let (parsed, _) = self.by_name.get(&stored.name)?;
         Arc::ptr_eq(&parsed.stored, stored).then(|| parsed.clone())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn policies_that_do_not_fit_are_used_and_not_kept() {
-        let (cache, long) = (Cache::default(), format!("main = true\n#{}", " ".repeat(250_000)));
-        let parses = |name: &str, text: &str| {
-            let stored =
-                SentinelPolicy { name: name.to_owned(), policy: text.to_owned(), ..Default::default() };
-            cache.with(&Arc::new(stored), |parsed| parsed.program.is_ok())
-        };
-        assert!((0..12).all(|number| parses(&number.to_string(), &long)));
-        assert_eq!(cache.0.lock().by_name.len(), 8);
-        assert!(!parses("0", "main ="), "a changed policy is parsed again");
-        cache.follow(&State::default());
-        assert_eq!(cache.0.lock().bytes, 0);
     }
 }

@@ -15,7 +15,7 @@ const PER_SET: u32 = 300;
 /// No session waits until the charges are this far ahead of the clock.
 const BURST: Duration = Duration::from_secs(2);
 /// A node whose last set is this old gets the next at once, because no changes add up for it.
-const QUIET: Duration = Duration::from_secs(1);
+pub const QUIET: Duration = Duration::from_secs(1);
 
 pub struct Pace {
     per_alloc: Duration,
@@ -26,12 +26,16 @@ pub struct Pace {
 impl Default for Pace {
     fn default() -> Self {
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
-        let per_alloc = PER_ALLOC / u32::try_from(processors).unwrap_or(u32::MAX);
-        Pace { per_alloc, charged_until: Mutex::new(Instant::now()) }
+        Pace::new(PER_ALLOC / u32::try_from(processors).unwrap_or(u32::MAX))
     }
 }
 
 impl Pace {
+    /// A pace that charges this time for each allocation in a set.
+    pub fn new(per_alloc: Duration) -> Self {
+        Pace { per_alloc, charged_until: Mutex::new(Instant::now()) }
+    }
+
     /// Waits until a set of about this many allocations may be sent. Sessions get their turns in the order of asking.
     pub async fn turn(&self, allocs: usize, last_set: Instant) {
         if last_set.elapsed() >= QUIET {
@@ -48,23 +52,5 @@ impl Pace {
         if !wait.is_zero() {
             tokio::time::sleep(wait).await;
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn a_burst_passes_at_once_and_lasting_load_at_the_rate() {
-        let start = Instant::now();
-        let pace = Pace { per_alloc: Duration::from_millis(1), charged_until: Mutex::new(start) };
-        for sets in 0..30_u64 {
-            pace.turn(100, Instant::now()).await;
-            assert_eq!(start.elapsed(), Duration::from_millis(400 * sets.saturating_sub(5)));
-        }
-        let busy = Instant::now();
-        pace.turn(100, busy - QUIET).await;
-        assert_eq!(busy.elapsed(), Duration::ZERO, "a quiet node does not wait");
     }
 }

@@ -106,7 +106,7 @@ fn agent(address: &str, autoscaling: &Autoscaling) -> Result<ureq::Agent, Source
     Ok(config.proxy(proxy).max_redirects(0).http_status_as_error(false).build().into())
 }
 
-fn target(expression: &str, end_ns: i64, window_ns: Option<i64>) -> String {
+pub fn target(expression: &str, end_ns: i64, window_ns: Option<i64>) -> String {
     let (query, end) = (percent_encode(expression), end_ns / SECOND_NS);
     match window_ns.map(|ns| ns / SECOND_NS) {
         None => format!("query?query={query}&time={end}"),
@@ -124,7 +124,7 @@ fn step(window: i64) -> i64 {
 }
 
 /// A series whose last point lies in `too_early` has vanished since, and has no points that count.
-fn points_of(status: u16, body: &[u8], too_early: &Range<f64>) -> Result<Vec<f64>, SourceError> {
+pub fn points_of(status: u16, body: &[u8], too_early: &Range<f64>) -> Result<Vec<f64>, SourceError> {
     let answer: Value = serde_json::from_slice(body).unwrap_or_default();
     if status != 200 || answer["status"] == "error" {
         return Err(SourceError::Refused(status, answer["error"].as_str().unwrap_or("no reason").to_owned()));
@@ -144,40 +144,4 @@ fn points_of(status: u16, body: &[u8], too_early: &Range<f64>) -> Result<Vec<f64
         .map(|sample| sample[1].as_str()?.parse().ok())
         .collect::<Option<_>>()
         .ok_or(SourceError::Malformed)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_form_of_answer_is_read() {
-        let read = |kind: &str, result: &str| {
-            points_of(
-                200,
-                format!(r#"{{"data":{{"resultType":"{kind}","result":{result}}}}}"#).as_bytes(),
-                &(40.0..99.0),
-            )
-        };
-        assert_eq!(read("matrix", r#"[{"values":[[1,"2"],[2,"+Inf"]]}]"#), Ok(vec![2.0, f64::INFINITY]));
-        assert_eq!(read("vector", r#"[{"value":[1,"2.5"]}]"#), Ok(vec![2.5]));
-        assert_eq!(read("scalar", r#"[1,"3"]"#), Ok(vec![3.0]));
-        assert_eq!(read("matrix", r#"[{"values":[[98,"2"],[100,"3"]]}]"#), Ok(vec![2.0, 3.0]));
-        assert_eq!(read("matrix", r#"[{"values":[[89,"2"],[90,"3"]]}]"#), Ok(vec![]));
-        assert_eq!(read("matrix", "[]"), Ok(vec![]));
-        assert_eq!(read("matrix", "[{},{}]"), Err(SourceError::SeveralSeries));
-        assert_eq!(read("matrix", "[{}]"), Err(SourceError::Malformed));
-        assert_eq!(
-            points_of(400, br#"{"error":"bad"}"#, &(0.0..0.0)),
-            Err(SourceError::Refused(400, "bad".into()))
-        );
-    }
-
-    #[test]
-    fn an_expression_stays_one_parameter() {
-        let end_ns = 90_000 * SECOND_NS;
-        assert_eq!(target("a&b#", end_ns, None), "query?query=a%26b%23&time=90000");
-        let day = target("a", end_ns, Some(86_401 * SECOND_NS));
-        assert_eq!(day, "query_range?query=a&start=3600&end=90000&step=9");
-    }
 }

@@ -15,7 +15,7 @@ const QUERIES_MAX: usize = 4;
 
 /// Why a query gave no points. The text goes into a scaling event, so it names no address.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(super) enum SourceError {
+pub enum SourceError {
     #[error("server.autoscaling.prometheus_address is not set")]
     NoAddress,
     #[error("Prometheus could not be asked: {0}")]

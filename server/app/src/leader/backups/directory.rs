@@ -17,20 +17,20 @@ const PREFIX: &str = "drover-";
 const PARTIAL: &str = ".partial";
 
 #[derive(Clone)]
-pub(super) struct Directory {
+pub struct Directory {
     path: PathBuf,
     /// What follows the time in the names of this cluster's files.
     suffix: String,
 }
 
 impl Directory {
-    pub(super) fn new(path: &Path, cluster_id: &str) -> Directory {
+    pub fn new(path: &Path, cluster_id: &str) -> Directory {
         let suffix = format!("-{}.snap", hex::encode(&Sha256::digest(cluster_id)[..4]));
         Directory { path: path.to_owned(), suffix }
     }
 
     /// Names sort by time, and have no colon, which some file systems refuse.
-    fn name(&self, at_ns: i64) -> String {
+    pub fn name(&self, at_ns: i64) -> String {
         let seconds = api::time::rfc3339(at_ns - at_ns % 1_000_000_000).replace(['-', ':', 'Z'], "");
         format!("{PREFIX}{seconds}.{:03}Z{}", at_ns / 1_000_000 % 1_000, self.suffix)
     }
@@ -47,12 +47,12 @@ impl Directory {
     }
 
     /// The time of the newest backup. One from the future, after the clock was set back, must not delay the next.
-    pub(super) fn newest_until(&self, now_ns: i64) -> Option<i64> {
+    pub fn newest_until(&self, now_ns: i64) -> Option<i64> {
         self.names().ok()?.iter().filter_map(|name| self.time_of(name)).filter(|at_ns| *at_ns <= now_ns).max()
     }
 
     /// Makes the directory and writes a backup, which gets its name only once it is whole and synced.
-    pub(super) fn write(&self, content: &mut impl Read, at_ns: i64) -> io::Result<PathBuf> {
+    pub fn write(&self, content: &mut impl Read, at_ns: i64) -> io::Result<PathBuf> {
         DirBuilder::new().recursive(true).mode(0o700).create(&self.path)?;
         let name = self.name(at_ns);
         let (partial, whole) = (self.path.join(format!("{name}{PARTIAL}")), self.path.join(name));
@@ -67,7 +67,7 @@ impl Directory {
     }
 
     /// Keeps `written` and the newest others, `retain` in all. Also deletes what interrupted writes have left.
-    pub(super) fn delete_old(&self, written: &Path, retain: usize) -> io::Result<()> {
+    pub fn delete_old(&self, written: &Path, retain: usize) -> io::Result<()> {
         let mut names = self.names()?;
         names.order_by(|a, b| b.cmp(a));
         let whole = names.iter().filter(|name| self.time_of(name).is_some() && !written.ends_with(name));
@@ -81,28 +81,5 @@ impl Directory {
             }
         }
         outcome
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_this_clusters_old_files_are_deleted() {
-        let dir = tempfile::tempdir().unwrap();
-        let [own, other] = ["own", "other"].map(|cluster| Directory::new(&dir.path().join("a/b"), cluster));
-        let at = |second: i64| (1_800_000_000 + second) * 1_000_000_000 + 50_000_000;
-        let write = |directory: &Directory, second| directory.write(&mut &b"state"[..], at(second)).unwrap();
-        let mut kept = vec![write(&other, 0), own.path.join(format!("{PREFIX}mine{}", own.suffix))];
-        fs::write(&kept[1], "").unwrap();
-        fs::write(own.path.join(own.name(at(4)) + PARTIAL), "").unwrap();
-        let [_, _, newest, after_a_step_back] = [2, 3, 9, 1].map(|second| write(&own, second));
-        assert!(own.name(at(1)).starts_with("drover-20270115T080001.050Z-"));
-        assert_eq!(own.newest_until(at(5)), Some(at(3)));
-        own.delete_old(&after_a_step_back, 2).unwrap();
-        kept.extend([newest, after_a_step_back]);
-        assert!(kept.iter().all(|path| path.exists()));
-        assert_eq!(own.names().unwrap().len(), kept.len());
     }
 }

@@ -1,0 +1,65 @@
+//! Makes the RSA key with which a root key signs.
+
+use std::io;
+
+use rsa::{RsaPrivateKey, rand_core};
+use runtime::Mint;
+
+const BITS: usize = 2_048;
+
+/// Makes a new key, which takes about a second of processor time.
+pub(super) fn make(mint: &Mint) -> io::Result<RsaPrivateKey> {
+    RsaPrivateKey::new(&mut MintRng(mint), BITS).map_err(io::Error::other)
+}
+
+/// The key that all servers of a run of the tests begin with, which spares them that second. It is in the file that
+/// `DROVER_TEST_SIGNING_KEY` names, and the first server that finds the file empty makes it. `None` without the variable.
+///
+/// Clusters that share a key accept each other's signatures, so no optimized build has this function.
+#[cfg(debug_assertions)]
+pub(super) fn of_test_run(mint: &Mint) -> Option<io::Result<RsaPrivateKey>> {
+    use std::io::Read;
+    use std::os::unix::fs::FileExt;
+
+    use rsa::pkcs8::{DecodePrivateKey, EncodePrivateKey};
+
+    let path = std::env::var_os("DROVER_TEST_SIGNING_KEY")?;
+    // A server that a test has confined cannot open the file, and makes its own key.
+    let mut file = std::fs::File::options().read(true).write(true).open(path).ok()?;
+    let mut read_or_make = || {
+        file.lock()?;
+        let mut document = Vec::new();
+        file.read_to_end(&mut document)?;
+        if !document.is_empty() {
+            return RsaPrivateKey::from_pkcs8_der(&document).map_err(io::Error::other);
+        }
+        let key = make(mint)?;
+        file.write_all_at(key.to_pkcs8_der().map_err(io::Error::other)?.as_bytes(), 0)?;
+        Ok(key)
+    };
+    Some(read_or_make())
+}
+
+/// Adapts the mint to the random number interface of the RSA crate.
+struct MintRng<'a>(&'a Mint);
+
+impl rand_core::RngCore for MintRng<'_> {
+    fn next_u32(&mut self) -> u32 {
+        rand_core::impls::next_u32_via_fill(self)
+    }
+
+    fn next_u64(&mut self) -> u64 {
+        rand_core::impls::next_u64_via_fill(self)
+    }
+
+    fn fill_bytes(&mut self, bytes: &mut [u8]) {
+        self.0.fill(bytes);
+    }
+
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), rand_core::Error> {
+        self.0.fill(bytes);
+        Ok(())
+    }
+}
+
+impl rand_core::CryptoRng for MintRng<'_> {}

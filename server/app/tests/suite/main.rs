@@ -1,0 +1,15 @@
+//! Tests of those parts of a server that work without a cluster.
+#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+
+mod backlog;
+mod backups;
+mod events;
+mod forward;
+mod keystore;
+mod liveness;
+mod login;
+mod long_work;
+mod pace;
+mod policies;
+mod prometheus;
+mod upload;
