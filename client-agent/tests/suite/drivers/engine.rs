@@ -19,6 +19,11 @@ use crate::eventually;
 use crate::fake_server::FakeServer;
 use crate::jobs::{batch, shell};
 
+/// Prints numbered lines. While the file `hold` exists, it prints none, and the file `held` has the last number.
+const COUNTING: &str = "trap 'exit 0' TERM; echo ready; number=0; while :; do \
+    if [ -e /alloc/hold ]; then echo $number >/alloc/held; \
+    else number=$((number + 1)); echo line $number; [ ! -e /alloc/held ] || rm /alloc/held; fi; sleep 0.05; done";
+
 /// Keeps its containers in a directory of its own.
 struct Engine {
     dir: TempDir,
@@ -68,6 +73,13 @@ impl Engine {
         let mut process = self.process.take().unwrap();
         kill(Pid::from_raw(i32::try_from(process.id()).unwrap()), Signal::SIGTERM).unwrap();
         eventually("the engine has ended", || process.try_wait().unwrap()).await;
+    }
+
+    /// The standard output of a container, as the engine has stored it.
+    fn log_of(&self, container: &str) -> String {
+        let mut command = Command::new("docker");
+        let read = command.env("DOCKER_HOST", self.socket()).args(["logs", container]).output().unwrap();
+        String::from_utf8(read.stdout).unwrap()
     }
 
     fn docker(&self, args: &[&str]) -> bool {
@@ -121,28 +133,41 @@ async fn live_restored_containers_are_reattached() {
     let mut engine = Engine::start(true).await;
     assert!(image::made_in(Some(&engine.socket())));
     let agent = agent_with(&engine, &home, &server).await;
-    let script = "trap 'exit 0' TERM; echo ready; number=0; \
-                  while :; do number=$((number + 1)); echo line $number; sleep 0.05; done";
-    let lasting = DOCKER.place(&server, "lasting", container(script)).await;
-    let ending = DOCKER.place(&server, "ending", container(script)).await;
-    until_ready(&home, &server, lasting).await;
-    until_ready(&home, &server, ending).await;
+    let lasting = DOCKER.place(&server, "lasting", container(COUNTING)).await;
+    let talking = DOCKER.place(&server, "talking", container(COUNTING)).await;
+    let ending = DOCKER.place(&server, "ending", container(COUNTING)).await;
+    for id in [lasting, talking, ending] {
+        until_ready(&home, &server, id).await;
+    }
+    // An engine that ends drops what it has read from a container and not yet stored. So only a container that is silent
+    // at that moment keeps all its lines, and of the other one the agent must have all that the engine has.
+    let lines = |id| output(&home, id, "stdout").lines().count();
+    let shared = home.allocs().join(lasting.to_string()).join("alloc");
+    std::fs::write(shared.join("hold"), "").unwrap();
+    let printed = || std::fs::read_to_string(shared.join("held")).ok()?.trim().parse::<usize>().ok();
+    eventually("a silent container", || printed() == Some(lines(lasting) - 1)).await;
     engine.pause().await;
+    std::fs::remove_file(shared.join("hold")).unwrap();
+    eventually("a line while the engine is away", || !shared.join("held").exists()).await;
     // The stop takes effect when the engine is back.
     server.stop(ending);
     let killing =
         || server.task(ending, "t")?.events.iter().any(|event| event.kind == "Killing").then_some(());
     eventually("the agent has been told to end it", killing).await;
-    let lines = || output(&home, lasting, "stdout").lines().count();
-    let before = lines();
+    let before = [lasting, talking].map(lines);
     engine.resume().await;
     server.until(ending, ClientStatus::Complete).await;
-    eventually("output goes on", || (lines() > before + 20).then_some(())).await;
-    server.stop(lasting);
-    server.until(lasting, ClientStatus::Complete).await;
+    eventually("output goes on", || lines(lasting) > before[0] + 20 && lines(talking) > before[1] + 20).await;
+    let stored = engine.log_of(&format!("t-{talking}"));
+    for id in [lasting, talking] {
+        server.stop(id);
+        server.until(id, ClientStatus::Complete).await;
+    }
     let text = output(&home, lasting, "stdout");
-    let expected = (1..lines()).map(|number| format!("line {number}"));
+    let expected = (1..lines(lasting)).map(|number| format!("line {number}"));
     assert!(text.lines().skip(1).eq(expected), "lines are lost or came twice: {text}");
+    let text = output(&home, talking, "stdout");
+    assert!(stored.lines().count() > before[1] && text.starts_with(&stored), "{text}\nis not\n{stored}");
     assert_eq!(server.task(lasting, "t").unwrap().restarts, 0);
     server.change(|inner| inner.allocs.clear());
     agent.shutdown().await;
