@@ -2,7 +2,6 @@
 //! It cannot lead. `upgrade.rs` uses the real program, which only the soak has.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use model::FeatureLevel;
 use proto::peer_connection::{self, Handler};
@@ -18,8 +17,6 @@ use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
-
-const TRANSFER_LIMIT: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Release {
@@ -73,8 +70,11 @@ impl Older {
                 (Some(_), Some(other)) => {
                     // A transfer stops the heartbeats and then waits for the long election timeout. The others elect a
                     // leader after their own.
-                    let transfer = raft.transfer_leadership(other.id);
-                    Err(tokio::time::timeout(TRANSFER_LIMIT, transfer).await.ok())
+                    let mut leadership = raft.leadership();
+                    tokio::select! {
+                        refused = raft.transfer_leadership(other.id) => Err(Some(refused)),
+                        _ = leadership.wait_for(|now| now.leader.as_ref().is_none_or(|one| one.id != raft.server_id())) => Err(None),
+                    }
                 }
                 _ => Err(None),
             }
