@@ -39,3 +39,17 @@ async fn a_replacement_on_another_node_starts_when_its_predecessor_has_ended() {
     });
     assert_eq!(marks.await, ["up", "down", "up"]);
 }
+
+/// The story of this name has modelled nodes. Here the agent ends the wait by `migrate.healthy_deadline`.
+#[tokio::test]
+async fn allocations_that_were_found_unhealthy_do_not_hold_a_drain() {
+    let mut site = Site::start(1).await;
+    let rules = update(r#"health_check = "checks", healthy_deadline = "2s", progress_deadline = "5s""#);
+    let migrate = block("migrate", r#"min_healthy_time = "200ms", healthy_deadline = "2s""#);
+    site.run(&service("web").count(2).with(rules).with(CHECK).with(migrate)).await;
+    site.until("web", "the failure", |web| web.deployment(0) == "failed").await;
+    site.add_node("").await;
+    site.drain(1).await;
+    site.until_node(1, "the end of the drain", |node| node["LastDrain"]["Status"] == "complete").await;
+    site.until("web", "the move", |web| web.nodes() == [2, 2]).await;
+}
