@@ -43,6 +43,9 @@ pub enum StartError {
     /// A directory cannot be made or read.
     #[error("cannot use the directory {path}: {source}")]
     Directory { path: PathBuf, source: io::Error },
+    /// The directory of the allocations cannot be opened to the group that may read the logs.
+    #[error("client.task_log_group: {0}")]
+    LogGroup(io::Error),
     /// Another agent runs with the same state.
     #[error("another client agent uses the state directory {path}")]
     Locked { path: PathBuf },

@@ -121,6 +121,8 @@ pub struct Options {
     pub cni: drivers::cni::Settings,
     /// The parent of all task cgroups.
     pub cgroup_parent: String,
+    /// The id of the group that may read the tasks' logs.
+    pub task_log_group: Option<u32>,
     /// Allow `alloc exec`.
     pub remote_exec: bool,
     pub docker: DockerSettings,
@@ -255,6 +257,7 @@ impl Default for Options {
             qemu: QemuOptions::default(),
             cni: Default::default(),
             cgroup_parent: "nomad.slice".to_owned(),
+            task_log_group: None,
             remote_exec: true,
             docker: DockerSettings::default(),
             podman: None,

@@ -90,6 +90,7 @@ pub(super) fn options(
         qemu: QemuOptions { enabled: true, settings: log_errors(QemuSettings::read(&own(config, "qemu"))) },
         cni: cni(client),
         cgroup_parent: client.cgroup_parent.clone(),
+        task_log_group: log_group(client)?,
         remote_exec: !client.disable_remote_exec,
         docker: docker(config)?,
         podman: podman(config)?,
@@ -207,6 +208,19 @@ fn isolation(config: &Config, driver: &str) -> Result<ExecSettings, AgentError> 
 
 fn rlimits(client: &Client) -> Result<client_agent::Rlimits, AgentError> {
     client_agent::Rlimits::read(&client.task_rlimits).map_err(|error| AgentError::Flag(error.to_string()))
+}
+
+fn log_group(client: &Client) -> Result<Option<u32>, AgentError> {
+    let name = client.task_log_group.as_str();
+    let found = || Some(nix::unistd::Group::from_name(name).ok()??.gid.as_raw());
+    match name.parse().ok().or_else(found) {
+        // Isolated tasks run with that group, and would lose their own directories.
+        Some(0) => Err(AgentError::Flag("client.task_log_group cannot be the group of root".to_owned())),
+        None if !name.is_empty() => {
+            Err(AgentError::Flag(format!("client.task_log_group: this machine has no group {name:?}")))
+        }
+        group => Ok(group),
+    }
 }
 
 /// Errors in plugin blocks and client-only values. For most of them the agent only warns, as earlier releases did.

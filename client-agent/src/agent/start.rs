@@ -114,7 +114,8 @@ fn make_directories(options: &mut Options) -> Result<(), StartError> {
         let made = std::fs::create_dir_all(&*path).and_then(|()| path.canonicalize());
         *path = made.map_err(|source| StartError::Directory { path: path.clone(), source })?;
     }
-    Ok(())
+    let Some(group) = options.task_log_group else { return Ok(()) };
+    workdir::show_allocations_to(&options.alloc_dir, group).map_err(StartError::LogGroup)
 }
 
 async fn open_store(options: &Options) -> Result<(Store, Restored), StartError> {
@@ -157,6 +158,7 @@ pub(super) fn alloc_context(
         networks: Networks::new(drivers.docker(), options.bridge_network.clone(), &options.cni),
         tasks: Arc::new(task_context(options, node, drivers, store, &consul)?),
         alloc_dir: options.alloc_dir.clone(),
+        task_log_group: options.task_log_group,
         consul,
         registry: Arc::default(),
         outbox: Arc::default(),

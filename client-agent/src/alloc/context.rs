@@ -17,6 +17,8 @@ pub(crate) struct AllocContext {
     pub(crate) tasks: Arc<TaskContext>,
     /// Directory of all allocations.
     pub(crate) alloc_dir: PathBuf,
+    /// The id of the group that may read the tasks' logs.
+    pub(crate) task_log_group: Option<u32>,
     pub(crate) networks: Networks,
     pub(crate) consul: Arc<Consul>,
     pub(crate) registry: Arc<AllocRegistry>,

@@ -144,9 +144,10 @@ impl AllocRunner {
     ) {
         let alloc = self.record.alloc();
         if !self.record.row().collected
-            && let Err(error) = self.root.make()
+            && let Err(error) =
+                self.root.make().and_then(|()| self.root.open_logs_to(self.context.task_log_group))
         {
-            // Creating the task directories fails next, and the tasks report that.
+            // Without the directory, the tasks fail to create theirs next, and report that.
             log_alloc!(warn, alloc, %error, "cannot create the allocation directory");
         }
         let tasks = alloc.group().map(|group| group.tasks.as_slice()).unwrap_or_default();

@@ -96,6 +96,8 @@ pub struct Client {
     pub bind_wildcard_default_host_network: bool,
     /// Parent of the control groups of tasks.
     pub cgroup_parent: String,
+    /// The name or number of a group of the machine that [may read the tasks' logs](tasks.md#log-collectors), and nothing else.
+    pub task_log_group: String,
     /// The machine's paths that isolated tasks see, mapped to their paths in the task. Default: programs, libraries and
     /// settings.
     pub chroot_env: BTreeMap<String, String>,
@@ -172,6 +174,7 @@ impl Default for Client {
             host_network: BTreeMap::new(),
             bind_wildcard_default_host_network: true,
             cgroup_parent: "nomad.slice".to_owned(),
+            task_log_group: String::new(),
             chroot_env: BTreeMap::new(),
             cni_path: String::new(),
             cni_config_dir: String::new(),

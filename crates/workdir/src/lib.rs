@@ -3,11 +3,13 @@
 //! A task can change everything below its directories at any moment, also between a check and a use. So this crate
 //! never gives the kernel a path into them. It opens one name at a time, and works on the handles.
 
+mod access_list;
 mod alloc_dir;
 mod csi_dirs;
 mod dir;
 pub mod durable_file;
 mod found;
+mod log_group;
 pub mod mounts;
 mod overlay;
 mod pins;
@@ -23,6 +25,7 @@ pub use alloc_dir::AllocDir;
 pub use csi_dirs::{CsiDirs, dir_name};
 pub use dir::Dir;
 pub use found::Found;
+pub use log_group::show_allocations_to;
 pub use pins::{PinOptions, Pins};
 pub use resolve::{clean, flatten};
 pub use secrets::HELD;

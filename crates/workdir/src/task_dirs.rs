@@ -64,10 +64,11 @@ impl TaskDirs {
         control.keep_dir(&self.name, 0o700)?;
         make_shared(&root)?;
         let own = root.keep_dir(&self.name, 0o777)?;
+        // Before the directories below it are made, which would inherit its list.
+        users::separate(&root)?;
         for (name, mode) in [("local", 0o777), ("private", 0o777), ("tmp", 0o1777), ("secrets", 0o777)] {
             own.keep_dir(name, mode)?;
         }
-        users::separate(&root)?;
         Ok(own)
     }
 
