@@ -15,6 +15,7 @@ mod listeners;
 mod memory;
 mod metric_sinks;
 mod nomad_state;
+mod origin;
 mod proxy;
 mod reload;
 mod seeds;

@@ -1,7 +1,7 @@
 //! The agent's data directories. Without `data_dir`, development mode uses a temporary one and removes it on exit.
 
 use super::error::AgentError;
-use super::leftovers;
+use super::{leftovers, origin};
 use config::Config;
 use nix::unistd::geteuid;
 use std::fs::Permissions;
@@ -74,6 +74,7 @@ impl DataDir {
         if config.server.enabled {
             make(&dir.server, PRIVATE)?;
         }
+        origin::mark_if_new(config).map_err(|(path, source)| AgentError::DataDir { path, source })?;
         Ok(dir)
     }
 

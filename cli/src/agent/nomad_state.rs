@@ -12,12 +12,10 @@ use super::error::AgentError;
 /// An agent that has state of its own passes. Earlier releases did start in Nomad's directories and must be able to
 /// upgrade, and a task must not stop its agent's next start by making files that look like Nomad's.
 pub(super) fn refuse(config: &Config) -> Result<(), AgentError> {
-    let (server, client, allocs) = (config.server_dir(), config.client_state_dir(), config.alloc_dir());
-    if server.join("raft/wal").exists() && !server.join("raft/wal/wal-meta.db").exists()
-        || client.join("state").is_dir()
-    {
+    if super::origin::has_state(config) {
         return Ok(());
     }
+    let (server, client, allocs) = (config.server_dir(), config.client_state_dir(), config.alloc_dir());
     let existing = |dir: &Path, file: &str| Some(dir.join(file)).filter(|file| file.exists());
     let places = [
         (

@@ -23,7 +23,16 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
     render_addresses_to_join(&mut config)?;
     config.render_consul_address()?;
     config.validate()?;
+    if !loaded.newly_refused.is_empty() && !super::origin::is_from_earlier_release(&config) {
+        return Err(AgentError::Flag(format!(
+            "Error loading configuration: {}",
+            loaded.newly_refused.join("\n")
+        )));
+    }
     let mut warnings = loaded.warnings;
+    let kept =
+        "an earlier release has made this agent's data, so the agent treats the key as that release did";
+    warnings.extend(loaded.newly_refused.iter().map(|fault| format!("{fault}; {kept}")));
     warnings.extend(loaded.tolerated.iter().map(|fault| format!("{fault}; the key has no effect")));
     warnings.extend(config.warnings());
     let (leaves, drains) =

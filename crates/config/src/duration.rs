@@ -1,4 +1,4 @@
-//! Durations in configuration: Go's notation (`"1h30m"`) or an integer of nanoseconds.
+//! Durations in configuration: Go's notation (`"1h30m"`). Only 0 needs no unit.
 //!
 //! Written back as integer nanoseconds, which is how the agent's own configuration is shown over the API. Negative
 //! durations are refused here, so that no reader has to think about them.
@@ -6,6 +6,9 @@
 use serde::{Deserializer, Serializer, de};
 use std::fmt;
 use std::time::Duration;
+
+/// The error about a bare number.
+pub(crate) const NO_UNIT: &str = "a duration needs a unit, as in \"60s\"";
 
 /// For `#[serde(with = "duration")]` on a `Duration`.
 pub(crate) fn serialize<S: Serializer>(value: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
@@ -32,19 +35,14 @@ impl de::Visitor<'_> for DurationVisitor {
         f.write_str("a duration such as \"30s\"")
     }
 
-    fn visit_i64<E: de::Error>(self, ns: i64) -> Result<Duration, E> {
-        match u64::try_from(ns) {
-            Ok(ns) => Ok(Duration::from_nanos(ns)),
-            Err(_) => Err(E::custom(format!("a duration cannot be negative ({ns} ns)"))),
-        }
-    }
-
-    fn visit_u64<E: de::Error>(self, ns: u64) -> Result<Duration, E> {
-        Ok(Duration::from_nanos(ns))
+    fn visit_i64<E: de::Error>(self, number: i64) -> Result<Duration, E> {
+        if number == 0 { Ok(Duration::ZERO) } else { Err(E::custom(NO_UNIT)) }
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Duration, E> {
-        self.visit_i64(model::go_duration::parse(text).map_err(E::custom)?)
+        let ns = model::go_duration::parse(text).map_err(E::custom)?;
+        let negative = |_| E::custom(format!("a duration cannot be negative ({ns} ns)"));
+        u64::try_from(ns).map(Duration::from_nanos).map_err(negative)
     }
 }
 

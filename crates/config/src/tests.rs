@@ -1,5 +1,7 @@
 //! Files from the field load, wrong ones are refused with file, line and key, and layers join as documented.
 
+mod like_nomad;
+
 use super::*;
 use std::path::Path;
 use std::time::Duration;
@@ -26,7 +28,7 @@ fn the_same_configuration_in_both_syntaxes() {
           bootstrap_expect = 3
           heartbeat_grace = "15s"
           server_join { retry_join = ["a", "b:4648"] retry_interval = "2s" retry_max = 3 }
-          job_gc_threshold = 1000000000
+          job_gc_threshold = "1000ms"
         }
         client {
           enabled = true
@@ -180,7 +182,8 @@ fn development_mode_is_a_base_that_files_and_flags_change() {
     assert_eq!((config.node_name().as_str(), config.client.servers.len()), ("n1", 1));
     assert_eq!((config.client.server_join.retry_join.len(), config.client.meta["k"].as_str()), (1, "v"));
     assert_eq!(config.http_advertise(4646).unwrap(), "127.0.0.2:4646");
-    assert_eq!(config.validate(), Err(ValidateError::ExpectWithoutServer));
+    assert_eq!(config.validate(), Ok(()));
+    assert_eq!(config.warnings(), ["server.bootstrap_expect has no effect: this agent is no server"]);
 }
 
 #[test]
@@ -191,10 +194,6 @@ fn validation_says_what_to_change() {
         ("data_dir = \"/d\"", "must specify either server, client or dev mode"),
         ("server { enabled = true }", "must specify \"data_dir\""),
         ("data_dir = \"d\"\nserver { enabled = true }", "data_dir must be given as an absolute path: got d"),
-        (
-            "data_dir = \"/d\"\nclient { enabled = true }\nserver { bootstrap_expect = 1 }",
-            "requires server mode",
-        ),
         ("data_dir = \"/d\"\nclient { enabled = true }", "client.servers is empty"),
         ("server { raft_election_min = \"1s\" }", "raft_election_min must be below raft_election_max"),
         ("server { raft_heartbeat = \"1s\" }", "raft_heartbeat must be above 0 and below"),

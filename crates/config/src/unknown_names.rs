@@ -1,6 +1,6 @@
 //! Names the keys of `client.options` and the plugins that have no effect. Both take any name, so decoding finds none.
 
-use super::Config;
+use super::{Config, docker_options};
 
 const OPTIONS: [&str; 8] = [
     "driver.allowlist",
@@ -31,13 +31,15 @@ pub(super) fn warnings(config: &Config) -> impl Iterator<Item = String> {
         .client
         .options
         .keys()
-        .filter(|name| !OPTIONS.iter().chain(&OLDER_NAMES).any(|known| known == name));
+        .filter(|name| !OPTIONS.iter().chain(&OLDER_NAMES).any(|known| known == name))
+        .filter(|name| !docker_options::is_known(name));
     let plugins = config
         .plugin
         .keys()
         .filter(|name| !PLUGINS.iter().chain(&OTHER_PLUGIN_NAMES).any(|known| known == name));
-    let option =
-        |name| format!("client.options: {name:?} has no effect; the options are {}", OPTIONS.join(", "));
+    let option = |name| {
+        format!("client.options: {name:?} has no effect; the options are Docker's and {}", OPTIONS.join(", "))
+    };
     let plugin =
         |name| format!("plugin {name:?} has no effect: Drover loads none, and has {}", PLUGINS.join(", "));
     options.map(option).chain(plugins.map(plugin))

@@ -64,7 +64,9 @@ pub(crate) fn is_set(node: &Node) -> bool {
 
 fn child<'a>(node: &'a mut Node, key: &str) -> Option<&'a mut Node> {
     match &mut node.value {
-        Value::Block(map) => map.get_mut(key),
+        Value::Block(map) => {
+            map.iter_mut().find_map(|(name, inner)| name.eq_ignore_ascii_case(key).then_some(inner))
+        }
         Value::List(items) => items.iter_mut().find_map(|item| child(item, key)),
         _ => None,
     }
@@ -83,7 +85,9 @@ fn take(tree: &mut Node, path: &str) -> Option<Node> {
     match path.split_once('.') {
         Some((first, rest)) => take(child(tree, first)?, rest),
         None => match &mut tree.value {
-            Value::Block(map) => map.remove(path),
+            Value::Block(map) => {
+                map.remove(&map.keys().find(|name| name.eq_ignore_ascii_case(path))?.clone())
+            }
             Value::List(items) => items.iter_mut().find_map(|item| take(item, path)),
             _ => None,
         },

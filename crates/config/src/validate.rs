@@ -16,9 +16,6 @@ pub enum ValidateError {
     /// A directory is not an absolute path.
     #[error("{key} must be given as an absolute path: got {path}")]
     RelativePath { key: &'static str, path: String },
-    /// `bootstrap_expect` on an agent that is no server.
-    #[error("server.bootstrap_expect requires server mode to be enabled")]
-    ExpectWithoutServer,
     /// A value outside its range.
     #[error("{key} {problem}")]
     Range {
@@ -59,9 +56,6 @@ impl Config {
         }
         self.validate_names(&mut faults);
         self.validate_directories(&mut faults);
-        if self.server.bootstrap_expect > 0 && !self.server.enabled {
-            faults.push(ValidateError::ExpectWithoutServer);
-        }
         if self.server.enabled {
             self.validate_server(&mut faults);
         }
@@ -89,6 +83,9 @@ impl Config {
         let expect = self.server.bootstrap_expect;
         if self.server.enabled && expect.is_multiple_of(2) {
             warnings.push("Number of bootstrap servers should ideally be set to an odd number.".to_owned());
+        }
+        if expect > 0 && !self.server.enabled {
+            warnings.push("server.bootstrap_expect has no effect: this agent is no server".to_owned());
         }
         warnings.extend(super::unknown_names::warnings(self));
         warnings

@@ -4,7 +4,7 @@ use std::os::unix::net::UnixDatagram;
 
 use serde_json::json;
 
-use crate::commands::agent::{Agent, eventually, job};
+use crate::commands::agent::{Agent, FREE_PORTS, drover, eventually, job};
 
 const CONFIG: &str = r#"
 enable_syslog        = true
@@ -73,4 +73,27 @@ fn keys_have_their_effect_or_give_their_reason() {
     eventually("one connection", || {
         series("Gauges", "nomad.agent.http.connections").unwrap()["Value"] == 1.0
     });
+}
+
+#[test]
+fn a_duration_without_a_unit_stops_a_new_agent_and_not_an_upgraded_one() {
+    let dir = tempfile::tempdir().unwrap();
+    let right = format!("data_dir = {:?}\nbind_addr = \"127.0.0.1\"\n", dir.path().join("data"));
+    let wrong = format!("{right}server {{ job_gc_threshold = 60 }}\n");
+    let (flags, said) =
+        (["-server", "-bootstrap-expect=1"], "server.job_gc_threshold: a duration needs a unit");
+    let is_refused = || {
+        let file = dir.path().join("wrong.hcl");
+        std::fs::write(&file, format!("{FREE_PORTS}{wrong}")).unwrap();
+        let ended = drover(dir.path()).arg("agent").args(flags).arg("-config").arg(file).output().unwrap();
+        !ended.status.success() && String::from_utf8_lossy(&ended.stderr).contains(said)
+    };
+    assert!(is_refused(), "without data");
+    assert_eq!(Agent::start(&flags, &right).end(), Some(0));
+    assert!(is_refused(), "with data of this release");
+    // Earlier releases leave no such file.
+    std::fs::remove_file(dir.path().join("data/server/made-by")).unwrap();
+    for _each_start in 0..2 {
+        Agent::start(&flags, &wrong).wait_for_log(said);
+    }
 }

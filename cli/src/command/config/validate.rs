@@ -5,7 +5,7 @@ use commands::console::{Console, Failure};
 use commands::definition::{Command, Completion};
 use commands::flags;
 use config::ConfigError;
-use config::ValidateError::{ExpectWithoutServer, NoDataDir, NoRole};
+use config::ValidateError::{NoDataDir, NoRole};
 use std::path::{Path, PathBuf};
 
 flags! {
@@ -40,10 +40,11 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
     let mut invalid = loaded.config.faults();
     if !faults.is_empty() {
         // Settings that appear to be missing may be in a file that failed to load.
-        invalid.retain(|fault| !matches!(fault, NoRole | NoDataDir | ExpectWithoutServer));
+        invalid.retain(|fault| !matches!(fault, NoRole | NoDataDir));
     }
     faults.extend(invalid.iter().map(ToString::to_string));
     faults.extend(loaded.tolerated);
+    faults.extend(loaded.newly_refused);
     faults.extend(crate::agent::client_errors(&loaded.config));
     if let ([only], 1) = (invalid.as_slice(), faults.len()) {
         return Err(Failure::new(only.to_string()));
