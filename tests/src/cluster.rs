@@ -167,6 +167,14 @@ impl Cluster {
     /// # Errors
     /// Fails on I/O errors.
     pub fn add_server(&mut self) -> anyhow::Result<usize> {
+        self.add_server_with("")
+    }
+
+    /// Like `add_server`, with further lines of the block `server`.
+    ///
+    /// # Errors
+    /// Fails on I/O errors.
+    pub fn add_server_with(&mut self, lines: &str) -> anyhow::Result<usize> {
         let number = self.agents.len();
         let ports = free_ports(3)?;
         let name = format!("server{number}");
@@ -175,11 +183,8 @@ impl Cluster {
         let reached_at = loopback(rpc_port);
         let (child, bin) = (None, None);
         self.agents.push(Agent { name, http_port, rpc_port, reached_at, server: true, child, bin });
-        self.write_config(
-            number,
-            ports[2],
-            &server_block(peers.len(), reached_at, &peers, &Setup::default()),
-        )?;
+        let setup = Setup { server_lines: lines.to_owned(), ..Setup::default() };
+        self.write_config(number, ports[2], &server_block(peers.len(), reached_at, &peers, &setup))?;
         self.spawn(number)?;
         Ok(number)
     }

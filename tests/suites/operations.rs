@@ -37,6 +37,7 @@ mod tasks;
 mod tls;
 mod upgrade;
 mod volumes;
+mod zones;
 
 use std::process::{Command, Output};
 

@@ -106,6 +106,7 @@ fn autopilot(block: &config::Autopilot) -> AutopilotConfiguration {
     let initial = AutopilotConfiguration::initial();
     AutopilotConfiguration {
         cleanup_dead_servers: block.cleanup_dead_servers.unwrap_or(initial.cleanup_dead_servers),
+        enable_redundancy_zones: block.enable_redundancy_zones.unwrap_or(initial.enable_redundancy_zones),
         last_contact_threshold_ns: ns(block.last_contact_threshold),
         max_trailing_logs: block.max_trailing_logs,
         min_quorum: block.min_quorum,
@@ -165,6 +166,8 @@ fn raft(config: &Config, data_dir: &DataDir, addresses: &Addresses) -> RaftOptio
         rpc_advertise: addresses.rpc_advertise.clone(),
         http_advertise: addresses.http_advertise.clone(),
         version: COMPAT_VERSION.to_owned(),
+        zone: server.redundancy_zone.clone(),
+        abstains: server.non_voting_server,
         bootstrap_expect: usize::try_from(server.bootstrap_expect).unwrap_or(usize::MAX),
         retry_join: join.start_join.into_iter().chain(join.retry_join).collect(),
         heartbeat_ms: ms(timing.heartbeat),

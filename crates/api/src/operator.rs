@@ -58,7 +58,7 @@ shape! {
         "DisableUpgradeMigration" disable_upgrade_migration: bool,
         /// Has no effect.
         "EnableCustomUpgrades" enable_custom_upgrades: bool,
-        /// Has no effect.
+        /// If true, each redundancy zone has one voter, and its other servers stand by.
         "EnableRedundancyZones" enable_redundancy_zones: bool,
         /// A server that has been silent for longer is unhealthy.
         "LastContactThreshold" last_contact_threshold: GoDuration,

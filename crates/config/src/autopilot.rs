@@ -11,6 +11,8 @@ use std::time::Duration;
 pub struct Autopilot {
     /// The leader removes dead servers, as long as three voters remain. Default: `true`.
     pub cleanup_dead_servers: Option<bool>,
+    /// Each [redundancy zone](servers.md#redundancy-zones) has one voter, and its other servers stand by.
+    pub enable_redundancy_zones: Option<bool>,
     /// A server that has not heard from the leader for this long, and for at least 1.5s, is unhealthy. Default: `"200ms"`.
     #[serde(with = "duration")]
     pub last_contact_threshold: Duration,
@@ -28,6 +30,7 @@ impl Default for Autopilot {
         let initial = AutopilotConfiguration::initial();
         Autopilot {
             cleanup_dead_servers: None,
+            enable_redundancy_zones: None,
             last_contact_threshold: Duration::from_nanos(initial.last_contact_threshold_ns.unsigned_abs()),
             max_trailing_logs: initial.max_trailing_logs,
             min_quorum: initial.min_quorum,

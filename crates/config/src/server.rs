@@ -18,6 +18,10 @@ pub struct Server {
     pub enabled: bool,
     /// How many servers make the first cluster; the same number on every one. 0 for a server that joins an existing one.
     pub bootstrap_expect: u32,
+    /// The server's [redundancy zone](servers.md#redundancy-zones), which counts with `autopilot.enable_redundancy_zones`.
+    pub redundancy_zone: String,
+    /// The server follows the log without a vote, unless the cluster would have fewer than three voters.
+    pub non_voting_server: bool,
     /// Where the replicated state lives. Default `<data_dir>/server`.
     pub data_dir: String,
     /// The region from which all others copy policies, global tokens, namespaces and node pools while ACLs are on.
@@ -197,6 +201,8 @@ impl Default for Server {
         Server {
             enabled: false,
             bootstrap_expect: 0,
+            redundancy_zone: String::new(),
+            non_voting_server: false,
             data_dir: String::new(),
             authoritative_region: String::new(),
             snapshot_key_file: String::new(),

@@ -16,8 +16,6 @@ use std::path::Path;
 const REFUSED_WHEN_SET: &[&str] = &[
     "keyring",
     "sentinel",
-    "server.non_voting_server",
-    "server.redundancy_zone",
     "server.upgrade_version",
     "telemetry.circonus_api_token",
     "telemetry.circonus_submission_url",

@@ -155,6 +155,12 @@ impl Config {
                 "must be an http or https URL without a query or a fragment".to_owned(),
             );
         }
+        if server.redundancy_zone.len() > 128 || server.redundancy_zone.contains(char::is_control) {
+            range(
+                "server.redundancy_zone",
+                "must be at most 128 bytes without control characters".to_owned(),
+            );
+        }
         if server.job_tracked_versions == 0 {
             range("server.job_tracked_versions", "must be greater than 0".to_owned());
         }

@@ -68,7 +68,7 @@ pub struct AutopilotConfiguration {
     pub min_quorum: u64,
     /// How long a new server has to be healthy before it votes, ns.
     pub server_stabilization_time_ns: i64,
-    /// A Nomad Enterprise setting: stored, but without effect.
+    /// Each redundancy zone has one voter.
     pub enable_redundancy_zones: bool,
     /// A Nomad Enterprise setting: stored, but without effect.
     pub disable_upgrade_migration: bool,

@@ -1,7 +1,7 @@
 //! Forms a cluster with the peers, joins an existing one, or resumes.
 //!
 //! The task runs until the server stops and keeps the membership current: it reports a changed address or version to
-//! the leader, and asks to be promoted while the server is a learner.
+//! the leader, and asks to be promoted while the server is a learner that does not stand by.
 
 pub(crate) mod address;
 pub(crate) mod formation;
@@ -18,7 +18,7 @@ use sorting::Inserted;
 use self::formation::Step;
 use crate::inner::Inner;
 use crate::known_peers::Direct;
-use crate::leadership::member_of;
+use crate::leadership::{member_of, members_of};
 use crate::member::Member;
 use crate::membership;
 use crate::network::frame::JoinReply;
@@ -70,13 +70,20 @@ async fn step(inner: &Inner) -> bool {
         return false;
     }
     let leader = inner.leader();
-    let (mine, has_log) = {
+    let is_namesake = |other: &Member| other.name == inner.me.name && other.id != inner.me.id;
+    let (mine, has_log, has_namesake) = {
         let metrics = inner.core.metrics();
         let metrics = metrics.borrow();
-        (member_of(&metrics, inner.me.id), metrics.last_log_index.is_some())
+        (
+            member_of(&metrics, inner.me.id),
+            metrics.last_log_index.is_some(),
+            members_of(&metrics).iter().any(is_namesake),
+        )
     };
     if let Some(mine) = mine {
-        let right = mine.voter && Member { voter: false, ..mine } == inner.me;
+        // The leader removes the namesake, which is this server before it was wiped, when this one asks to join.
+        let has_its_place = mine.voter || mine.may_stand_by() && !has_namesake;
+        let right = has_its_place && Member { voter: false, ..mine } == inner.me;
         if right && leader.is_some() {
             membership::end_change(inner).await;
             return true;

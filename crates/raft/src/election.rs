@@ -18,6 +18,7 @@ use crate::member::Member;
 use crate::network::method::Method;
 use crate::network::peers::exchange;
 use crate::options::Options;
+use crate::type_config::is_leader;
 use crate::voters::Voters;
 
 /// How many leases of a LAN a silent leader gets beyond its own.
@@ -29,8 +30,10 @@ pub(crate) async fn run(inner: Arc<Inner>) {
     let mut pause = None;
     loop {
         let Some(voters) = candidacy(&inner, &server.borrow_and_update()) else {
-            if server.changed().await.is_err() {
-                return;
+            tokio::select! {
+                biased;
+                changed = server.changed() => if changed.is_err() { return },
+                () = notice_silence(&inner), if inner.me.may_stand_by() && !is_leader(&inner.core) => {}
             }
             continue;
         };
@@ -67,6 +70,18 @@ pub(crate) async fn run(inner: Arc<Inner>) {
         if stand(&inner).await.is_err() {
             return;
         }
+    }
+}
+
+/// A standby stands for no election, but has to notice that its leader is gone: the cluster may have dropped it.
+async fn notice_silence(inner: &Inner) {
+    let timer = &inner.election_timer;
+    // The timer outlives its receivers, so the wait cannot fail.
+    let _ = timer.missing().wait_for(|missing| !missing).await.map(drop);
+    tokio::time::sleep_until(timer.until()).await;
+    if timer.is_over() {
+        wait_unless_leader_is_dead(inner).await;
+        timer.set_missing(timer.is_over());
     }
 }
 

@@ -21,6 +21,8 @@ pub struct Follower {
     pub round_trip: Duration,
     pub entries_behind: u64,
     pub following: Following,
+    /// Since when it has been current, gaining or neither.
+    pub since: Instant,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -41,6 +41,7 @@ mod type_config;
 mod voters;
 mod wait_until;
 mod write_path;
+mod zones;
 
 pub use bootstrap::address::{ORDER_LOOKUP_LIMIT, ROUND_LOOKUP_LIMIT, resolve as resolve_seeds};
 pub use feature_level::LevelError;

@@ -153,12 +153,14 @@ async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
     let replaced: BTreeSet<u64> =
         members.iter().filter(|old| old.name == member.name && old.id != id).map(|old| old.id).inserted();
     let votes = members.iter().any(|member| member.id == id && member.voter);
-    if !votes && !caught_up(inner, id).await {
+    let voters: BTreeSet<u64> = members.iter().filter(|old| old.voter).map(|old| old.id).inserted();
+    // A server that may stand by only takes over the vote that it had before it was wiped. `zones` decides the rest.
+    let gets_vote = votes || !member.may_stand_by() || !voters.is_disjoint(&replaced);
+    if gets_vote && !votes && !caught_up(inner, id).await {
         return Ok(false);
     }
-    let voters: BTreeSet<u64> = members.iter().filter(|old| old.voter).map(|old| old.id).inserted();
     let mut wanted: BTreeSet<u64> = voters.difference(&replaced).copied().inserted();
-    wanted.insert(id);
+    wanted.extend(gets_vote.then_some(id));
     if wanted != voters {
         tracing::info!(server = member.name, id, ?replaced, "a server becomes a voter");
         within(inner, inner.core.change_membership(wanted, false)).await?;
@@ -171,7 +173,12 @@ async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
     if !left.is_empty() {
         within(inner, inner.core.change_membership(ChangeMembers::RemoveNodes(left), false)).await?;
     }
-    Ok(true)
+    Ok(gets_vote)
+}
+
+/// Makes these members the voters, and keeps the others as learners. Call it while you hold `inner.change`.
+pub(crate) async fn set_voters(inner: &Inner, voters: BTreeSet<u64>) -> Result<(), MemberError> {
+    within(inner, inner.core.change_membership(voters, true)).await
 }
 
 /// Finishes a membership change that the previous leader left open. openraft stays in the joint configuration until it
@@ -253,8 +260,10 @@ async fn take_turn(inner: &Inner) -> Result<MutexGuard<'_, AgreedLevel>, MemberE
 async fn take_out(inner: &Inner, id: u64) -> Result<Member, MemberError> {
     let members = members_of(&inner.core.metrics().borrow());
     let member = members.iter().find(|member| member.id == id).ok_or(MemberError::Unknown(id))?;
-    let voters: BTreeSet<u64> =
-        members.iter().filter(|member| member.voter && member.id != id).map(|member| member.id).inserted();
+    let rest: Vec<Member> = members.iter().filter(|member| member.id != id).cloned().collect();
+    // A standby takes the vote in the same change, so that the cluster is never short of one.
+    let mut voters = crate::zones::wanted(inner, &rest);
+    voters.extend(rest.iter().filter(|member| member.voter).map(|member| member.id));
     if !member.voter {
         within(inner, inner.core.change_membership(ChangeMembers::RemoveNodes([id].into()), false)).await?;
     } else if voters.is_empty() {

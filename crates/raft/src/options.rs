@@ -27,6 +27,10 @@ pub struct Options {
     pub version: String,
     /// The highest level that this server reports to know. At most [`FeatureLevel::KNOWN`].
     pub feature_level: FeatureLevel,
+    /// The redundancy zone; empty for none.
+    pub zone: String,
+    /// This server votes only if the cluster would otherwise have fewer than three voters.
+    pub abstains: bool,
     /// How many servers form the cluster: 1 forms at once, 0 only ever joins.
     pub bootstrap_expect: usize,
     /// Seeds: ip or name, with or without port. 4648 is understood as 4647.
@@ -94,6 +98,8 @@ impl Default for Options {
             transport: transport::Transport::default(),
             version: String::new(),
             feature_level: FeatureLevel::KNOWN,
+            zone: String::new(),
+            abstains: false,
             bootstrap_expect: 0,
             retry_join: Vec::new(),
             heartbeat_ms: 100,

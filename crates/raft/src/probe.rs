@@ -5,6 +5,7 @@
 //! until a majority answers again.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -141,8 +142,9 @@ impl Term {
         let Events { receiving, failed_to_store, .. } = events;
         let sight = Sight { ours, theirs, answers, receiving, failed_to_store };
         let following = self.trends.entry(id).or_insert_with(Trend::new).judge(sight);
-        let is_news =
-            !inner.followers.lock().iter().any(|before| before.id == id && before.following == following);
+        let before = inner.followers.lock().iter().find(|before| before.id == id).copied();
+        let is_news = before.is_none_or(|before| before.following != following);
+        let unchanged = before.filter(|before| discriminant(&before.following) == discriminant(&following));
         if let Following::NotGaining(obstacle) = following
             && is_news
         {
@@ -158,6 +160,7 @@ impl Term {
                 theirs
             }),
             following,
+            since: unchanged.map_or_else(Instant::now, |before| before.since),
         }
     }
 }

@@ -21,7 +21,7 @@ use crate::inner::{Inner, Started};
 use crate::known_peers::KnownPeers;
 use crate::last_contact::LastContact;
 use crate::leadership::{Leadership, watch_core};
-use crate::member::{Member, version_with_level};
+use crate::member::{Member, version_text};
 use crate::network::peers::Peers;
 use crate::network::replication::Network;
 use crate::options::Options;
@@ -182,11 +182,16 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
         raft.shutdown().await;
         return Err(error);
     }
-    let finding = raft.inner.options.spawn_vital("raft-bootstrap", bootstrap::run(Arc::clone(&raft.inner)));
-    let standing = raft.inner.options.spawn_vital("raft-election", election::run(Arc::clone(&raft.inner)));
-    let probing = raft.inner.options.spawn_vital("raft-probe", probe::run(Arc::clone(&raft.inner)));
-    raft.inner.tasks.lock().extend([finding, standing, probing]);
+    spawn_tasks(&raft.inner);
     Ok(raft)
+}
+
+fn spawn_tasks(inner: &Arc<Inner>) {
+    let finding = inner.options.spawn_vital("raft-bootstrap", bootstrap::run(Arc::clone(inner)));
+    let standing = inner.options.spawn_vital("raft-election", election::run(Arc::clone(inner)));
+    let probing = inner.options.spawn_vital("raft-probe", probe::run(Arc::clone(inner)));
+    let choosing = inner.options.spawn_vital("raft-zones", crate::zones::run(Arc::clone(inner)));
+    inner.tasks.lock().extend([finding, standing, probing, choosing]);
 }
 
 /// This server as the others list it.
@@ -198,7 +203,7 @@ fn as_member(id: u64, options: &Options) -> Member {
         datacenter: options.datacenter.clone(),
         rpc_addr: options.rpc_advertise.clone(),
         http_addr: options.http_advertise.clone(),
-        version: version_with_level(&options.version, options.feature_level),
+        version: version_text(options),
         voter: false,
     }
 }

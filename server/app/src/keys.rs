@@ -72,8 +72,8 @@ impl Keys<'_> {
         let mut answers: FuturesUnordered<_> = self
             .other_servers()
             .into_iter()
-            .map(|address| async move {
-                let mut client = self.app.peers.client(&address, Lane::Requests).ok()?;
+            .map(|server| async move {
+                let mut client = self.app.peers.client(&server.rpc_addr, Lane::Requests).ok()?;
                 let request = client.fetch_root_key(RootKeyRequest { key_id: id.to_owned() });
                 let reply =
                     tokio::time::timeout(self.app.raft.stretched(PEER_TIMEOUT), request).await.ok()?.ok()?;
@@ -118,19 +118,20 @@ impl Keys<'_> {
         Ok((committed.index, id))
     }
 
-    /// Sends a key to the other servers. Fails unless a majority then has it.
+    /// Sends a key to the other servers. Fails unless a majority of the voters then has it.
     pub(super) async fn share_key(self, secrets: &Secrets) -> Result<(), ApiError> {
         let voters = self.app.raft.members().iter().filter(|member| member.voter).count();
         let mut holders = 1;
         let mut stored: FuturesUnordered<_> = self
             .other_servers()
             .into_iter()
-            .map(|address| {
+            .map(|server| {
                 let file = secrets.file().to_vec();
                 async move {
-                    let mut client = self.app.peers.client(&address, Lane::Requests).ok()?;
+                    let mut client = self.app.peers.client(&server.rpc_addr, Lane::Requests).ok()?;
                     let request = client.store_root_key(RootKeyMaterial { file: file.into() });
-                    tokio::time::timeout(self.app.raft.stretched(PEER_TIMEOUT), request).await.ok()?.ok()
+                    tokio::time::timeout(self.app.raft.stretched(PEER_TIMEOUT), request).await.ok()?.ok()?;
+                    server.voter.then_some(())
                 }
             })
             .collect();
@@ -145,10 +146,8 @@ impl Keys<'_> {
         Ok(())
     }
 
-    fn other_servers(self) -> Vec<String> {
-        let others =
-            self.app.raft.members().into_iter().filter(|member| member.id != self.app.raft.server_id());
-        others.map(|member| member.rpc_addr).collect()
+    fn other_servers(self) -> Vec<raft::Member> {
+        self.app.raft.members().into_iter().filter(|member| member.id != self.app.raft.server_id()).collect()
     }
 
     fn log_store_failure(self, error: &io::Error) {

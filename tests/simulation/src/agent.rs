@@ -137,7 +137,7 @@ impl Agent {
     }
 
     fn any_server(&mut self) -> usize {
-        usize::try_from(self.draws.below(SERVERS as u64)).unwrap_or(0)
+        usize::try_from(self.draws.below(self.world.servers() as u64)).unwrap_or(0)
     }
 
     /// A point at which the agent may crash during the fault phase.
@@ -173,7 +173,7 @@ impl Agent {
         let calm = self.world.calm.load(std::sync::atomic::Ordering::Acquire);
         let (server, fresh) = match self.session.filter(|_| calm || self.draws.below(12) > 0) {
             Some(server) => (server, false),
-            None => ((self.left + 1) % SERVERS, true),
+            None => ((self.left + 1) % self.world.servers(), true),
         };
         self.left = server;
         let up = self.world.up(server)?;

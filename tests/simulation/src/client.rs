@@ -13,7 +13,7 @@ use state::{Answer, Command, Operation, Outcome, Refusal};
 use crate::history::{self, OperationKind, STOPPED};
 use crate::promise::Promise;
 use crate::server::NoOutcome;
-use crate::world::{SERVERS, Up, World};
+use crate::world::{Up, World};
 
 /// Number of jobs that clients contend for.
 pub(crate) const JOBS: u64 = 3;
@@ -76,7 +76,7 @@ impl World {
 
 impl Client {
     async fn act(&mut self) {
-        let server = usize::try_from(self.draws.below(SERVERS as u64)).unwrap_or(0);
+        let server = usize::try_from(self.draws.below(self.world.servers() as u64)).unwrap_or(0);
         match self.draws.below(20) {
             0..=6 => self.register(server).await,
             7 => self.stop(server).await,
@@ -116,7 +116,7 @@ impl Client {
             submission: None,
         };
         let called = self.tick();
-        let alone = self.world.network.isolated_since(server, SERVERS);
+        let alone = self.world.network.isolated_since(server, self.world.servers());
         let answer = self.world.propose(server, command).await;
         let what = match answer {
             Ok((index, Outcome::Job { .. })) => Some(OperationKind::Wrote { value, index, expected }),
@@ -140,7 +140,7 @@ impl Client {
         let command =
             Command::DeregisterJob { job: key.clone(), purge: false, eval: Box::new(eval), origin: None };
         let called = self.tick();
-        let alone = self.world.network.isolated_since(server, SERVERS);
+        let alone = self.world.network.isolated_since(server, self.world.servers());
         let what = match self.world.propose(server, command).await {
             Ok((index, Outcome::Job { .. })) => Some(OperationKind::Stopped { index }),
             Err(NoOutcome::Unknown) => Some(OperationKind::MayHaveWritten { value: STOPPED }),
@@ -162,7 +162,7 @@ impl Client {
         };
         let operation = Operation::PutVariable { variable: Box::new(variable), cas, acquire: false };
         let called = self.tick();
-        let alone = self.world.network.isolated_since(server, SERVERS);
+        let alone = self.world.network.isolated_since(server, self.world.servers());
         let what = match self.world.propose(server, Command::Operate { operation }).await {
             Ok((index, Outcome::Operated(Answer::Variable(_)))) => {
                 Some(OperationKind::Wrote { value, index, expected: cas })
@@ -206,13 +206,13 @@ impl Client {
         let Some(register) = last.map(|(key, _, _)| key.to_string()) else { return };
         self.read_register(server, register.clone()).await;
         let leader = self.world.leading().map(|(leader, _)| leader).filter(|leader| *leader != server);
-        self.read_register(leader.unwrap_or((server + 1) % SERVERS), register).await;
+        self.read_register(leader.unwrap_or((server + 1) % self.world.servers()), register).await;
     }
 
     async fn read_register(&mut self, server: usize, register: String) {
         let Some(up) = self.world.up(server) else { return };
         let called = self.tick();
-        let alone = self.world.network.isolated_since(server, SERVERS);
+        let alone = self.world.network.isolated_since(server, self.world.servers());
         let state = self.world.read_at(server, &up).await;
         let what = state.map(|state| {
             let (modified, value) = register_value(&state, &register);
@@ -287,7 +287,8 @@ impl Client {
         what: Option<OperationKind>,
     ) {
         self.world.turn(self.number).await;
-        let still_alone = alone.is_some() && alone == self.world.network.isolated_since(server, SERVERS);
+        let still_alone =
+            alone.is_some() && alone == self.world.network.isolated_since(server, self.world.servers());
         let answered =
             what.as_ref().is_some_and(|what| !matches!(what, OperationKind::MayHaveWritten { .. }));
         if still_alone {

@@ -15,7 +15,7 @@ pub use self::counts::FaultCounts;
 use crate::network::Link;
 use crate::promise::Promise;
 use crate::server::propose;
-use crate::world::{Damage, End, NODES, SERVERS, World};
+use crate::world::{Damage, End, NODES, World};
 
 /// The longest pause between two faults, ms.
 const PAUSE_MS: u64 = 900;
@@ -42,7 +42,7 @@ pub(crate) async fn run(world: Arc<World>, for_ms: u64) {
 
 impl FaultInjector {
     async fn make(&mut self) {
-        let server = usize::try_from(self.draws.below(SERVERS as u64)).unwrap_or(0);
+        let server = usize::try_from(self.draws.below(self.world.servers() as u64)).unwrap_or(0);
         match self.draws.below(29) {
             0..=2 => self.end(server, End::Killed),
             3..=5 => self.end_with_power(server),
@@ -101,7 +101,7 @@ impl FaultInjector {
 
     fn blackout(&mut self) {
         self.world.fault(|faults| faults.blackouts += 1);
-        for server in 0..SERVERS {
+        for server in 0..self.world.servers() {
             self.end_with_power(server);
         }
     }
@@ -160,7 +160,7 @@ impl FaultInjector {
     }
 
     fn one_way_cut(&mut self, from: usize) {
-        let to = (from + 1 + usize::try_from(self.draws.below(2)).unwrap_or(0)) % SERVERS;
+        let to = (from + 1 + usize::try_from(self.draws.below(2)).unwrap_or(0)) % self.world.servers();
         self.world.fault(|faults| faults.one_way_cuts += 1);
         self.world.network.cut(from, to);
         self.world.note(|| format!("s{to} does not hear s{from}"));
@@ -169,7 +169,7 @@ impl FaultInjector {
     fn isolate(&mut self, server: usize) {
         self.world.network.heal();
         self.world.fault(|faults| faults.isolations += 1);
-        for other in (0..SERVERS).filter(|other| *other != server) {
+        for other in (0..self.world.servers()).filter(|other| *other != server) {
             self.world.network.cut(server, other);
             self.world.network.cut(other, server);
         }

@@ -17,6 +17,7 @@ mod settle;
 mod slow;
 mod story;
 mod world;
+mod zones;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -76,6 +77,10 @@ async fn simulate(seed: u64, keep: bool) -> Arc<World> {
         world.break_promise(Promise::ServerRestart, "no cluster formed although nothing went wrong".into());
         return world;
     }
+    let has_zones = matches!(world.story, Story::Zones);
+    if has_zones {
+        zones::turn_on(&world).await;
+    }
     for number in 0..world::NODES {
         tokio::spawn(agent::run(Arc::clone(&world), number));
     }
@@ -91,5 +96,8 @@ async fn simulate(seed: u64, keep: bool) -> Arc<World> {
         }
     }
     settle::run(&world).await;
+    if has_zones && !world.is_broken() {
+        zones::lose_a_voter(&world).await;
+    }
     world
 }

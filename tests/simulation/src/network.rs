@@ -16,7 +16,7 @@ pub(crate) use self::carrier::carrier;
 pub(crate) use self::connection::Direction;
 pub(crate) use self::link::Link;
 use self::link::{Passage, SEGMENT, Uplink};
-use crate::world::SERVERS;
+use crate::world::SERVERS_MAX;
 
 /// The links between servers.
 pub(crate) struct Network {
@@ -25,11 +25,11 @@ pub(crate) struct Network {
 
 struct Links {
     draws: Draws,
-    uplinks: [Uplink; SERVERS],
+    uplinks: [Uplink; SERVERS_MAX],
     /// The connections of a server that were opened before this time carry nothing.
     forgotten: BTreeMap<usize, Instant>,
     /// Bytes sent to each server, without those that TCP sends again.
-    sent_to: [u64; SERVERS],
+    sent_to: [u64; SERVERS_MAX],
     cut: BTreeSet<(usize, usize)>,
     /// Incremented whenever the set of cut links changes.
     changes: u64,
@@ -64,9 +64,9 @@ impl Network {
     pub(crate) fn new(seed: u64) -> Network {
         let links = Links {
             draws: Draws::new(seed),
-            uplinks: [Link::LAN; SERVERS].map(Uplink::new),
+            uplinks: [Link::LAN; SERVERS_MAX].map(Uplink::new),
             forgotten: BTreeMap::new(),
-            sent_to: [0; SERVERS],
+            sent_to: [0; SERVERS_MAX],
             cut: BTreeSet::new(),
             changes: 0,
             lost: 0,
@@ -85,7 +85,7 @@ impl Network {
 
     /// Gives every server this link.
     pub(crate) fn set_links(&self, link: Link) {
-        (0..SERVERS).for_each(|server| self.set_link(server, link));
+        (0..SERVERS_MAX).for_each(|server| self.set_link(server, link));
     }
 
     pub(crate) fn set_link(&self, server: usize, link: Link) {

@@ -13,6 +13,7 @@ use state::{Command, Outcome};
 use crate::leader;
 use crate::network::carrier;
 use crate::promise::Promise;
+use crate::story::Story;
 use crate::world::{Damage, End, SERVERS, Up, World};
 
 /// How long a client waits for a server.
@@ -86,7 +87,10 @@ fn options(world: &Arc<World>, number: usize, process: &Process) -> Options {
     let server_slot = &world.slots[number];
     let fatal = process.clone();
     let noted = Arc::clone(world);
+    let zone = matches!(world.story, Story::Zones).then(|| crate::zones::ZONES[number]);
     Options {
+        zone: zone.unwrap_or_default().to_owned(),
+        abstains: zone == Some(""),
         data_dir: PathBuf::from("/data").join(&server_slot.name),
         name: server_slot.name.clone(),
         rpc_advertise: server_slot.addr.clone(),

@@ -12,7 +12,8 @@ use crate::client::{JOBS, job_key, register_value};
 use crate::history::{Operation, OperationKind};
 use crate::network::Link;
 use crate::promise::Promise;
-use crate::world::{CLIENTS, SERVERS, World};
+use crate::story::Story;
+use crate::world::{CLIENTS, World};
 
 /// Time to settle, counted from when the last delayed work is due.
 const SETTLE: Duration = Duration::from_secs(120);
@@ -44,7 +45,7 @@ pub(crate) async fn run(world: &Arc<World>) {
     }
     world.note(|| "settled".into());
     world.checked(Promise::Convergence, JOBS);
-    for server in 0..SERVERS {
+    for server in 0..world.servers() {
         if let Some(up) = world.up(server) {
             world.compare(server, &up.raft.state());
         }
@@ -77,8 +78,8 @@ fn heal(world: &World) {
 
 /// The reason why the cluster has not settled, if any.
 fn unsettled(world: &World) -> Option<String> {
-    let ups: Vec<_> = (0..SERVERS).filter_map(|server| world.up(server)).collect();
-    if ups.len() < SERVERS {
+    let ups: Vec<_> = (0..world.servers()).filter_map(|server| world.up(server)).collect();
+    if ups.len() < world.servers() {
         return Some("a server is down".into());
     }
     let Some((_, leader)) = world.leading() else { return Some("no leader".into()) };
@@ -86,8 +87,13 @@ fn unsettled(world: &World) -> Option<String> {
     if ups.iter().any(|up| up.raft.state().index() != state.index()) {
         return Some("servers differ in index".into());
     }
-    if ups.iter().any(|up| up.raft.members().iter().filter(|member| member.voter).count() != SERVERS) {
-        return Some("a server is not a voter".into());
+    let wrong_votes = |members: Vec<raft::Member>| match world.story {
+        Story::Zones => crate::zones::wrong_votes(&members),
+        _ => (members.iter().filter(|member| member.voter).count() != world.servers())
+            .then(|| "a server is not a voter".into()),
+    };
+    if let Some(why) = ups.iter().find_map(|up| wrong_votes(up.raft.members())) {
+        return Some(why);
     }
     if let Some(node) = state.nodes().find(|node| node.status != NodeStatus::Ready) {
         return Some(format!("node {} is {}", node.name, node.status.as_str()));
@@ -146,7 +152,7 @@ fn jobs_unsettled(world: &World, state: &State) -> Option<String> {
 async fn final_reads(world: &Arc<World>, connected: tokio::time::Instant) {
     let jobs = (0..JOBS).map(|number| job_key(number).to_string());
     let registers: Vec<String> = jobs.chain((0..2).map(|number| format!("v/{number}"))).collect();
-    for server in 0..SERVERS {
+    for server in 0..world.servers() {
         let Some(up) = world.up(server) else { continue };
         let called = world.history.lock().tick();
         let mut read = world.read_at(server, &up).await;

@@ -21,7 +21,9 @@ use crate::network::Network;
 use crate::promise::{Broken, Promise};
 use crate::story::Story;
 
+/// The servers of a story without zones, and the founders of every cluster.
 pub(crate) const SERVERS: usize = 3;
+pub(crate) const SERVERS_MAX: usize = crate::zones::ZONES.len();
 pub(crate) const NODES: usize = 3;
 pub(crate) const CLIENTS: usize = 3;
 /// The cluster's time begins here, ns since 1970.
@@ -146,10 +148,13 @@ impl World {
             checked: [0; Promise::COUNT],
             broken: None,
         };
+        let story = Story::draw(seed, &mut draws);
         Arc::new(World {
             seed,
-            story: Story::draw(seed, &mut draws),
-            slots: (0..SERVERS).map(server_slot).collect(),
+            story,
+            slots: (0..if matches!(story, Story::Zones) { SERVERS_MAX } else { SERVERS })
+                .map(server_slot)
+                .collect(),
             network,
             history: Mutex::default(),
             faults: Mutex::default(),
@@ -196,6 +201,10 @@ impl World {
         Envelope { trace: String::new(), now_ns: self.wall_ns(server), command }
     }
 
+    pub(crate) fn servers(&self) -> usize {
+        self.slots.len()
+    }
+
     pub(crate) fn up(&self, server: usize) -> Option<Up> {
         self.slots[server].up.lock().clone().filter(|up| up.process.is_alive())
     }
@@ -203,7 +212,7 @@ impl World {
     /// The server that considers itself leader, if any.
     pub(crate) fn leading(&self) -> Option<(usize, Up)> {
         let leads = |up: &Up| up.raft.leadership().borrow().is_leader;
-        (0..SERVERS).find_map(|number| self.up(number).filter(leads).map(|up| (number, up)))
+        (0..self.servers()).find_map(|number| self.up(number).filter(leads).map(|up| (number, up)))
     }
 
     /// Waits for a leader.
@@ -268,7 +277,7 @@ impl World {
             }
         }
         // A slow story has megabytes of rows, and compares them once at its end.
-        if matches!(self.story, Story::Faults) && index.is_multiple_of(HASH_EVERY) {
+        if !matches!(self.story, Story::Slow(_)) && index.is_multiple_of(HASH_EVERY) {
             self.compare(server, state);
         }
         self.note(|| format!("s{server} applied {index}"));

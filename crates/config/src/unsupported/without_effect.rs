@@ -24,12 +24,8 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
     dropped(&["plugin_dir", "client.alloc_mounts_dir"], "external drivers are not built"),
     dropped(&["rpc"], "the block tunes Nomad's own protocol, and Drover's agents speak gRPC"),
     dropped(
-        &[
-            "autopilot.disable_upgrade_migration",
-            "autopilot.enable_custom_upgrades",
-            "autopilot.enable_redundancy_zones",
-        ],
-        "every server votes, whatever its version and its zone",
+        &["autopilot.disable_upgrade_migration", "autopilot.enable_custom_upgrades"],
+        "a server's version has no say in whether it votes",
     ),
     shown(
         &["client.artifact.disable_artifact_inspection"],

@@ -28,7 +28,9 @@ pub(super) fn read(bytes: &[u8], known: &[Member], me: u64) -> Result<BTreeMap<u
 
 fn find(entry: &Value, known: &[Member]) -> Result<Member, String> {
     if entry["non_voter"] == true {
-        return Err(format!("{entry}: every server votes; leave this one out, or remove non_voter"));
+        return Err(format!(
+            "{entry}: every server in the file votes at first; leave this one out, or remove non_voter"
+        ));
     }
     let address = entry.as_str().or(entry["address"].as_str()).map(str::trim);
     let found = match &entry["id"] {

@@ -139,7 +139,10 @@ pub(crate) async fn members(app: &Arc<HttpApp>, request: &Request) -> Result<Res
 
 fn member_of(app: &HttpApp, member: raft::Member) -> Member {
     let status = if app.reachable(member.id) { Status::Alive } else { Status::Failed };
+    let zone = member.zone().map(|zone| ("ap_zone".to_owned(), zone.to_owned()));
+    let abstains = member.abstains().then(|| ("nonvoter".to_owned(), "1".to_owned()));
     let mut shown = shown(&member.region.clone(), app.regions().entry_of(member), status);
+    shown.tags.extend(zone.into_iter().chain(abstains));
     let expect = app.options.raft.bootstrap_expect;
     shown.tags.insert("expect".to_owned(), expect.to_string());
     shown.tags.extend((expect == 1).then(|| ("bootstrap".to_owned(), "1".to_owned())));

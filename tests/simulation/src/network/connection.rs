@@ -10,7 +10,6 @@ use transport::{Lane, Patience};
 
 use super::Network;
 use super::link::SEGMENT;
-use crate::world::SERVERS;
 
 /// Linux's first and largest window, in segments.
 const FIRST_WINDOW: u64 = 10;
@@ -38,8 +37,7 @@ pub(crate) struct Direction {
 
 impl Direction {
     pub(crate) fn new(network: &Network, from: usize, to: usize) -> Direction {
-        let lane = if from.max(to) < SERVERS { Lane::Liveness } else { Lane::Session };
-        let (now, patience) = (Instant::now(), Patience::new(lane, 2 * network.delay(from, to)));
+        let (now, patience) = (Instant::now(), Patience::new(Lane::Liveness, 2 * network.delay(from, to)));
         let (window, threshold) = (FIRST_WINDOW * SEGMENT, WINDOW_MAX * SEGMENT);
         Direction {
             from,

@@ -21,7 +21,7 @@ flags! {
         last_contact_threshold: Option<GoDuration> = value("duration"),
         /// Silence after which a server counts as dead
         server_stabilization_time: Option<GoDuration> = value("duration"),
-        /// Stored for compatibility; has no effect
+        /// Keep one voter in each redundancy zone, and let its other servers stand by
         enable_redundancy_zones: Option<GoBool> = value("bool"),
         /// Stored for compatibility; has no effect
         disable_upgrade_migration: Option<GoBool> = value("bool"),
