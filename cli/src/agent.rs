@@ -6,6 +6,7 @@
 mod artifacts;
 mod banner;
 mod client;
+mod consul_search;
 mod data_dir;
 mod discovery;
 mod error;
@@ -31,6 +32,7 @@ pub(crate) use client::client_errors;
 
 use crate::command::agent::AgentArgs;
 use commands::console::Console;
+use consul_search::ConsulSearch;
 use data_dir::DataDir;
 use error::AgentError;
 use futures::FutureExt;
@@ -164,13 +166,16 @@ impl Running {
         let addresses = sockets.addresses.clone();
         let consul = ThroughConsul::of(config, &addresses, &transport).map_err(AgentError::Flag)?;
         let data_dir = DataDir::open(config)?;
+        let search = ConsulSearch::begin(config).await;
+        let beside = search.as_ref().map(ConsulSearch::results);
         let local = Arc::new(Local::new(config));
         let front = tokio_util::task::TaskTracker::new();
         // Not a child of the process's token: client agent and server must stop in order, not both at the signal.
         let components = CancellationToken::new();
         let http = listeners::http(config, &data_dir, &transport, reloads)?;
         let (server, client_only_listeners) = if config.server.enabled {
-            let options = server::options(config, &data_dir, &addresses, &http.transport, local.clone());
+            let mut options = server::options(config, &data_dir, &addresses, &http.transport, local.clone());
+            options.consul.beside.clone_from(&beside);
             let listeners = ::server::Listeners { http: sockets.http, rpc: sockets.rpc };
             let started =
                 ::server::Server::start(options, http.clone(), listeners, components.child_token()).await;
@@ -179,8 +184,11 @@ impl Running {
             (None, sockets.http)
         };
         let client = if config.client.enabled {
-            let options =
-                client_agent::Options { transport, ..client::options(settings, &data_dir, &addresses)? };
+            let options = client_agent::Options {
+                transport,
+                consul_beside: beside.clone(),
+                ..client::options(settings, &data_dir, &addresses)?
+            };
             let started = client_agent::start(options, components.child_token()).await;
             match started {
                 Ok(agent) => Some(Arc::new(agent)),
@@ -221,9 +229,16 @@ impl Running {
             let app = server.app().clone();
             until_stop(restarting("memory", move || memory::watch(app.clone())));
         }
+        let app = server.as_ref().map(|server| server.app().clone());
+        if let Some(search) = search {
+            let looking = vital("consul-search", search.run(app.clone()));
+            front.spawn(components.child_token().run_until_cancelled_owned(looking));
+        }
         if let Some(consul) = consul {
-            let app = server.as_ref().map(|server| server.app().clone());
-            front.spawn(vital("servers-in-consul", consul.run(app, components.child_token())));
+            front.spawn(vital(
+                "servers-in-consul",
+                consul.run(app, client.clone(), beside, components.child_token()),
+            ));
         }
         if config.dev_mode
             && let Ok(engines) = client::engines(config)

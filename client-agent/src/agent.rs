@@ -174,6 +174,21 @@ impl ClientAgent {
         self.inner.responder.access.has_learned()
     }
 
+    /// True while the node sends its services to a Consul.
+    pub fn uses_consul(&self) -> bool {
+        self.inner.allocs.consul.api().is_some()
+    }
+
+    /// Where the services of the provider `consul` go, in words.
+    pub fn where_services_go(&self) -> String {
+        let node = self.inner.allocs.tasks.node.now();
+        let url = |name| node.attributes.get(name).map(String::as_str);
+        model::node::services_go_to(
+            url(model::node::CONSUL_ADDRESS_ATTRIBUTE),
+            url(model::node::CONSUL_FOUND_ATTRIBUTE),
+        )
+    }
+
     pub fn stats(&self) -> Stats {
         let allocs = &self.inner.allocs;
         let listings = allocs.registry.all();

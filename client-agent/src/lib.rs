@@ -29,6 +29,7 @@ mod peers {
 /// The node: its identity, fingerprint, metadata, cores, devices and volumes, and the store.
 mod node {
     pub(crate) mod access;
+    pub(crate) mod consul_in_use;
     pub(crate) mod cores;
     pub(crate) mod csi;
     pub(crate) mod devices;
@@ -144,6 +145,7 @@ pub use options::{
     BridgeNetwork, DEFAULT_SERVER_PORT, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options,
     QemuOptions, QemuSettings, RawExecSettings, UserRules, VolumeSettings,
 };
+pub use peers::consul::beside::look_for_consul;
 pub use peers::consul::servers::{AgentEntry, ServerDirectory};
 pub use supervisor::{Rlimits, raise_open_files, supervisor_main};
 pub use task::unsupported_blocks::refusal as task_refusal;

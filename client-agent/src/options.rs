@@ -123,6 +123,8 @@ pub struct Options {
     pub cgroup_parent: String,
     /// The id of the group that may read the tasks' logs.
     pub task_log_group: Option<u32>,
+    /// What answers at Consul's usual address. `None` if the agent does not look.
+    pub consul_beside: Option<tokio::sync::watch::Receiver<config::Beside>>,
     /// Allow `alloc exec`.
     pub remote_exec: bool,
     pub docker: DockerSettings,
@@ -258,6 +260,7 @@ impl Default for Options {
             cni: Default::default(),
             cgroup_parent: "nomad.slice".to_owned(),
             task_log_group: None,
+            consul_beside: None,
             remote_exec: true,
             docker: DockerSettings::default(),
             podman: None,

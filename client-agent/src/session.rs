@@ -121,7 +121,10 @@ impl Session {
                     self.access.learn(established.welcome.access.clone());
                     self.answers.ask_per_task(established.welcome.access.is_some());
                     servers.learn(&established.welcome.servers);
-                    self.consul.decide(&established.welcome.consul_url);
+                    match established.welcome.consul_is_found {
+                        true => self.consul.use_the_one_beside(),
+                        false => self.consul.decide(&established.welcome.consul_url),
+                    }
                     tracing::info!(server = %address, "session established");
                     self.server.send_replace(Some(address));
                     self.contact.send_replace(None);

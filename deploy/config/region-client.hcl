@@ -11,3 +11,8 @@ plugin "raw_exec" {
     enabled = true
   }
 }
+
+# The cluster has no Consul.
+discovery {
+  find_consul = false
+}

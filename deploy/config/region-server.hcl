@@ -11,3 +11,8 @@ server {
     retry_join = ["server-east", "server-west"]
   }
 }
+
+# The cluster has no Consul.
+discovery {
+  find_consul = false
+}

@@ -19,3 +19,8 @@ telemetry {
 limits {
   http_max_conns_per_client = 0
 }
+
+# The cluster has no Consul.
+discovery {
+  find_consul = false
+}

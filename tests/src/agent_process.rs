@@ -57,6 +57,26 @@ impl Drop for AgentProcess {
     }
 }
 
+/// Keeps an agent from the Consul of the machine that runs the tests.
+pub const FIND_NO_CONSUL: &str = "discovery { find_consul = false }\n";
+
+/// Writes [`FIND_NO_CONSUL`] into a file in `dir`, and returns the flag that loads it. `None` for a program of an earlier
+/// release, which would refuse the key.
+///
+/// # Errors
+/// When the file cannot be written or the program cannot be started.
+pub fn find_no_consul(program: &Path, dir: &Path) -> io::Result<Option<String>> {
+    let file = dir.join("find-no-consul.hcl");
+    if !file.exists() {
+        fs::write(&file, FIND_NO_CONSUL)?;
+    }
+    let knows_key = crate::program::find().is_ok_and(|own| own == program) || {
+        let said = Command::new(program).args(["config", "validate"]).arg(&file).output()?.stderr;
+        !String::from_utf8_lossy(&said).contains("unexpected key")
+    };
+    Ok(knows_key.then(|| format!("-config={}", file.display())))
+}
+
 /// The last lines of a log.
 pub fn tail(log: &str) -> String {
     let lines: Vec<_> = log.lines().collect();

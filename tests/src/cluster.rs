@@ -235,9 +235,16 @@ impl Cluster {
     pub fn spawn_with(&mut self, number: usize, env: &[(&str, &str)]) -> anyhow::Result<()> {
         let name = self.agents[number].name.clone();
         let log = self.dir.path().join(format!("{name}.log"));
-        let mut program = Command::new(self.agents[number].bin.as_ref().unwrap_or(&self.bin));
-        let child = AgentProcess::start(program.envs(env.iter().copied()), &[], &self.config(&name), log)
-            .with_context(|| format!("starting {program:?}"))?;
+        let bin = self.agents[number].bin.as_ref().unwrap_or(&self.bin);
+        let (mut program, flag) =
+            (Command::new(bin), crate::agent_process::find_no_consul(bin, self.dir.path())?);
+        let child = AgentProcess::start(
+            program.envs(env.iter().copied()),
+            flag.as_deref().as_slice(),
+            &self.config(&name),
+            log,
+        )
+        .with_context(|| format!("starting {program:?}"))?;
         self.agents[number].child = Some(child);
         Ok(())
     }

@@ -163,6 +163,7 @@ fn config(name: &str, home: &Path, ports: &Ports, role: Value) -> Value {
         "data_dir": home.join("data"),
         "bind_addr": "127.0.0.1",
         "log_level": "INFO",
+        "discovery": { "find_consul": false },
         "ports": { "http": ports.http, "rpc": ports.rpc, "serf": ports.serf },
     });
     if let (Some(all), Value::Object(role)) = (config.as_object_mut(), role) {

@@ -131,6 +131,7 @@ impl LocalAgent for Local {
             ("running_allocations", stats.running.to_string()),
             ("updates_waiting", stats.updates_waiting.to_string()),
             ("connected", stats.connected.to_string()),
+            ("services", agent.where_services_go()),
         ]
         .map(|(name, value)| (name.to_owned(), value))
         .into()

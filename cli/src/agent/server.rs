@@ -51,7 +51,11 @@ pub(super) fn options(
         acl: config.acl.clone(),
         oidc_issuer: server.oidc_issuer.clone(),
         authoritative_region: config.server.authoritative_region.clone(),
-        consul_url: config.consul.url(),
+        consul: server::ConsulOptions {
+            named_url: config.consul.url(),
+            beside: None,
+            is_upgraded: super::origin::is_from_earlier_release(config),
+        },
         vault: config.vault.clone(),
         token_gc_ns: ns(Some(server.acl_token_gc_threshold).filter(|set| !set.is_zero()).unwrap_or(TOKEN_GC)),
         gc_interval_ms: ms(server.job_gc_interval),

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use client_agent::{AgentEntry, ServerDirectory};
-use config::Config;
+use client_agent::{AgentEntry, ClientAgent, ServerDirectory};
+use config::{Beside, Config};
 use runtime::Backoff;
+use tokio::sync::watch;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use transport::{Port, Transport};
@@ -14,6 +15,8 @@ use super::sockets::Addresses;
 
 /// Consul's agent forgets its entries if it loses its data, so this agent looks for its own at this interval.
 const REPAIR_INTERVAL: Duration = Duration::from_secs(10);
+/// How often an agent without a `consul` block asks whether it may begin.
+const WAIT_INTERVAL: Duration = Duration::from_secs(1);
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 /// A stop does not wait longer for a Consul that is away.
 const DEREGISTER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -40,13 +43,43 @@ impl ThroughConsul {
         Ok(Some(ThroughConsul { directory, config, addresses, transport }))
     }
 
-    pub(super) async fn run(self, server: Option<Arc<server::App>>, cancel: CancellationToken) {
+    pub(super) async fn run(
+        self,
+        server: Option<Arc<server::App>>,
+        client: Option<Arc<ClientAgent>>,
+        beside: Option<watch::Receiver<Beside>>,
+        cancel: CancellationToken,
+    ) {
+        let allowed = async {
+            while !self.may_begin(server.as_deref(), client.as_deref(), beside.as_ref()) {
+                sleep(WAIT_INTERVAL).await;
+            }
+        };
+        if cancel.run_until_cancelled(allowed).await.is_none() {
+            return;
+        }
         cancel.run_until_cancelled(self.watch(server.as_deref())).await;
         let entries = self.entries();
         let removals =
             futures::future::join_all(entries.iter().map(|entry| self.directory.deregister(entry)));
         // An entry that stays fails its check, and Consul removes it later.
         let _ = tokio::time::timeout(DEREGISTER_TIMEOUT, removals).await;
+    }
+
+    /// Without a `consul` block, an agent touches Consul only if its cluster uses that, or has no other way to form.
+    fn may_begin(
+        &self,
+        server: Option<&server::App>,
+        client: Option<&ClientAgent>,
+        beside: Option<&watch::Receiver<Beside>>,
+    ) -> bool {
+        let forms = |server: &server::App| {
+            self.config.server_joins_through_consul() && server.raft.cluster_id().is_none()
+        };
+        let is_wanted = server.is_some_and(|server| server.uses_found_consul() || forms(server))
+            || client.is_some_and(ClientAgent::uses_consul);
+        self.config.consul.is_written
+            || is_wanted && beside.is_some_and(|beside| beside.borrow().url().is_some())
     }
 
     async fn watch(&self, server: Option<&server::App>) {

@@ -25,6 +25,7 @@ use crate::api::stats::recent::Recent;
 use crate::api::stats::sampler;
 use crate::clock::now_ns;
 use crate::node::access::Access;
+use crate::node::consul_in_use;
 use crate::node::csi::Csi;
 use crate::node::devices::DeviceFinder;
 use crate::node::disk_watch;
@@ -153,7 +154,10 @@ pub(super) fn alloc_context(
     store: Store,
     contact: watch::Receiver<Option<i64>>,
 ) -> Result<AllocContext, StartError> {
-    let consul = Arc::new(Consul::new(options.consul.clone()).map_err(StartError::Settings)?);
+    let mut consul = Consul::new(options.consul.clone()).map_err(StartError::Settings)?;
+    consul.beside.clone_from(&options.consul_beside);
+    consul_in_use::report(&node, &consul);
+    let consul = Arc::new(consul);
     Ok(AllocContext {
         networks: Networks::new(drivers.docker(), options.bridge_network.clone(), &options.cni),
         tasks: Arc::new(task_context(options, node, drivers, store, &consul)?),

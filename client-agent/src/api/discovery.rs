@@ -11,6 +11,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::alloc::context::AllocContext;
 use crate::api::dns::{self, Resolver, Sockets};
+use crate::node::consul_in_use;
 use crate::peers::consul::sync::Registrar;
 
 /// Pause before the bridge's port is tried again; the Docker engine may start after the agent.
@@ -36,6 +37,9 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
             drop(node.attributes.insert("vault.secrets_from_variables".into(), "true".into()))
         });
     }
+    let following =
+        consul_in_use::follow(Arc::clone(node), Arc::clone(&allocs.consul), allocs.contact.clone());
+    tracker.spawn(cancel().run_until_cancelled_owned(vital("consul-in-use", following)).boxed());
     let (mut registrar, ended) = (Registrar::new(Arc::clone(&allocs.consul), node.id()), cancel());
     tracker.spawn(vital("consul-services", async move {
         ended.run_until_cancelled(registrar.run()).await;

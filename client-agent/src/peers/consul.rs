@@ -1,5 +1,6 @@
 //! The node's link to a real Consul agent, if the servers' configuration asks for one. See `docs/internals/discovery.md`.
 
+pub(crate) mod beside;
 mod entry;
 mod environment;
 #[cfg(test)]
@@ -14,7 +15,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use config::Consul as Settings;
+use config::{Beside, Consul as Settings};
 use model::AllocId;
 use parking_lot::{Mutex, MutexGuard};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -29,6 +30,8 @@ pub(crate) struct Consul {
     settings: Settings,
     /// Set while services go to Consul.
     pub(crate) link: watch::Sender<Option<Arc<Api>>>,
+    /// What answers at Consul's usual address. `None` if the agent does not look.
+    pub(crate) beside: Option<watch::Receiver<Beside>>,
     wanted: Mutex<BTreeMap<AllocId, Arc<Wanted>>>,
     changed: Notify,
 }
@@ -73,6 +76,20 @@ impl Consul {
                 Err(error) => tracing::error!(error, "cannot use the servers' consul.address"),
             }
         }
+    }
+
+    /// Follows a cluster that has taken a Consul by itself. Whether one answers here now makes no difference.
+    pub(crate) fn use_the_one_beside(&self) {
+        if self.beside.as_ref().is_some_and(|beside| *beside.borrow() == Beside::Drover) {
+            tracing::warn!("the cluster uses Consul, but an agent's consul_port has its address here");
+            return self.decide("");
+        }
+        self.decide(&self.settings.url_or_usual());
+    }
+
+    /// The URL of the Consul in use.
+    pub(crate) fn url(&self) -> Option<String> {
+        self.api().map(|api| api.url.clone())
     }
 
     pub(crate) fn api(&self) -> Option<Arc<Api>> {

@@ -80,6 +80,12 @@ impl JsonClient {
         Ok(JsonResponse { headers: head.headers, body })
     }
 
+    /// What the other side answers to `GET /`, with any status. `None` if it does not answer.
+    pub(crate) async fn front_page(&self, limit: Duration) -> Option<Bytes> {
+        let url = format!("{}/", self.base);
+        Some(tokio::time::timeout(limit, self.exchange(&url, &[], None)).await.ok()?.ok()?.into_body())
+    }
+
     async fn exchange(
         &self,
         url: &str,

@@ -192,6 +192,7 @@ impl NodeAgent for Service {
                         cluster_id: inner.cluster.clone(),
                         heartbeat_ttl_ms: 150,
                         consul_url: String::new(),
+                        consul_is_found: false,
                         index: inner.index,
                         servers: Vec::new(),
                         answers: !inner.old,

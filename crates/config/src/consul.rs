@@ -55,7 +55,7 @@ pub struct Consul {
     pub server_auto_join: bool,
     /// So does a client agent without addresses of servers.
     pub client_auto_join: bool,
-    /// The configuration has the block. Without it the agent asks no Consul, not even at the default address.
+    /// The configuration has the block. Without it the agent registers itself only in a Consul that its cluster has taken.
     #[serde(skip_deserializing, default = "yes")]
     pub is_written: bool,
 }
@@ -108,7 +108,7 @@ impl Consul {
 impl Config {
     /// True for an agent that others can find through Consul.
     pub fn registers_in_consul(&self) -> bool {
-        !self.dev_mode && self.consul.is_written && self.consul.auto_advertise
+        !self.dev_mode && self.may_ask_consul() && self.consul.auto_advertise
     }
 
     /// True for a server that needs peers and has only Consul to find them. Addresses in the configuration come first,
@@ -117,11 +117,11 @@ impl Config {
         let (server, join) = (&self.server, self.server.join());
         let lacks_peers =
             server.bootstrap_expect != 1 && join.retry_join.is_empty() && join.start_join.is_empty();
-        server.enabled && lacks_peers && self.consul.is_written && self.consul.server_auto_join
+        server.enabled && lacks_peers && self.may_ask_consul() && self.consul.server_auto_join
     }
 
     /// True if a client agent may ask Consul when it has no address of a server.
     pub fn client_joins_through_consul(&self) -> bool {
-        self.consul.is_written && self.consul.client_auto_join
+        self.may_ask_consul() && self.consul.client_auto_join
     }
 }

@@ -47,7 +47,7 @@ pub use autopilot::Autopilot;
 pub use autoscaling::Autoscaling;
 pub use client::{Client, END_TASKS_WITH_AGENT, HostNetwork, HostVolume, Reserved};
 pub use consul::Consul;
-pub use discovery::Discovery;
+pub use discovery::{Beside, Discovery, USUAL_CONSUL_URL};
 pub use endpoint::EndpointError;
 pub use flags::Overrides;
 pub use introduction::ClientIntroduction;

@@ -18,6 +18,7 @@ const EXPLICIT: &[&str] = &[
     "client.template.consul_retry",
     "client.template.nomad_retry",
     "client.template.vault_retry",
+    "discovery.find_consul",
     "limits",
     "plugin",
     "ports",

@@ -194,7 +194,10 @@ fn validation_says_what_to_change() {
         ("data_dir = \"/d\"", "must specify either server, client or dev mode"),
         ("server { enabled = true }", "must specify \"data_dir\""),
         ("data_dir = \"d\"\nserver { enabled = true }", "data_dir must be given as an absolute path: got d"),
-        ("data_dir = \"/d\"\nclient { enabled = true }", "client.servers is empty"),
+        (
+            "data_dir = \"/d\"\nclient { enabled = true }\ndiscovery { find_consul = false }",
+            "client.servers is empty",
+        ),
         ("server { raft_election_min = \"1s\" }", "raft_election_min must be below raft_election_max"),
         ("server { raft_heartbeat = \"1s\" }", "raft_heartbeat must be above 0 and below"),
         ("server { raft_multiplier = 11 }", "must be 1 to 10"),

@@ -23,8 +23,10 @@ impl FeatureLevel {
     pub const PACING: FeatureLevel = FeatureLevel(4);
     /// All that release 0.3 adds.
     pub const RELEASE_0_3: FeatureLevel = FeatureLevel(5);
+    /// All that release 0.4 adds.
+    pub const RELEASE_0_4: FeatureLevel = FeatureLevel(6);
     /// The highest level that this program knows.
-    pub const KNOWN: FeatureLevel = FeatureLevel::RELEASE_0_3;
+    pub const KNOWN: FeatureLevel = FeatureLevel::RELEASE_0_4;
 
     /// Checks that this program can work with data of this level.
     ///

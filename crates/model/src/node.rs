@@ -1,6 +1,7 @@
 //! A client node: its resources, drivers and status.
 
 pub mod class;
+mod consul;
 pub mod drain;
 pub mod resources;
 pub mod target;
@@ -16,6 +17,7 @@ use crate::eval::named;
 use crate::feature_level::FeatureLevel;
 use crate::id::NodeId;
 
+pub use consul::{CONSUL_ADDRESS_ATTRIBUTE, CONSUL_FOUND_ATTRIBUTE, services_go_to};
 pub use drain::{DrainStatus, DrainStrategy, LastDrain};
 pub use resources::{
     DeviceInstance, HostNetwork, HostVolume, NodeDevice, NodeNetwork, NodeResources, ReservedResources,

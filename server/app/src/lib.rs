@@ -10,6 +10,7 @@ pub(crate) mod allocs;
 mod autoscaling;
 pub mod backlog;
 mod backup_keys;
+pub mod consul;
 pub mod csi;
 pub mod dispatch;
 pub mod error;
@@ -239,6 +240,11 @@ impl App {
 
     /// Stamps a command with the time and trace context, and commits it. Fails on a follower.
     pub async fn propose(&self, command: Command) -> Result<Committed, CommandError> {
+        if matches!(command, Command::RegisterJob { .. }) && self.state().table_index(state::Table::Jobs) == 0
+        {
+            // The last moment for that. Boxed, because this rare path would enlarge the future of every write.
+            Box::pin(self.take_found_consul()).await;
+        }
         let _admitted = match command.urgency() {
             Urgency::NewWork => {
                 Some(self.leader.backlog.admit(|| self.state().index()).await.ok_or(CommandError::Backlog)?)

@@ -34,8 +34,7 @@ pub struct Options {
     pub authoritative_region: String,
     /// The claim `iss` of workload identities; empty for none.
     pub oidc_issuer: String,
-    /// Where client agents register services; empty without a real Consul.
-    pub consul_url: String,
+    pub consul: crate::consul::ConsulOptions,
     pub vault: config::Vault,
     /// How long an expired ACL token is kept.
     pub token_gc_ns: i64,

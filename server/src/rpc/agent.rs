@@ -90,6 +90,9 @@ impl AgentService {
     }
 }
 
+/// Only a new session tells the agent of it.
+const CONSUL_TAKEN: &str = "the cluster has taken a Consul";
+
 /// Runs one session until it ends.
 async fn run_session(
     app: Arc<App>,
@@ -97,10 +100,11 @@ async fn run_session(
     mut messages: Streaming<AgentMessage>,
     to_agent: AgentQueue,
 ) -> Result<(), Status> {
+    let found_consul = app.uses_found_consul();
     // Boxed, so that thousands of open sessions keep no room for their openings.
     let opened = Box::pin(open(&app, refusals, &mut messages, &to_agent)).await?;
     let Some((agent, signer, session_guard)) = opened else { return Ok(()) };
-    let pushing = push_desired(&app, &agent, &session_guard, &to_agent);
+    let pushing = push_desired(&app, &agent, &session_guard, &to_agent, found_consul);
     let subscriptions = Subscriptions::default();
     let answering = subscriptions.answer(&app, agent.node_id, &to_agent);
     let reading = messages::serve(&app, &agent, &mut messages, &to_agent, &subscriptions);
@@ -109,6 +113,7 @@ async fn run_session(
         ended = answering => ended,
         ended = reading => ended,
         () = app.access().signer_removed(signer.as_deref()) => Err(Status::unavailable("the session's key was removed")),
+        () = app.found_consul_changes(found_consul) => Err(Status::unavailable(CONSUL_TAKEN)),
         () = session_guard.ended.cancelled() => Err(Status::unavailable("the agent must reconnect")),
     };
     tracing::info!(node = %agent.node_id, "agent session closed");
@@ -143,8 +148,12 @@ async fn open(
         .await
         .map_err(|error| Status::unavailable(format!("{error:?}")))?;
     let owed = inventory::owed(app, &agent, &hello).await?;
+    let consul_is_found = app.uses_found_consul();
     let welcome = Welcome {
-        consul_url: app.options.consul_url.clone(),
+        // Agents of 0.3.0 know only the URL.
+        consul_url: if consul_is_found { config::USUAL_CONSUL_URL } else { &app.options.consul.named_url }
+            .to_owned(),
+        consul_is_found,
         access: signer.as_ref().map(|signer| signer.access.clone()),
         cluster_id: known_cluster.or_else(|| app.raft.cluster_id()).unwrap_or_default(),
         epoch: epoch.clone(),

@@ -25,7 +25,7 @@ async fn leader(dir: &Path) -> Arc<HttpApp> {
         ..raft::Options::default()
     };
     let options = Options {
-        consul_url: String::new(),
+        consul: server::ConsulOptions::default(),
         vault: Default::default(),
         acl: Default::default(),
         authoritative_region: String::new(),

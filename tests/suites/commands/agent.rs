@@ -42,8 +42,9 @@ pub(crate) struct Agent {
     pub(crate) address: String,
 }
 
-/// A configuration block that lets the OS choose all ports.
-pub(crate) const FREE_PORTS: &str = "ports {\n  http = 0\n  rpc = 0\n  serf = 0\n}\n";
+/// A configuration block that lets the OS choose all ports, and keeps the agent from the machine's Consul.
+pub(crate) const FREE_PORTS: &str =
+    "ports {\n  http = 0\n  rpc = 0\n  serf = 0\n} discovery { find_consul = false }\n";
 
 impl Agent {
     /// Starts `agent FLAGS` with a configuration and waits until it has started.

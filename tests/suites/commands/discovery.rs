@@ -6,6 +6,7 @@ mod recorded;
 mod recorded_dns;
 mod retries;
 mod servers;
+mod unnamed;
 mod vault;
 
 use std::process::{Child, Command, Stdio};

@@ -21,7 +21,7 @@ use super::{attempt, bin, id_of, logged, voters};
 const SERVERS: usize = 3;
 const CLIENTS: usize = 2;
 /// The level of the previous release.
-const PREVIOUS: FeatureLevel = FeatureLevel::PACING;
+const PREVIOUS: FeatureLevel = FeatureLevel::RELEASE_0_3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn running_work_survives_an_upgrade_in_any_order() {
@@ -110,14 +110,8 @@ async fn too_early(cluster: &Cluster, leader: usize, older: &BTreeSet<usize>, ba
         format!("the cluster is at level {PREVIOUS}; upgrade these servers first: {}", names.join(", "));
     let restore = ["operator", "snapshot", "restore", backup.to_str().unwrap()];
     let refusal = attempt(cluster, leader, &restore).unwrap_err();
-    let expected = if older.contains(&leader) { "this program knows only level 4" } else { &remedy };
+    let expected = if older.contains(&leader) { "this program knows only level 5" } else { &remedy };
     assert!(refusal.contains(expected), "{refusal}");
-    if !older.contains(&leader) {
-        let mut job = unplaceable("early");
-        job["Job"]["DependsOn"] = serde_json::json!([{ "Job": "schema", "Meta": { "release": "2" } }]);
-        let refusal = cluster.put(leader, "/v1/jobs", &job).await.unwrap_err().to_string();
-        assert!(refusal.contains(&remedy), "{refusal}");
-    }
 }
 
 async fn replicas_are_equal_at(cluster: &Cluster, level: FeatureLevel) {

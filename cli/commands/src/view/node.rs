@@ -4,6 +4,7 @@ use super::bytes;
 use crate::output;
 use api::allocations::Allocation;
 use api::nodes::{Node, NodeStub};
+use model::node::{CONSUL_ADDRESS_ATTRIBUTE, CONSUL_FOUND_ATTRIBUTE, services_go_to};
 use sorting::SliceOrder;
 use std::collections::BTreeMap;
 
@@ -89,6 +90,11 @@ pub fn block(node: &Node, csi_volumes: &[String], short: bool) -> String {
     ];
     if !node.status_description.is_empty() {
         pairs.insert(8, ("Status Description", node.status_description.clone()));
+    }
+    let [in_use, unused] = [CONSUL_ADDRESS_ATTRIBUTE, CONSUL_FOUND_ATTRIBUTE]
+        .map(|name| node.attributes.get(name).map(String::as_str));
+    if in_use.or(unused).is_some() {
+        pairs.push(("Services", services_go_to(in_use, unused)));
     }
     let name = if short { "Drivers" } else { "Driver Status" };
     pairs.push((name, drivers.join(",")));

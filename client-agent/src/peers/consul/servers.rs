@@ -46,12 +46,8 @@ pub struct ServerDirectory {
 impl ServerDirectory {
     /// Fails if the block's address cannot be used. It sends nothing yet.
     pub fn new(settings: &Settings, region: &str) -> Result<Self, String> {
-        let mut settings = settings.clone();
-        if settings.address.is_empty() {
-            let of_machine = std::env::var("CONSUL_HTTP_ADDR").ok().filter(|address| !address.is_empty());
-            settings.address = of_machine.unwrap_or_else(|| "127.0.0.1:8500".to_owned());
-        }
-        let api = Api::new(settings.url(), &settings).map_err(|why| format!("consul: {why}"))?;
+        let settings = settings.clone();
+        let api = Api::new(settings.url_or_usual(), &settings).map_err(|why| format!("consul: {why}"))?;
         let tags =
             settings.tags.into_iter().filter(|tag| ![TAG, "rpc", "serf"].contains(&tag.as_str())).collect();
         Ok(ServerDirectory { api, service: settings.server_service_name, tags, region: region.to_owned() })

@@ -69,6 +69,7 @@ impl Tx<'_> {
             Operation::DeleteSentinelPolicy { name } => Ok(self.delete_sentinel_policy(name)),
             Operation::PutRegion { region } => Ok(self.put_region(region)),
             Operation::FollowCluster { cluster_id } => Ok(self.follow_cluster(cluster_id)),
+            Operation::TakeConsul => Ok(self.take_consul()),
             Operation::TakeTurn { id, step, eval_id, .. } => self.take_turn(*id, *step, *eval_id),
             Operation::ChangeVolume { change } => self.change_volume(change),
             Operation::ChangeAttachments { changes, .. } => {

@@ -103,6 +103,8 @@ pub enum Operation {
     PutRegion { region: Box<Region> },
     /// Records that this region has given up its own shared objects for those of the cluster with this id.
     FollowCluster { cluster_id: String },
+    /// Records that the nodes use the Consul beside them. It does nothing once the cluster has had a job.
+    TakeConsul,
     /// Moves a deployment on because of what other regions have done. Leader only.
     TakeTurn {
         tenure: u64,

@@ -20,6 +20,7 @@ const SCHEDULER: &str = "scheduler";
 const AUTOPILOT: &str = "autopilot";
 const FOLLOWED: &str = "followed";
 const TAKEOVER: &str = "takeover";
+const CONSUL: &str = "consul";
 
 impl RowKey {
     fn of_name(tag: u8, name: &str) -> Self {
@@ -52,6 +53,10 @@ impl RowKey {
 
     pub(crate) fn followed_cluster() -> Self {
         Self::of_name(CONFIGURATION, FOLLOWED)
+    }
+
+    pub(crate) fn taken_consul() -> Self {
+        Self::of_name(CONFIGURATION, CONSUL)
     }
 
     pub(crate) fn takeover() -> Self {
@@ -88,6 +93,7 @@ impl State {
             (CONFIGURATION, AUTOPILOT) => self.cluster.autopilot.as_ref().map(|row| encode(&**row)),
             (CONFIGURATION, FOLLOWED) => self.cluster.followed.as_ref().map(|row| encode(&**row)),
             (CONFIGURATION, TAKEOVER) => self.cluster.takeover.as_ref().map(|row| encode(&**row)),
+            (CONFIGURATION, CONSUL) => self.cluster.has_taken_consul.then(|| encode(&true)),
             (SENTINEL_POLICY, _) => self.cluster.sentinel_policies.get(name).map(|row| encode(&**row)),
             (REGION, _) => self.cluster.regions.get(name).map(|row| encode(&**row)),
             (VARIABLE, _) => self.variables.named(name).map(|row| encode(&**row)),
@@ -102,6 +108,7 @@ impl State {
             self.cluster.autopilot.as_ref().map(|_| RowKey::autopilot_configuration()),
             self.cluster.followed.as_ref().map(|_| RowKey::followed_cluster()),
             self.cluster.takeover.as_ref().map(|_| RowKey::takeover()),
+            self.cluster.has_taken_consul.then(RowKey::taken_consul),
         ];
         let namespaces = self.cluster.namespaces.names().map(|name| RowKey::namespace(name));
         namespaces
@@ -126,6 +133,7 @@ impl State {
             (CONFIGURATION, AUTOPILOT) => self.cluster.autopilot = Some(Arc::new(read(&key, value)?)),
             (CONFIGURATION, FOLLOWED) => self.cluster.followed = Some(Arc::new(read(&key, value)?)),
             (CONFIGURATION, TAKEOVER) => self.cluster.takeover = Some(Arc::new(read(&key, value)?)),
+            (CONFIGURATION, CONSUL) => self.cluster.has_taken_consul = read(&key, value)?,
             (SENTINEL_POLICY, name) => self.cluster.sentinel_policies.put(name, Arc::new(read(&key, value)?)),
             (REGION, name) => self.cluster.regions.put(name, Arc::new(read(&key, value)?)),
             (VARIABLE, _) => self.variables.put(Arc::new(read(&key, value)?)),

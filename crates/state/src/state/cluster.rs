@@ -62,6 +62,11 @@ impl State {
         self.cluster.followed.as_ref().is_some_and(|followed| **followed == cluster_id)
     }
 
+    /// True if the nodes use the Consul beside them, although no configuration names it.
+    pub fn has_taken_consul(&self) -> bool {
+        self.cluster.has_taken_consul
+    }
+
     pub fn scheduler_configuration(&self) -> Arc<SchedulerConfiguration> {
         let config = self.cluster.scheduler.clone();
         config.unwrap_or_else(|| Arc::new(SchedulerConfiguration::initial()))

@@ -22,6 +22,8 @@ pub(crate) struct Cluster {
     pub(crate) regions: Named<Region>,
     /// The id of the authoritative region's cluster, once this one has begun to copy it.
     pub(crate) followed: Option<Arc<String>>,
+    /// The nodes use the Consul beside them, although no configuration names it.
+    pub(crate) has_taken_consul: bool,
     /// `None` until a backup is restored.
     pub(crate) takeover: Option<Arc<Takeover>>,
     /// `None` until the first leader has begun.

@@ -26,6 +26,7 @@ pub(crate) async fn own(app: &Arc<HttpApp>, request: &Request) -> Result<Respons
         ("leader".to_owned(), text(&app.leads())),
         ("leader_addr".to_owned(), leader),
         ("bootstrap".to_owned(), text(&(app.options.raft.bootstrap_expect == 1))),
+        ("services".to_owned(), app.where_services_go()),
         ("known_regions".to_owned(), text(&app.regions().alive().len())),
     ]
     .into();

@@ -17,18 +17,22 @@ use app::metrics::timers;
 use app::sessions::{AgentQueue, SessionGuard};
 
 /// Sends the desired set, and then its changes. The first one is read linearizably, so that a session with a lagging
-/// server never stops what another has just started.
+/// server never stops what another has just started. `found_consul` is what the agent knows of that.
 pub(super) async fn push_desired(
     app: &Arc<App>,
     agent: &Agent,
     session_guard: &SessionGuard,
     to_agent: &AgentQueue,
+    found_consul: bool,
 ) -> Result<(), Status> {
     Box::pin(app.raft.read_barrier()).await.map_err(|error| Status::unavailable(error.to_string()))?;
     let mut writer = Writer::new(agent.takes_changes);
     loop {
         let woken = session_guard.wake.notified();
         let (set, traceparent) = desired(app, agent.node_id)?;
+        if app.uses_found_consul() != found_consul {
+            return Err(Status::unavailable(super::CONSUL_TAKEN));
+        }
         let allocs = set.allocs.len();
         for part in writer.write(set) {
             let span = tracing::info_span!("rpc.push_allocs", node = %agent.node_id.short(), allocs);

@@ -46,6 +46,15 @@ impl Tx<'_> {
         Ok(Answer::Updated(true))
     }
 
+    pub(super) fn take_consul(&mut self) -> Answer {
+        if self.state.table_index(Table::Jobs) == 0 {
+            self.dirty.push(RowKey::taken_consul());
+            self.state.cluster.has_taken_consul = true;
+            self.touch_table(Table::Configurations);
+        }
+        DONE
+    }
+
     pub(super) fn ensure_settings(&mut self) {
         // Without a check-and-set neither can be refused.
         if self.state.cluster.scheduler.is_none() {
