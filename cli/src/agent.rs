@@ -175,7 +175,7 @@ impl Running {
         let http = listeners::http(config, &data_dir, &transport, reloads)?;
         let (server, client_only_listeners) = if config.server.enabled {
             let mut options = server::options(config, &data_dir, &addresses, &http.transport, local.clone());
-            options.consul.beside.clone_from(&beside);
+            options.consul_search.beside.clone_from(&beside);
             let listeners = ::server::Listeners { http: sockets.http, rpc: sockets.rpc };
             let started =
                 ::server::Server::start(options, http.clone(), listeners, components.child_token()).await;

@@ -176,7 +176,7 @@ impl ClientAgent {
 
     /// True while the node sends its services to a Consul.
     pub fn uses_consul(&self) -> bool {
-        self.inner.allocs.consul.api().is_some()
+        self.inner.allocs.consul.consul.api().is_some()
     }
 
     /// Where the services of the provider `consul` go, in words.

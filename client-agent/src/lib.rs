@@ -49,6 +49,7 @@ mod node {
 mod task {
     mod api;
     pub(crate) mod config;
+    pub(crate) mod consul_token;
     pub(crate) mod context;
     pub(crate) mod counters;
     mod csi_plugin;

@@ -121,10 +121,7 @@ impl Session {
                     self.access.learn(established.welcome.access.clone());
                     self.answers.ask_per_task(established.welcome.access.is_some());
                     servers.learn(&established.welcome.servers);
-                    match established.welcome.consul_is_found {
-                        true => self.consul.use_the_one_beside(),
-                        false => self.consul.decide(&established.welcome.consul_url),
-                    }
+                    self.consul.decide(&established.welcome);
                     tracing::info!(server = %address, "session established");
                     self.server.send_replace(Some(address));
                     self.contact.send_replace(None);

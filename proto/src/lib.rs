@@ -45,3 +45,9 @@ impl v1::HttpRequestFrame {
             .concat()
     }
 }
+
+/// The name of the identity with which a task logs in to Consul.
+pub const CONSUL_TASK_IDENTITY: &str = "consul_default";
+
+/// The beginning of the name of a service's identity.
+pub const CONSUL_SERVICE_IDENTITY: &str = "consul-service_";

@@ -51,8 +51,8 @@ pub(super) fn options(
         acl: config.acl.clone(),
         oidc_issuer: server.oidc_issuer.clone(),
         authoritative_region: config.server.authoritative_region.clone(),
-        consul: server::ConsulOptions {
-            named_url: config.consul.url(),
+        consul: config.consul.clone(),
+        consul_search: server::ConsulSearch {
             beside: None,
             is_upgraded: super::origin::is_from_earlier_release(config),
         },

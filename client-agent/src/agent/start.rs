@@ -41,14 +41,16 @@ use crate::node::volumes::Volumes;
 use crate::options::Options;
 use crate::peers::api_client::ApiAddress;
 use crate::peers::consul::Consul;
+use crate::peers::consul::ledger::Ledger;
+use crate::peers::consul::registrations::Registrations;
 use crate::peers::consul::servers::ServerDirectory;
 use crate::peers::vault::Vault;
 use crate::session::{Session, SessionTiming};
 use crate::task::config::ConfigInputs;
+use crate::task::consul_token::SharedSources;
 use crate::task::context::TaskContext;
 use crate::task::env::host_env;
 use crate::task::hook::artifacts::ArtifactFetcher;
-use crate::task::templates::remote::RemoteSources;
 
 pub(super) async fn begin(
     mut options: Options,
@@ -158,9 +160,12 @@ pub(super) fn alloc_context(
     consul.beside.clone_from(&options.consul_beside);
     consul_in_use::report(&node, &consul);
     let consul = Arc::new(consul);
+    let networks = Networks::new(drivers.docker(), options.bridge_network.clone(), &options.cni);
+    let tasks = Arc::new(task_context(options, node, drivers, store, &consul)?);
+    let consul = Arc::new(Registrations::new(consul, Arc::clone(&tasks.inputs.consul)));
     Ok(AllocContext {
-        networks: Networks::new(drivers.docker(), options.bridge_network.clone(), &options.cni),
-        tasks: Arc::new(task_context(options, node, drivers, store, &consul)?),
+        networks,
+        tasks,
         alloc_dir: options.alloc_dir.clone(),
         task_log_group: options.task_log_group,
         consul,
@@ -185,17 +190,15 @@ fn task_context(
             env: host_env(&options.env_denylist),
             cores: Default::default(),
             csi: Arc::new(Csi::open(&options.state_dir, Arc::clone(&node), cancel.clone())),
+            consul: Arc::new(Ledger::open(&options.state_dir, &options.alloc_dir)),
             vault: Vault::new(&options.vault).map_err(StartError::Settings)?,
         }),
         node,
         disk: disk_watch::probe_of([options.alloc_dir.clone(), options.state_dir.clone()]),
         access: Arc::new(Access::load(&options.state_dir)),
         tallies: Arc::default(),
-        remotes: Arc::new(RemoteSources::new(
-            Arc::clone(consul),
-            secrets_from_variables,
-            options.templates.clone(),
-        )),
+        consul: Arc::clone(consul),
+        remotes: SharedSources::new(consul, secrets_from_variables, &options.templates),
         answers: Arc::default(),
         signing: Arc::default(),
         secret_plugins: SecretPlugins::new(options.secret_plugin_dir.clone()),
@@ -295,7 +298,7 @@ fn session(
         },
         node: Arc::clone(&tasks.node),
         access: Arc::clone(&tasks.access),
-        consul: Arc::clone(&allocs.consul),
+        consul: Arc::clone(&tasks.consul),
         store: tasks.store.clone(),
         outbox: Arc::clone(&allocs.outbox),
         answers: Arc::clone(&tasks.answers),

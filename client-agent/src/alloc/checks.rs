@@ -15,7 +15,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::alloc::command::AllocCommand;
 use crate::clock::now_ns;
-use crate::peers::consul::CheckResults;
+use crate::peers::consul::registrations::CheckResults;
 use crate::peers::services::CheckSpec;
 use probe::ProbeResult;
 pub(crate) use probe::script::ScriptTargets;

@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use crate::alloc::checks::ScriptTargets;
 use crate::alloc::outbox::Outbox;
 use crate::alloc::registry::AllocRegistry;
-use crate::peers::consul::Consul;
+use crate::peers::consul::registrations::Registrations;
 use crate::task::context::TaskContext;
 
 pub(crate) struct AllocContext {
@@ -20,7 +20,7 @@ pub(crate) struct AllocContext {
     /// The id of the group that may read the tasks' logs.
     pub(crate) task_log_group: Option<u32>,
     pub(crate) networks: Networks,
-    pub(crate) consul: Arc<Consul>,
+    pub(crate) consul: Arc<Registrations>,
     pub(crate) registry: Arc<AllocRegistry>,
     pub(crate) outbox: Arc<Outbox>,
     /// When contact with the servers was lost, ns since 1970; `None` while connected.

@@ -95,6 +95,7 @@ pub(crate) fn begin(
         root,
         shutdown: None,
     };
+    context.consul.set_alive(id, true);
     runner.spawn_tasks(tracker, saved.tasks, &report_sender);
     if saved.is_confirmed {
         runner.record.confirm();
@@ -266,6 +267,7 @@ impl AllocRunner {
             .withdrawal
             .advance(&mut self.record, &self.tasks, is_withdrawn, self.shutdown.is_some())
             .await;
+        self.context.consul.set_alive(alloc.id, !self.tasks.all_dead());
         if self.tasks.all_dead() {
             self.network.release(alloc);
             // Many allocations end long before the servers drop them, so idle runners would pile up.

@@ -11,7 +11,7 @@ use super::network_lease::NetworkLease;
 use super::task_set::TaskSet;
 use super::withdrawal::GroupServices;
 use crate::alloc::checks::{CheckHealth, Checks, Results};
-use crate::peers::consul::Consul;
+use crate::peers::consul::registrations::Registrations;
 use crate::peers::services::ActiveServices;
 use crate::task::config::TaskSite;
 use crate::task::context::TaskContext;
@@ -23,7 +23,7 @@ use crate::task::services::{Up, active_services};
 
 pub(super) struct ServiceRegistrations {
     context: Arc<TaskContext>,
-    consul: Arc<Consul>,
+    consul: Arc<Registrations>,
     root: AllocDir,
     checks: Checks,
     /// An update in place may remove the last service, which then has to be deregistered.
@@ -35,7 +35,7 @@ pub(super) struct ServiceRegistrations {
 impl ServiceRegistrations {
     pub(super) fn new(
         context: Arc<TaskContext>,
-        consul: Arc<Consul>,
+        consul: Arc<Registrations>,
         root: AllocDir,
         checks: Checks,
     ) -> Self {

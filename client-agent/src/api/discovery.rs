@@ -12,6 +12,7 @@ use tokio_util::task::TaskTracker;
 use crate::alloc::context::AllocContext;
 use crate::api::dns::{self, Resolver, Sockets};
 use crate::node::consul_in_use;
+use crate::peers::consul::service_logins::Signer;
 use crate::peers::consul::sync::Registrar;
 
 /// Pause before the bridge's port is tried again; the Docker engine may start after the agent.
@@ -38,14 +39,9 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
         });
     }
     let following =
-        consul_in_use::follow(Arc::clone(node), Arc::clone(&allocs.consul), allocs.contact.clone());
+        consul_in_use::follow(Arc::clone(node), Arc::clone(&allocs.consul.consul), allocs.contact.clone());
     tracker.spawn(cancel().run_until_cancelled_owned(vital("consul-in-use", following)).boxed());
-    let (mut registrar, ended) = (Registrar::new(Arc::clone(&allocs.consul), node.id()), cancel());
-    tracker.spawn(vital("consul-services", async move {
-        ended.run_until_cancelled(registrar.run()).await;
-        // A development agent has just ended its tasks.
-        let _ = timeout(PATIENCE, registrar.compare()).await;
-    }));
+    start_consul(allocs, tracker);
     let Some(address) = dns else { return };
     let resolver =
         Resolver::new(Arc::clone(node), Arc::clone(&allocs.tasks.answers), allocs.tasks.mint.clone());
@@ -78,6 +74,22 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
             }))
             .boxed(),
     );
+}
+
+fn start_consul(allocs: &AllocContext, tracker: &TaskTracker) {
+    let tasks = &allocs.tasks;
+    let signing = Arc::clone(&tasks.signing);
+    let signer: Signer = Arc::new(move |alloc, service| {
+        let signing = Arc::clone(&signing);
+        async move { signing.sign_service(alloc, service).await }.boxed()
+    });
+    let mut registrar = Registrar::new(Arc::clone(&allocs.consul), tasks.node.id(), signer);
+    let ended = tasks.cancel.clone();
+    tracker.spawn(vital("consul-services", async move {
+        ended.run_until_cancelled(registrar.run()).await;
+        // A development agent has just ended its tasks.
+        let _ = timeout(PATIENCE, registrar.compare()).await;
+    }));
 }
 
 async fn open_bridge(

@@ -5,8 +5,11 @@ use std::sync::Arc;
 
 use model::AllocId;
 use parking_lot::Mutex;
+use proto::CONSUL_SERVICE_IDENTITY;
 use proto::v1::{Sign, Signed, SignedIdentity};
 use tokio::sync::{oneshot, watch};
+
+use crate::peers::services::ServiceIdentity;
 
 /// Requests that no server has answered yet.
 pub(crate) struct Signing {
@@ -46,22 +49,35 @@ impl Signing {
         alloc: AllocId,
         task: &str,
     ) -> Result<Vec<SignedIdentity>, String> {
-        self.ask(alloc.to_string(), task).await
+        self.ask(Sign { alloc_id: alloc.to_string(), task: task.to_owned(), ..Sign::default() }).await
+    }
+
+    /// Like [`Signing::sign`], for the one identity of a service.
+    pub(crate) async fn sign_service(
+        &self,
+        alloc: AllocId,
+        service: ServiceIdentity,
+    ) -> Result<String, String> {
+        let ServiceIdentity { task, written_name: service, name: interpolated_service } = service;
+        let request = Sign { number: 0, alloc_id: alloc.to_string(), task, service, interpolated_service };
+        // A server of an earlier release signs those of the task instead.
+        let mut signed = self.ask(request).await?.into_iter();
+        let own = signed.find(|identity| identity.name.starts_with(CONSUL_SERVICE_IDENTITY));
+        own.map(|identity| identity.token).ok_or_else(|| "the server signed no such identity".to_owned())
     }
 
     /// Like [`Signing::sign`], for the node's own identity.
     pub(crate) async fn sign_node(&self) -> Result<Vec<SignedIdentity>, String> {
-        self.ask(String::new(), "").await
+        self.ask(Sign::default()).await
     }
 
-    async fn ask(&self, alloc_id: String, task: &str) -> Result<Vec<SignedIdentity>, String> {
+    async fn ask(&self, request: Sign) -> Result<Vec<SignedIdentity>, String> {
         let (sender, answer) = oneshot::channel();
         let number = {
             let mut inner = self.inner.lock();
             inner.next += 1;
             let number = inner.next;
-            let request = Sign { number, alloc_id, task: task.to_owned() };
-            inner.waiting.insert(number, (request, sender));
+            inner.waiting.insert(number, (Sign { number, ..request }, sender));
             number
         };
         let _waiting = Waiting { signing: self, number };

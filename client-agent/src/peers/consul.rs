@@ -3,49 +3,48 @@
 pub(crate) mod beside;
 mod entry;
 mod environment;
+pub(crate) mod ledger;
+pub(crate) mod login;
 #[cfg(test)]
 pub(crate) mod observed;
 pub(crate) mod read;
+pub(crate) mod registrations;
 pub(crate) mod servers;
+pub(crate) mod service_logins;
 pub(crate) mod sync;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use config::{Beside, Consul as Settings};
-use model::AllocId;
-use parking_lot::{Mutex, MutexGuard};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use proto::v1::Welcome;
 use serde_json::Value;
-use tokio::sync::{Notify, watch};
+use tokio::sync::watch;
 
-use crate::peers::json_client::{Failure, JsonClient, JsonResponse};
-use crate::peers::services::ActiveServices;
+use crate::peers::json_client::{Failure, JsonClient, JsonResponse, REQUEST_TIMEOUT};
 
-#[derive(Default)]
+/// The link, as one party uses it.
 pub(crate) struct Consul {
-    settings: Settings,
-    /// Set while services go to Consul.
+    settings: Arc<Settings>,
+    /// Set while services go to Consul. It has the agent's token, so requests go through [`Consul::api`].
     pub(crate) link: watch::Sender<Option<Arc<Api>>>,
     /// What answers at Consul's usual address. `None` if the agent does not look.
     pub(crate) beside: Option<watch::Receiver<Beside>>,
-    wanted: Mutex<BTreeMap<AllocId, Arc<Wanted>>>,
-    changed: Notify,
+    /// True once a server has said whether there is a link.
+    is_decided: watch::Sender<bool>,
+    bearer: Bearer,
 }
 
-/// Receives what Consul says about an allocation's checks.
-pub(crate) trait CheckResults: Send + Sync {
-    /// Records whether a deployment still has to wait for Consul's result of a check.
-    fn await_consul(&self, id: &str, awaits: bool);
-}
-
-/// One allocation's services, and where Consul's results of their checks go.
-struct Wanted {
-    services: ActiveServices,
-    results: Arc<dyn CheckResults>,
+/// Whose token the requests carry.
+pub(crate) enum Bearer {
+    Agent,
+    /// Empty for none.
+    Token(String),
+    /// A task that does not log in. If the servers make tasks do so, leaving that out must not win it more rights.
+    AgentUnlessTasksLogIn,
 }
 
 impl Consul {
@@ -54,37 +53,43 @@ impl Consul {
         if !settings.address.is_empty() {
             Api::new(settings.url(), &settings).map_err(|why| format!("consul: {why}"))?;
         }
-        Ok(Consul { settings, ..Consul::default() })
+        let (link, is_decided) = (watch::Sender::new(None), watch::Sender::new(false));
+        Ok(Consul { settings: Arc::new(settings), link, beside: None, is_decided, bearer: Bearer::Agent })
     }
 
-    /// Follows a server's configuration. `of_server` is the URL of its Consul, or empty; the agent's own address wins.
-    pub(crate) fn decide(&self, of_server: &str) {
+    /// The same link for another party.
+    pub(crate) fn used_by(&self, bearer: Bearer) -> Arc<Self> {
+        let (link, is_decided) = (self.link.clone(), self.is_decided.clone());
+        Arc::new(Consul { settings: Arc::clone(&self.settings), link, beside: None, is_decided, bearer })
+    }
+
+    /// Follows a server's configuration. The agent's own address wins over the server's.
+    pub(crate) fn decide(&self, server: &Welcome) {
         let own = Some(self.settings.url()).filter(|own| !own.is_empty());
-        if of_server.is_empty() {
+        // Whether a Consul answers here now makes no difference, or its outage would switch the node back.
+        let own = own.or_else(|| server.consul_is_found.then(|| self.settings.url_or_usual()));
+        let is_drover = self.beside.as_ref().is_some_and(|beside| *beside.borrow() == Beside::Drover);
+        if server.consul_is_found && is_drover {
+            tracing::warn!("the cluster uses Consul, but an agent's consul_port has its address here");
+            self.link.send_if_modified(|link| link.take().is_some());
+        } else if server.consul_url.is_empty() {
             if own.is_some() {
                 tracing::warn!(
                     "consul.address is set here but not on the servers, so no service goes to Consul"
                 );
             }
             self.link.send_if_modified(|link| link.take().is_some());
-            return;
-        }
-        let url = own.unwrap_or_else(|| of_server.to_owned());
-        if self.api().is_none_or(|api| api.url != url) {
-            match Api::new(url, &self.settings) {
-                Ok(api) => drop(self.link.send_replace(Some(Arc::new(api)))),
-                Err(error) => tracing::error!(error, "cannot use the servers' consul.address"),
+        } else {
+            let url = own.unwrap_or_else(|| server.consul_url.clone());
+            let logins = Logins { of_services: server.services_log_in, of_tasks: server.tasks_log_in };
+            if self.api().is_none_or(|api| api.url != url || api.demanded != logins) {
+                match Api::new(url, &self.settings) {
+                    Ok(api) => drop(self.link.send_replace(Some(Arc::new(Api { demanded: logins, ..api })))),
+                    Err(error) => tracing::error!(error, "cannot use the servers' consul.address"),
+                }
             }
         }
-    }
-
-    /// Follows a cluster that has taken a Consul by itself. Whether one answers here now makes no difference.
-    pub(crate) fn use_the_one_beside(&self) {
-        if self.beside.as_ref().is_some_and(|beside| *beside.borrow() == Beside::Drover) {
-            tracing::warn!("the cluster uses Consul, but an agent's consul_port has its address here");
-            return self.decide("");
-        }
-        self.decide(&self.settings.url_or_usual());
+        self.is_decided.send_replace(true);
     }
 
     /// The URL of the Consul in use.
@@ -93,35 +98,31 @@ impl Consul {
     }
 
     pub(crate) fn api(&self) -> Option<Arc<Api>> {
-        self.link.borrow().clone()
+        let api = self.link.borrow().clone()?;
+        Some(match &self.bearer {
+            Bearer::Token(token) => api.with_token(token),
+            Bearer::AgentUnlessTasksLogIn if api.demanded.of_tasks => api.with_token(""),
+            Bearer::Agent | Bearer::AgentUnlessTasksLogIn => api,
+        })
     }
 
-    /// Replaces the services of an allocation.
-    pub(crate) fn set(&self, alloc: AllocId, services: ActiveServices, results: Arc<dyn CheckResults>) {
-        let mut wanted = self.wanted();
-        if wanted.get(&alloc).map_or(services.for_consul.is_empty(), |known| known.services == services) {
-            return;
-        }
-        let fresh = Wanted { services, results };
-        if self.api().is_some() {
-            fresh
-                .checks()
-                .filter(|check| check.unprobed)
-                .for_each(|check| fresh.results.await_consul(&check.id, true));
-        }
-        match fresh.services.for_consul.is_empty() {
-            true => wanted.remove(&alloc),
-            false => wanted.insert(alloc, Arc::new(fresh)),
-        };
-        self.changed.notify_one();
-    }
-
-    fn wanted(&self) -> MutexGuard<'_, BTreeMap<AllocId, Arc<Wanted>>> {
-        self.wanted.lock()
+    /// Like [`Consul::api`], but waits for a server's word if this agent has had none.
+    pub(crate) async fn decided(&self) -> Option<Arc<Api>> {
+        // The sender lives as long as `self`.
+        let _ = self.is_decided.subscribe().wait_for(|is_decided| *is_decided).await;
+        self.api()
     }
 }
 
+/// The kinds of workloads for which the servers' configuration has an identity.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct Logins {
+    of_services: bool,
+    of_tasks: bool,
+}
+
 /// The HTTP API of a Consul agent.
+#[derive(Clone)]
 pub(crate) struct Api {
     url: String,
     client: JsonClient,
@@ -130,6 +131,9 @@ pub(crate) struct Api {
     authorization: String,
     /// `consul.timeout`.
     timeout: Option<Duration>,
+    /// Those of services and of tasks.
+    auth_methods: [String; 2],
+    demanded: Logins,
 }
 
 impl Api {
@@ -149,7 +153,22 @@ impl Api {
             user => format!("Basic {}", STANDARD.encode(user + ":")),
         };
         let timeout = settings.timeout.filter(|set| !set.is_zero());
-        Ok(Api { url, client, token: or(&settings.token, "CONSUL_HTTP_TOKEN"), authorization, timeout })
+        let (token, auth_methods) = (or(&settings.token, "CONSUL_HTTP_TOKEN"), settings.auth_methods());
+        Ok(Api { url, client, token, authorization, timeout, auth_methods, demanded: Logins::default() })
+    }
+
+    fn with_token(&self, token: &str) -> Arc<Self> {
+        Arc::new(Api { token: token.to_owned(), ..self.clone() })
+    }
+
+    /// Reads a path below `agent/`.
+    pub(crate) async fn ask_agent(&self, path: &str) -> Result<Value, Failure> {
+        let answer = self.send(&format!("agent/{path}"), None, REQUEST_TIMEOUT).await?;
+        if answer.headers.contains_key("x-nomad-index") {
+            let message = format!("{} is a Drover agent's consul_port, not Consul", self.url);
+            return Err(Failure { message, refused: true });
+        }
+        Ok(answer.body)
     }
 
     /// Sends a request that does not block. `usual` is its time limit unless the operator has set one.
@@ -163,8 +182,15 @@ impl Api {
         body: Option<&Value>,
         limit: Duration,
     ) -> Result<JsonResponse, Failure> {
-        let headers = [("x-consul-token", self.token.as_str()), ("authorization", &self.authorization)];
-        self.client.send(path, &headers, body, limit).await
+        self.client.send(path, &self.headers(), body, limit).await
+    }
+
+    async fn post(&self, path: &str, body: &Value) -> Result<JsonResponse, Failure> {
+        self.client.post(path, &self.headers(), body, self.timeout.unwrap_or(REQUEST_TIMEOUT)).await
+    }
+
+    fn headers(&self) -> [(&str, &str); 2] {
+        [("x-consul-token", &self.token), ("authorization", &self.authorization)]
     }
 }
 

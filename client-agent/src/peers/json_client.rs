@@ -4,7 +4,7 @@ use std::error::Error;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::{HeaderMap, Request, Response};
+use http::{HeaderMap, Method, Request, Response};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioExecutor;
@@ -16,6 +16,7 @@ pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const ANSWER_BYTES_MAX: usize = 32 << 20;
 
+#[derive(Clone)]
 pub(crate) struct JsonClient {
     http: Client<Connector, Full<Bytes>>,
     base: String,
@@ -57,10 +58,32 @@ impl JsonClient {
         body: Option<&Value>,
         limit: Duration,
     ) -> Result<JsonResponse, Failure> {
+        self.request(if body.is_some() { Method::PUT } else { Method::GET }, path, headers, body, limit).await
+    }
+
+    /// Like [`JsonClient::send`], for the few routes that take only this method.
+    pub(crate) async fn post(
+        &self,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: &Value,
+        limit: Duration,
+    ) -> Result<JsonResponse, Failure> {
+        self.request(Method::POST, path, headers, Some(body), limit).await
+    }
+
+    async fn request(
+        &self,
+        method: Method,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: Option<&Value>,
+        limit: Duration,
+    ) -> Result<JsonResponse, Failure> {
         let url = format!("{}/v1/{}", self.base, path.replace(' ', "%20"));
         let failure =
             |why: &dyn std::fmt::Display| Failure { message: format!("{url}: {why}"), refused: false };
-        let exchanged = tokio::time::timeout(limit, self.exchange(&url, headers, body))
+        let exchanged = tokio::time::timeout(limit, self.exchange(method, &url, headers, body))
             .await
             .map_err(|why| failure(&why))?;
         let (head, bytes) = exchanged.map_err(|error| failure(innermost(&*error)))?.into_parts();
@@ -83,20 +106,26 @@ impl JsonClient {
     /// What the other side answers to `GET /`, with any status. `None` if it does not answer.
     pub(crate) async fn front_page(&self, limit: Duration) -> Option<Bytes> {
         let url = format!("{}/", self.base);
-        Some(tokio::time::timeout(limit, self.exchange(&url, &[], None)).await.ok()?.ok()?.into_body())
+        Some(
+            tokio::time::timeout(limit, self.exchange(Method::GET, &url, &[], None))
+                .await
+                .ok()?
+                .ok()?
+                .into_body(),
+        )
     }
 
     async fn exchange(
         &self,
+        method: Method,
         url: &str,
         headers: &[(&str, &str)],
         body: Option<&Value>,
     ) -> Result<Response<Bytes>, Box<dyn Error + Send + Sync>> {
-        let mut request = if body.is_some() {
-            Request::put(url).header("content-type", "application/json")
-        } else {
-            Request::get(url)
-        };
+        let mut request = Request::builder().method(method).uri(url);
+        if body.is_some() {
+            request = request.header("content-type", "application/json");
+        }
         for (name, value) in headers.iter().filter(|(_, value)| !value.is_empty()) {
             request = request.header(*name, *value);
         }

@@ -37,6 +37,25 @@ impl CheckSpec {
 pub(crate) struct ActiveServices {
     pub(crate) registrations: Vec<ServiceRegistration>,
     pub(crate) checks: BTreeMap<String, CheckSpec>,
-    /// The ids of the registrations with the provider `consul`, each with its `enable_tag_override`.
-    pub(crate) for_consul: BTreeMap<String, bool>,
+    /// The registrations with the provider `consul`, by their ids.
+    pub(crate) for_consul: BTreeMap<String, ForConsul>,
+}
+
+/// What only Consul needs to know about a service.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct ForConsul {
+    pub(crate) enable_tag_override: bool,
+    /// Set for a service that logs in.
+    pub(crate) identity: Option<ServiceIdentity>,
+}
+
+/// What a server needs to sign the identity of a service.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct ServiceIdentity {
+    /// Empty for a service of the group.
+    pub(crate) task: String,
+    /// The service's name in the job.
+    pub(crate) written_name: String,
+    /// That name after interpolation.
+    pub(crate) name: String,
 }

@@ -15,6 +15,7 @@ use super::{ports, resolv_conf, volumes};
 use crate::node::cores::Cores;
 use crate::node::csi::Csi;
 use crate::node::live::LiveNode;
+use crate::peers::consul::ledger::Ledger;
 use crate::peers::vault::Vault;
 
 /// What the node contributes to a task's configuration.
@@ -24,6 +25,7 @@ pub(crate) struct ConfigInputs {
     pub(crate) env: BTreeMap<String, String>,
     pub(crate) cores: Cores,
     pub(crate) csi: Arc<Csi>,
+    pub(crate) consul: Arc<Ledger>,
     pub(crate) vault: Option<Arc<Vault>>,
 }
 
@@ -33,7 +35,8 @@ impl ConfigInputs {
     pub(crate) fn of(node: Node) -> Self {
         let node = Arc::new(LiveNode::new(node, String::new(), Default::default()));
         let csi = Arc::new(Csi::open("/nonexistent".as_ref(), Arc::clone(&node), Default::default()));
-        ConfigInputs { node, env: Default::default(), cores: Default::default(), csi, vault: None }
+        let (env, cores, consul) = Default::default();
+        ConfigInputs { node, env, cores, csi, consul, vault: None }
     }
 }
 

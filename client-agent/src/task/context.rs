@@ -8,14 +8,15 @@ use runtime::Mint;
 use tokio_util::sync::CancellationToken;
 
 use super::config::ConfigInputs;
+use super::consul_token::SharedSources;
 use super::counters::Tallies;
-use super::templates::remote::RemoteSources;
 use crate::node::access::Access;
 use crate::node::disk_watch::Probe;
 use crate::node::live::LiveNode;
 use crate::node::secret_plugins::SecretPlugins;
 use crate::node::signing::Signing;
 use crate::node::store::Store;
+use crate::peers::consul::Consul;
 use crate::task::hook::artifacts::ArtifactFetcher;
 use crate::task::template_data::TemplateData;
 
@@ -25,7 +26,9 @@ pub(crate) struct TaskContext {
     pub(crate) access: Arc<Access>,
     /// Counts of task starts and OOM kills.
     pub(crate) tallies: Arc<Tallies>,
-    pub(crate) remotes: Arc<RemoteSources>,
+    /// With the agent's own token.
+    pub(crate) consul: Arc<Consul>,
+    pub(crate) remotes: SharedSources,
     pub(crate) answers: Arc<TemplateData>,
     pub(crate) signing: Arc<Signing>,
     pub(crate) secret_plugins: SecretPlugins,

@@ -77,7 +77,7 @@ pub(crate) fn alloc_env(
 pub(crate) struct Place<'a> {
     /// The node's values and the task's secrets.
     pub(crate) variables: Variables<'a>,
-    /// The variables with the task's Vault token and identities.
+    /// The variables with the task's tokens and identities.
     pub(crate) tokens: &'a BTreeMap<String, String>,
     pub(crate) dirs: &'a TaskDirs,
     pub(crate) root: Root,

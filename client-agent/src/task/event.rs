@@ -198,6 +198,11 @@ pub(crate) fn waiting_for_unmounts(now_ns: i64) -> TaskEvent {
     )
 }
 
+/// A task starts without the token that its identity should have got from Consul.
+pub(crate) fn no_consul_token(now_ns: i64, why: &str) -> TaskEvent {
+    event("Consul Login Failed", now_ns, format!("Starting as a task without an identity for Consul: {why}"))
+}
+
 /// A restart gets no answer from the servers, Vault or Consul.
 pub(crate) fn source_away(now_ns: i64, message: String) -> TaskEvent {
     event("Source Unavailable", now_ns, message)

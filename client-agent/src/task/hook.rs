@@ -4,6 +4,7 @@
 //! restart loses nothing. A running hook is cancelled when the task is killed.
 
 pub(crate) mod artifacts;
+mod consul;
 mod csi_plugin;
 pub(crate) mod directories;
 mod identity;
@@ -97,6 +98,7 @@ impl Preparation {
         self.done("directories");
         identity::provide(&self).await?;
         vault::provide(&self).await?;
+        consul::provide(&self).await?;
         self.done("identities");
         secrets::fetch(&self, driver.as_ref()).await?;
         if !self.furnished {

@@ -9,7 +9,7 @@ use super::csi_plugin::{ENDPOINT, PluginSite};
 use super::env::{Place, task_env};
 use super::interpolate::{Budget, Variables};
 use super::templates::{self, Site};
-use super::{identities, secret_blocks, vault_token};
+use super::{consul_token, identities, secret_blocks, vault_token};
 use crate::node::devices::grant::visible_cards;
 use crate::node::live::LiveNode;
 
@@ -75,9 +75,10 @@ impl Scope {
     }
 }
 
-/// The variables that hold the task's Vault token and its identities.
+/// The variables that hold the task's tokens for Vault and Consul, and its identities.
 pub(super) fn tokens(inputs: &ConfigInputs, site: &TaskSite) -> BTreeMap<String, String> {
     let mut tokens = vault_token::environment(inputs.vault.as_deref(), site);
+    tokens.extend(consul_token::environment(inputs, site));
     tokens.extend(identities::environment(&site.dirs, &site.task));
     tokens
 }

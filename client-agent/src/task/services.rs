@@ -15,7 +15,7 @@ use model::{Allocation, Node, ServiceRegistration};
 use sha2::{Digest, Sha256};
 use workdir::AllocDir;
 
-use crate::peers::services::{ActiveServices, CheckSpec};
+use crate::peers::services::{ActiveServices, CheckSpec, ForConsul, ServiceIdentity};
 use crate::task::config::task_of;
 use crate::task::env::{Place, task_env};
 use crate::task::interpolate::{Budget, Variables};
@@ -59,7 +59,7 @@ pub(crate) fn active_services(
         let addresses = Addresses::of(alloc, node, network, &task.name, up.addresses.get(&task.name));
         for service in services {
             let site = Site { alloc, addresses: &addresses, of, task: &task.name };
-            site.register(&scope.over(variables).service(service), &mut active);
+            site.register(&scope.over(variables).service(service), &service.name, &mut active);
         }
     };
     if up.group && !group.services.is_empty() {
@@ -106,7 +106,7 @@ struct Site<'a> {
 
 impl Site<'_> {
     /// The service is interpolated already.
-    fn register(&self, service: &Service, active: &mut ActiveServices) {
+    fn register(&self, service: &Service, written_name: &str, active: &mut ActiveServices) {
         let (name, label, given) =
             (service.name.clone(), service.port_label.clone(), service.address.clone());
         let mode = if given.is_empty() { &service.address_mode } else { "host" };
@@ -123,7 +123,13 @@ impl Site<'_> {
         }
         let id = registration_id(self.alloc.id, self.of, &name, &label);
         if service.provider != ServiceProvider::Nomad {
-            active.for_consul.insert(id.clone(), service.enable_tag_override);
+            let identity = service.identity.as_ref().map(|_| ServiceIdentity {
+                task: self.task.to_owned(),
+                written_name: written_name.to_owned(),
+                name: name.clone(),
+            });
+            let enable_tag_override = service.enable_tag_override;
+            active.for_consul.insert(id.clone(), ForConsul { enable_tag_override, identity });
         }
         active.registrations.push(ServiceRegistration {
             id,

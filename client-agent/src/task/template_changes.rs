@@ -7,6 +7,7 @@ use drivers::Driver;
 use sorting::Inserted;
 
 use super::config::{TaskSite, task_config};
+use super::consul_token;
 use super::context::TaskContext;
 use super::interpolate::Budget;
 use super::scope::Scope;
@@ -42,7 +43,7 @@ pub(crate) fn templates(
     place.services = registered.into_iter().map(|service| service.service_name).inserted();
     place.settings = Arc::clone(&context.templates);
     let held = HeldSecrets::new(site.dirs.clone());
-    let remotes = Remotes::new(&context.remotes, vault.map(Token::access), Some(held));
+    let remotes = Remotes::new(&consul_token::sources(context, site), vault.map(Token::access), Some(held));
     Some(Templates::new(place, site.task.templates.0.clone(), &context.answers, remotes))
 }
 

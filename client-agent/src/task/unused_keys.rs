@@ -3,7 +3,7 @@
 //! They are reported in a task event and not in the job's warnings, because those are the same as Nomad's.
 
 use drivers::TaskNetwork;
-use model::job::{NetworkAsk, UpdateStrategy};
+use model::job::{NetworkAsk, ServiceProvider, UpdateStrategy, WorkloadIdentity};
 use model::{JobType, Task, TaskGroup};
 
 use super::config::TaskSite;
@@ -28,7 +28,7 @@ fn of_task(task: &Task) -> Vec<Key> {
     vec![
         (near_devices, "numa.devices", "NUMA is not supported"),
         (labelled, "volume_mount.selinux_label", "a mount cannot choose its own label"),
-        (for_service, "identity.service_name", "identities are signed for tasks, not for services"),
+        (for_service, "identity.service_name", "a service has its identity in its own block"),
         (!task.kind.is_empty(), "task.kind", "Connect is not supported"),
     ]
 }
@@ -38,7 +38,11 @@ fn of_consul(group: &TaskGroup, task: &Task) -> Vec<Key> {
     let mut namespaces = group.consul.iter().chain(&task.consul).map(|consul| consul.namespace.as_str());
     let elsewhere = namespaces.any(|namespace| !matches!(namespace, "" | "default"));
     let checks = || services().flat_map(|service| &service.checks);
-    let with_identity = services().any(|service| service.identity.is_some());
+    let outside =
+        services().any(|service| service.identity.is_some() && service.provider == ServiceProvider::Nomad);
+    let any_identity =
+        |has: fn(&WorkloadIdentity) -> bool| services().flat_map(|service| &service.identity).any(has);
+    let unseen = "only the agent uses the identity of a service";
     vec![
         (elsewhere, "consul.namespace", "Consul's namespaces are not supported"),
         (
@@ -46,7 +50,20 @@ fn of_consul(group: &TaskGroup, task: &Task) -> Vec<Key> {
             "service.kind",
             "every service is an ordinary one",
         ),
-        (with_identity, "service.identity", "the agent registers services with its own token"),
+        (outside, "service.identity", "only a service with the provider consul logs in"),
+        (any_identity(|identity| identity.env), "service.identity.env", unseen),
+        (any_identity(|identity| identity.file), "service.identity.file", unseen),
+        (any_identity(|identity| !identity.filepath.is_empty()), "service.identity.filepath", unseen),
+        (
+            any_identity(|identity| matches!(identity.change_mode.as_str(), "restart" | "signal")),
+            "service.identity.change_mode",
+            unseen,
+        ),
+        (
+            any_identity(|identity| !identity.change_signal.is_empty()),
+            "service.identity.change_signal",
+            unseen,
+        ),
         (checks().any(|check| check.expose), "check.expose", "Connect is not supported"),
         (
             checks().any(|check| !check.advertise.is_empty()),

@@ -193,6 +193,8 @@ impl NodeAgent for Service {
                         heartbeat_ttl_ms: 150,
                         consul_url: String::new(),
                         consul_is_found: false,
+                        services_log_in: false,
+                        tasks_log_in: false,
                         index: inner.index,
                         servers: Vec::new(),
                         answers: !inner.old,

@@ -1,10 +1,16 @@
 //! The `consul` block: a real Consul agent.
 
+mod identity;
+
 use std::time::Duration;
 
 use serde::Deserialize;
 
 use super::{Config, duration};
+use identity::ConsulIdentity;
+
+/// The auth method that `setup consul` creates.
+const AUTH_METHOD: &str = "nomad-workloads";
 
 /// `consul { address token }`. The API does not show it, because of the token.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -12,7 +18,8 @@ use super::{Config, duration};
 pub struct Consul {
     /// `host:port` or URL of Consul's agent. On the servers it sends all nodes' services there; a client agent's own takes its place.
     pub address: String,
-    /// The token with which a client agent registers services and its templates read. Default: `CONSUL_HTTP_TOKEN`.
+    /// The agent's own token. It also serves the services and templates that [do not log in](services.md#logins).
+    /// Default: `CONSUL_HTTP_TOKEN`.
     pub token: String,
     /// `user:password` for a proxy in front of Consul. Default: `CONSUL_HTTP_AUTH`.
     pub auth: String,
@@ -55,6 +62,14 @@ pub struct Consul {
     pub server_auto_join: bool,
     /// So does a client agent without addresses of servers.
     pub client_auto_join: bool,
+    /// The auth method at which a client agent logs services in.
+    pub service_auth_method: String,
+    /// The auth method at which it logs tasks in.
+    pub task_auth_method: String,
+    /// On servers: the identity with which services [log in](services.md#logins), unless they declare one.
+    pub service_identity: Option<ConsulIdentity>,
+    /// On servers: the identity `consul_default` of tasks that declare none, if they or their group have a `consul` block.
+    pub task_identity: Option<ConsulIdentity>,
     /// The configuration has the block. Without it the agent registers itself only in a Consul that its cluster has taken.
     #[serde(skip_deserializing, default = "yes")]
     pub is_written: bool,
@@ -90,6 +105,10 @@ impl Default for Consul {
             tags: Vec::new(),
             server_auto_join: true,
             client_auto_join: true,
+            service_auth_method: AUTH_METHOD.to_owned(),
+            task_auth_method: AUTH_METHOD.to_owned(),
+            service_identity: None,
+            task_identity: None,
             is_written: false,
         }
     }
@@ -102,6 +121,12 @@ impl Consul {
             true => self.address.clone(),
             false => format!("{}://{}", if self.ssl { "https" } else { "http" }, self.address),
         }
+    }
+
+    /// The auth methods of services and of tasks. Generated files write `""` for the default.
+    pub fn auth_methods(&self) -> [String; 2] {
+        [&self.service_auth_method, &self.task_auth_method]
+            .map(|name| if name.is_empty() { AUTH_METHOD.to_owned() } else { name.clone() })
     }
 }
 

@@ -17,6 +17,7 @@ const EXPLICIT: &[&str] = &[
     "client.no_host_uuid",
     "client.template.consul_retry",
     "client.template.nomad_retry",
+    "client.template.use_client_consul_token",
     "client.template.vault_retry",
     "discovery.find_consul",
     "limits",

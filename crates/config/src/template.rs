@@ -26,6 +26,10 @@ pub struct Template {
     /// Any server of Consul may answer that has heard from its leader within this time. Default: only the leader.
     #[serde(with = "duration")]
     pub max_stale: Duration,
+    /// Whether a task that does not [log in to Consul](services.md#logins) reads with the agent's `consul.token`, or
+    /// with none. Default: `true`, unless the servers have `consul.task_identity`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub use_client_consul_token: Option<bool>,
     /// Pause before a secret without a lease is read again. Default: `vault.poll_interval` for a key-value secret, and
     /// nearly 5m for others.
     #[serde(with = "duration::option", skip_serializing_if = "Option::is_none")]
@@ -106,6 +110,7 @@ impl Default for Template {
             wait_bounds: Wait::default(),
             block_query_wait: Duration::from_mins(5),
             max_stale: Duration::ZERO,
+            use_client_consul_token: None,
             vault_default_lease_duration: None,
             consul_retry: None,
             vault_retry: None,

@@ -261,6 +261,7 @@ impl Jobs<'_> {
         }
         refuse(self.faults(caller, job))?;
         self.app.identities().add_vault_identities(job);
+        self.app.identities().add_consul_identities(job);
         job.add_implied_constraints();
         Ok(())
     }

@@ -17,11 +17,9 @@ use crate::App;
 /// How often the leader and the sessions look, in a cluster that has had no job.
 const EVERY: Duration = Duration::from_secs(1);
 
-/// A server's settings about Consul.
+/// What a server knows of a Consul that its configuration does not name.
 #[derive(Debug, Clone, Default)]
-pub struct ConsulOptions {
-    /// The URL in `consul.address`; empty if the configuration names none.
-    pub named_url: String,
+pub struct ConsulSearch {
     /// What answers at Consul's usual address. `None` if this server does not look.
     pub beside: Option<watch::Receiver<Beside>>,
     /// An earlier release has made this server's data, so its cluster takes no Consul by itself.
@@ -31,7 +29,7 @@ pub struct ConsulOptions {
 impl App {
     /// True if the cluster has taken a Consul that this server's configuration does not name.
     pub fn uses_found_consul(&self) -> bool {
-        self.options.consul.beside.is_some() && self.state().has_taken_consul()
+        self.options.consul_search.beside.is_some() && self.state().has_taken_consul()
     }
 
     /// Waits until [`App::uses_found_consul`] is no longer `before`.
@@ -46,7 +44,7 @@ impl App {
 
     /// Where the services of the provider `consul` go, in words.
     pub fn where_services_go(&self) -> String {
-        match self.options.consul.named_url.as_str() {
+        match self.options.consul.url().as_str() {
             "" if self.uses_found_consul() => "the Consul beside each node".to_owned(),
             "" => model::node::services_go_to(None, self.unused_consul().as_deref()),
             url => model::node::services_go_to(Some(url), None),
@@ -80,13 +78,13 @@ impl App {
     }
 
     fn may_take_consul(&self) -> bool {
-        let ConsulOptions { beside, is_upgraded, .. } = &self.options.consul;
+        let ConsulSearch { beside, is_upgraded } = &self.options.consul_search;
         let is_open = |state: &state::State| state.table_index(Table::Jobs) == 0 && !state.has_taken_consul();
         beside.is_some() && !is_upgraded && is_open(&self.state())
     }
 
     fn consul_beside(&self) -> Option<String> {
-        self.options.consul.beside.as_ref()?.borrow().url().map(str::to_owned)
+        self.options.consul_search.beside.as_ref()?.borrow().url().map(str::to_owned)
     }
 }
 

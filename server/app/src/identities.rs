@@ -1,5 +1,6 @@
-//! Workload identities: tokens that name a task and its job, signed with the cluster's active root key.
+//! Workload identities: tokens that name a task or a service and its job, signed with the cluster's active root key.
 
+mod consul;
 mod extra_claims;
 mod vault;
 
@@ -15,8 +16,15 @@ use super::Identities;
 /// The most bytes of one task's signed identities, which travel in one message. A usual one has about 1 KiB.
 const SIGNED_BYTES_MAX: usize = 128 << 10;
 
+/// Whom an identity names.
+#[derive(Clone, Copy)]
+enum Subject<'a> {
+    Task,
+    Service(&'a str),
+}
+
 impl Identities<'_> {
-    /// Signs every identity of a task on `node`, or the node's own. On failure, the reply carries the error.
+    /// Signs every identity of a task on `node`, that of a service, or the node's own. A failure is in the reply.
     pub async fn sign_identities(self, node: NodeId, asked: &Sign) -> Signed {
         let mut signed = Signed { number: asked.number, ..Signed::default() };
         match self.try_sign(node, asked).await {
@@ -36,19 +44,26 @@ impl Identities<'_> {
         let state = self.app.state();
         let alloc = state.alloc(id).filter(|alloc| alloc.node_id == node);
         let alloc = alloc.ok_or("the node has no such allocation")?;
-        let task = alloc.group().and_then(|group| group.tasks.iter().find(|task| task.name == asked.task));
-        let task = task.ok_or("the allocation has no such task")?;
+        let group = alloc.group().ok_or("the allocation has no group")?;
+        let (is_of_group, no_task) = (asked.task.is_empty() && !asked.service.is_empty(), Task::default());
+        let task = group.tasks.iter().find(|task| task.name == asked.task);
+        let task = task.or(is_of_group.then_some(&no_task)).ok_or("the allocation has no such task")?;
         let key = self.app.keys().active_key().await.map_err(|error| format!("{error:?}"))?;
         let now = self.app.clock.now_ns() / 1_000_000_000;
-        let sign = |identity: &WorkloadIdentity| {
-            let claims = self.claims(alloc, task, identity, now);
+        let sign = |subject: Subject<'_>, identity: &WorkloadIdentity| {
+            let claims = self.claims(alloc, task, subject, identity, now);
             let expires = claims.get("exp").and_then(Value::as_i64).unwrap_or(0);
-            let token = key.token(&Value::Object(claims))?;
-            Some(SignedIdentity { name: identity.name.clone(), token, expires_at: expires })
+            let token = key.token(&Value::Object(claims)).ok_or("failed to sign token")?;
+            Ok::<_, String>(SignedIdentity { name: identity.name.clone(), token, expires_at: expires })
         };
+        if !asked.service.is_empty() {
+            let services = if is_of_group { &group.services } else { &task.services };
+            let (identity, name) = consul::of_service(services, asked)?;
+            return Ok(vec![sign(Subject::Service(name), &identity)?]);
+        }
         let (for_vault, mut signed, mut bytes) = (self.missing_vault_identity(task), Vec::new(), 0);
         for identity in task.identity.iter().chain(task.identities.iter()).chain(&for_vault) {
-            let identity = sign(identity).ok_or("failed to sign token")?;
+            let identity = sign(Subject::Task, identity)?;
             bytes += identity.token.len();
             if bytes > SIGNED_BYTES_MAX {
                 return Err(format!(
@@ -67,6 +82,7 @@ impl Identities<'_> {
         self,
         alloc: &Arc<Allocation>,
         task: &Task,
+        subject: Subject<'_>,
         identity: &WorkloadIdentity,
         now: i64,
     ) -> Map<String, Value> {
@@ -75,8 +91,12 @@ impl Identities<'_> {
             [one] => json!(one),
             several => json!(several),
         };
-        let subject = [region, &alloc.namespace, &job.id, &alloc.task_group, &task.name, &identity.name];
-        let subject: Vec<&str> = subject.into_iter().map(String::as_str).collect();
+        // Consul's binding rules tell a service from a task by which of the two claims it has.
+        let (kind, name) = match subject {
+            Subject::Task => ("nomad_task", task.name.as_str()),
+            Subject::Service(name) => ("nomad_service", name),
+        };
+        let subject = [region.as_str(), &alloc.namespace, &job.id, &alloc.task_group, name, &identity.name];
         let mut claims = Map::new();
         let mut claim = |name: &str, value: Value| drop(claims.insert(name.to_owned(), value));
         claim("aud", audience);
@@ -89,7 +109,7 @@ impl Identities<'_> {
         let named = if job.parent_id.is_empty() { &job.id } else { &job.parent_id };
         claim("nomad_job_id", named.clone().into());
         claim("nomad_allocation_id", alloc.id.to_string().into());
-        claim("nomad_task", task.name.clone().into());
+        claim(kind, name.into());
         if identity.ttl.0 > 0 {
             claim("exp", (now + identity.ttl.0 / 1_000_000_000).into());
         }

@@ -34,7 +34,9 @@ pub struct Options {
     pub authoritative_region: String,
     /// The claim `iss` of workload identities; empty for none.
     pub oidc_issuer: String,
-    pub consul: crate::consul::ConsulOptions,
+    /// Where client agents register services, and with which identities.
+    pub consul: config::Consul,
+    pub consul_search: crate::consul::ConsulSearch,
     pub vault: config::Vault,
     /// How long an expired ACL token is kept.
     pub token_gc_ns: i64,

@@ -151,9 +151,14 @@ async fn open(
     let consul_is_found = app.uses_found_consul();
     let welcome = Welcome {
         // Agents of 0.3.0 know only the URL.
-        consul_url: if consul_is_found { config::USUAL_CONSUL_URL } else { &app.options.consul.named_url }
-            .to_owned(),
+        consul_url: if consul_is_found {
+            config::USUAL_CONSUL_URL.to_owned()
+        } else {
+            app.options.consul.url()
+        },
         consul_is_found,
+        services_log_in: app.options.consul.service_identity.is_some(),
+        tasks_log_in: app.options.consul.task_identity.is_some(),
         access: signer.as_ref().map(|signer| signer.access.clone()),
         cluster_id: known_cluster.or_else(|| app.raft.cluster_id()).unwrap_or_default(),
         epoch: epoch.clone(),

@@ -25,7 +25,8 @@ async fn leader(dir: &Path) -> Arc<HttpApp> {
         ..raft::Options::default()
     };
     let options = Options {
-        consul: server::ConsulOptions::default(),
+        consul: Default::default(),
+        consul_search: Default::default(),
         vault: Default::default(),
         acl: Default::default(),
         authoritative_region: String::new(),

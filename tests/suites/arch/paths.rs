@@ -32,6 +32,7 @@ const BY_PATH: &[&str] = &[
     "client-agent/src/node/store/database.rs",
     "client-agent/src/node/tokens.rs",
     "client-agent/src/node/volumes.rs",
+    "client-agent/src/peers/consul/ledger.rs",
     "client-agent/src/task/hook/volumes.rs",
     "client-agent/src/task/templates/data.rs",
     "crates/drivers/src/cni/configuration.rs",

@@ -2,10 +2,13 @@
 
 mod bridge;
 mod consul;
+mod logins;
+mod real_logins;
 mod recorded;
 mod recorded_dns;
 mod retries;
 mod servers;
+mod stand_in;
 mod unnamed;
 mod vault;
 

@@ -5,8 +5,8 @@ use model::{NodeId, ServiceRegistration};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use super::Wanted;
-use crate::peers::services::CheckSpec;
+use super::registrations::Wanted;
+use crate::peers::services::{CheckSpec, ServiceIdentity};
 
 const ID_PREFIX: &str = "_drover-task-";
 /// The key of the metadata that names the node whose agent owns an entry.
@@ -14,29 +14,30 @@ const OWNER: &str = "drover-node";
 /// How long after its interval Consul still waits for the result of a script, ns.
 const SCRIPT_MARGIN_NS: i64 = 31_000_000_000;
 
-pub(super) struct Entry {
+pub(super) struct Entry<'a> {
     pub(super) id: String,
     pub(super) body: Value,
+    pub(super) service: &'a ServiceRegistration,
+    pub(super) identity: Option<&'a ServiceIdentity>,
 }
 
 impl Wanted {
-    pub(super) fn entries(&self, node: NodeId) -> impl Iterator<Item = Entry> {
-        self.registrations().map(move |service| {
+    pub(super) fn entries(&self) -> Vec<Entry<'_>> {
+        let entries = self.registrations().map(|service| {
             let id = service.id.replacen("_nomad-task-", ID_PREFIX, 1);
+            let own = &self.services.for_consul[&service.id];
             let specs = service.checks().iter().filter_map(|state| self.services.checks.get(&state.id));
             let tagged = service.tagged_addresses().map(|(tag, host, port)| (tag, json!({"Address": host, "Port": port})));
-            let mut body = json!({
+            let body = json!({
                 "ID": id, "Name": service.service_name, "Address": service.address, "Port": service.port,
-                "Tags": service.tags, "EnableTagOverride": self.services.for_consul.get(&service.id),
+                "Tags": service.tags, "EnableTagOverride": own.enable_tag_override,
                 "Meta": service.consul_meta(), "TaggedAddresses": tagged.collect::<Value>(),
                 "Weights": {"Passing": service.weight(Health::Passing), "Warning": service.weight(Health::Warning)},
                 "Checks": specs.map(check).collect::<Value>(),
             });
-            // Consul does not list how a check is defined, so a digest shows that a definition has changed.
-            body["Meta"]["drover-digest"] = json!(format!("{:.16x}", Sha256::digest(body.to_string())));
-            body["Meta"][OWNER] = json!(node.text());
-            Entry { id, body }
-        })
+            Entry { id, body, service, identity: own.identity.as_ref() }
+        });
+        entries.collect()
     }
 
     pub(super) fn checks(&self) -> impl Iterator<Item = &CheckState> {
@@ -51,7 +52,15 @@ impl Wanted {
     }
 }
 
-impl Entry {
+impl Entry<'_> {
+    /// Adds the owner and a digest. Consul lists neither how a check is defined nor with which token it keeps an entry,
+    /// so only the digest shows that one of them has changed. `own_token` is empty for the agent's.
+    pub(super) fn seal(&mut self, node: NodeId, own_token: &str) {
+        let digest = Sha256::digest(self.body.to_string() + own_token);
+        self.body["Meta"]["drover-digest"] = json!(format!("{digest:.16x}"));
+        self.body["Meta"][OWNER] = json!(node.text());
+    }
+
     /// True if Consul's lists of `services` and `checks` show the entry as it should be.
     pub(super) fn is_listed(&self, services: &Value, checks: &Value) -> bool {
         let (listed, wanted) = (&services[&self.id], &self.body);

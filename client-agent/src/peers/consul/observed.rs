@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::{CheckResults, Wanted};
+use super::registrations::{CheckResults, Wanted};
 use crate::peers::services::ActiveServices;
 
 struct Unheard;
@@ -15,8 +15,6 @@ impl CheckResults for Unheard {
 
 /// The body of each registration.
 pub(crate) fn bodies(services: ActiveServices) -> Value {
-    Wanted { services, results: Arc::new(Unheard) }
-        .entries(Default::default())
-        .map(|entry| entry.body)
-        .collect()
+    let wanted = Wanted { alloc: Default::default(), services, results: Arc::new(Unheard) };
+    wanted.entries().into_iter().map(|entry| entry.body).collect()
 }

@@ -1,4 +1,5 @@
-//! Makes Consul's agent list the services of this node, and no others of this node's.
+//! Makes Consul's agent list the services of this node, and no others of this node's. Then it logs out the tokens
+//! of the allocations that have ended.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,8 +11,10 @@ use runtime::Backoff;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::entry::{check_id, is_own};
-use super::{Api, Consul, Wanted, segment};
+use super::entry::{Entry, check_id, is_own};
+use super::registrations::{Registrations, Wanted};
+use super::service_logins::{ServiceLogins, Signer, Token};
+use super::{Api, segment};
 use crate::peers::json_client::{Failure, REQUEST_TIMEOUT};
 
 /// Pause between two comparisons. It must stay below the margin of script checks.
@@ -22,21 +25,29 @@ const CONFIRM_INTERVAL: Duration = Duration::from_millis(500);
 const RECOVERY_TIME: Duration = Duration::from_secs(20);
 
 pub(crate) struct Registrar {
-    consul: Arc<Consul>,
+    registrations: Arc<Registrations>,
+    logins: ServiceLogins,
     node: NodeId,
     started: Instant,
     /// The ids that were wanted at the last comparison.
     known: BTreeSet<String>,
 }
 
+/// What Consul's agent had at the start of a comparison, by id.
+struct Listed {
+    services: Value,
+    checks: Value,
+}
+
 impl Registrar {
-    pub(crate) fn new(consul: Arc<Consul>, node: NodeId) -> Self {
-        Registrar { consul, node, started: Instant::now(), known: BTreeSet::new() }
+    pub(crate) fn new(registrations: Arc<Registrations>, node: NodeId, signer: Signer) -> Self {
+        let logins = ServiceLogins::new(Arc::clone(&registrations), signer);
+        Registrar { registrations, logins, node, started: Instant::now(), known: BTreeSet::new() }
     }
 
     /// Compares after every change and at intervals, until it is dropped.
     pub(crate) async fn run(&mut self) {
-        let mut link = self.consul.link.subscribe();
+        let mut link = self.registrations.consul.link.subscribe();
         let mut backoff = Backoff::new(Duration::from_secs(1), REPAIR_INTERVAL);
         loop {
             let pause = match self.compare().await {
@@ -51,73 +62,97 @@ impl Registrar {
             };
             tokio::select! {
                 () = sleep(pause) => {}
-                () = self.consul.changed.notified() => {}
-                _ = link.changed() => {}
+                () = self.registrations.changed.notified() => {}
+                _ = link.changed() => self.logins.forget_all(),
             }
         }
     }
 
     /// Repairs all differences. Returns true if a check passes here but not yet in Consul.
     pub(crate) async fn compare(&mut self) -> Result<bool, Failure> {
-        let wanted: Vec<Arc<Wanted>> = self.consul.wanted().values().cloned().collect();
-        let Some(api) = self.consul.api() else {
+        // In this order, because an allocation gives up its services before it ends.
+        let (due, wanted) = (self.registrations.ledger.due(), self.registrations.wanted());
+        self.logins.forget_ended();
+        let Some(api) = self.registrations.consul.api() else {
             for alloc in &wanted {
                 alloc.checks().for_each(|check| alloc.results.await_consul(&check.id, false));
             }
             return Ok(false);
         };
-        let (services, checks) = (list(&api, "agent/services").await?, list(&api, "agent/checks").await?);
-        let node = self.node;
+        let listed =
+            Listed { services: api.ask_agent("services").await?, checks: api.ask_agent("checks").await? };
         let (mut ids, mut waits) = (BTreeSet::new(), false);
-        for entry in wanted.iter().flat_map(|alloc| alloc.entries(node)) {
-            if !entry.is_listed(&services, &checks) {
-                put(&api, "agent/service/register?replace-existing-checks=true", &entry.body, &entry.id)
-                    .await;
+        for alloc in &wanted {
+            for mut entry in alloc.entries() {
+                waits |= self.keep(&api, alloc, &mut entry, &listed).await;
+                ids.insert(entry.id);
             }
-            ids.insert(entry.id);
         }
-        for (id, listed) in services.as_object().into_iter().flatten() {
-            let certain = self.known.contains(id) || self.started.elapsed() > RECOVERY_TIME;
-            if certain && !ids.contains(id) && is_own(id, listed, node) {
-                put(&api, &format!("agent/service/deregister/{}", segment(id)), &Value::Null, id).await;
+        let mut staying = Vec::new();
+        for (id, service) in listed.services.as_object().into_iter().flatten() {
+            if ids.contains(id) || !is_own(id, service, self.node) {
+                continue;
+            }
+            let certain = self.known.contains(id)
+                || self.started.elapsed() > RECOVERY_TIME
+                || due.iter().any(|(alloc, _)| id.contains(alloc));
+            let path = format!("agent/service/deregister/{}", segment(id));
+            if !certain || put(&api, &path, &Value::Null, id).await.is_err() {
+                staying.push(id);
             }
         }
         self.known = ids;
-        for alloc in &wanted {
-            waits |= exchange_results(&api, alloc, &checks).await;
-        }
+        // Consul's agent uses the token of an entry to take it out of the catalogue.
+        let unused = due.into_iter().filter(|(alloc, _)| !staying.iter().any(|id| id.contains(alloc)));
+        let tokens = unused.flat_map(|(_, tokens)| tokens).collect();
+        api.log_out(&self.registrations.ledger, tokens).await;
         Ok(waits)
     }
-}
 
-/// Sends the results of scripts, and takes Consul's results. Returns true if Consul is behind with one.
-async fn exchange_results(api: &Api, alloc: &Wanted, listed: &Value) -> bool {
-    let mut waits = false;
-    for check in alloc.checks() {
-        let id = check_id(&check.id);
-        if check.kind == "script" && !check.unprobed {
-            let result = json!({"Status": check.health.as_str(), "Output": check.output});
-            put(api, &format!("agent/check/update/{id}"), &result, &id).await;
+    /// Registers an entry if it differs, sends the results of its scripts, and takes Consul's results. Returns true if
+    /// Consul is behind with one.
+    async fn keep(
+        &mut self,
+        agent: &Arc<Api>,
+        alloc: &Wanted,
+        entry: &mut Entry<'_>,
+        listed: &Listed,
+    ) -> bool {
+        let token = self.logins.token(agent, alloc.alloc, entry.identity);
+        let (api, own) = match &token {
+            Token::Own(token) => (agent.with_token(token), token.as_str()),
+            Token::OfAgent | Token::Awaited => (Arc::clone(agent), ""),
+        };
+        entry.seal(self.node, own);
+        let (mut is_there, mut is_refused) = (listed.services.get(&entry.id).is_some(), false);
+        if !matches!(token, Token::Awaited) && !entry.is_listed(&listed.services, &listed.checks) {
+            let path = "agent/service/register?replace-existing-checks=true";
+            match put(&api, path, &entry.body, &entry.id).await {
+                Ok(()) => is_there = true,
+                Err(why) => is_refused = why.refused,
+            }
         }
-        let confirmed = matches!(listed[&id]["Status"].as_str(), Some("passing" | "warning"));
-        alloc.results.await_consul(&check.id, !confirmed);
-        waits |= !confirmed && check.health != Health::Critical;
+        let mut waits = false;
+        for check in entry.service.checks() {
+            let id = check_id(&check.id);
+            if is_there && check.kind == "script" && !check.unprobed {
+                let result = json!({"Status": check.health.as_str(), "Output": check.output});
+                let sent = put(&api, &format!("agent/check/update/{id}"), &result, &id).await;
+                is_refused |= sent.is_err_and(|why| why.refused);
+            }
+            let confirmed = matches!(listed.checks[&id]["Status"].as_str(), Some("passing" | "warning"));
+            alloc.results.await_consul(&check.id, !confirmed);
+            waits |= is_there && !confirmed && check.health != Health::Critical;
+        }
+        if is_refused {
+            self.logins.doubt(agent, alloc.alloc, &entry.service.service_name).await;
+        }
+        waits
     }
-    waits
 }
 
-async fn list(api: &Api, path: &str) -> Result<Value, Failure> {
-    let answer = api.send(path, None, REQUEST_TIMEOUT).await?;
-    if answer.headers.contains_key("x-nomad-index") {
-        let message = format!("{} is a Drover agent's consul_port, not Consul", api.url);
-        return Err(Failure { message, refused: true });
-    }
-    Ok(answer.body)
-}
-
-/// A failure is only logged: one bad entry must not hold up the others, and the next comparison tries again.
-async fn put(api: &Api, path: &str, body: &Value, id: &str) {
-    if let Err(error) = api.send(path, Some(body), REQUEST_TIMEOUT).await {
-        tracing::warn!(id, %error, "cannot change an entry in Consul");
-    }
+/// A failure is logged: one bad entry must not hold up the others, and the next comparison tries again.
+async fn put(api: &Api, path: &str, body: &Value, id: &str) -> Result<(), Failure> {
+    let answer = api.send(path, Some(body), REQUEST_TIMEOUT).await;
+    answer.map(drop).inspect_err(|error| tracing::warn!(id, %error, "cannot change an entry in Consul"))
 }

@@ -13,7 +13,7 @@ use crate::task::templates::event::killing;
 use crate::task::templates::remote::Remotes;
 use crate::task::templates::{Site, Templates};
 use crate::task::vault_token::Token;
-use crate::task::{event, secret_blocks};
+use crate::task::{consul_token, event, secret_blocks};
 
 /// The most bytes that a task's secrets may have once a plugin has added to them.
 const BYTES_MAX: usize = 4 << 20;
@@ -51,7 +51,8 @@ async fn read(
     let (context, budget, mut values) = (&preparation.context, Budget::default(), Values::new());
     let queries = blocks.iter().map(|block| secret_blocks::query(block, &place.variables(&budget))).collect();
     budget.check().map_err(failed)?;
-    let remotes = Remotes::new(&context.remotes, preparation.vault.as_deref().map(Token::access), None);
+    let sources = consul_token::sources(context, &preparation.site);
+    let remotes = Remotes::new(&sources, preparation.vault.as_deref().map(Token::access), None);
     let reading = Templates::new(place, queries, &context.answers, remotes);
     let answers = reading.texts(may_reuse, |event| preparation.emit(event)).await;
     let Some(answers) = answers.map_err(failed)? else { return Ok(None) };

@@ -62,14 +62,12 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
     dropped(&["consul.namespace"], "Consul's paid features are not built"),
     dropped(&["consul.server_serf_check_name"], "servers do not gossip, so there is no such check"),
     dropped(
-        &[
-            "consul.service_auth_method",
-            "consul.service_identity",
-            "consul.task_auth_method",
-            "consul.task_identity",
-            "client.template.use_client_consul_token",
-        ],
-        "logins to Consul are not built, and the agent uses consul.token for services and templates",
+        &["consul.service_identity.env", "consul.service_identity.file"],
+        "only the agent uses the identity of a service, and no task gets it",
+    ),
+    dropped(
+        &["consul.service_identity.extra_claims", "consul.task_identity.extra_claims"],
+        "as in Nomad, only vault.default_identity has this key; a namespace can add claims to every identity",
     ),
     dropped(
         &["limits.rpc_default_write_burst", "limits.rpc_default_write_rate"],

@@ -10,6 +10,23 @@ const POLICY: &str = "policy-nomad-tasks";
 const RULES: &str =
     "key_prefix \"\" {\n  policy = \"read\"\n}\n\nservice_prefix \"\" {\n  policy = \"read\"\n}\n";
 
+const NEXT_STEP: &str = r#"
+Consul now accepts identities with the audience "consul.io". Add this to the configuration of the servers:
+
+consul {
+  service_identity {
+    aud = ["consul.io"]
+    ttl = "1h"
+  }
+  task_identity {
+    aud = ["consul.io"]
+    ttl = "1h"
+  }
+}
+
+Tasks of the namespace "default" may then read all keys and services. For another namespace, create the role
+"nomad-NAMESPACE-tasks" in Consul."#;
+
 pub(super) fn command() -> Command {
     Command::new("consul", "Set up the Consul at CONSUL_HTTP_ADDR, with CONSUL_HTTP_TOKEN", run)
         .example("-jwks-url=http://10.0.0.1:4646/.well-known/jwks.json")
@@ -46,7 +63,7 @@ async fn run(args: &Setup, console: Console) -> Result<u8, Failure> {
         }
     }
     if !args.destroy {
-        console.line("\nConsul now accepts identities with the audience \"consul.io\".");
+        console.line(NEXT_STEP);
     }
     Ok(0)
 }
