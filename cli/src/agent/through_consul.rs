@@ -1,5 +1,6 @@
 //! Keeps an agent registered in Consul, and introduces a server to those that Consul lists while it knows no leader.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -111,11 +112,18 @@ impl ThroughConsul {
     fn entries(&self) -> Vec<AgentEntry> {
         let Config { consul, tls, server, client, .. } = &self.config;
         let (http, secure) = (&self.addresses.http_advertise, self.transport.has_tls(Port::Http));
+        // The machine may be unable to reach its own advertised address, as behind a cloud's NAT.
+        let checked = |bound: Option<&SocketAddr>, advertised: &String| {
+            bound
+                .filter(|_| !consul.checks_use_advertise)
+                .map_or_else(|| advertised.clone(), ToString::to_string)
+        };
+        let http_checked = checked(self.addresses.http.first(), http);
         // Consul has no certificate that the agent would accept.
         let health = |part: &str| {
             let scheme = if secure { "https" } else { "http" };
             (!(secure && tls.verify_https_client))
-                .then(|| format!("{scheme}://{http}/v1/agent/health?type={part}"))
+                .then(|| format!("{scheme}://{http_checked}/v1/agent/health?type={part}"))
         };
         let rpc = || AgentEntry {
             role: "server",
@@ -123,6 +131,7 @@ impl ThroughConsul {
             is_rpc: true,
             address: self.addresses.rpc_advertise.clone(),
             check_name: consul.server_rpc_check_name.clone(),
+            check_address: checked(self.addresses.rpc.as_ref(), &self.addresses.rpc_advertise),
             check_url: None,
             failures: [consul.server_failures_before_warning, consul.server_failures_before_critical],
         };
@@ -130,6 +139,7 @@ impl ThroughConsul {
             is_rpc: false,
             address: http.clone(),
             check_name: consul.server_http_check_name.clone(),
+            check_address: http_checked.clone(),
             check_url: health("server"),
             ..rpc()
         };
@@ -139,6 +149,7 @@ impl ThroughConsul {
             is_rpc: false,
             address: http.clone(),
             check_name: consul.client_http_check_name.clone(),
+            check_address: http_checked.clone(),
             check_url: health("client"),
             failures: [consul.client_failures_before_warning, consul.client_failures_before_critical],
         };

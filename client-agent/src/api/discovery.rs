@@ -12,6 +12,7 @@ use tokio_util::task::TaskTracker;
 use crate::alloc::context::AllocContext;
 use crate::api::dns::{self, Resolver, Sockets};
 use crate::node::consul_in_use;
+use crate::node::fingerprint;
 use crate::peers::consul::service_logins::Signer;
 use crate::peers::consul::sync::Registrar;
 
@@ -78,6 +79,11 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
 
 fn start_consul(allocs: &AllocContext, tracker: &TaskTracker) {
     let tasks = &allocs.tasks;
+    let (ledger, node) = (Arc::clone(&tasks.inputs.consul), Arc::clone(&tasks.node));
+    fingerprint::consul::restore(&node, &ledger);
+    let watching =
+        vital("consul-attributes", fingerprint::consul::watch(Arc::clone(&tasks.consul), ledger, node));
+    tracker.spawn(tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());
     let signing = Arc::clone(&tasks.signing);
     let signer: Signer = Arc::new(move |alloc, service| {
         let signing = Arc::clone(&signing);

@@ -6,6 +6,7 @@
 
 mod cgroup;
 mod cni;
+pub(crate) mod consul;
 mod cpu;
 pub(crate) mod driver;
 mod kernel;
@@ -22,10 +23,6 @@ use model::node::{Eligibility, Node, NodeStatus};
 use super::secret_plugins;
 use crate::clock::now_ns;
 use crate::options::Options;
-
-/// Every node serves the services of Consul's jobs. Servers of 0.2.0 compare this with those jobs' constraints, which
-/// ask for 1.8.0 or later.
-const CONSUL_VERSION: &str = "1.22.0";
 
 /// Attributes by key.
 type Attributes = BTreeMap<String, String>;
@@ -61,7 +58,7 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
     for provider in secret_plugins::BUILT_IN {
         put(attributes, &secret_plugins::attribute(provider), "1.0.0");
     }
-    put(attributes, "consul.version", CONSUL_VERSION);
+    consul::replace(attributes, Attributes::new());
     put(attributes, "nomad.service_discovery", options.service_discovery);
     put(attributes, "nomad.advertise.address", &options.http_advertise);
     node.name = if options.name.is_empty() { hostname } else { options.name.clone() };

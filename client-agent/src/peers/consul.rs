@@ -161,6 +161,10 @@ impl Api {
         Arc::new(Api { token: token.to_owned(), ..self.clone() })
     }
 
+    pub(crate) fn has_tls(&self) -> bool {
+        self.client.has_tls()
+    }
+
     /// Reads a path below `agent/`.
     pub(crate) async fn ask_agent(&self, path: &str) -> Result<Value, Failure> {
         let answer = self.send(&format!("agent/{path}"), None, REQUEST_TIMEOUT).await?;

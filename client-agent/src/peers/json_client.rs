@@ -49,6 +49,10 @@ impl JsonClient {
         Ok(JsonClient { http, base: base.to_owned() })
     }
 
+    pub(crate) fn has_tls(&self) -> bool {
+        self.base.starts_with("https:")
+    }
+
     /// Gets a path below `/v1/`, or puts `body` there. Headers with an empty value are left out. A failure's message
     /// has the URL, the status and the start of the answer.
     pub(crate) async fn send(

@@ -38,6 +38,8 @@ pub struct Consul {
     pub key_file: String,
     /// The agent [registers its own addresses](services.md#finding-the-servers), except in development mode.
     pub auto_advertise: bool,
+    /// Their checks use the advertised addresses instead of those that the agent listens on.
+    pub checks_use_advertise: bool,
     /// The service of a server.
     pub server_service_name: String,
     /// The name of the check of its RPC port.
@@ -93,6 +95,7 @@ impl Default for Consul {
             cert_file,
             key_file,
             auto_advertise: true,
+            checks_use_advertise: false,
             server_service_name: "nomad".to_owned(),
             server_rpc_check_name: "Drover server RPC".to_owned(),
             server_http_check_name: "Drover server HTTP".to_owned(),

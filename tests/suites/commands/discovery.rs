@@ -1,5 +1,6 @@
 //! Services and secrets: Consul's recorded answers, and a real Consul and Vault where they are installed.
 
+mod attributes;
 mod bridge;
 mod consul;
 mod logins;

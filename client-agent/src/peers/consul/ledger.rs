@@ -32,6 +32,8 @@ struct Kept {
     tokens: BTreeMap<AllocId, BTreeMap<String, String>>,
     /// The allocations that a release without logins has started.
     before_logins: BTreeSet<AllocId>,
+    /// The node's attributes from Consul's last answer.
+    attributes: BTreeMap<String, String>,
 }
 
 /// Who in an allocation has a token.
@@ -93,6 +95,15 @@ impl Ledger {
             tokens.retain(|_, token| !gone.contains(token));
             !tokens.is_empty()
         });
+        self.save().await;
+    }
+
+    pub(crate) fn attributes(&self) -> BTreeMap<String, String> {
+        self.kept.lock().attributes.clone()
+    }
+
+    pub(crate) async fn put_attributes(self: &Arc<Self>, attributes: BTreeMap<String, String>) {
+        self.kept.lock().attributes = attributes;
         self.save().await;
     }
 

@@ -29,6 +29,8 @@ pub struct AgentEntry {
     /// The advertised `host:port`.
     pub address: String,
     pub check_name: String,
+    /// The `host:port` to which the check connects.
+    pub check_address: String,
     /// What the check requests; without it, the check only connects.
     pub check_url: Option<String>,
     /// Failures in a row before the check warns, and before it is critical.
@@ -132,7 +134,7 @@ impl AgentEntry {
         match &self.check_url {
             // Consul need not know the cluster's authority, and the check sends no secret.
             Some(url) => (check["HTTP"], check["TLSSkipVerify"]) = (json!(url), json!(true)),
-            None => check["TCP"] = json!(self.address),
+            None => check["TCP"] = json!(self.check_address),
         }
         // An old Consul refuses fields that it does not know.
         let limits = ["FailuresBeforeWarning", "FailuresBeforeCritical"].into_iter().zip(self.failures);

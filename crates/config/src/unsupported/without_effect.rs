@@ -53,7 +53,6 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
         &["consul.allow_unauthenticated", "vault.allow_unauthenticated"],
         "whoever submits a job shows no token of Consul or Vault, as in Nomad since 1.10",
     ),
-    dropped(&["consul.checks_use_advertise"], "the checks of an agent always use its advertised addresses"),
     dropped(
         &["consul.enabled"],
         "the presence of the block and of its address decides whether Consul is used",

@@ -14,8 +14,6 @@ use sorting::Inserted;
 use super::target::resolve;
 use gotext::version::{Constraints, Flavour};
 
-/// Every condition on this target holds, because a node's `consul.version` stands for Drover's own catalogue, and not
-/// for a release of Consul.
 const CONSUL_VERSION: &str = "${attr.consul.version}";
 
 /// A constraint or affinity condition, parsed once for many nodes.
@@ -62,7 +60,7 @@ impl<'a> Condition<'a> {
     }
 
     pub fn holds(&self, node: &Node) -> bool {
-        if self.l_target == CONSUL_VERSION {
+        if self.l_target == CONSUL_VERSION && self.ignores_consul_version(node) {
             return true;
         }
         if self.l_target == "${attr.vault.version}"
@@ -72,6 +70,12 @@ impl<'a> Condition<'a> {
         }
         self.compare(resolve(self.l_target, node), resolve(self.r_target, node))
             || self.l_target == version::TARGET && self.holds_as_before(node)
+    }
+
+    /// The version of a node without a real Consul stands for Drover's own catalogue. The bound that every service
+    /// implies is Nomad's, and Drover registers services in an older Consul too.
+    fn ignores_consul_version(&self, node: &Node) -> bool {
+        !node.attributes.contains_key("consul.sku") || (self.operand, self.r_target) == ("semver", ">= 1.8.0")
     }
 
     /// A node that reports 2.0 does all that it did when it reported [`version::FORMER`]. So it still meets what it met
@@ -200,12 +204,15 @@ mod tests {
     }
 
     #[test]
-    fn consul_version_excludes_no_node() {
+    fn only_a_jobs_own_bound_on_a_real_consul_excludes_a_node() {
         let wanted = Condition::of("${attr.consul.version}", "semver", ">= 1.8.0");
         let mut node = Node::default();
         assert!(wanted.holds(&node));
         node.attributes.insert("consul.version".into(), "1.7.3".into());
-        assert!(wanted.holds(&node));
+        let own = Condition::of("${attr.consul.version}", "semver", ">= 1.15.0");
+        assert!(wanted.holds(&node) && own.holds(&node));
+        node.attributes.insert("consul.sku".into(), "oss".into());
+        assert!(wanted.holds(&node) && !own.holds(&node));
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::attributes::attributes;
 use super::recorded::{network, service};
 use super::{Peer, api_port, check, free_port, get, request, run_job, script_check, template, wait_for_file};
 use crate::commands::agent::{Agent, eventually};
@@ -37,6 +38,13 @@ fn own_entries_are_registered_repaired_and_removed() {
     eventually("the deployment", || {
         (agent.get("/v1/job/web/deployment")["Status"] == "successful").then_some(())
     });
+    let itself = &get(port, "/v1/agent/self").body["Config"];
+    eventually("the attributes", || attributes(&agent)["consul.version"] == itself["Version"]);
+    let found = attributes(&agent);
+    assert_eq!(found["unique.consul.name"], itself["NodeName"]);
+    let names = ["datacenter", "server", "sku", "connect", "grpc", "dns.port", "ft.namespaces"];
+    let values = names.map(|name| found[format!("consul.{name}")].clone());
+    assert_eq!(values, ["dc1", "true", "oss", "true", "-1", "-1", "false"]);
     let checks = get(port, "/v1/agent/checks").body;
     let checks: Vec<_> = checks.as_object().unwrap().values().collect();
     assert_eq!(checks.iter().map(|check| &check["Status"]).collect::<Vec<_>>(), ["passing"; 3]);

@@ -25,6 +25,8 @@ pub(super) struct State {
     /// The claims behind each token that is logged in, with the auth method under `method`.
     pub(super) tokens: BTreeMap<String, Value>,
     pub(super) logins: usize,
+    /// The answer to `/v1/agent/self`.
+    pub(super) itself: Value,
     /// Requests whose path contains this fail, and are counted.
     pub(super) broken: Option<&'static str>,
     pub(super) failures: usize,
@@ -115,6 +117,7 @@ impl State {
             ("POST", "acl/login") => return self.log_in(&body),
             ("POST", "acl/logout") => drop(self.tokens.remove(token)),
             ("GET", "acl/token/self") => {}
+            ("GET", "agent/self") => return (200, self.itself.clone()),
             ("GET", "agent/services") => return (200, self.listed_services()),
             ("GET", "agent/checks") => return (200, self.listed_checks()),
             ("PUT", "agent/service/register") => {
