@@ -62,6 +62,8 @@ pub enum StartError {
 /// The [`Options`] of the same names, and whether the agent's HTTP server uses HTTPS, after a reload.
 pub struct Reloaded {
     pub tls_enabled: bool,
+    /// That of [`Options::consul`].
+    pub service_id_prefix: String,
     pub meta: BTreeMap<String, String>,
     pub host_volumes: BTreeMap<String, HostVolume>,
     pub servers: Vec<String>,
@@ -116,6 +118,7 @@ impl ClientAgent {
             ..self.inner.options.clone()
         };
         self.inner.servers.send_replace(new.servers);
+        self.inner.allocs.consul.set_id_prefix(new.service_id_prefix);
         let tasks = Arc::clone(&self.inner.allocs.tasks);
         runtime::task::spawn(async move { tasks.secret_plugins.find(&tasks.node).await });
         self.inner.responder.node.change(|node| {

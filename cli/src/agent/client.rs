@@ -133,6 +133,7 @@ pub(super) fn reloaded(config: &Config, addresses: &Addresses) -> client_agent::
     let client = &config.client;
     client_agent::Reloaded {
         tls_enabled: config.tls.http,
+        service_id_prefix: config.consul.service_id_prefix.clone(),
         meta: client.meta.clone(),
         host_volumes: host_volumes(client),
         servers: servers(config, addresses),

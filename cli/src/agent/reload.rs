@@ -12,9 +12,10 @@ use server::HttpOptions;
 use std::sync::Arc;
 
 /// Keys and blocks that take effect without a restart.
-const RELOADED: [&str; 12] = [
+const RELOADED: [&str; 13] = [
     "log_level",
     "tls",
+    "consul.service_id_prefix",
     "client.cpu_total_compute",
     "client.memory_total_mb",
     "client.network_interface",

@@ -4,13 +4,15 @@ mod identity;
 
 use std::time::Duration;
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de};
 
 use super::{Config, duration};
 use identity::ConsulIdentity;
 
 /// The auth method that `setup consul` creates.
 const AUTH_METHOD: &str = "nomad-workloads";
+const ID_PREFIX: &str = "_drover-task-";
+const ID_PREFIX_BYTES_MAX: usize = 64;
 
 /// `consul { address token }`. The API does not show it, because of the token.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -64,6 +66,9 @@ pub struct Consul {
     pub server_auto_join: bool,
     /// So does a client agent without addresses of servers.
     pub client_auto_join: bool,
+    /// What [the ids](services.md#the-ids-of-entries) of a client agent's services begin with. Nomad has no such key.
+    #[serde(deserialize_with = "id_prefix")]
+    pub service_id_prefix: String,
     /// The auth method at which a client agent logs services in.
     pub service_auth_method: String,
     /// The auth method at which it logs tasks in.
@@ -79,6 +84,16 @@ pub struct Consul {
 
 fn yes() -> bool {
     true
+}
+
+/// The prefix becomes part of URLs.
+fn id_prefix<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    let prefix = String::deserialize(deserializer)?;
+    let is_plain = prefix.chars().all(|letter| letter.is_ascii_alphanumeric() || "_-.".contains(letter));
+    if is_plain && (1..=ID_PREFIX_BYTES_MAX).contains(&prefix.len()) {
+        return Ok(prefix);
+    }
+    Err(de::Error::custom(format!("expected 1 to {ID_PREFIX_BYTES_MAX} letters, digits, '_', '-' or '.'")))
 }
 
 impl Default for Consul {
@@ -108,6 +123,7 @@ impl Default for Consul {
             tags: Vec::new(),
             server_auto_join: true,
             client_auto_join: true,
+            service_id_prefix: ID_PREFIX.to_owned(),
             service_auth_method: AUTH_METHOD.to_owned(),
             task_auth_method: AUTH_METHOD.to_owned(),
             service_identity: None,

@@ -4,6 +4,7 @@ mod attributes;
 mod bridge;
 mod consul;
 mod logins;
+mod prefix;
 mod real_logins;
 mod recorded;
 mod recorded_dns;

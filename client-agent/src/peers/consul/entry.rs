@@ -8,7 +8,6 @@ use sha2::{Digest, Sha256};
 use super::registrations::Wanted;
 use crate::peers::services::{CheckSpec, ServiceIdentity};
 
-const ID_PREFIX: &str = "_drover-task-";
 /// The key of the metadata that names the node whose agent owns an entry.
 const OWNER: &str = "drover-node";
 /// How long after its interval Consul still waits for the result of a script, ns.
@@ -16,15 +15,16 @@ const SCRIPT_MARGIN_NS: i64 = 31_000_000_000;
 
 pub(super) struct Entry<'a> {
     pub(super) id: String,
+    pub(super) prefix: &'a str,
     pub(super) body: Value,
     pub(super) service: &'a ServiceRegistration,
     pub(super) identity: Option<&'a ServiceIdentity>,
 }
 
 impl Wanted {
-    pub(super) fn entries(&self) -> Vec<Entry<'_>> {
+    pub(super) fn entries<'a>(&'a self, prefix: &'a str) -> Vec<Entry<'a>> {
         let entries = self.registrations().map(|service| {
-            let id = service.id.replacen("_nomad-task-", ID_PREFIX, 1);
+            let id = service.id.replacen("_nomad-task-", prefix, 1);
             let own = &self.services.for_consul[&service.id];
             let specs = service.checks().iter().filter_map(|state| self.services.checks.get(&state.id));
             let tagged = service.tagged_addresses().map(|(tag, host, port)| (tag, json!({"Address": host, "Port": port})));
@@ -33,9 +33,9 @@ impl Wanted {
                 "Tags": service.tags, "EnableTagOverride": own.enable_tag_override,
                 "Meta": service.consul_meta(), "TaggedAddresses": tagged.collect::<Value>(),
                 "Weights": {"Passing": service.weight(Health::Passing), "Warning": service.weight(Health::Warning)},
-                "Checks": specs.map(check).collect::<Value>(),
+                "Checks": specs.map(|spec| check(prefix, spec)).collect::<Value>(),
             });
-            Entry { id, body, service, identity: own.identity.as_ref() }
+            Entry { id, prefix, body, service, identity: own.identity.as_ref() }
         });
         entries.collect()
     }
@@ -61,6 +61,26 @@ impl Entry<'_> {
         self.body["Meta"][OWNER] = json!(node.text());
     }
 
+    /// The prefix of `id`, if that is this entry's id under another prefix.
+    pub(super) fn former_prefix<'b>(&self, id: &'b str) -> Option<&'b str> {
+        id.strip_suffix(&self.id[self.prefix.len()..]).filter(|prefix| *prefix != self.prefix)
+    }
+
+    /// Begins with what Consul knows under a former prefix. A new check would be critical until it first runs.
+    pub(super) fn inherit(&mut self, prefix: &str, service: &Value, checks: &Value) {
+        if self.body["EnableTagOverride"] == true {
+            self.body["Tags"] = service["Tags"].clone();
+        }
+        for state in self.service.checks() {
+            let (status, id) =
+                (&checks[check_id(prefix, &state.id)]["Status"], check_id(self.prefix, &state.id));
+            let mut own = self.body["Checks"].as_array_mut().into_iter().flatten();
+            if let Some(check) = own.find(|check| check["CheckID"] == id).filter(|_| status.is_string()) {
+                check["Status"] = status.clone();
+            }
+        }
+    }
+
     /// True if Consul's lists of `services` and `checks` show the entry as it should be.
     pub(super) fn is_listed(&self, services: &Value, checks: &Value) -> bool {
         let (listed, wanted) = (&services[&self.id], &self.body);
@@ -74,16 +94,17 @@ impl Entry<'_> {
     }
 }
 
-/// True for a listed service that this node's agent has registered.
-pub(super) fn is_own(id: &str, listed: &Value, node: NodeId) -> bool {
-    id.starts_with(ID_PREFIX) && listed["Meta"][OWNER] == node.text()
+/// True for a listed service that this node's agent has registered, under whichever prefix.
+pub(super) fn is_own(listed: &Value, node: NodeId) -> bool {
+    listed["Meta"][OWNER] == node.text()
 }
 
-pub(super) fn check_id(id: &str) -> String {
-    format!("_drover-check-{id}")
+/// It depends on the prefix, or Consul would take the check away from the former entry, which would then look healthy.
+pub(super) fn check_id(prefix: &str, id: &str) -> String {
+    format!("{}check-{id}", prefix.strip_suffix("task-").unwrap_or(prefix))
 }
 
-fn check(spec: &CheckSpec) -> Value {
+fn check(prefix: &str, spec: &CheckSpec) -> Value {
     let (check, authority) = (&spec.check, spec.authority());
     let duration = |ns: i64| json!(format!("{}ms", ns / 1_000_000));
     let mut body = match check.kind.to_lowercase().as_str() {
@@ -99,7 +120,7 @@ fn check(spec: &CheckSpec) -> Value {
         }
     };
     let fields = [
-        ("CheckID", json!(check_id(&spec.id))),
+        ("CheckID", json!(check_id(prefix, &spec.id))),
         ("Name", json!(check.name)),
         ("Notes", json!(check.notes)),
         ("Status", json!(check.initial_status)),

@@ -16,5 +16,5 @@ impl CheckResults for Unheard {
 /// The body of each registration.
 pub(crate) fn bodies(services: ActiveServices) -> Value {
     let wanted = Wanted { alloc: Default::default(), services, results: Arc::new(Unheard) };
-    wanted.entries().into_iter().map(|entry| entry.body).collect()
+    wanted.entries("").into_iter().map(|entry| entry.body).collect()
 }

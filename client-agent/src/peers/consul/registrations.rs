@@ -15,6 +15,7 @@ pub(crate) struct Registrations {
     pub(crate) consul: Arc<Consul>,
     pub(super) ledger: Arc<Ledger>,
     wanted: Mutex<BTreeMap<AllocId, Arc<Wanted>>>,
+    id_prefix: Mutex<String>,
     pub(super) changed: Notify,
 }
 
@@ -33,7 +34,18 @@ pub(super) struct Wanted {
 
 impl Registrations {
     pub(crate) fn new(consul: Arc<Consul>, ledger: Arc<Ledger>) -> Self {
-        Registrations { consul, ledger, wanted: Mutex::default(), changed: Notify::new() }
+        let id_prefix = Mutex::new(consul.settings.service_id_prefix.clone());
+        Registrations { consul, ledger, wanted: Mutex::default(), id_prefix, changed: Notify::new() }
+    }
+
+    /// Moves all entries to ids with this prefix.
+    pub(crate) fn set_id_prefix(&self, prefix: String) {
+        *self.id_prefix.lock() = prefix;
+        self.changed.notify_one();
+    }
+
+    pub(super) fn id_prefix(&self) -> String {
+        self.id_prefix.lock().clone()
     }
 
     /// Replaces the services of an allocation.

@@ -9,6 +9,7 @@ use model::NodeId;
 use model::service_registration::Health;
 use runtime::Backoff;
 use serde_json::{Value, json};
+use sorting::Inserted;
 use tokio::time::{Instant, sleep};
 
 use super::entry::{Entry, check_id, is_own};
@@ -37,6 +38,14 @@ pub(crate) struct Registrar {
 struct Listed {
     services: Value,
     checks: Value,
+}
+
+/// How the comparison of one entry has ended.
+struct Outcome {
+    /// Consul has it under its present id.
+    is_there: bool,
+    /// One of its checks passes here but not yet in Consul.
+    waits: bool,
 }
 
 impl Registrar {
@@ -81,16 +90,30 @@ impl Registrar {
         };
         let listed =
             Listed { services: api.ask_agent("services").await?, checks: api.ask_agent("checks").await? };
-        let (mut ids, mut waits) = (BTreeSet::new(), false);
-        for alloc in &wanted {
-            for mut entry in alloc.entries() {
-                waits |= self.keep(&api, alloc, &mut entry, &listed).await;
-                ids.insert(entry.id);
-            }
+        let prefix = self.registrations.id_prefix();
+        let entries: Vec<_> = wanted
+            .iter()
+            .flat_map(|alloc| alloc.entries(&prefix).into_iter().map(move |entry| (alloc, entry)))
+            .collect();
+        let mut ids: BTreeSet<String> = entries.iter().map(|(_, entry)| entry.id.clone()).inserted();
+        let all = listed.services.as_object().into_iter().flatten();
+        let others: Vec<&String> = all
+            .filter(|(id, service)| !ids.contains(*id) && is_own(service, self.node))
+            .map(|(id, _)| id)
+            .collect();
+        let mut waits = false;
+        for (alloc, mut entry) in entries {
+            // An entry under a former prefix stays until Consul has the new one, and no longer.
+            let formers: Vec<(&String, &str)> =
+                others.iter().filter_map(|id| Some((*id, entry.former_prefix(id)?))).collect();
+            let outcome = self.keep(&api, alloc, &mut entry, formers.first().copied(), &listed).await;
+            let holder = if outcome.is_there { &mut self.known } else { &mut ids };
+            holder.extend(formers.into_iter().map(|(id, _)| id.clone()));
+            waits |= outcome.waits;
         }
         let mut staying = Vec::new();
-        for (id, service) in listed.services.as_object().into_iter().flatten() {
-            if ids.contains(id) || !is_own(id, service, self.node) {
+        for id in others {
+            if ids.contains(id) {
                 continue;
             }
             let certain = self.known.contains(id)
@@ -109,21 +132,25 @@ impl Registrar {
         Ok(waits)
     }
 
-    /// Registers an entry if it differs, sends the results of its scripts, and takes Consul's results. Returns true if
-    /// Consul is behind with one.
+    /// Registers an entry if it differs, sends the results of its scripts, and takes Consul's results. `former` is the
+    /// id and the prefix under which Consul still lists it.
     async fn keep(
         &mut self,
         agent: &Arc<Api>,
         alloc: &Wanted,
         entry: &mut Entry<'_>,
+        former: Option<(&String, &str)>,
         listed: &Listed,
-    ) -> bool {
+    ) -> Outcome {
         let token = self.logins.token(agent, alloc.alloc, entry.identity);
         let (api, own) = match &token {
             Token::Own(token) => (agent.with_token(token), token.as_str()),
             Token::OfAgent | Token::Awaited => (Arc::clone(agent), ""),
         };
         entry.seal(self.node, own);
+        if let Some((id, prefix)) = former {
+            entry.inherit(prefix, &listed.services[id], &listed.checks);
+        }
         let (mut is_there, mut is_refused) = (listed.services.get(&entry.id).is_some(), false);
         if !matches!(token, Token::Awaited) && !entry.is_listed(&listed.services, &listed.checks) {
             let path = "agent/service/register?replace-existing-checks=true";
@@ -132,22 +159,25 @@ impl Registrar {
                 Err(why) => is_refused = why.refused,
             }
         }
-        let mut waits = false;
+        let former_prefix = former.map(|(_, prefix)| prefix);
+        let (in_force, mut waits) = (is_there.then_some(entry.prefix).or(former_prefix), false);
         for check in entry.service.checks() {
-            let id = check_id(&check.id);
-            if is_there && check.kind == "script" && !check.unprobed {
+            if let Some(prefix) = in_force.filter(|_| check.kind == "script" && !check.unprobed) {
+                let id = check_id(prefix, &check.id);
                 let result = json!({"Status": check.health.as_str(), "Output": check.output});
                 let sent = put(&api, &format!("agent/check/update/{id}"), &result, &id).await;
                 is_refused |= sent.is_err_and(|why| why.refused);
             }
-            let confirmed = matches!(listed.checks[&id]["Status"].as_str(), Some("passing" | "warning"));
+            let status = |prefix: &str| listed.checks[check_id(prefix, &check.id)]["Status"].as_str();
+            let status = status(entry.prefix).or_else(|| status(former_prefix?));
+            let confirmed = matches!(status, Some("passing" | "warning"));
             alloc.results.await_consul(&check.id, !confirmed);
-            waits |= is_there && !confirmed && check.health != Health::Critical;
+            waits |= in_force.is_some() && !confirmed && check.health != Health::Critical;
         }
         if is_refused {
             self.logins.doubt(agent, alloc.alloc, &entry.service.service_name).await;
         }
-        waits
+        Outcome { is_there, waits }
     }
 }
 

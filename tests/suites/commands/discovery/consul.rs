@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::attributes::attributes;
+use super::prefix::reload;
 use super::recorded::{network, service};
 use super::{Peer, api_port, check, free_port, get, request, run_job, script_check, template, wait_for_file};
 use crate::commands::agent::{Agent, eventually};
@@ -55,6 +56,14 @@ fn own_entries_are_registered_repaired_and_removed() {
         || get(port, "/v1/agent/services").body.as_object().unwrap().keys().cloned().collect::<Vec<_>>();
     put(&format!("agent/service/deregister/{}", checks[0]["ServiceID"].as_str().unwrap()), "");
     eventually("the repair", || (ids().len() == 3).then_some(()));
+    let healthy = || get(port, "/v1/health/service/web?passing").body.as_array().unwrap().len();
+    eventually("the repaired entry's checks", || healthy() == 3);
+    reload(&agent, "consul { ", "consul { service_id_prefix = \"moved-\" ");
+    eventually("the move to another prefix", || {
+        assert!(healthy() >= 3, "a gap");
+        matches!(&ids()[..], [_, _, id] if id.starts_with("moved-"))
+    });
+    assert_eq!(get(port, "/v1/health/checks/web").body.as_array().unwrap().len(), 3);
     agent.run(&["job", "stop", "-detach", "web"]).ok();
     eventually("the removal", || (ids() == others).then_some(()));
 }

@@ -22,6 +22,8 @@ pub(super) struct StandIn {
 pub(super) struct State {
     /// The bodies of the registrations by id, each with its sender under `By`.
     pub(super) services: BTreeMap<String, Value>,
+    /// The fewest entries that a removal has left.
+    pub(super) fewest: Option<usize>,
     /// The claims behind each token that is logged in, with the auth method under `method`.
     pub(super) tokens: BTreeMap<String, Value>,
     pub(super) logins: usize,
@@ -124,7 +126,10 @@ impl State {
                 body["By"] = caller.into();
                 self.services.insert(body["ID"].as_str().unwrap().to_owned(), body);
             }
-            ("PUT", _) if path.starts_with("agent/service/deregister/") => drop(self.services.remove(last)),
+            ("PUT", _) if path.starts_with("agent/service/deregister/") => {
+                self.services.remove(last);
+                self.fewest = Some(self.fewest.unwrap_or(usize::MAX).min(self.services.len()));
+            }
             ("GET", _) if path.starts_with("kv/") => {
                 return (200, json!([{"Key": last, "Value": STANDARD.encode(caller)}]));
             }
