@@ -13,6 +13,7 @@ mod error;
 mod expiry;
 mod leftovers;
 mod listeners;
+mod look_ups;
 mod memory;
 mod metric_sinks;
 mod nomad_state;
@@ -44,7 +45,7 @@ use runtime::{Metrics, Shutdown, shutdown, trace};
 use sockets::Sockets;
 use std::sync::Arc;
 use through_consul::ThroughConsul;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use transport::Transport;
 
@@ -112,6 +113,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         addresses: running.sockets.clone(),
         http,
         client,
+        named_servers: running.named_servers.clone(),
     };
     let listening =
         runtime::task::spawn(vital("signals", on_signals(signals, asked, reloader, trace, shutdown.clone())));
@@ -150,6 +152,7 @@ struct Running {
     data_dir: DataDir,
     server: Option<::server::Server>,
     client: Option<Arc<client_agent::ClientAgent>>,
+    named_servers: watch::Sender<Vec<String>>,
     /// Background watchers, and the HTTP listener of a client-only agent.
     front: tokio_util::task::TaskTracker,
     cancel: CancellationToken,
@@ -206,7 +209,7 @@ impl Running {
             local.set_agent(agent.clone());
             if let Some(listener) = discovery::consul_listener(config).await {
                 let servers =
-                    client::servers(config, &addresses).iter().map(|one| seeds::with_port(one)).collect();
+                    seeds::with_that_of_session(&client::servers(config, &addresses), agent.clone());
                 let (options, cancel) = (http.clone(), components.child_token());
                 let served = ::server::serve_consul_port(agent.node_id(), servers, listener, options, cancel);
                 front.spawn(vital("consul-port", served));
@@ -229,7 +232,9 @@ impl Running {
             let app = server.app().clone();
             until_stop(restarting("memory", move || memory::watch(app.clone())));
         }
+        let named_servers = watch::Sender::new(client::servers(config, &addresses));
         let app = server.as_ref().map(|server| server.app().clone());
+        until_stop(look_ups::run(config, app.clone(), client.clone(), named_servers.subscribe()));
         if let Some(search) = search {
             let looking = vital("consul-search", search.run(app.clone()));
             front.spawn(components.child_token().run_until_cancelled_owned(looking));
@@ -246,7 +251,16 @@ impl Running {
             until_stop(restarting("leftovers", move || leftovers::clear(engines.clone())));
         }
         front.close();
-        Ok(Running { sockets: addresses, http, data_dir, server, client, front, cancel: components })
+        Ok(Running {
+            sockets: addresses,
+            http,
+            data_dir,
+            server,
+            client,
+            named_servers,
+            front,
+            cancel: components,
+        })
     }
 
     /// Stops the client agent first, so that its last status updates still reach the local server.

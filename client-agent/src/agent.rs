@@ -138,6 +138,11 @@ impl ClientAgent {
         });
     }
 
+    /// Replaces [`Options::servers`] until the next reload. The session with a server goes on.
+    pub fn set_servers(&self, servers: Vec<String>) {
+        self.inner.servers.send_replace(servers);
+    }
+
     pub fn node_id(&self) -> NodeId {
         self.inner.responder.node.id()
     }

@@ -37,7 +37,7 @@ mod node {
     pub(crate) mod fingerprint;
     pub(crate) mod identity;
     pub(crate) mod live;
-    mod plugin_program;
+    pub(crate) mod plugin_program;
     pub(crate) mod secret_plugins;
     pub(crate) mod signing;
     pub(crate) mod store;
@@ -142,6 +142,7 @@ pub use drivers::device_settings::Settings as DeviceSettings;
 pub use drivers::{ConfigError, unsupported_option};
 pub use node::devices::devices_in;
 pub use node::identity::IdentityError;
+pub use node::plugin_program::{Printed, RunError, run_program};
 pub use options::{
     BridgeNetwork, DEFAULT_SERVER_PORT, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options,
     QemuOptions, QemuSettings, RawExecSettings, UserRules, VolumeSettings,

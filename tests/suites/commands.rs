@@ -5,6 +5,7 @@ mod addresses;
 mod agent;
 mod as_typed;
 mod boot;
+mod clouds;
 mod configuration;
 mod demo;
 mod devices;

@@ -18,6 +18,7 @@ pub(super) fn limits(own: &Artifacts) -> Result<ArtifactLimits, AgentError> {
         unpacked_files: or_unlimited(own.decompression_file_count_limit),
         http_ms: ms(own.http_read_timeout),
         s3_ms: own.s3_timeout.filter(|set| !set.is_zero()).map(ms),
+        gcs_ms: Some(or_unlimited(ms(own.gcs_timeout))),
         git_ms: ms(own.git_timeout),
     })
 }
@@ -72,9 +73,11 @@ mod tests {
         let own = Artifacts {
             decompression_file_count_limit: 0,
             decompression_size_limit: "0".into(),
+            gcs_timeout: std::time::Duration::ZERO,
             ..Artifacts::default()
         };
         let limits = limits(&own).unwrap();
         assert_eq!((limits.unpacked_files, limits.unpacked_bytes), (u64::MAX, u64::MAX));
+        assert_eq!(limits.gcs_ms, Some(u64::MAX));
     }
 }

@@ -2,7 +2,7 @@
 //! `/v1/client`, `/v1/agent` and `/v1/metrics` routes.
 
 use super::client::servers;
-use super::seeds::with_port;
+use super::seeds::with_ports;
 use super::sockets::Addresses;
 use bytes::Bytes;
 use client_agent::ClientAgent;
@@ -41,7 +41,7 @@ impl Local {
             agent: OnceLock::new(),
             acls_configured: config.acl.enabled,
             prometheus: config.telemetry.prometheus_metrics,
-            servers: servers(config, &nowhere).iter().map(|server| with_port(server)).collect(),
+            servers: with_ports(&servers(config, &nowhere)),
             config: serde_json::to_value(config).unwrap_or_default(),
         }
     }

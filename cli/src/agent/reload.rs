@@ -38,6 +38,8 @@ pub(super) struct Reloader {
     pub(super) addresses: Addresses,
     pub(super) http: HttpOptions,
     pub(super) client: Option<Arc<ClientAgent>>,
+    /// The client agent's entries for its servers, from which its look-ups start again.
+    pub(super) named_servers: tokio::sync::watch::Sender<Vec<String>>,
 }
 
 impl Reloader {
@@ -74,7 +76,9 @@ impl Reloader {
         }
         self.warn_of_lost_names(&config.tls.cert_file);
         if let Some(agent) = &self.client {
+            let servers = for_client.servers.clone();
             agent.reload(for_client);
+            self.named_servers.send_replace(servers);
         }
         let level = trace.set_level(&new.log_level);
         for key in self.written_at_start.changed(&written).into_iter().filter(|key| !is_reloaded(key)) {

@@ -19,7 +19,7 @@ const PORT: u16 = client_agent::DEFAULT_SERVER_PORT;
 /// Probes the seeds until a leader is known or `cancel` fires.
 pub(super) async fn watch(config: Config, server: Arc<server::App>, cancel: CancellationToken) {
     let join = config.server.join();
-    let seeds: Vec<String> = join.start_join.into_iter().chain(join.retry_join).collect();
+    let (seeds, has_entries) = (join.addresses(), join.entries().next().is_some());
     let looking = async {
         let mut backoff = Backoff::new(FIRST, LONGEST);
         loop {
@@ -32,6 +32,8 @@ pub(super) async fn watch(config: Config, server: Arc<server::App>, cancel: Canc
             let (known, expected) = (server.known_servers(), config.server.bootstrap_expect);
             if !seeds.is_empty() {
                 log_unreachable(&seeds).await;
+            } else if has_entries {
+                tracing::warn!(known, expected, "no leader yet; looking for more servers with retry_join");
             } else if config.server_joins_through_consul() {
                 tracing::warn!(known, expected, "no leader yet; looking for more servers in Consul");
             } else if expected != 1 && known <= 1 {
@@ -64,7 +66,7 @@ async fn log_unreachable(seeds: &[String]) {
 }
 
 async fn reach(seed: &str) -> Result<(), String> {
-    let target = with_port(seed);
+    let target = transport::with_port(seed, PORT);
     match tokio::time::timeout(TIMEOUT, transport::dial(&target)).await {
         Ok(Ok(_stream)) => Ok(()),
         Ok(Err(error)) => Err(error.to_string()),
@@ -72,9 +74,23 @@ async fn reach(seed: &str) -> Result<(), String> {
     }
 }
 
-/// `host:port` of a server that may have been given without a port.
-pub(super) fn with_port(server: &str) -> String {
-    transport::with_port(server, PORT)
+/// `host:port` of each server that has an address. An entry that asks for addresses may hold a secret.
+pub(super) fn with_ports(entries: &[String]) -> Vec<String> {
+    let addresses = entries.iter().filter(|entry| !cloud::LookUp::is_one(entry));
+    addresses.map(|address| transport::with_port(address, PORT)).collect()
+}
+
+/// Gives the server of the agent's session, which may be the only one with a known address, and then the other entries.
+pub(super) fn with_that_of_session(
+    entries: &[String],
+    agent: Arc<client_agent::ClientAgent>,
+) -> Box<dyn Fn() -> Vec<String> + Send + Sync> {
+    let named = with_ports(entries);
+    Box::new(move || {
+        let of_session = agent.server().map(|server| server.to_string());
+        let others = named.iter().filter(|server| Some(*server) != of_session.as_ref());
+        of_session.iter().chain(others).cloned().collect()
+    })
 }
 
 #[cfg(test)]

@@ -157,7 +157,6 @@ fn scheduler(server: &Server) -> SchedulerConfiguration {
 
 fn raft(config: &Config, data_dir: &DataDir, addresses: &Addresses) -> RaftOptions {
     let (server, timing) = (&config.server, config.server.raft_timing());
-    let join = server.join();
     let usual = Server::default();
     let core = RaftOptions::default();
     // The keys default to Nomad's values. Drover's tuned defaults apply unless a key has a different value.
@@ -173,7 +172,7 @@ fn raft(config: &Config, data_dir: &DataDir, addresses: &Addresses) -> RaftOptio
         zone: server.redundancy_zone.clone(),
         abstains: server.non_voting_server,
         bootstrap_expect: usize::try_from(server.bootstrap_expect).unwrap_or(usize::MAX),
-        retry_join: join.start_join.into_iter().chain(join.retry_join).collect(),
+        retry_join: server.join().addresses(),
         heartbeat_ms: ms(timing.heartbeat),
         election_min_ms: ms(timing.election_min),
         election_max_ms: ms(timing.election_max),

@@ -72,6 +72,8 @@ fn render_addresses_to_join(config: &mut Config) -> Result<(), config::EndpointE
     ] {
         for value in std::mem::take(addresses) {
             match runtime::network::render(&value) {
+                // Such an entry has blanks of its own, and an error must not show its secrets.
+                _ if cloud::LookUp::is_one(&value) => addresses.push(value),
                 Ok(_) if !value.contains("{{") => addresses.push(value),
                 Ok(rendered) => addresses.extend(rendered.split_whitespace().map(str::to_owned)),
                 Err(reason) => return Err(config::EndpointError::Template { key, value, reason }),

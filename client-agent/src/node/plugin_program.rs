@@ -1,4 +1,4 @@
-//! Runs the operator's programs that make volumes and fetch secrets. Each answers with JSON on its standard output.
+//! Runs the operator's programs that make volumes, fetch secrets or list servers. A plugin answers with JSON.
 
 #![expect(clippy::disallowed_methods, reason = "the directories are the operator's")]
 
@@ -18,13 +18,20 @@ const ERROR_BYTES_MAX: u64 = 4 << 10;
 
 /// Why a program has not come to an end.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum RunError {
+pub enum RunError {
     #[error("there is no plugin {0:?} in {dir}", dir = .1.display())]
     Missing(String, PathBuf),
     #[error("timed out after {0:?}")]
     TimedOut(Duration),
     #[error(transparent)]
     Io(#[from] io::Error),
+}
+
+/// How a program has ended, and the beginning of what it has printed.
+pub struct Printed {
+    pub status: ExitStatus,
+    pub stdout: Vec<u8>,
+    pub stderr: String,
 }
 
 pub(super) struct Ended {
@@ -43,7 +50,7 @@ pub(super) fn names(dir: &Path) -> Vec<String> {
     entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect()
 }
 
-/// The program gets `env` on top of the agent's environment. Of equal names, the last counts.
+/// Runs the plugin `name` in `dir`.
 pub(super) async fn run(
     dir: &Path,
     name: &str,
@@ -55,19 +62,30 @@ pub(super) async fn run(
     if name.contains('/') || !dir.is_dir() || !path.is_file() {
         return Err(RunError::Missing(name.to_owned(), dir.to_owned()));
     }
+    let Printed { status, stdout, stderr } = run_program(&path, args, env, limit).await?;
+    Ok(Ended { status, answer: serde_json::from_slice(&stdout).unwrap_or_default(), stderr })
+}
+
+/// The program gets `env` on top of the agent's environment. Of equal names, the last counts.
+pub async fn run_program(
+    path: &Path,
+    args: &[&str],
+    env: Vec<(&str, String)>,
+    limit: Duration,
+) -> Result<Printed, RunError> {
     let mut command = tokio::process::Command::new(path);
     command.args(args).envs(env).process_group(0);
     let mut running =
         Running(command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?);
     let ended = async {
         let child = &mut running.0;
-        let (answer, stderr) = tokio::try_join!(
+        let (stdout, stderr) = tokio::try_join!(
             start_of(child.stdout.take(), ANSWER_BYTES_MAX),
             start_of(child.stderr.take(), ERROR_BYTES_MAX)
         )?;
-        Ok(Ended {
+        Ok(Printed {
             status: child.wait().await?,
-            answer: serde_json::from_slice(&answer).unwrap_or_default(),
+            stdout,
             stderr: String::from_utf8_lossy(&stderr).trim().to_owned(),
         })
     };

@@ -53,6 +53,8 @@ impl Servers {
         let mut addresses = BTreeSet::new();
         let mut configured = self.configured.borrow().clone();
         let asks = !std::mem::take(&mut self.just_learned) && configured.is_empty();
+        // The program asks a cloud for such an entry, and adds the answer to the list.
+        configured.retain(|entry| !cloud::LookUp::is_one(entry));
         if let Some(directory) = self.directory.as_ref().filter(|_| asks) {
             match directory.find().await {
                 Ok(found) => configured.extend(found),

@@ -64,6 +64,12 @@ impl From<io::Error> for FetchError {
     }
 }
 
+impl From<cloud::CloudError> for FetchError {
+    fn from(error: cloud::CloudError) -> Self {
+        FetchError::Failed(error.to_string())
+    }
+}
+
 impl From<rustix::io::Errno> for FetchError {
     fn from(error: rustix::io::Errno) -> Self {
         io::Error::from(error).into()

@@ -12,6 +12,7 @@ use workspace::Workspace;
 
 use crate::download::Assignment;
 use crate::error::{FetchError, Refusal};
+use crate::gcs;
 use crate::place::{Destination, Folder};
 use crate::request::Order;
 use crate::source::{self, Kind, Source};
@@ -37,7 +38,10 @@ pub(crate) fn fetch(order: &Order) -> Result<(), FetchError> {
 fn carry_out(order: &Order, source: &Source, destination: &Destination<'_>) -> Result<(), FetchError> {
     let workspace = Workspace::make(&order.request.scratch, source.kind)?;
     let folder = Folder::open(&workspace.site.path)?;
-    let variables = lend::files(&workspace.site, source, &order.isolation)?;
+    let mut variables = lend::files(&workspace.site, source, &order.isolation)?;
+    if source.kind == Kind::Gcs {
+        variables.extend(gcs::new_token(order)?.map(|token| (gcs::TOKEN_VARIABLE, token.into())));
+    }
     lend::hand_over(&workspace.site.path)?;
     let assignment = Assignment { order: order.clone(), site: workspace.site.clone(), kind: source.kind };
     let product = downloader::run(&assignment, variables)?;

@@ -3,13 +3,11 @@
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use percent_encoding::percent_decode_str;
-use ureq::tls::{RootCerts, TlsConfig};
 use url::Url;
 
 use crate::FetchError;
@@ -20,7 +18,6 @@ use crate::source::Source;
 const REDIRECTS_MAX: u32 = 10;
 /// Headers that a redirect does not take to another host.
 const CREDENTIALS: [&str; 2] = ["authorization", "cookie"];
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(crate) fn download(request: &Request, source: &Source) -> Result<Fetched, FetchError> {
     let path = request.scratch.join("file");
@@ -30,7 +27,18 @@ pub(crate) fn download(request: &Request, source: &Source) -> Result<Fetched, Fe
 
 /// Downloads a URL to `path`, and fails past `most` bytes.
 pub(crate) fn save(request: &Request, url: Url, path: &Path, most: u64) -> Result<(), FetchError> {
-    let reader = get(request, url)?.into_with_config().limit(u64::MAX).reader();
+    save_signed(request, &[], url, path, most)
+}
+
+/// Like [`save`], with headers that are valid for this URL alone, and so follow no redirect.
+pub(crate) fn save_signed(
+    request: &Request,
+    signature: &[(&str, String)],
+    url: Url,
+    path: &Path,
+    most: u64,
+) -> Result<(), FetchError> {
+    let reader = get(request, signature, url)?.into_with_config().limit(u64::MAX).reader();
     let written = io::copy(&mut reader.take(most.saturating_add(1)), &mut File::create(path)?)?;
     if written > most {
         return Err(FetchError::new(format!("the download is longer than {most} bytes")));
@@ -39,13 +47,18 @@ pub(crate) fn save(request: &Request, url: Url, path: &Path, most: u64) -> Resul
 }
 
 /// Follows redirects itself, because each address may need another proxy and other credentials.
-fn get(request: &Request, first: Url) -> Result<ureq::Body, FetchError> {
+fn get(request: &Request, mut signature: &[(&str, String)], first: Url) -> Result<ureq::Body, FetchError> {
     let (began, allowed) = (Instant::now(), Duration::from_millis(request.limits.http_ms));
     let mut url = first.clone();
     for _ in 0..=REDIRECTS_MAX {
         let mut asked =
             agent(request, &url, allowed.saturating_sub(began.elapsed()))?.get(without_user(&url).as_str());
-        for (name, value) in headers(request, &first, &url) {
+        let mut headers = headers(request, &first, &url);
+        for (name, value) in std::mem::take(&mut signature) {
+            headers.retain(|(other, _)| !other.eq_ignore_ascii_case(name));
+            headers.push(((*name).to_owned(), value.clone()));
+        }
+        for (name, value) in headers {
             asked = asked.header(name, value);
         }
         let answer = asked.call().map_err(|error| FetchError::new(error.to_string()))?;
@@ -89,24 +102,5 @@ fn without_user(url: &Url) -> Url {
 }
 
 fn agent(request: &Request, url: &Url, timeout: Duration) -> Result<ureq::Agent, FetchError> {
-    #[expect(deprecated, reason = "the other provider needs cmake and minutes to build")]
-    let provider = rustls::crypto::ring::default_provider();
-    let tls = TlsConfig::builder()
-        .root_certs(RootCerts::PlatformVerifier)
-        .disable_verification(request.insecure)
-        .unversioned_rustls_crypto_provider(Arc::new(provider))
-        .build();
-    // The error leaves the value out, because it may hold a password.
-    let wrong = |_| FetchError::new("the proxy in the agent's environment is not a URL");
-    let proxy = transport::proxy_for(url).map(|address| ureq::Proxy::new(&address).map_err(wrong));
-    let config = ureq::Agent::config_builder()
-        .tls_config(tls)
-        .user_agent(concat!("drover/", env!("CARGO_PKG_VERSION")))
-        .proxy(proxy.transpose()?)
-        .max_redirects(0)
-        .http_status_as_error(false)
-        .timeout_connect(Some(CONNECT_TIMEOUT))
-        .timeout_global(Some(timeout))
-        .build();
-    Ok(config.into())
+    Ok(cloud::client_settings(url, request.insecure)?.timeout_global(Some(timeout)).build().into())
 }

@@ -24,8 +24,14 @@ pub struct Isolation {
     pub git_memory_bytes: u64,
     /// The directory with the node's SSH keys, `config` and `known_hosts`. By default, `.ssh` of the agent's user.
     pub ssh_dir: Option<PathBuf>,
-    /// The metadata service from which an S3 source without keys gets those of the machine's role; empty for none.
+    /// The metadata service from which a source in a bucket gets the machine's credentials; empty for none.
     pub instance_metadata_url: String,
+}
+
+impl Isolation {
+    pub(crate) fn metadata(&self) -> Option<&str> {
+        Some(self.instance_metadata_url.as_str()).filter(|address| !address.is_empty())
+    }
 }
 
 impl Default for Isolation {

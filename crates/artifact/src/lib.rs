@@ -1,13 +1,15 @@
-//! Fetches an artifact (a file, archive, repository or S3 objects) from a source in Nomad's syntax.
+//! Fetches an artifact (a file, archive, repository or objects of a bucket) from a source in Nomad's syntax.
 //!
 //! The fetch process (`fetch`) has the agent's rights and decodes no content. It starts the downloader (`download`),
 //! which has no privileges, and moves what that leaves into the allocation (`place`). See docs/internals/artifacts.md.
 
+mod bucket;
 mod checksum;
 mod copy;
 mod download;
 mod error;
 mod fetch;
+mod gcs;
 mod git;
 mod hidden;
 mod http;

@@ -65,6 +65,8 @@ pub struct Limits {
     pub http_ms: u64,
     /// Timeout for S3; `None` for that of HTTP.
     pub s3_ms: Option<u64>,
+    /// Timeout for all objects of a source in Cloud Storage; `None` for that of HTTP.
+    pub gcs_ms: Option<u64>,
     /// Timeout for git.
     pub git_ms: u64,
 }
@@ -77,6 +79,7 @@ impl Default for Limits {
             unpacked_files: 4096,
             http_ms: 30 * 60 * 1000,
             s3_ms: None,
+            gcs_ms: None,
             git_ms: 30 * 60 * 1000,
         }
     }

@@ -1,32 +1,33 @@
-//! Objects of a bucket: one, or all beneath a prefix.
+//! Sources in S3, and the keys that sign for them.
 
 mod location;
-mod role;
 
-use std::fs;
 use std::path::Path;
-use std::time::Duration;
 
+use cloud::aws::{Bucket, Keys, Metadata};
+use cloud::{CloudError, Page};
 use location::ObjectLocation;
-use rusty_s3::actions::{ListObjectsV2, S3Action};
+use url::Url;
 
+use crate::bucket::{self, Store};
 use crate::download::Fetched;
-use crate::request::{FILES_KEY, Mode, Request};
+use crate::request::Request;
 use crate::source::Source;
-use crate::{FetchError, http, staging};
+use crate::{FetchError, http};
 
-/// Lifetime of a presigned URL.
-const SIGNED_FOR: Duration = Duration::from_secs(3600);
-/// Longest page of a list, bytes. A page has at most 1,000 keys of 1,024 bytes.
-const PAGE_MAX: u64 = 16 << 20;
-const NOT_FOUND: u16 = 404;
 const FORBIDDEN: u16 = 403;
 
-/// `role_address` is the machine's metadata service, or empty if the operator has named none.
+struct S3 {
+    bucket: Bucket,
+    request: Request,
+}
+
+/// `metadata` is the machine's metadata service, if the operator has named one. Without any keys, the object has to be
+/// public.
 pub(crate) fn download(
     request: &Request,
     source: &Source,
-    role_address: &str,
+    metadata: Option<&str>,
 ) -> Result<Fetched, FetchError> {
     if !source.option("aws_profile").is_empty() {
         return Err(FetchError::new(
@@ -34,105 +35,41 @@ pub(crate) fn download(
              client.artifact.set_environment_variables",
         ));
     }
-    let mut location = ObjectLocation::of(source)?;
-    if location.credentials.is_none() && !role_address.is_empty() {
-        location.credentials = role::credentials(role_address)?;
-    }
+    let ObjectLocation { endpoint, bucket, region, key } = ObjectLocation::of(source)?;
+    let of_job = Keys {
+        id: source.option("aws_access_key_id").to_owned(),
+        secret: source.option("aws_access_key_secret").to_owned(),
+        session_token: source.option("aws_access_token").to_owned(),
+    };
+    let keys = of_job.or_found(metadata.map(|address| Metadata(address.to_owned())).as_ref())?;
+    let is_signed = keys.is_some();
     let mut request = request.clone();
     request.limits.http_ms = request.limits.s3_ms.unwrap_or(request.limits.http_ms);
     // S3 refuses a request that proves its sender in two ways.
-    request
-        .headers
-        .retain(|name, _| location.credentials.is_none() || !name.eq_ignore_ascii_case("authorization"));
-    match save_any(&request, source, &location) {
-        Err(error @ FetchError::Status(FORBIDDEN)) if location.credentials.is_none() => {
-            Err(FetchError::new(format!(
-                "{error} (the request had no keys; client.artifact.instance_metadata_url allows those of the machine's role)"
-            )))
-        }
+    request.headers.retain(|name, _| !is_signed || !name.eq_ignore_ascii_case("authorization"));
+    let store = S3 { bucket: Bucket::new(endpoint.as_ref(), &bucket, &region, keys)?, request };
+    match bucket::download(&store.request, &store, &key, source.option("version")) {
+        Err(error @ FetchError::Status(FORBIDDEN)) if !is_signed => Err(FetchError::new(format!(
+            "{error} (the request had no keys; client.artifact.instance_metadata_url allows those of the machine's role)"
+        ))),
         saved => saved,
     }
 }
 
-/// A key without a final slash is tried as an object first, because a caller may lack the right to list.
-fn save_any(request: &Request, source: &Source, location: &ObjectLocation) -> Result<Fetched, FetchError> {
-    let (key, version) = (&location.key, source.option("version"));
-    let (file, tree) = (request.scratch.join("file"), request.scratch.join("tree"));
-    if key.is_empty() || key.ends_with('/') {
-        return save_all(request, location, key, &tree).map(|_| Fetched::Tree(tree));
+impl Store for S3 {
+    fn object_url(&self, key: &str, version: &str) -> Url {
+        self.bucket.object_url(key, version)
     }
-    match save(request, location, key, version, &file) {
-        Err(missing @ FetchError::Status(NOT_FOUND)) if request.mode != Mode::File && version.is_empty() => {
-            match save_all(request, location, &format!("{key}/"), &tree)? {
-                0 => Err(missing),
-                _ => Ok(Fetched::Tree(tree)),
-            }
-        }
-        saved => saved.map(|()| Fetched::File(file)),
-    }
-}
 
-/// An empty `version` means the newest.
-fn save(
-    request: &Request,
-    location: &ObjectLocation,
-    key: &str,
-    version: &str,
-    path: &Path,
-) -> Result<(), FetchError> {
-    let mut get = location.bucket.get_object(location.credentials.as_ref(), key);
-    if !version.is_empty() {
-        get.query_mut().insert("versionId", version);
+    fn list_url(&self, prefix: &str, next: &str) -> Url {
+        self.bucket.list_url(prefix, next)
     }
-    http::save(request, get.sign(SIGNED_FOR), path, request.limits.download_bytes)
-}
 
-/// Saves the objects beneath a prefix in the new directory `tree`, and returns their number.
-fn save_all(
-    request: &Request,
-    location: &ObjectLocation,
-    prefix: &str,
-    tree: &Path,
-) -> Result<u64, FetchError> {
-    fs::create_dir(tree)?;
-    let most = request.limits.unpacked_files;
-    let (mut next, mut files) = (None::<String>, 0);
-    let mut bytes = 0;
-    for _ in 0..=most {
-        let mut list = ListObjectsV2::new(&location.bucket, location.credentials.as_ref());
-        list.with_prefix(prefix);
-        if let Some(next) = next {
-            list.with_continuation_token(next);
-        }
-        let path = request.scratch.join("list");
-        http::save(request, list.sign(SIGNED_FOR), &path, PAGE_MAX)?;
-        let page = ListObjectsV2::parse_response(fs::read_to_string(&path)?.as_str());
-        let page =
-            page.map_err(|error| FetchError::new(format!("the bucket's list cannot be read: {error}")))?;
-        for object in page.contents {
-            let name = object.key.strip_prefix(prefix).unwrap_or(&object.key);
-            if name.is_empty() || name.ends_with('/') {
-                continue;
-            }
-            files += 1;
-            if files > most {
-                return Err(FetchError::new(format!("there are more than {most} objects ({FILES_KEY})")));
-            }
-            let target = staging::entry(tree, Path::new(name))?;
-            staging::make_parents(&target)?;
-            save(request, location, &object.key, "", &target)?;
-            bytes += fs::metadata(&target)?.len();
-            if bytes > request.limits.download_bytes {
-                let most = request.limits.download_bytes;
-                return Err(FetchError::new(format!(
-                    "the objects have more than {most} bytes (client.artifact.http_max_size)"
-                )));
-            }
-        }
-        next = page.next_continuation_token;
-        if next.is_none() {
-            return Ok(files);
-        }
+    fn page(&self, answer: &str) -> Result<Page, CloudError> {
+        Bucket::page(answer)
     }
-    Err(FetchError::new(format!("the bucket's list has more than {most} pages")))
+
+    fn save(&self, url: Url, path: &Path, most: u64) -> Result<(), FetchError> {
+        http::save_signed(&self.request, &self.bucket.reading_headers(&url), url, path, most)
+    }
 }

@@ -15,6 +15,7 @@ pub(crate) enum Kind {
     Http,
     Git,
     S3,
+    Gcs,
     File,
 }
 
@@ -55,6 +56,7 @@ pub(crate) fn read(
         "http" | "https" => Kind::Http,
         "git" | "ssh" => Kind::Git,
         "s3" => Kind::S3,
+        "gcs" => Kind::Gcs,
         "file" => Kind::File,
         other => return Err(wrong(format!("sources of the kind {other:?} are not supported"))),
     };
@@ -110,6 +112,9 @@ fn complete(text: &str) -> (String, Option<&'static str>) {
     }
     if text.split_once('/').is_some_and(|(host, _)| host.ends_with(".amazonaws.com")) {
         return (format!("https://{text}"), Some("s3"));
+    }
+    if text.split_once('/').is_some_and(|(host, _)| host.ends_with(crate::gcs::DOMAIN)) {
+        return (format!("https://{text}"), Some("gcs"));
     }
     if text.starts_with('/') { (format!("file://{text}"), None) } else { (text.to_owned(), None) }
 }
@@ -185,6 +190,8 @@ mod tests {
             ("git@a.example:user/repo.git", "Git ssh://git@a.example/user/repo.git [] "),
             ("s3::https://s3.amazonaws.com/b/k?region=x", "S3 https://s3.amazonaws.com/b/k [] region=x"),
             ("b.s3-eu-west-1.amazonaws.com/k", "S3 https://b.s3-eu-west-1.amazonaws.com/k [] "),
+            ("www.googleapis.com/storage/v1/b/k//d", "Gcs https://www.googleapis.com/storage/v1/b/k [d] "),
+            ("https://storage.googleapis.com/b/k", "Http https://storage.googleapis.com/b/k [] "),
             ("/srv/file", "File file:///srv/file [] "),
         ];
         for (text, expected) in cases {

@@ -16,7 +16,7 @@ pub struct Artifacts {
     /// Largest download.
     #[serde(rename(serialize = "HTTPMaxSize"))]
     pub http_max_size: String,
-    /// Has no effect: GCS is not built.
+    /// Time limit for all objects of a source in Google Cloud Storage; 0 for none.
     #[serde(rename(serialize = "GCSTimeout"), with = "duration")]
     pub gcs_timeout: Duration,
     /// Time limit for cloning a repository.
@@ -48,7 +48,8 @@ pub struct Artifacts {
     /// Most memory for each process that fetches a repository.
     #[serde(skip_serializing)]
     pub git_memory_limit: String,
-    /// The cloud's metadata service. With it, every job's S3 sources may use the keys of the machine's role.
+    /// The cloud's metadata service. With it, every job's sources in S3 or Cloud Storage may use [the machine's
+    /// credentials](clouds.md#artifacts).
     #[serde(skip_serializing)]
     pub instance_metadata_url: String,
     /// The agent's environment variables that downloads inherit, separated by commas.

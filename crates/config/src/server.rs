@@ -37,8 +37,10 @@ pub struct Server {
     /// How to find the other servers.
     pub server_join: ServerJoin,
     /// Older form of `server_join.retry_join`; both are used.
+    #[serde(serialize_with = "super::join::without_secrets")]
     pub retry_join: Vec<String>,
     /// Older form of `server_join.start_join`; both are used.
+    #[serde(serialize_with = "super::join::without_secrets")]
     pub start_join: Vec<String>,
     /// Older form of `server_join.retry_interval`; wins when set.
     #[serde(with = "duration::option")]

@@ -207,8 +207,8 @@ fn validation_says_what_to_change() {
         ("bind_addr = \"300.1.1.1\"", "bind_addr: \"300.1.1.1\" is not an address"),
         ("advertise { rpc = \"a:b:c\" }", "expected host or host:port"),
         (
-            "server { retry_join = [\"provider=aws secret_access_key=s\"] }",
-            "(provider=aws) is not supported; name the",
+            "server { retry_join = [\"provider=azure secret_access_key=s\"] }",
+            "provider=azure is not supported; Drover asks",
         ),
         ("telemetry { statsd_address = \"host\" }", "statsd_address must be host:port"),
         (

@@ -1,6 +1,7 @@
 //! What must hold before an agent starts. Every sentence says which key to change.
 
 use super::{Config, EndpointError, ServerJoin};
+use cloud::{InvalidLookUp, LookUp};
 use std::path::Path;
 use thiserror::Error;
 
@@ -23,16 +24,9 @@ pub enum ValidateError {
         /// The allowed range.
         problem: String,
     },
-    /// An address that stands for a query of a cloud's API, or for a program.
-    #[error(
-        "{key}: cloud auto-join ({how}) is not supported; name the servers' addresses or a DNS name that has them all, \
-         or remove the entry and give the agents a consul block"
-    )]
-    CloudAutoJoin {
-        key: &'static str,
-        /// Such as `provider=aws`. The rest of the address may hold credentials.
-        how: String,
-    },
+    /// An entry that asks a cloud or a program for addresses cannot be used.
+    #[error("{key}: {why}")]
+    LookUp { key: &'static str, why: InvalidLookUp },
     /// An address cannot be used.
     #[error(transparent)]
     Endpoint(#[from] EndpointError),
@@ -86,6 +80,15 @@ impl Config {
         }
         if expect > 0 && !self.server.enabled {
             warnings.push("server.bootstrap_expect has no effect: this agent is no server".to_owned());
+        }
+        for (key, join) in
+            [("server.server_join", &self.server.join()), ("client.server_join", &self.client.server_join)]
+        {
+            let ignored =
+                join.entries().filter_map(|entry| LookUp::parse(entry).ok()).flat_map(|one| one.ignored);
+            warnings.extend(
+                ignored.map(|name| format!("{key}: the provider has no key {name}, so it has no effect")),
+            );
         }
         warnings.extend(super::unknown_names::warnings(self));
         warnings
@@ -226,6 +229,10 @@ impl Config {
                            or find one through Consul: give it and the servers a consul block";
             range("client.servers", problem.to_owned());
         }
+        if client.servers.iter().any(|entry| LookUp::is_one(entry)) {
+            let problem = "takes only addresses; provider= and exec= belong in client.server_join.retry_join";
+            faults.push(ValidateError::Range { key: "client.servers", problem: problem.to_owned() });
+        }
         validate_join(&client.server_join, "client.server_join", faults);
     }
 
@@ -259,11 +266,9 @@ fn is_issuer(url: &str) -> bool {
 }
 
 fn validate_join(join: &ServerJoin, key: &'static str, faults: &mut Vec<ValidateError>) {
-    for address in join.retry_join.iter().chain(&join.start_join) {
-        if let Some(how) =
-            address.split_whitespace().find(|word| word.starts_with("provider=") || word.starts_with("exec="))
-        {
-            faults.push(ValidateError::CloudAutoJoin { key, how: how.to_owned() });
+    for address in join.entries() {
+        if LookUp::is_one(address) {
+            faults.extend(LookUp::parse(address).err().map(|why| ValidateError::LookUp { key, why }));
         }
         if address.trim().is_empty() {
             faults.push(ValidateError::Range { key, problem: "contains an empty address".to_owned() });

@@ -14,7 +14,8 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("require", &[]),
     ("test-features", &[]),
     ("test-cluster", &["model", "scheduler", "state"]),
-    ("artifact", &["transport"]),
+    ("cloud", &["gotext", "transport"]),
+    ("artifact", &["cloud"]),
     ("gotext", &[]),
     ("model", &["gotext"]),
     ("filter", &["gotext"]),
@@ -30,7 +31,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("catalog", &["api", "filter", "gotext", "model", "state"]),
     ("ui", &["acl", "api", "gotext", "model", "scheduler", "state"]),
     ("runtime", &[]),
-    ("config", &["gotext", "hcl1", "model", "runtime"]),
+    ("config", &["cloud", "gotext", "hcl1", "model", "runtime"]),
     ("disk", &[]),
     ("wal", &["disk", "model", "runtime"]),
     ("tables", &["disk", "model", "runtime", "state"]),
@@ -40,6 +41,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         &[
             "acl",
             "api",
+            "cloud",
             "config",
             "controllers",
             "filter",
@@ -84,6 +86,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         "client-agent",
         &[
             "artifact",
+            "cloud",
             "config",
             "drivers",
             "gotext",
@@ -104,6 +107,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         &[
             "api",
             "client-agent",
+            "cloud",
             "commands",
             "config",
             "demo",

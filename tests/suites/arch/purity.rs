@@ -21,7 +21,8 @@ const PURE: &[&str] = &[
     "catalog",
     "ui",
 ];
-const IMPURE: [&str; 8] = ["artifact", "config", "disk", "wal", "tables", "memory", "raft", "runtime"];
+const IMPURE: [&str; 9] =
+    ["artifact", "cloud", "config", "disk", "wal", "tables", "memory", "raft", "runtime"];
 /// Functions that must stay on the list of bans.
 const BANNED: [&str; 5] = [
     "std::time::SystemTime::now",

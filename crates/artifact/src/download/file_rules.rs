@@ -52,7 +52,7 @@ pub(super) fn of(assignment: &Assignment, hidden: &Hidden) -> Result<RulesetCrea
         }
         // The source's links may lead anywhere.
         Kind::File => allow(Path::new("/"), "r"),
-        Kind::Http | Kind::S3 => {}
+        Kind::Http | Kind::S3 | Kind::Gcs => {}
     }
     let ruleset =
         Ruleset::default().handle_access(AccessFs::from_all(VERSION))?.scope(Scope::from_all(VERSION))?;

@@ -8,7 +8,7 @@ use crate::hidden::Hidden;
 use crate::request::{Mode, Request};
 use crate::source::{self, Kind, Source};
 use crate::unpack::{Budget, Packing, decompress, unpack};
-use crate::{FetchError, Isolation, checksum, copy, git, http, s3, staging};
+use crate::{FetchError, Isolation, checksum, copy, gcs, git, http, s3, staging};
 
 /// The result of a download, in the workspace.
 pub(crate) enum Fetched {
@@ -56,7 +56,8 @@ fn download(
         }
         Kind::Http => http::download(request, source),
         Kind::Git => git::clone(request, source),
-        Kind::S3 => s3::download(request, source, &isolation.instance_metadata_url),
+        Kind::S3 => s3::download(request, source, isolation.metadata()),
+        Kind::Gcs => gcs::download(request, source),
         Kind::File => copy::from_machine(request, source, hidden),
     }
 }

@@ -29,7 +29,7 @@ impl Workspace {
             Kind::Git if !geteuid().is_root() => Access::Absolute,
             Kind::Git if own_mounts().is_ok() => Access::MountedAt(first_closed(&scratch)),
             Kind::Git => return Self::temporary(),
-            Kind::Http | Kind::S3 | Kind::File => Access::Relative,
+            Kind::Http | Kind::S3 | Kind::Gcs | Kind::File => Access::Relative,
         };
         let path = scratch.join("work");
         DirBuilder::new().mode(0o700).create(&path)?;

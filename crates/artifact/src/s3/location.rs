@@ -1,19 +1,19 @@
-//! Reads the bucket, the key, the region and the credentials from an S3 source.
+//! Reads the bucket, the key and the region from an S3 source.
 
+use cloud::aws::REGION_DEFAULT;
 use percent_encoding::percent_decode_str;
-use rusty_s3::{Bucket, Credentials, UrlStyle};
 use url::Url;
 
 use crate::FetchError;
 use crate::source::Source;
 
-const REGION_DEFAULT: &str = "us-east-1";
-
 /// A bucket and the key in it.
 pub(super) struct ObjectLocation {
-    pub(super) bucket: Bucket,
+    /// `None` at AWS.
+    pub(super) endpoint: Option<Url>,
+    pub(super) bucket: String,
+    pub(super) region: String,
     pub(super) key: String,
-    pub(super) credentials: Option<Credentials>,
 }
 
 impl ObjectLocation {
@@ -38,17 +38,14 @@ impl ObjectLocation {
         };
         let mut endpoint = source.url.clone();
         endpoint.set_path("");
-        endpoint.set_query(None);
-        if amazon {
-            let address = format!("https://s3.{region}.amazonaws.com");
-            endpoint = Url::parse(&address).map_err(|error| wrong(&error.to_string()))?;
+        if !amazon && !matches!(endpoint.scheme(), "http" | "https") {
+            return Err(wrong("needs the scheme http or https, as in s3::https://HOST/BUCKET/KEY"));
         }
-        let bucket = Bucket::new(endpoint, UrlStyle::Path, name, region);
-        let bucket = bucket.map_err(|error| wrong(&format!("cannot be used: {error}")))?;
         Ok(ObjectLocation {
-            bucket,
+            endpoint: (!amazon).then_some(endpoint),
+            bucket: name,
+            region,
             key: percent_decode_str(key).decode_utf8_lossy().into_owned(),
-            credentials: credentials(source),
         })
     }
 }
@@ -59,22 +56,6 @@ fn region_of<'a>(labels: &[&'a str]) -> Option<&'a str> {
     match labels[at].strip_prefix("s3-") {
         Some(region) => Some(region),
         None => labels.get(at + 1).copied().filter(|label| *label != "amazonaws"),
-    }
-}
-
-/// The job's own keys, or those of the agent's environment; without any the object has to be public.
-fn credentials(source: &Source) -> Option<Credentials> {
-    let of = |option: &str, variable: &str| match source.option(option) {
-        "" => std::env::var(variable).unwrap_or_default(),
-        value => value.to_owned(),
-    };
-    let key = of("aws_access_key_id", "AWS_ACCESS_KEY_ID");
-    let secret = of("aws_access_key_secret", "AWS_SECRET_ACCESS_KEY");
-    let token = of("aws_access_token", "AWS_SESSION_TOKEN");
-    match (key.is_empty(), token.is_empty()) {
-        (true, _) => None,
-        (false, true) => Some(Credentials::new(key, secret)),
-        (false, false) => Some(Credentials::new_with_token(key, secret, token)),
     }
 }
 
@@ -89,7 +70,7 @@ mod tests {
                 &crate::source::read(text, &Default::default(), crate::Mode::Any).unwrap(),
             )
             .unwrap();
-            format!("{} {} {}", found.bucket.region(), found.bucket.name(), found.key)
+            format!("{} {} {}", found.region, found.bucket, found.key)
         };
         assert_eq!(read("b.s3-eu-west-1.amazonaws.com/a b"), "eu-west-1 b a b");
         assert_eq!(read("s3::https://s3.corp.test/b/k"), "us-east-1 b k");

@@ -5,6 +5,7 @@
 mod archives;
 mod entries;
 mod file_sources;
+mod gcs;
 mod git;
 mod http;
 mod node;

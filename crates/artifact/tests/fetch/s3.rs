@@ -62,9 +62,11 @@ fn the_machines_role_signs_only_where_the_operator_allows_it() {
         }
         _ => not_found(),
     });
-    let private = Server::start(|target| match target.contains("X-Amz-Credential=ROLE") {
-        true => ok("private"),
-        false => ("403 Forbidden".to_owned(), Vec::new()),
+    let private = Server::with_heads(|head| {
+        match head.contains("Credential=ROLE/") && head.contains("security-token: t") {
+            true => ok("private"),
+            false => ("403 Forbidden".to_owned(), Vec::new()),
+        }
     });
     let node = Node::new();
     let mut order = node.order(format!("s3::{}/b/key", private.url), "t/local");

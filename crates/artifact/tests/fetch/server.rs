@@ -20,6 +20,11 @@ pub(crate) struct Server {
 impl Server {
     /// `answer` gets the request's target.
     pub(crate) fn start(answer: impl Fn(&str) -> Answer + Send + Sync + 'static) -> Self {
+        Self::with_heads(move |head| answer(target(head)))
+    }
+
+    /// `answer` gets the request line and the headers.
+    pub(crate) fn with_heads(answer: impl Fn(&str) -> Answer + Send + Sync + 'static) -> Self {
         Self::over("http", |stream| stream, answer)
     }
 
@@ -38,7 +43,7 @@ impl Server {
             .with_single_cert(vec![chain.unwrap()], key.unwrap());
         let config = Arc::new(config.unwrap());
         let wrap = move |stream| StreamOwned::new(ServerConnection::new(config.clone()).unwrap(), stream);
-        Self::over("https", wrap, move |target| file(&dir, target))
+        Self::over("https", wrap, move |head| file(&dir, target(head)))
     }
 
     /// The request line and headers of each request so far.
@@ -73,6 +78,10 @@ pub(crate) fn not_found() -> Answer {
     ("404 Not Found".to_owned(), Vec::new())
 }
 
+fn target(head: &str) -> &str {
+    head.split(' ').nth(1).unwrap_or_default()
+}
+
 fn file(dir: &Path, target: &str) -> Answer {
     let path = target.split('?').next().unwrap().trim_start_matches('/');
     std::fs::read(dir.join(path)).map_or_else(|_| not_found(), ok)
@@ -81,9 +90,11 @@ fn file(dir: &Path, target: &str) -> Answer {
 fn serve(mut stream: impl Read + Write, heads: &Mutex<Vec<String>>, answer: &dyn Fn(&str) -> Answer) {
     let lines = BufReader::new(&mut stream).lines().map_while(Result::ok);
     let head = lines.take_while(|line| !line.is_empty()).collect::<Vec<_>>().join("\n");
-    let Some(target) = head.split(' ').nth(1) else { return };
+    if target(&head).is_empty() {
+        return;
+    }
     heads.lock().unwrap().push(head.clone());
-    let (status, body) = answer(target);
+    let (status, body) = answer(&head);
     let head = format!("HTTP/1.1 {status}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", body.len());
     // A client that has reached a limit leaves early.
     let _ = stream.write_all(&[head.as_bytes(), &body].concat()).and_then(|()| stream.flush());

@@ -31,9 +31,10 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
         &["client.artifact.disable_artifact_inspection"],
         "no link leads the agent out of an allocation's directory, so it inspects nothing afterwards",
     ),
+    shown(&["client.artifact.hg_timeout"], "artifacts from Mercurial are not built"),
     shown(
-        &["client.artifact.gcs_timeout", "client.artifact.hg_timeout"],
-        "artifacts from GCS and Mercurial are not built",
+        &["client.server_join.retry_max", "server.retry_max", "server.server_join.retry_max"],
+        "an agent never gives up looking for its servers",
     ),
     dropped(&["client.bridge_network_subnet_ipv6"], "IPv6 bridges are not built"),
     dropped(

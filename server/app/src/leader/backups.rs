@@ -2,10 +2,12 @@
 //!
 //! The names of the files tell when the next one is due, so neither a restart nor a new leader starts the clock again.
 
-pub mod directory;
+mod bucket;
+mod directory;
+mod names;
+mod place;
 
 use std::io;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +15,10 @@ use config::SnapshotSchedule;
 use tokio::time::Instant;
 
 use crate::App;
-use directory::Directory;
+use bucket::Bucket;
+pub use directory::Directory;
+pub use names::Names;
+pub use place::Place;
 
 /// The longest wait before a failed backup is tried again.
 const RETRY: Duration = Duration::from_secs(60);
@@ -26,10 +31,10 @@ enum BackupError {
     Key(String),
     #[error("cannot save the state in the data directory: {0}")]
     Save(io::Error),
-    #[error("cannot write to {}: {}", .0.display(), .1)]
-    Write(PathBuf, io::Error),
-    #[error("cannot delete old backups in {}: {}", .0.display(), .1)]
-    Delete(PathBuf, io::Error),
+    #[error("cannot write to {0}: {1}")]
+    Write(String, io::Error),
+    #[error("cannot delete old backups in {0}: {1}")]
+    Delete(String, io::Error),
     #[error("it has not ended within {} minutes", PATIENCE.as_secs() / 60)]
     Slow,
 }
@@ -45,10 +50,14 @@ pub(super) async fn run(app: Arc<App>) {
             "scheduled backups hold no root keys; set server.snapshot_key_file to back up variables"
         );
     }
-    let directory = Directory::new(schedule.path.as_ref(), &app.raft.cluster_id().unwrap_or_default());
+    let names = Names::of(&app.raft.cluster_id().unwrap_or_default());
+    let place: Arc<dyn Place> = match Bucket::of(schedule, &names) {
+        Some(bucket) => Arc::new(bucket),
+        None => Arc::new(Directory { path: schedule.path.clone().into(), names }),
+    };
     let report = Report(&app);
     report.set(None);
-    let (listed, now_ns) = (directory.clone(), app.clock.now_ns());
+    let (listed, now_ns) = (Arc::clone(&place), app.clock.now_ns());
     let newest = report.watch(runtime::task::spawn_blocking(move || listed.newest_until(now_ns))).await;
     if let Ok(Some(at_ns)) = newest {
         report.succeeded(at_ns);
@@ -57,9 +66,9 @@ pub(super) async fn run(app: Arc<App>) {
     }
     loop {
         let (began, began_ns) = (Instant::now(), app.clock.now_ns());
-        let pause = match report.watch(back_up(&app, schedule, &directory, began_ns)).await {
+        let pause = match report.watch(back_up(&app, schedule, &place, began_ns)).await {
             Ok(file) => {
-                tracing::info!(file = %file.display(), "wrote a scheduled backup");
+                tracing::info!(%file, "wrote a scheduled backup");
                 report.succeeded(began_ns);
                 schedule.interval
             }
@@ -80,9 +89,9 @@ pub(super) async fn run(app: Arc<App>) {
 async fn back_up(
     app: &Arc<App>,
     schedule: &SnapshotSchedule,
-    directory: &Directory,
+    place: &Arc<dyn Place>,
     at_ns: i64,
-) -> Result<PathBuf, BackupError> {
+) -> Result<String, BackupError> {
     let keys = Vec::from_iter(app.keys().snapshot_key().map_err(|error| BackupError::Key(error.text()))?);
     if !keys.is_empty() {
         app.keys().fetch_missing_keys().await;
@@ -93,13 +102,11 @@ async fn back_up(
         .save_snapshot(app.clock.now_ns(), move |state| holder.keys().seal_root_keys(state, &keys))
         .await;
     let mut saved = saved.map_err(BackupError::Save)?;
-    let (directory, retain, path) =
-        (directory.clone(), schedule.retain as usize, PathBuf::from(&schedule.path));
+    let (place, retain) = (Arc::clone(place), schedule.retain as usize);
     let written = runtime::task::spawn_blocking(move || {
-        let file = directory
-            .write(&mut saved.file, at_ns)
-            .map_err(|error| BackupError::Write(path.clone(), error))?;
-        directory.delete_old(&file, retain).map_err(|error| BackupError::Delete(path, error))?;
+        let file =
+            place.write(&mut saved, at_ns).map_err(|error| BackupError::Write(place.to_string(), error))?;
+        place.delete_old(at_ns, retain).map_err(|error| BackupError::Delete(place.to_string(), error))?;
         Ok(file)
     });
     written.await.map_err(|error| BackupError::Save(io::Error::other(error)))?

@@ -25,14 +25,14 @@ const READ_ONLY: &str = "Drover answers only reads of Consul's API. Services com
 
 struct Port {
     node: NodeId,
-    servers: Vec<String>,
+    servers: Box<dyn Fn() -> Vec<String> + Send + Sync>,
     peers: Peers,
 }
 
-/// Serves plain HTTP until `cancel`. `servers` are RPC addresses.
+/// Serves plain HTTP until `cancel`. `servers` gives the RPC addresses for each request.
 pub fn serve_consul_port(
     node: NodeId,
-    servers: Vec<String>,
+    servers: Box<dyn Fn() -> Vec<String> + Send + Sync>,
     listener: TcpListener,
     mut options: HttpOptions,
     cancel: CancellationToken,
@@ -48,9 +48,12 @@ async fn answer(State(port): State<Arc<Port>>, request: AxumRequest) -> AxumResp
     let (head, _) = request.into_parts();
     outgoing(match head.method {
         Method::GET if head.uri.path().starts_with("/v1/") => {
-            let forwarded =
-                forward_to_any(&port.peers, &port.servers, &translate(port.node, &head.uri, &head.headers))
-                    .await;
+            let forwarded = forward_to_any(
+                &port.peers,
+                &(port.servers)(),
+                &translate(port.node, &head.uri, &head.headers),
+            )
+            .await;
             forwarded.unwrap_or_else(ApiError::into_response)
         }
         Method::GET => {

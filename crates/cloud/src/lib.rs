@@ -1,0 +1,21 @@
+//! The few requests that Drover sends to AWS and Google Cloud, and their credentials. Every request blocks.
+//!
+//! Nothing here guesses which cloud a machine is in, and no error holds a secret. See `docs/reference/clouds.md`.
+
+pub mod aws;
+mod error;
+pub mod google;
+mod http;
+mod look_up;
+mod pages;
+mod xml;
+
+pub use error::CloudError;
+pub use http::{InvalidEndpoint, client_settings, endpoint};
+pub use look_up::{InvalidLookUp, LookUp, Source};
+pub use pages::Page;
+
+/// A variable of the environment, unless it is empty.
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}

@@ -1,0 +1,17 @@
+//! What the schedule needs of the place that keeps its backups.
+
+use std::{fmt, io};
+
+use raft::SavedSnapshot;
+
+/// A directory or a bucket. It is displayed as its path or URL, and every method blocks.
+pub trait Place: fmt::Display + Send + Sync {
+    /// The time of this cluster's newest backup that is not from the future.
+    fn newest_until(&self, now_ns: i64) -> Option<i64>;
+
+    /// Writes a backup, which gets its name only once it is whole. Returns its path or URL.
+    fn write(&self, saved: &mut SavedSnapshot, at_ns: i64) -> io::Result<String>;
+
+    /// Keeps the backup of `written_ns` and the newest others, `retain` in all.
+    fn delete_old(&self, written_ns: i64, retain: usize) -> io::Result<()>;
+}
