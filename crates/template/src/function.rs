@@ -18,7 +18,7 @@ mod key;
 mod math;
 pub(crate) mod parse;
 mod reading;
-mod refused;
+pub(crate) mod refused;
 pub(crate) mod scratch;
 mod service;
 mod spew;

@@ -17,6 +17,7 @@ mod syntax;
 mod value;
 mod yaml_document;
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gotext::budget::{self, Amount};
@@ -96,9 +97,26 @@ impl Template {
     ///
     /// A syntax error, with its line, or a template that is past a limit.
     pub fn for_task(text: &str, left: &str, right: &str) -> Result<Self, TemplateError> {
-        let left = if left.is_empty() { "{{" } else { left };
-        let right = if right.is_empty() { "}}" } else { right };
-        Self::read(text, (left, right), &|name| function::find(name).is_some())
+        Self::read(text, delimiters(left, right), &|name| function::find(name).is_some())
+    }
+
+    /// The functions in a task's template that fail whenever they are called, each with the reason.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Template::for_task`].
+    pub fn refused_in(
+        text: &str,
+        left: &str,
+        right: &str,
+    ) -> Result<BTreeMap<&'static str, &'static str>, TemplateError> {
+        let found = RefCell::new(BTreeMap::new());
+        Self::read(text, delimiters(left, right), &|name| {
+            let refused = function::refused::REASONS.iter().find(|(refused, _)| *refused == name);
+            found.borrow_mut().extend(refused.copied());
+            function::find(name).is_some()
+        })?;
+        Ok(found.into_inner())
     }
 
     fn read(
@@ -175,6 +193,10 @@ pub fn render(template: &str, data: &serde_json::Value, name: &str) -> Result<St
     let template = Template::read(template, ("{{", "}}"), &function::is_builtin)?;
     let text = template.run(Value::from_answer(data, name), false, &mut context(None, "", ""))?;
     Ok(String::from_utf8_lossy(&text).into_owned())
+}
+
+fn delimiters<'a>(left: &'a str, right: &'a str) -> (&'a str, &'a str) {
+    (if left.is_empty() { "{{" } else { left }, if right.is_empty() { "}}" } else { right })
 }
 
 fn context<'w>(source: Option<&'w dyn Source>, namespace: &'w str, region: &'w str) -> RenderContext<'w> {

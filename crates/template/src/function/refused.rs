@@ -1,18 +1,23 @@
 //! Functions that are not built. Each returns an error instead of an empty result.
 
 use super::Kind::Any;
-use super::{Function, variadic};
+use super::{Function, function, variadic};
 
-/// Declares functions that always fail with a message.
+/// Declares functions that always fail with a message. A number after the name is that of their arguments.
 macro_rules! refused {
-    ($($name:literal: $why:expr),* $(,)?) => {
-        &[$(variadic($name, &[], Any, |_, _| Err($why.to_owned()))),*]
+    (@one $name:literal, $why:expr) => { variadic($name, &[], Any, |_, _| Err($why.to_owned())) };
+    (@one $name:literal, $why:expr, $count:literal) => { function($name, &[Any; $count], |_, _| Err($why.to_owned())) };
+    ($($name:literal $(($count:literal))?: $why:expr),* $(,)?) => {
+        pub(super) const TABLE: &[Function] = &[$(refused!(@one $name, $why $(, $count)?)),*];
+        /// Each name with its message.
+        pub(crate) const REASONS: &[(&str, &str)] = &[$(($name, $why)),*];
     };
 }
 
 const NO_CONSUL: &str = "of Consul's functions, Drover has only service, services and those for keys";
+const CHANCE: &str = "random values are not supported: they would change on every render";
 
-pub(super) const TABLE: &[Function] = refused![
+refused! {
     "caLeaf": NO_CONSUL,
     "caRoots": NO_CONSUL,
     "connect": NO_CONSUL,
@@ -23,4 +28,14 @@ pub(super) const TABLE: &[Function] = refused![
     "partitions": NO_CONSUL,
     "peerings": NO_CONSUL,
     "plugin": "Drover starts no program for a template, since it would have the agent's rights",
-];
+    "spew_sdump": "not supported; spew_sprintf \"%#v\" shows a value",
+    "sprig_bcrypt"(1): CHANCE,
+    "sprig_encryptAES"(2): CHANCE,
+    "sprig_genCA": CHANCE,
+    "sprig_genPrivateKey"(1): CHANCE,
+    "sprig_genSelfSignedCert": CHANCE,
+    "sprig_genSignedCert": CHANCE,
+    "sprig_htpasswd"(2): CHANCE,
+    "sprig_randInt": "random numbers are not supported",
+    "sprig_shuffle"(1): CHANCE,
+}

@@ -10,7 +10,4 @@ pub(super) const TABLE: &[Function] = &[
     // These two print into the agent's own output, and nothing into the text.
     variadic("spew_printf", &[Text], Any, |_, _| Ok(Value::text(""))),
     variadic("spew_dump", &[], Any, |_, _| Ok(Value::text(""))),
-    variadic("spew_sdump", &[], Any, |_, _| {
-        Err("not supported; spew_sprintf \"%#v\" shows a value".to_owned())
-    }),
 ];

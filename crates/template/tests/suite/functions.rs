@@ -146,3 +146,12 @@ fn a_block_of_yaml_states_its_margin_and_has_no_space_at_a_lines_end() {
     gives(r#"{{ toYAML (sprig_dict "k" (sprig_dict "l" "\na")) }}"#, "k:\n  l: |2-\n\n    a");
     gives(r#"{{ toYAML "a \nb" }} {{ toYAML "a\nb " }}"#, r#""a \nb" "a\nb ""#);
 }
+
+#[test]
+fn refused_functions_are_found_without_a_render() {
+    let text = "plugin [[ if false ]][[ caRoots ]][[ end ]][[ `connect` | sprig_shuffle | toUpper ]]";
+    let found = Template::refused_in(text, "[[", "]]").unwrap();
+    assert_eq!(Vec::from_iter(found.keys().copied()), ["caRoots", "sprig_shuffle"]);
+    assert!(render("{{ caRoots }}").text.unwrap_err().to_string().ends_with(found["caRoots"]));
+    assert!(Template::refused_in("{{ nosuch }}", "", "").is_err());
+}

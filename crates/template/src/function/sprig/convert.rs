@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::format;
-use crate::function::Kind::{Any, Bool, Int, Text};
+use crate::function::Kind::{Any, Bool, Text};
 use crate::function::compare::deep_equal;
 use crate::function::parse::json;
 use crate::function::write::{Form, to_json};
@@ -66,7 +66,6 @@ pub(super) const TABLE: &[Function] = &[
     function("sprig_toDate", &[Text, Text], |given, _| date(&string(given, 0), &string(given, 1))),
     function("sprig_mustToDate", &[Text, Text], |given, _| date(&string(given, 0), &string(given, 1))),
     function("sprig_duration", &[Any], |given, _| Ok(Value::text(duration(integer(&given[0]))))),
-    function("sprig_randInt", &[Int, Int], |_, _| Err("random numbers are not supported".to_owned())),
 ];
 
 /// Converts a value to an integer, leniently.

@@ -1,15 +1,13 @@
-//! Sprig's encodings and digests. Functions that need randomness return an error.
+//! Sprig's encodings and digests.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
 
-use crate::function::Kind::{Any, Text};
-use crate::function::{Function, function, text, variadic};
+use crate::function::Kind::Text;
+use crate::function::{Function, function, text};
 use crate::value::Value;
-
-const CHANCE: &str = "random values are not supported: they would change on every render";
 
 pub(super) const TABLE: &[Function] = &[
     function("sprig_b64enc", &[Text], |given, _| Ok(Value::text(STANDARD.encode(text(given, 0).bytes())))),
@@ -36,14 +34,6 @@ pub(super) const TABLE: &[Function] = &[
     function("sprig_adler32sum", &[Text], |given, _| {
         Ok(Value::text(adler32(text(given, 0).bytes()).to_string()))
     }),
-    function("sprig_bcrypt", &[Any], |_, _| Err(CHANCE.to_owned())),
-    function("sprig_htpasswd", &[Any, Any], |_, _| Err(CHANCE.to_owned())),
-    function("sprig_genPrivateKey", &[Any], |_, _| Err(CHANCE.to_owned())),
-    function("sprig_encryptAES", &[Any, Any], |_, _| Err(CHANCE.to_owned())),
-    function("sprig_shuffle", &[Any], |_, _| Err(CHANCE.to_owned())),
-    variadic("sprig_genCA", &[], Any, |_, _| Err(CHANCE.to_owned())),
-    variadic("sprig_genSelfSignedCert", &[], Any, |_, _| Err(CHANCE.to_owned())),
-    variadic("sprig_genSignedCert", &[], Any, |_, _| Err(CHANCE.to_owned())),
 ];
 
 const LETTERS: &[u8; 32] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
