@@ -18,7 +18,7 @@ pub(crate) fn root() -> Command {
         version: version::command(),
         demo: demo::command(),
         config: config::command(),
-        import: import::command(),
+        import: import::command(crate::agent::client_errors),
         operator_snapshot: snapshot::command(),
     })
 }

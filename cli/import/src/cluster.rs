@@ -49,7 +49,7 @@ pub(super) struct Cluster {
 
 impl Cluster {
     pub(super) async fn get<T: DeserializeOwned>(&self, path: &str, query: Query<'_>) -> Result<T, Error> {
-        decode(&self.answer(path, self.client.get(path, query)).await?)
+        decode(&self.answer(path, self.client.get::<Value>(path, query)).await?)
     }
 
     /// `None` if the object does not exist.
@@ -73,6 +73,12 @@ impl Cluster {
         self.get(path, query).await.map(Option::unwrap_or_default)
     }
 
+    /// An answer that is no JSON.
+    pub(super) async fn text(&self, path: &str, query: Query<'_>) -> Result<String, Error> {
+        let request = async { Ok((self.client.bytes(path, query).await?, Meta::default())) };
+        Ok(String::from_utf8_lossy(&self.answer(path, request).await?).into_owned())
+    }
+
     pub(super) async fn put<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -86,11 +92,11 @@ impl Cluster {
         self.answer(path, self.client.delete(path, query)).await
     }
 
-    async fn answer(
+    async fn answer<T>(
         &self,
         path: &str,
-        request: impl Future<Output = Result<(Value, Meta), HttpError>>,
-    ) -> Result<Value, Error> {
+        request: impl Future<Output = Result<(T, Meta), HttpError>>,
+    ) -> Result<T, Error> {
         match tokio::time::timeout(REQUEST_LIMIT, request).await {
             Ok(Ok((value, _))) => Ok(value),
             // The answer to a conflict holds the items of the variable, which must not be printed.

@@ -6,7 +6,7 @@ use commands::flags;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
-use crate::{Clusters, Direction, Error, Import, Moves, Rules, SOURCE_PREFIX};
+use crate::{ClientErrors, Clusters, Direction, Error, Import, Moves, Rules, SOURCE_PREFIX, check, connect};
 use commands::args::General;
 use commands::console::{Console, Failure, environment};
 use commands::definition::{Command, Completion};
@@ -21,6 +21,8 @@ flags! {
         general: General,
         /// The address of Nomad. Overrides the DROVER_FROM_ADDR environment variable if set
         from: Option<String> = value("addr"),
+        /// Say what in Nomad's agents, nodes and jobs would not work on Drover. It only reads, and needs no Drover
+        check: bool,
         /// Change nothing, and report what would happen
         dry_run: bool,
         /// Overwrite what was changed or deleted in Drover. With -move or -back: also start a job that is stopped in
@@ -42,33 +44,40 @@ flags! {
 }
 
 /// The definition of `drover import`.
-pub fn command() -> Command {
+pub fn command(client_errors: ClientErrors) -> Command {
+    let run = async move |args: &ImportArgs, console: Console| match args.check {
+        true => run_check(args, client_errors, console).await,
+        false => run(args, console).await,
+    };
     Command::new("import", "Copy the objects of a Nomad cluster, and move its jobs", run)
-        .usage("[options]\n[options] -move <job>...\n[options] -back <job>...")
+        .usage("[options] -check\n[options]\n[options] -move <job>...\n[options] -back <job>...")
         .note(
             "Without -move and -back it only reads from Nomad, and jobs arrive stopped. Nomad's token is in \
              DROVER_FROM_TOKEN. The variables for its region, TLS and a proxy have the same prefix in the place of \
              NOMAD_, as in DROVER_FROM_CACERT. The general options are about Drover.",
         )
-        .note("The exit status is 2 if Drover has refused some objects, and 1 after any other failure.")
-        .example("-from=https://nomad.example.com:4646 -dry-run")
+        .note(
+            "The exit status is 2 if Drover has refused some objects, and 1 after any other failure. With -check it \
+             is 2 if something would not work, and otherwise 3 if something could not be read.",
+        )
+        .example("-from=https://nomad.example.com:4646 -check")
         .completes(Completion::Ids(&["jobs"]))
+}
+
+async fn run_check(args: &ImportArgs, client_errors: ClientErrors, console: Console) -> Result<u8, Failure> {
+    if direction(args)?.is_some() || args.dry_run || args.force {
+        return Err(Failure::new("-check cannot be used with -dry-run, -force, -move or -back"));
+    }
+    let failed = |error| failure("checking", &error);
+    let nomad = connect::nomad(args.from.clone(), environment).map_err(failed)?;
+    let verdict = check::run(&nomad, client_errors, console).await.map_err(failed)?;
+    console.line(verdict.to_string());
+    Ok(verdict.answer().0)
 }
 
 async fn run(args: &ImportArgs, console: Console) -> Result<u8, Failure> {
     let direction = direction(args)?;
-    let failed = |error: Error| {
-        let verb = if direction.is_some() { "moving" } else { "importing" };
-        let hint = match &error {
-            Error::Request { cluster: "Nomad", error, .. } if error.to_string().contains("(see -") => {
-                format!(
-                    "\nNomad's TLS settings come from {SOURCE_PREFIX}CACERT and its like, not from the options."
-                )
-            }
-            _ => String::new(),
-        };
-        Failure::new(format!("Error {verb}: {}{hint}", visible(&error.to_string())))
-    };
+    let failed = |error| failure(if direction.is_some() { "moving" } else { "importing" }, &error);
     let connection = args.general.connection(environment);
     let clusters =
         Clusters::connect(args.from.clone(), connection.clone(), environment).await.map_err(failed)?;
@@ -87,6 +96,18 @@ async fn run(args: &ImportArgs, console: Console) -> Result<u8, Failure> {
         moves.names(namespace.unwrap_or(model::id::DEFAULT_NAMESPACE), &args.jobs).await.map_err(failed)?;
     moves.run(&names).await.map_err(failed)?;
     Ok(0)
+}
+
+fn failure(verb: &str, error: &Error) -> Failure {
+    let hint = match error {
+        Error::Request { cluster: "Nomad", error, .. } if error.to_string().contains("(see -") => {
+            format!(
+                "\nNomad's TLS settings come from {SOURCE_PREFIX}CACERT and its like, not from the options."
+            )
+        }
+        _ => String::new(),
+    };
+    Failure::new(format!("Error {verb}: {}{hint}", visible(&error.to_string())))
 }
 
 /// `None` for an import.

@@ -33,7 +33,7 @@ impl Clusters {
         target: Connection,
         environment: impl Fn(&str) -> Option<String>,
     ) -> Result<Clusters, Error> {
-        let nomad = cluster("Nomad", source(from, environment)?)?;
+        let nomad = nomad(from, environment)?;
         let drover = cluster("Drover", target)?;
         if drover.find::<IgnoredAny>("/v1/openapi.json", &[]).await?.is_none() {
             let address = &drover.client.connection().address;
@@ -57,6 +57,14 @@ impl Clusters {
     }
 }
 
+/// A client of the source. `from` overrides its address in the environment.
+pub(super) fn nomad(
+    from: Option<String>,
+    environment: impl Fn(&str) -> Option<String>,
+) -> Result<Cluster, Error> {
+    cluster("Nomad", source(from, environment)?)
+}
+
 /// The source's settings. None of them comes from a `NOMAD_` variable, so Drover's token never goes to Nomad.
 fn source(from: Option<String>, environment: impl Fn(&str) -> Option<String>) -> Result<Connection, Error> {
     let own = |name: &str| environment(&name.replacen("NOMAD_", SOURCE_PREFIX, 1));
@@ -67,7 +75,7 @@ fn source(from: Option<String>, environment: impl Fn(&str) -> Option<String>) ->
     Ok(General { address, ..General::default() }.connection(own))
 }
 
-fn cluster(name: &'static str, connection: Connection) -> Result<Cluster, Error> {
+pub(super) fn cluster(name: &'static str, connection: Connection) -> Result<Cluster, Error> {
     // Every request names its own namespace.
     let client = ApiClient::new(Connection { namespace: String::new(), ..connection });
     Ok(Cluster { name, client: client.map_err(|error| Error::Unfit(format!("{name}: {error}")))? })
@@ -79,7 +87,7 @@ async fn key_ids(cluster: &Cluster) -> Result<Vec<String>, Error> {
     Ok(set.keys.into_iter().map(|key| key.key_id).collect())
 }
 
-async fn has_acls(cluster: &Cluster, variable: &str) -> Result<bool, Error> {
+pub(super) async fn has_acls(cluster: &Cluster, variable: &str) -> Result<bool, Error> {
     // Only a management token may list tokens. The prefix keeps the answer short.
     match cluster.get::<IgnoredAny>("/v1/acl/tokens", &[("prefix", "00000000")]).await {
         Ok(_) => Ok(true),

@@ -3,10 +3,12 @@
 //! Objects stay JSON on their way, so that each cluster judges what it is sent. Decisions read them through the
 //! types of the API.
 
+mod check;
 mod checks;
 mod cluster;
 mod command;
 mod connect;
+mod contents;
 mod copy;
 mod decide;
 mod error;
@@ -26,6 +28,7 @@ mod stub;
 mod volumes;
 mod write;
 
+pub use check::ClientErrors;
 pub use command::command;
 
 use cluster::Name;

@@ -4,15 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::evaluations::Metric;
 use api::job::{Job, TaskGroup};
+use client_agent::ConfigError;
 use commands::http::Whole;
 use model::job::VolumeRequest;
 use serde_json::{Value, json};
 
 use super::cluster::{Cluster, decode, text};
-use super::{Error, Name, job, volumes};
+use super::{Error, Name, contents, job, volumes};
 
 /// The drivers that Drover has. It loads no others.
-const DRIVERS: [&str; 7] = ["docker", "podman", "exec", "raw_exec", "java", "qemu", "mock_driver"];
+pub(super) const DRIVERS: [&str; 7] = ["docker", "podman", "exec", "raw_exec", "java", "qemu", "mock_driver"];
 
 /// The namespaces and node pools that Drover has before an import.
 #[derive(Default)]
@@ -55,7 +56,8 @@ pub(super) async fn of_trial(
         job["NodePool"] = json!(model::job::defaults::ALL_NODE_POOL);
     }
     let plan = job::plan(drover, &name, &job, false).await?;
-    let own = of_tasks(&decode(&job)?);
+    let job = decode(&job)?;
+    let own = [of_tasks(&job), contents::of_job(&job)].concat();
     notes.extend(job::warnings(drover, &plan.warnings));
     Ok(Trial { obstacles: if own.is_empty() { of_plan(&plan.failed_tg_allocs) } else { own }, notes })
 }
@@ -104,7 +106,25 @@ pub(super) fn of_tasks(job: &Job) -> Vec<String> {
             |why| format!("task {:?}: {why}; remove the block, or leave the job on Nomad", task.name);
         found.extend(client_agent::task_refusal(task).map(advised));
         let advised = |why| format!("task {:?}: {why}; remove it, or leave the job on Nomad", task.name);
-        found.extend(client_agent::unsupported_option(&task.driver, &task.config).map(advised));
+        found.extend(unsupported_options(task).into_iter().map(advised));
+    }
+    found
+}
+
+/// A driver stops at the first option that it lacks, so it is asked again without that one.
+fn unsupported_options(task: &model::Task) -> Vec<ConfigError> {
+    let (mut config, mut found) = (task.config.0.clone(), Vec::new());
+    while let Some(error) = client_agent::unsupported_option(&task.driver, &config) {
+        let is_removed = match &error {
+            ConfigError::Unknown { option, .. } | ConfigError::NotBuilt { option, .. } => {
+                config.remove(option).is_some()
+            }
+            _ => false,
+        };
+        found.push(error);
+        if !is_removed {
+            break;
+        }
     }
     found
 }

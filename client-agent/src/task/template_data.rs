@@ -12,7 +12,7 @@ use proto::QUESTIONS_MAX;
 use proto::v1::data_question::About;
 use proto::v1::{Ask, DataQuestion, Told};
 use sorting::Inserted;
-use template::{Lookup, Query};
+use template::{Lookup, NodeQuery, Query};
 use tokio::sync::{Notify, watch};
 
 /// Maximum queries per message.
@@ -116,12 +116,16 @@ impl TemplateData {
         let mut inner = self.inner.lock();
         let Some(query) = inner.numbers.get(&told.number).cloned() else { return };
         let Some(followed) = inner.by_query.get_mut(&query) else { return };
-        if !told.error.is_empty() {
-            tracing::warn!(?query, error = told.error, "template query failed on the server");
-            return;
-        }
         if followed.told.as_deref() == Some(&told) {
             return;
+        }
+        if !told.error.is_empty() {
+            tracing::warn!(?query, error = told.error, "template query failed on the server");
+            // A task that waits for nodes is told why. One that has them keeps them.
+            let has_result = followed.told.as_ref().is_some_and(|last| last.error.is_empty());
+            if has_result || !matches!(query.0, Query::Nodes(_)) {
+                return;
+            }
         }
         followed.told = Some(Arc::new(told));
         followed.subscriptions.values().for_each(|subscription| subscription.notify_one());
@@ -138,6 +142,9 @@ fn question(number: u64, (query, asker): &Asked) -> DataQuestion {
         Query::Catalog(Lookup::Node(name)) => (String::new(), About::DnsNode(name)),
         Query::Catalog(Lookup::Address(address)) => (String::new(), About::DnsAddress(address)),
         Query::Catalog(Lookup::Datacenter(name)) => (String::new(), About::DnsDatacenter(name)),
+        Query::Nodes(NodeQuery::Datacenters) => (String::new(), About::Datacenters(true)),
+        Query::Nodes(NodeQuery::All) => (String::new(), About::Nodes(true)),
+        Query::Nodes(NodeQuery::One(name)) => (String::new(), About::Node(name)),
     };
     let (alloc_id, task) = asker.clone().unwrap_or_default();
     DataQuestion { number, namespace, alloc_id, task, about: Some(about) }
@@ -178,7 +185,8 @@ impl Subscription {
         let mut inner = self.answers.inner.lock();
         let before = (inner.next, inner.numbers.len());
         let asked = |query| {
-            let by_task = inner.per_task && matches!(query, Query::Variable { .. } | Query::Variables { .. });
+            let by_task = inner.per_task
+                && matches!(query, Query::Variable { .. } | Query::Variables { .. } | Query::Nodes(_));
             (query, by_task.then(|| self.asker.clone()))
         };
         let queries: BTreeSet<Asked> = queries.into_iter().map(asked).inserted();

@@ -15,6 +15,7 @@ mod hidden;
 mod http;
 mod isolation;
 mod place;
+mod refusal;
 mod request;
 mod s3;
 mod source;
@@ -25,6 +26,7 @@ use std::io::{Read, Write};
 
 use error::FetchError;
 pub use isolation::{ExtraPath, InvalidExtraPath, Isolation};
+pub use refusal::refusal;
 pub use request::{Limits, Mode, Order, Request};
 use rustix::process::umask;
 

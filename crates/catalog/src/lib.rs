@@ -7,6 +7,7 @@ pub mod keys;
 mod lists;
 mod query;
 mod shapes;
+mod templates;
 
 use model::{Node, ServiceRegistration};
 use serde_json::{Value, json};

@@ -10,7 +10,8 @@ use sorting::{Inserted, SliceOrder};
 use crate::{Catalog, ConsulResponse, Instance, Query, shapes};
 
 impl<'a> Catalog<'a> {
-    pub(crate) fn datacenters(&self) -> Value {
+    /// The answer of `catalog/datacenters`.
+    pub fn datacenters(&self) -> Value {
         let nodes = self.state.nodes().map(|node| &**node).filter(|_| self.sees_nodes).chain(self.local);
         json!(nodes.map(|node| &node.datacenter).inserted::<BTreeSet<_>>())
     }

@@ -38,6 +38,15 @@ pub(super) fn is_known(name: &str) -> bool {
     OPTIONS.iter().any(|(option, ..)| *option == name)
 }
 
+impl Config {
+    /// Does for the result of [`crate::parse`] what loading does with the options. Returns its warnings and its errors.
+    pub fn apply_docker_options(&mut self) -> (Vec<String>, Vec<String>) {
+        let (mut warnings, mut wrong) = (Vec::new(), Vec::new());
+        apply(self, &mut warnings, &mut wrong);
+        (warnings, wrong)
+    }
+}
+
 /// Writes the options into the driver's `config`. As in Nomad, a `config` in the files replaces them all, and then each
 /// gets a warning. An option with a wrong value is left out and gets a sentence in `wrong`.
 pub(super) fn apply(config: &mut Config, warnings: &mut Vec<String>, wrong: &mut Vec<String>) {

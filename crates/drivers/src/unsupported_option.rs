@@ -7,7 +7,8 @@ use serde_json::Value;
 
 use crate::{ConfigError, docker, exec, java, qemu, raw_exec};
 
-/// The first option that the driver does not have. Values are not judged, because a node fills in their variables.
+/// The first option that the driver does not have, or whose value asks for what it lacks. Other wrong values are not
+/// reported, because a node fills in their variables.
 pub fn unsupported_option(driver: &str, config: &BTreeMap<String, Value>) -> Option<ConfigError> {
     let error = match driver {
         "docker" | "podman" => docker::read_options(driver == "podman", config, AllocId::NIL).err(),
@@ -17,5 +18,9 @@ pub fn unsupported_option(driver: &str, config: &BTreeMap<String, Value>) -> Opt
         "raw_exec" => raw_exec::read(config).err(),
         _ => None,
     };
-    error.filter(|error| matches!(error, ConfigError::Unknown { .. } | ConfigError::NotBuilt { .. }))
+    error.filter(|error| match error {
+        ConfigError::Unknown { .. } | ConfigError::NotBuilt { .. } => true,
+        ConfigError::Invalid { why, .. } => why.contains("not supported"),
+        _ => false,
+    })
 }

@@ -16,6 +16,7 @@ mod escape;
 pub(crate) mod extra_file;
 mod key;
 mod math;
+mod node;
 pub(crate) mod parse;
 mod reading;
 pub(crate) mod refused;
@@ -96,7 +97,7 @@ const GO: [&[Function]; 3] = [builtin::TABLE, compare::TABLE, escape::TABLE];
 
 pub(crate) static FUNCTIONS: LazyLock<BTreeMap<&'static str, (&'static Function, Reading)>> =
     LazyLock::new(|| {
-        let tables: [&'static [Function]; 18] = [
+        let tables: [&'static [Function]; 19] = [
             address::TABLE,
             collection::TABLE,
             encode::TABLE,
@@ -105,6 +106,7 @@ pub(crate) static FUNCTIONS: LazyLock<BTreeMap<&'static str, (&'static Function,
             INTERPRETED,
             key::TABLE,
             math::TABLE,
+            node::TABLE,
             parse::TABLE,
             refused::TABLE,
             scratch::TABLE,

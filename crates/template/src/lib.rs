@@ -27,7 +27,7 @@ use function::RenderContext;
 pub use function::extra_file::ExtraFile;
 pub use message::shown as redacted;
 pub use remote::{Backends, ConsulRead, Remote, Secrets, VaultRead};
-pub use source::{Instance, Lookup, Query, Source, Variable};
+pub use source::{Instance, Lookup, NodeQuery, Query, Source, Variable};
 use value::Value;
 pub use yaml_document::yaml_to_json;
 

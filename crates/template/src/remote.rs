@@ -40,7 +40,7 @@ impl std::fmt::Debug for Remote {
     }
 }
 
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConsulRead {
     /// The path below `/v1/`, up to the name.
     pub route: &'static str,
@@ -48,6 +48,17 @@ pub struct ConsulRead {
     /// Empty for that of Consul's agent.
     pub datacenter: String,
     pub recurse: bool,
+    /// The node by whose distance Consul sorts a list; empty for none.
+    pub near: String,
+    /// Leaves out the datacenters that have no leader or do not answer.
+    pub only_reachable: bool,
+}
+
+impl ConsulRead {
+    /// The route of the list of datacenters.
+    pub const DATACENTERS: &'static str = "catalog/datacenters";
+    /// The route whose answer a template gets as a text: the name of the node of Consul's agent.
+    pub const OWN_NAME: &'static str = "agent/self";
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]

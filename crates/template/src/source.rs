@@ -39,6 +39,10 @@ pub trait Source {
     fn services(&self, _namespace: &str) -> Option<BTreeMap<String, Vec<String>>> {
         Some(BTreeMap::new())
     }
+    /// The answer to a [`Query::Nodes`] in the form of Consul's, or why the servers give none.
+    fn nodes(&self, _query: &NodeQuery) -> Option<Result<serde_json::Value, String>> {
+        Some(Ok(serde_json::Value::Null))
+    }
     fn backends(&self) -> Backends {
         Backends::default()
     }
@@ -65,6 +69,18 @@ pub enum Query {
     Services { namespace: String },
     /// What a DNS name stands for.
     Catalog(Lookup),
+    /// The region's nodes, in the place of Consul's.
+    Nodes(NodeQuery),
+}
+
+/// What a template asks about nodes.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum NodeQuery {
+    /// The names of their datacenters.
+    Datacenters,
+    All,
+    /// The node with this name or id, and its services. An empty name stands for the task's own node.
+    One(String),
 }
 
 /// A search of all namespaces, without regard to case.

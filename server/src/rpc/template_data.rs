@@ -1,9 +1,10 @@
-//! Sends a node's agent the variables and services that its templates depend on, and again whenever they change.
+//! Sends a node's agent the variables, services and nodes that its templates depend on, and again whenever they change.
 //!
 //! Each session has its own subscriptions and wakes on table changes. A digest of the last result is kept, so an
 //! unrelated change costs a comparison but no message.
 
 mod instances;
+mod nodes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -107,9 +108,9 @@ impl Subscriptions {
                 self.subscribed.lock().values().any(|one| {
                     !one.question.alloc_id.is_empty() && asker(&state, node, &one.question).is_none()
                 });
-            for (question, digest) in self.due(&state, rights) {
-                let result = run_query(app, &state, &rights(&question), &question).await;
-                let settled = ["", DENIED].contains(&result.error.as_str());
+            for (question, digest) in self.due(&state, node, rights) {
+                let result = run_query(app, &state, node, &rights(&question), &question).await;
+                let settled = ["", DENIED, nodes::DENIED].contains(&result.error.as_str());
                 failed |= !settled;
                 if let Some(subscribed) = self.subscribed.lock().get_mut(&question.number) {
                     subscribed.sent_digest = settled.then_some(digest);
@@ -125,10 +126,15 @@ impl Subscriptions {
     }
 
     /// The queries whose result differs from the one last sent.
-    fn due(&self, state: &State, rights: impl Fn(&DataQuestion) -> Rights) -> Vec<(DataQuestion, u64)> {
+    fn due(
+        &self,
+        state: &State,
+        node: NodeId,
+        rights: impl Fn(&DataQuestion) -> Rights,
+    ) -> Vec<(DataQuestion, u64)> {
         let subscribed = self.subscribed.lock();
         let digests = subscribed.values().map(|subscribed| {
-            (subscribed, digest(state, &rights(&subscribed.question), &subscribed.question))
+            (subscribed, digest(state, node, &rights(&subscribed.question), &subscribed.question))
         });
         let due = digests.filter(|(subscribed, digest)| subscribed.sent_digest != Some(*digest));
         due.map(|(subscribed, digest)| (subscribed.question.clone(), digest)).collect()
@@ -161,7 +167,7 @@ fn is_listed(rights: &Rights, variable: &Variable) -> bool {
 }
 
 /// A hash that changes whenever the query's result does.
-fn digest(state: &State, rights: &Rights, question: &DataQuestion) -> u64 {
+fn digest(state: &State, node: NodeId, rights: &Rights, question: &DataQuestion) -> u64 {
     let mut hasher = DefaultHasher::new();
     (*rights == Rights::default()).hash(&mut hasher);
     let namespace = &question.namespace;
@@ -192,6 +198,9 @@ fn digest(state: &State, rights: &Rights, question: &DataQuestion) -> u64 {
                 (&found.service_name, &found.tags).hash(&mut hasher);
             }
         }
+        Some(about @ (About::Datacenters(_) | About::Nodes(_) | About::Node(_))) => {
+            nodes::digest(state, rights, node, about, &mut hasher);
+        }
         // These are answered once; the agent asks again for its next DNS question.
         Some(About::DnsNode(_) | About::DnsAddress(_) | About::DnsDatacenter(_)) | None => {}
     }
@@ -205,7 +214,13 @@ fn of_namespace<'s>(
     state.services().filter(move |found| found.namespace == namespace)
 }
 
-async fn run_query(app: &Arc<App>, state: &State, rights: &Rights, question: &DataQuestion) -> Told {
+async fn run_query(
+    app: &Arc<App>,
+    state: &State,
+    node: NodeId,
+    rights: &Rights,
+    question: &DataQuestion,
+) -> Told {
     let mut result = Told { number: question.number, ..Told::default() };
     let namespace = &question.namespace;
     match &question.about {
@@ -237,6 +252,9 @@ async fn run_query(app: &Arc<App>, state: &State, rights: &Rights, question: &Da
                 .collect();
         }
         Some(About::Services(_)) => result.instances = names(state, namespace),
+        Some(about @ (About::Datacenters(_) | About::Nodes(_) | About::Node(_))) => {
+            result = Told { number: question.number, ..nodes::answer(state, rights, node, about) };
+        }
         Some(about) => result.instances = instances::answer(state, namespace, about),
         None => "this server does not support this kind of template query".clone_into(&mut result.error),
     }

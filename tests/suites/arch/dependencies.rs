@@ -100,7 +100,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         ],
     ),
     ("commands", &["api", "config", "gotext", "jobspec", "model", "runtime", "template", "transport"]),
-    ("import", &["api", "client-agent", "commands", "model"]),
+    ("import", &["api", "artifact", "client-agent", "commands", "config", "model", "template"]),
     ("demo", &["api", "client-agent", "commands", "config", "runtime"]),
     (
         "drover",

@@ -6,6 +6,7 @@ mod consul;
 mod logins;
 mod prefix;
 mod real_logins;
+mod nodes;
 mod recorded;
 mod recorded_dns;
 mod retries;

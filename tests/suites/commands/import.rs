@@ -1,5 +1,6 @@
 //! `drover import`. A second Drover stands for Nomad; `tests/import` has the tests with a real one.
 
+mod check;
 mod moves;
 mod objects;
 mod refusals;

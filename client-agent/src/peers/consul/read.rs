@@ -1,9 +1,12 @@
 //! Follows a service or key in Consul with blocking queries, for templates.
 
+mod polled;
+
 use std::sync::Arc;
 use std::time::Duration;
 
 use config::Template as Settings;
+use futures::TryFutureExt;
 use runtime::Backoff;
 use template::ConsulRead;
 use tokio::time::sleep;
@@ -20,14 +23,18 @@ const QUERY_PAUSE: Duration = Duration::from_millis(100);
 pub(crate) async fn follow(api: Arc<Api>, read: ConsulRead, settings: Arc<Settings>, publisher: Publisher) {
     let path = format!("{}{}?dc={}", read.route, segment(&read.name), segment(&read.datacenter));
     let path = if read.recurse { format!("{path}&recurse") } else { path };
+    let path = if read.near.is_empty() { path } else { format!("{path}&near={}", segment(&read.near)) };
     let (mut index, mut backoff) = (0, Backoff::new(Duration::from_millis(250), Duration::from_secs(10)));
     loop {
-        match query(&api, &path, index, &settings).await {
+        match query(&api, &path, index, &settings)
+            .and_then(|answer| polled::reduce(&api, &read, answer))
+            .await
+        {
             Ok(answer) => {
                 index = number(&answer, "x-consul-index").max(1);
                 publisher.publish(Ok(answer.body));
                 backoff.reset();
-                sleep(QUERY_PAUSE).await;
+                sleep(polled::pause(&read).unwrap_or(QUERY_PAUSE)).await;
             }
             Err(error) => {
                 tracing::warn!(%error, "cannot read from Consul for a template; retrying");

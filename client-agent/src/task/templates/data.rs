@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use ::template::{Backends, Instance, Query, Remote, Source, Variable};
+use ::template::{Backends, Instance, NodeQuery, Query, Remote, Source, Variable};
 use jiff::Timestamp;
 use proto::v1::{self, Told};
 use sha2::{Digest, Sha256};
@@ -38,6 +38,7 @@ impl Data<'_> {
                 Query::Variables { namespace, prefix } => format!("{:?}", self.variables(namespace, prefix)),
                 Query::Service { namespace, name } => format!("{:?}", self.service(namespace, name)),
                 Query::Services { namespace } => format!("{:?}", self.services(namespace)),
+                Query::Nodes(query) => format!("{:?}", self.nodes(query)),
                 Query::Catalog(_) => String::new(),
             });
         }
@@ -110,6 +111,10 @@ impl Source for Data<'_> {
         let own = || found.iter().any(|found| found.alloc_id == self.site.alloc);
         let complete = !self.expects || !self.site.services.contains(name) || own();
         complete.then(|| found.iter().map(instance).collect())
+    }
+
+    fn nodes(&self, query: &NodeQuery) -> Option<Result<serde_json::Value, String>> {
+        Some(super::remote::nodes(self.told.get(&Query::Nodes(query.clone()))?))
     }
 
     fn services(&self, namespace: &str) -> Option<BTreeMap<String, Vec<String>>> {

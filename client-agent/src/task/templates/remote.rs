@@ -8,6 +8,7 @@ use ::template::{Backends, ConsulRead, Remote, Secrets, VaultRead};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use parking_lot::Mutex;
+use proto::v1::Told;
 use sorting::Inserted;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
@@ -224,5 +225,19 @@ impl Remotes {
         }
         drop(changes);
         self.readers.values_mut().for_each(|(_, latest)| latest.mark_unchanged());
+    }
+}
+
+/// What the servers answer about nodes in the place of Consul, or why they do not.
+pub(super) fn nodes(told: &Told) -> Result<serde_json::Value, String> {
+    match told.error.as_str() {
+        "" => serde_json::from_str(&told.json)
+            .map_err(|error| format!("the servers' answer is no JSON: {error}")),
+        // These are the words of 0.3.0 and earlier.
+        "this server does not support this kind of template query" => {
+            Err("the servers are too old to list nodes for a template; upgrade them, or use a Consul"
+                .to_owned())
+        }
+        why => Err(why.to_owned()),
     }
 }

@@ -18,7 +18,7 @@ impl RenderContext<'_> {
     fn read_consul(&mut self, route: &'static str, written: &str, recurse: bool) -> Read<Value> {
         let (name, datacenter) = written.split_once('@').unwrap_or((written, ""));
         let (name, datacenter) = (name.trim_start_matches('/').to_owned(), datacenter.to_owned());
-        self.fetch(Remote::Consul(ConsulRead { route, name, datacenter, recurse }))
+        self.fetch(Remote::Consul(ConsulRead { route, name, datacenter, recurse, ..ConsulRead::default() }))
     }
 
     pub(super) fn consul_instances(&mut self, written: &str) -> Read<Vec<Instance>> {
@@ -27,8 +27,8 @@ impl RenderContext<'_> {
             .map(|answer| items(&answer).map(instance).collect()))
     }
 
-    pub(super) fn consul_services(&mut self) -> Read<BTreeMap<String, Vec<String>>> {
-        let answer = self.read_consul("catalog/services", "", false)?;
+    pub(super) fn consul_services(&mut self, datacenter: &str) -> Read<BTreeMap<String, Vec<String>>> {
+        let answer = self.read_consul("catalog/services", &format!("@{datacenter}"), false)?;
         Ok(answer.map(|names| {
             names
                 .as_object()
@@ -81,16 +81,16 @@ fn instance(entry: &Value) -> Instance {
 }
 
 /// Sorted, because Consul's order varies and would change rendered files.
-fn tags(list: &Value) -> Vec<String> {
+pub(super) fn tags(list: &Value) -> Vec<String> {
     let mut tags: Vec<String> = items(list).map(text).collect();
     tags.order();
     tags
 }
 
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
+pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-fn text(value: &Value) -> String {
+pub(super) fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }

@@ -14,19 +14,18 @@ macro_rules! refused {
     };
 }
 
-const NO_CONSUL: &str = "of Consul's functions, Drover has only service, services and those for keys";
+const CONNECT: &str = "it needs Consul Connect, which is not supported";
+const PARTITIONS: &str = "it needs Consul's partitions or peers, which are not supported";
 const CHANCE: &str = "random values are not supported: they would change on every render";
 
 refused! {
-    "caLeaf": NO_CONSUL,
-    "caRoots": NO_CONSUL,
-    "connect": NO_CONSUL,
-    "datacenters": NO_CONSUL,
-    "exportedServices": NO_CONSUL,
-    "node": NO_CONSUL,
-    "nodes": NO_CONSUL,
-    "partitions": NO_CONSUL,
-    "peerings": NO_CONSUL,
+    "caLeaf": CONNECT,
+    "caRoots": CONNECT,
+    "connect": CONNECT,
+    "exportedServices": PARTITIONS,
+    "importedServices": PARTITIONS,
+    "partitions": PARTITIONS,
+    "peerings": CONNECT,
     "plugin": "Drover starts no program for a template, since it would have the agent's rights",
     "spew_sdump": "not supported; spew_sprintf \"%#v\" shows a value",
     "sprig_bcrypt"(1): CHANCE,

@@ -19,9 +19,12 @@ pub(super) const TABLE: &[Function] = &[
         services(context.service_names(), context, "nomad.services", "*dependency.NomadServicesSnippet")
     }),
     variadic("service", &[Text], Text, service),
-    variadic("services", &[], Any, |_, context| {
-        let found =
-            if context.backends().consul { context.consul_services()? } else { context.service_names() };
+    variadic("services", &[], Any, |given, context| {
+        let written = string(given, 0);
+        let found = match context.backends().consul {
+            true => context.consul_services(written.split_once('@').unwrap_or_default().1)?,
+            false => context.service_names(),
+        };
         services(found, context, "catalog.services", "*dependency.CatalogSnippet")
     }),
     function("byTag", &[AList], |given, _| Ok(grouped(&given[0], |instance| list_of(instance, "Tags")))),

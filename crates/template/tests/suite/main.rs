@@ -3,4 +3,5 @@
 mod answers;
 mod functions;
 mod hostile;
+mod nodes;
 mod vectors;

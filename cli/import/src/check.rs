@@ -1,0 +1,68 @@
+//! `import -check`: what in a running Nomad would not work on Drover. It only reads, and needs no Drover.
+//!
+//! Agents and jobs are judged by the code that would load and run them, so a feature that is added leaves the report
+//! without a change here.
+
+mod agents;
+mod defaults;
+mod jobs;
+mod nodes;
+mod settings;
+mod shown;
+mod verdict;
+
+use commands::console::Console;
+use config::Config;
+use serde_json::Value;
+
+use super::cluster::Cluster;
+use super::{Error, SOURCE_PREFIX, connect};
+use verdict::{Finding, Verdict};
+
+/// Requests to the servers at a time. Nomad allows an address 100 connections by default.
+const AT_ONCE: usize = 16;
+
+/// Finds the errors in a configuration's `plugin` blocks, and in other values that only the agent's program reads.
+pub type ClientErrors = fn(&Config) -> Vec<String>;
+
+/// Prints its progress, and returns what it has found.
+///
+/// # Errors
+/// When nothing at the address answers as Nomad does. All later failures are part of the verdict.
+pub(crate) async fn run(
+    nomad: &Cluster,
+    client_errors: ClientErrors,
+    console: Console,
+) -> Result<Verdict, Error> {
+    let regions: Vec<String> = nomad.get("/v1/regions", &[]).await?;
+    let mut verdict = Verdict::default();
+    if let Err(error) = connect::has_acls(nomad, &format!("{SOURCE_PREFIX}TOKEN")).await {
+        let why = "Nomad leaves out of its lists what another token may not see";
+        verdict.add("cluster", "", [Finding::unread(format!("{error}; {why}"))]);
+    }
+    console.error("==> Reading the nodes");
+    let nodes = nodes::read(nomad, &mut verdict).await;
+    console.error("==> Reading the agents' configurations");
+    agents::check(nomad, &nodes, client_errors, &mut verdict).await;
+    console.error("==> Reading the jobs");
+    jobs::check(nomad, &mut verdict).await;
+    if regions.len() > 1 {
+        let all = regions.join(", ");
+        let text = format!("this check covers one of the regions {all}; run it with an address in each");
+        verdict.add("cluster", "", [Finding::differs(text)]);
+    }
+    Ok(verdict)
+}
+
+/// A string of an answer; empty if it is missing.
+fn string(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// Says that a request has failed, and what to do.
+fn failed(error: &Error) -> Finding {
+    Finding::unread(match error.status() {
+        Some(403) => format!("the token may not read it; put a management token into {SOURCE_PREFIX}TOKEN"),
+        _ => format!("{error}; run the check again when Nomad answers"),
+    })
+}

@@ -1,0 +1,103 @@
+//! Judges an agent's configuration by loading it as Drover would.
+
+use std::path::Path;
+
+use config::{Config, ConfigError, WITHOUT_EFFECT};
+use serde_json::{Value, json};
+
+use super::verdict::Finding;
+use super::{ClientErrors, defaults, shown};
+use shown::Setting;
+
+/// `shown` is the configuration in an answer of `/v1/agent/self`.
+pub(super) fn findings(shown: &Value, client_errors: ClientErrors) -> Vec<Finding> {
+    // An address that this machine has, in the place of the agent's.
+    let mut file = json!({"bind_addr": "127.0.0.1"});
+    let mut found = Vec::new();
+    // Each key is loaded by itself first, because loading ends at its first error.
+    for setting in shown::settings(shown) {
+        match loadable(&setting) {
+            Ok(value) => {
+                found.extend(without_effect(&setting));
+                put(&mut file, &setting.key, value);
+            }
+            Err(error) => found.push(refusal(&setting.key, error)),
+        }
+    }
+    let mut config = match load(&file) {
+        Ok(config) => Config { dev_mode: shown["DevMode"] == true, ..config },
+        Err(error) => return [found, vec![refusal("the configuration", error)]].concat(),
+    };
+    let (warnings, wrong) = config.apply_docker_options();
+    let faults =
+        config.faults().into_iter().map(|fault| fault.to_string()).chain(wrong).chain(client_errors(&config));
+    found.extend(
+        faults.map(|fault| Finding::stops(advised(fault, "change that in Drover's copy of the files"))),
+    );
+    found.extend(config.warnings().into_iter().chain(warnings).map(Finding::differs));
+    for (peer, keys) in [("Consul", &["service_identity", "task_identity"][..]), ("Vault", &["enabled"])] {
+        if keys.iter().any(|key| !file[peer.to_lowercase()][key].is_null()) {
+            let text = format!("Drover signs identities with keys of its own; let {peer} trust them too");
+            found.push(Finding::differs(text));
+        }
+    }
+    found
+}
+
+/// The setting's value in a form that Drover loads. Nomad shows a duration as a number of nanoseconds.
+fn loadable(Setting { key, value }: &Setting) -> Result<Value, ConfigError> {
+    let alone = |value: Value| {
+        // Drover does not read a `vault` block that is turned off.
+        let mut file = json!({"vault": {"enabled": true}});
+        put(&mut file, key, value.clone());
+        load(&file).map(|_| value)
+    };
+    alone(value.clone()).or_else(|error| match value {
+        Value::Number(number) => alone(format!("{number}ns").into()).map_err(|_| error),
+        _ => Err(error),
+    })
+}
+
+fn load(file: &Value) -> Result<Config, ConfigError> {
+    config::parse(&file.to_string(), Path::new("Nomad"))
+}
+
+fn put(file: &mut Value, key: &str, value: Value) {
+    let place = key.split('.').fold(file, |block, name| {
+        if !block.is_object() {
+            *block = json!({});
+        }
+        &mut block[name]
+    });
+    *place = value;
+}
+
+fn refusal(key: &str, error: ConfigError) -> Finding {
+    match error {
+        ConfigError::Unsupported { what, .. } => Finding::stops(format!(
+            "{what} is not supported; remove it from Drover's copy of the files, or stay on Nomad if you need it"
+        )),
+        ConfigError::Invalid { key, message, .. } => {
+            Finding::stops(format!("{key}: {message}; change that in Drover's copy of the files"))
+        }
+        // The field may have a key of another name, or none.
+        _ => Finding::unread(format!(
+            "Nomad shows {key}, which the check does not know; run `drover config validate` on the agent's files"
+        )),
+    }
+}
+
+/// Nomad shows its defaults too, which are not worth a word.
+fn without_effect(setting: &Setting) -> Option<Finding> {
+    let covers = |key: &str| {
+        setting.key.strip_prefix(key).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    };
+    let mut all = WITHOUT_EFFECT.iter().flat_map(|one| one.keys.iter().map(move |key| (*key, one.reason)));
+    let (key, reason) = all.find(|(key, _)| covers(key)).filter(|_| !defaults::has(setting))?;
+    Some(Finding::differs(format!("{key} has no effect: {reason}")))
+}
+
+/// Adds advice to an error that gives none.
+fn advised(error: String, advice: &str) -> String {
+    if error.contains("; ") { error } else { format!("{error}; {advice}") }
+}
