@@ -161,8 +161,12 @@ async fn run_tenure(context: &LeaderContext, tenure: u64) {
 }
 
 async fn carry_out(context: &LeaderContext, order: Order) -> Finished {
-    if order.needs_confirmation() && context.raft.read_barrier().await.is_err() {
-        return Finished::Order(order.topic);
+    if order.needs_confirmation() {
+        // Several waiters at one barrier would wake in an order that the seed does not decide.
+        let _alone = context.world.slots[context.number].reading.lock().await;
+        if context.raft.read_barrier().await.is_err() {
+            return Finished::Order(order.topic);
+        }
     }
     let Order { command, topic } = order;
     if let Command::SetNodeStatus { node_id, status, .. } = &command {
