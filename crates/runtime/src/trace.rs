@@ -165,6 +165,8 @@ fn filter(level: &str) -> Result<EnvFilter, InitError> {
         for library in ["h2", "hyper", "hyper_util", "tonic", "tower", "reqwest", "rustls", "sled", "mio"] {
             text.push_str(&format!(",{library}=info"));
         }
+        // Below this level, ureq shows the headers of requests, and with them credentials.
+        text.push_str(",ureq=info,ureq_proto=info");
         text.push_str(",opentelemetry=warn,opentelemetry_sdk=warn,opentelemetry_otlp=warn");
     }
     EnvFilter::try_new(&text).map_err(|e| InitError::RustLog(e.to_string()))

@@ -114,7 +114,7 @@ impl<S: Subscriber> Layer<S> for HandOut {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         // Show only Drover's own modules; libraries are too noisy.
         let metadata = event.metadata();
-        let library = ["openraft", "h2", "hyper", "tonic", "tower", "sled", "mio", "opentelemetry"];
+        let library = ["openraft", "h2", "hyper", "tonic", "tower", "sled", "mio", "opentelemetry", "ureq"];
         if library.iter().any(|name| metadata.target().starts_with(name)) {
             return;
         }
