@@ -23,7 +23,7 @@ wire! {
         "Filepath" filepath: String,
         /// The name of the identity. The one called `default` is for Drover's own API.
         "Name" name: String,
-        /// Has no effect.
+        /// The service whose identity this is. The servers set it.
         "ServiceName" service_name: String,
         /// How long a token is valid. With 0 it does not expire. The default identity cannot have one.
         "TTL" ttl: Ns,

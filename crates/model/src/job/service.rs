@@ -25,7 +25,7 @@ wire! {
         "Connect" connect: Option<Connect>,
         /// If true, the agent leaves tags alone that others have changed in Consul.
         "EnableTagOverride" enable_tag_override: bool,
-        /// Has no effect.
+        /// The identity with which the service logs in to Consul.
         "Identity" identity: Option<WorkloadIdentity>,
         /// Has no effect.
         "Kind" kind: String,

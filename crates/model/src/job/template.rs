@@ -75,7 +75,7 @@ wire! {
         "GetterMode" getter_mode: Option<String>,
         /// Options of the download, such as `checksum`, `archive` or `ref`.
         "GetterOptions" getter_options: Dict,
-        /// The address to download, by HTTP, HTTPS, git or S3, or a `file` on the node. An artifact must have one.
+        /// The address to download, by HTTP, HTTPS or git, from S3 or Cloud Storage, or a `file` on the node. An artifact must have one.
         "GetterSource" getter_source: String,
         /// Where the download goes, relative to the task's directory.
         "RelativeDest" relative_dest: Option<String>,
