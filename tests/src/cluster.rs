@@ -211,7 +211,8 @@ impl Cluster {
         fs::write(self.config(name), config).with_context(|| format!("writing the configuration of {name}"))
     }
 
-    fn config(&self, name: &str) -> PathBuf {
+    /// The configuration file of the agent with this name.
+    pub fn config(&self, name: &str) -> PathBuf {
         self.dir.path().join(format!("{name}.hcl"))
     }
 

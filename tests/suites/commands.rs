@@ -9,7 +9,7 @@ mod clouds;
 mod configuration;
 mod demo;
 mod devices;
-mod discovery;
+pub(crate) mod discovery;
 mod golden;
 mod guards;
 mod hosts;

@@ -23,7 +23,7 @@ use serde_json::Value;
 use crate::commands::agent::{Agent, eventually};
 
 /// A program that ends with the test.
-struct Peer(Child);
+pub(crate) struct Peer(Child);
 
 impl Peer {
     /// `None`, with a recorded skip, if the program is not installed.
@@ -45,20 +45,29 @@ impl Drop for Peer {
     }
 }
 
-fn free_port() -> u16 {
+/// A Consul for development whose API has this port.
+pub(crate) fn consul(port: u16) -> Option<Peer> {
+    let [lan, rpc] = [free_port(), free_port()];
+    let ports = format!(
+        "-http-port={port} -serf-lan-port={lan} -server-port={rpc} -serf-wan-port=-1 -dns-port=-1 -grpc-port=-1"
+    );
+    Peer::start(&format!("consul agent -dev -hcl=disable_update_check=true {ports}"))
+}
+
+pub(crate) fn free_port() -> u16 {
     tests::reserve::free_ports(1).unwrap()[0]
 }
 
 #[derive(Debug, Default)]
-struct Answer {
+pub(crate) struct Answer {
     /// 0 if there was no answer.
-    status: u16,
+    pub(crate) status: u16,
     index: u64,
     /// A body that is not JSON is a string.
-    body: Value,
+    pub(crate) body: Value,
 }
 
-fn request(method: &str, port: u16, path: &str, body: &str) -> Answer {
+pub(crate) fn request(method: &str, port: u16, path: &str, body: &str) -> Answer {
     let client = ureq::Agent::config_builder().proxy(None).http_status_as_error(false).build().new_agent();
     let request = ureq::http::Request::builder().method(method).uri(format!("http://127.0.0.1:{port}{path}"));
     let sent = if body.is_empty() {
@@ -77,7 +86,7 @@ fn request(method: &str, port: u16, path: &str, body: &str) -> Answer {
     }
 }
 
-fn get(port: u16, path: &str) -> Answer {
+pub(crate) fn get(port: u16, path: &str) -> Answer {
     request("GET", port, path, "")
 }
 

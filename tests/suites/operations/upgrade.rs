@@ -2,6 +2,7 @@
 //!
 //! `DROVER_PREVIOUS` names the older program. `DROVER_UPGRADE_SEED` chooses the order of the agents and of the leaders.
 
+mod stray_consul;
 mod work;
 
 use std::collections::BTreeSet;

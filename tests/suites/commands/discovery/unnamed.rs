@@ -3,7 +3,7 @@
 use serde_json::json;
 use tempfile::TempDir;
 
-use super::{Peer, free_port, get};
+use super::{consul, free_port, get};
 use crate::commands::agent::{Agent, eventually};
 
 const SERVER: &str = "server { enabled = true  bootstrap_expect = 1 }\n";
@@ -14,14 +14,6 @@ fn start(port: u16, data: &TempDir, config: &str) -> Agent {
     let own = format!("bind_addr = \"127.0.0.1\"\ndata_dir = {:?}\n", data.path());
     let config = format!("{own}discovery {{ find_consul = true }}\n{config}");
     Agent::start_under(&["env", &format!("CONSUL_HTTP_ADDR=127.0.0.1:{port}")], &[], &config)
-}
-
-fn consul(port: u16) -> Option<Peer> {
-    let [lan, rpc] = [free_port(), free_port()];
-    let ports = format!(
-        "-http-port={port} -serf-lan-port={lan} -server-port={rpc} -serf-wan-port=-1 -dns-port=-1 -grpc-port=-1"
-    );
-    Peer::start(&format!("consul agent -dev -hcl=disable_update_check=true {ports}"))
 }
 
 fn run_service(agent: &Agent) {
