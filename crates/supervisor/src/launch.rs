@@ -16,6 +16,7 @@ mod devices;
 mod host_parts;
 mod mounts;
 mod new_root;
+pub(crate) mod program;
 mod root;
 mod shared_mounts;
 
@@ -24,9 +25,7 @@ use std::fs::File;
 use std::io::Write;
 use std::os::fd::AsFd;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 
 use nix::sched::{CloneFlags, setns, unshare};
 use nix::sys::signal::SigSet;
@@ -81,12 +80,10 @@ pub(super) fn launch(spec: Option<&Path>) -> i32 {
     let beside = spec.is_none();
     let report = std::io::stdin().as_fd().try_clone_to_owned();
     let message = match prepare(spec) {
-        Ok(mut command) => {
-            if !beside {
-                command.stdin(Stdio::null());
-            }
-            let error = command.exec();
-            format!("cannot run {:?}: {error}", command.get_program())
+        Ok((program, launch)) => {
+            let input = if beside { Ok(()) } else { close_input() };
+            let Err(error) = input.and_then(|()| program::run(&program, &launch));
+            format!("cannot run {program:?}: {error}")
         }
         Err(message) => message,
     };
@@ -99,7 +96,13 @@ pub(super) fn launch(spec: Option<&Path>) -> i32 {
     NOT_STARTED
 }
 
-fn prepare(spec: Option<&Path>) -> Result<Command, String> {
+/// A task reads nothing from its standard input.
+fn close_input() -> std::io::Result<()> {
+    Ok(nix::unistd::dup2_stdin(File::open("/dev/null")?)?)
+}
+
+/// Makes this process what the program is to find, and returns the program's path.
+fn prepare(spec: Option<&Path>) -> Result<(PathBuf, Launch), String> {
     let mut launch = read(spec).map_err(|error| format!("cannot read the launch specification: {error}"))?;
     SigSet::empty().thread_set_mask().map_err(|error| format!("cannot unblock the signals: {error}"))?;
     launch.rlimits.apply();
@@ -137,9 +140,7 @@ fn prepare(spec: Option<&Path>) -> Result<Command, String> {
     };
     let work_dir = &launch.work_dir;
     std::env::set_current_dir(work_dir).map_err(|error| format!("{}: {error}", work_dir.display()))?;
-    let mut command = Command::new(program);
-    command.args(&launch.args).env_clear().envs(&launch.env);
-    Ok(command)
+    Ok((program, launch))
 }
 
 /// The remaining steps after entering the task's root directory.

@@ -17,6 +17,7 @@ pub mod launch;
 pub mod log_writer;
 mod output;
 pub mod process;
+pub mod processor;
 mod reap;
 mod rlimits;
 mod serve;

@@ -46,6 +46,22 @@ fn a_script_without_an_interpreter_line_runs_once_in_a_shell() {
 }
 
 #[test]
+fn a_program_for_another_processor_is_named_as_such() {
+    let agent = Agent::with_node(&["-dev"], "");
+    let program = agent.file("program", "");
+    let mut bytes = std::fs::read("/bin/true").unwrap();
+    // The number of a processor for which no kernel has an emulator.
+    bytes[18..20].copy_from_slice(&[0xfe, 0xfe]);
+    std::fs::write(&program, bytes).unwrap();
+    std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
+    agent.submit(&with("foreign", "", "Config", json!({ "command": program })));
+    eventually("the cause", || {
+        let explained = agent.run(&["job", "explain", "foreign"]).text();
+        explained.contains("it is for another processor, and this node has").then_some(())
+    });
+}
+
+#[test]
 fn a_template_behind_an_absolute_link_fails_and_names_the_link() {
     let agent = Agent::with_node(&["-dev"], "");
     let destination = json!({ "EmbeddedTmpl": "a", "DestPath": "../alloc/link/a" });

@@ -89,7 +89,13 @@ impl Container {
                 // A copy that was aborted is over too.
                 let _ = copying.await;
             }
+            let image = found.container.as_ref().and_then(|found| found.image.clone());
             let mut exit = result(found);
+            if exit.exit_code != 0
+                && let Some(mismatch) = other_processor(&waiting, image).await
+            {
+                exit.message = format!("{}. Its image {mismatch}", exit.message);
+            }
             if policy.is_podman {
                 exit.message = super::podman::reword(&exit.message);
             }
@@ -146,6 +152,12 @@ fn result(end: End) -> ExitResult {
         code => format!("Docker container exited with non-zero exit code: {code}"),
     };
     ExitResult { exit_code, signal: 0, oom_killed, message }
+}
+
+/// Says so if the image is for another processor. The engine starts such a container, and its program fails at once.
+async fn other_processor(engine: &Engine, image: Option<String>) -> Option<String> {
+    let found = engine.client().ok()?.inspect_image(&image?).await.ok()?;
+    supervisor::processor::mismatch(&found.architecture.filter(|named| !named.is_empty())?)
 }
 
 /// The image's stop signal, or SIGTERM. Only the engine reads it, as it may be a number or a name such as `SIGRTMIN+3`.

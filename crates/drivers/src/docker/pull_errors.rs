@@ -6,6 +6,10 @@ const ADVICE: &[(&[&str], &str)] = &[
         &["docker login"],
         "the registry has no such image or wants a password; is the name right, and is there an `auth` for it?",
     ),
+    (
+        &["no matching manifest", "no match for platform", "no image found in"],
+        "the image is not built for this node's processor; give the task a constraint on ${attr.cpu.arch}",
+    ),
     (&["no space left"], "the disk of the Docker engine is full; `docker system df` shows what takes it"),
     (
         &["no basic auth", "unauthorized", "authentication required", "access denied", "denied:"],
@@ -63,6 +67,7 @@ mod tests {
         );
         assert!(told.ends_with("is its address right?)"), "{told}");
         assert!(advised("the download took longer than 1 s").contains("image_pull_timeout"));
+        assert!(advised("no match for platform in manifest: not found").contains("processor"));
         assert_eq!(advised("something else"), "something else");
     }
 }

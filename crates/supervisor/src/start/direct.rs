@@ -9,11 +9,9 @@
     reason = "the paths are in /proc and in the control directory, which no task reaches"
 )]
 
-use std::ffi::CString;
 use std::fs::{self, File};
 use std::io;
 use std::os::fd::{AsRawFd, OwnedFd};
-use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::sync::mpsc;
 use std::thread;
@@ -26,6 +24,7 @@ use nix::sys::stat::Mode;
 use nix::unistd::{Pid, gettid, mkfifo};
 
 use super::find_program;
+use crate::launch::program::Invocation;
 use crate::wire::{Launch, RootSpec, Spec};
 use crate::{cores, process};
 
@@ -95,10 +94,7 @@ fn child_of(thread: Pid, has_ended: impl Fn() -> bool) -> Option<Pid> {
 fn spawn(spec: &Spec, gate: &Path, outputs: &[OwnedFd; 2], tell: &mpsc::Sender<Pid>) -> io::Result<Pid> {
     let launch = &spec.launch;
     let program = find_program(launch, &launch.work_dir).map_err(io::Error::other)?;
-    let words = [program.as_os_str().as_bytes()].into_iter().chain(launch.args.iter().map(String::as_bytes));
-    let words = words.map(CString::new).collect::<Result<Vec<_>, _>>()?;
-    let env = launch.env.iter().map(|(name, value)| CString::new(format!("{name}={value}")));
-    let env = env.collect::<Result<Vec<_>, _>>()?;
+    let Invocation { words, env } = Invocation::new(&program, launch)?;
     let (actions, attributes) = (actions(gate, outputs)?, attributes()?);
     cores::bind_thread(&spec.cores)?;
     tell.send(gettid()).map_err(io::Error::other)?;
