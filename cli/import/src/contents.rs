@@ -8,9 +8,7 @@ use model::Task;
 use model::job::Template;
 
 /// The beginnings of the attributes that Nomad's nodes may have and Drover's never do.
-const ATTRIBUTES: [&str; 9] = [
-    "cpu.frequency.",
-    "cpu.numcores.",
+const ATTRIBUTES: [&str; 7] = [
     "driver.docker.bridge_ip",
     "kernel.landlock",
     "nomad.bridge.hairpin_mode",

@@ -40,23 +40,23 @@ pub(super) async fn read(nomad: &Cluster, verdict: &mut Verdict) -> Vec<Value> {
 /// Judges a machine by Go's names for its kernel and its processor.
 pub(super) fn of_machine(kernel: &str, processor: &str) -> Option<Finding> {
     let problem = match (kernel, processor) {
-        ("linux", "amd64") => return None,
+        ("linux", "amd64" | "arm64") => return None,
         ("", _) | (_, "") => {
-            let text = "Nomad does not show its kernel and processor; Drover needs Linux on amd64";
+            let text = "Nomad does not show its kernel and processor; Drover needs Linux on amd64 or arm64";
             return Some(Finding::unread(text.to_owned()));
         }
-        ("linux", _) => format!("Drover is not yet built or tested for {processor}"),
+        ("linux", _) => format!("Drover is not built for {processor}"),
         _ => format!("Drover does not run on {kernel}"),
     };
-    Some(Finding::stops(format!("{problem}; replace the machine by one with Linux on amd64")))
+    Some(Finding::stops(format!("{problem}; replace the machine by one with Linux on amd64 or arm64")))
 }
 
 fn findings(node: &Value) -> Vec<Finding> {
     let attribute = |name: &str| string(&node["Attributes"][name]);
     let mut found = Vec::from_iter(of_machine(attribute("kernel.name"), attribute("cpu.arch")));
     if attribute("os.name") == "alpine" {
-        let text = "Drover needs glibc, and Alpine has musl; use another distribution";
-        found.push(Finding::stops(text.to_owned()));
+        let text = "Alpine has no glibc; install Drover from the tarball for musl";
+        found.push(Finding::differs(text.to_owned()));
     }
     let drivers = node["Drivers"].as_object().into_iter().flatten();
     let foreign = drivers.filter(|(name, one)| one["Detected"] == true && !DRIVERS.contains(&name.as_str()));

@@ -59,12 +59,21 @@ pub(super) fn memory_limit() -> Option<u64> {
     least_limit(Path::new(MOUNTPOINT), &if tasks_leave() { TOP.to_owned() } else { own() })
 }
 
-/// The cores that tasks can use.
+/// The numbers of the cores that the agent may run on, at least one.
+pub(super) fn allowed_cores() -> Option<Vec<usize>> {
+    let allowed = sched_getaffinity(Pid::from_raw(0)).ok()?;
+    let cores: Vec<usize> = (0..CpuSet::count()).filter(|core| allowed.is_set(*core) == Ok(true)).collect();
+    (!cores.is_empty()).then_some(cores)
+}
+
+/// How many cores tasks can use, at least one.
 pub(super) fn cores() -> usize {
-    let allowed = sched_getaffinity(Pid::from_raw(0)).ok().filter(|_| tasks_leave());
-    let Some(allowed) = allowed else { return std::thread::available_parallelism().map_or(1, usize::from) };
-    let count = (0..CpuSet::count()).filter(|core| allowed.is_set(*core).unwrap_or(false)).count();
-    count.min(quota(Path::new(MOUNTPOINT)).unwrap_or(count)).max(1)
+    match allowed_cores() {
+        Some(allowed) if tasks_leave() => {
+            allowed.len().min(quota(Path::new(MOUNTPOINT)).unwrap_or(usize::MAX)).max(1)
+        }
+        _ => std::thread::available_parallelism().map_or(1, usize::from),
+    }
 }
 
 /// The whole cores that the top of the hierarchy may use, which is limited in a container.

@@ -1,37 +1,76 @@
 //! Detects the usable cores, their clock speed and the total compute.
 
+mod model_name;
+mod speed;
+
 use std::fs;
 use std::path::Path;
 
 use model::node::{NodeResources, ReservedResources};
 use sorting::Inserted;
 
-use super::{Attributes, put};
+use super::{Attributes, cgroup, put};
 use crate::options::Options;
 
-const CPUFREQ: &str = "/sys/devices/system/cpu/cpu0/cpufreq";
+const CORES: &str = "/sys/devices/system/cpu";
 const FIRMWARE_ENTRY: &str = "/sys/firmware/dmi/entries/4-0/raw";
 /// Speed that is assumed where neither the kernel nor the firmware names one, MHz; Nomad assumes the same.
 const FALLBACK_MHZ: i64 = 1000;
 
 pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resources: &mut NodeResources) {
     let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    let cores = i64::try_from(super::cgroup::cores()).unwrap_or(1);
-    let of_firmware = || firmware_mhz(&fs::read(FIRMWARE_ENTRY).ok()?).filter(|_| options.asks_firmware);
-    let frequency = kernel_mhz(Path::new(CPUFREQ)).or_else(|| cpuinfo_mhz(&cpuinfo)).or_else(of_firmware);
-    let frequency = frequency.unwrap_or(FALLBACK_MHZ);
-    let total = options.cpu_total_compute.filter(|total| *total > 0).unwrap_or(frequency * cores);
-    put(
-        attributes,
-        "cpu.arch",
-        std::env::consts::ARCH.replace("x86_64", "amd64").replace("aarch64", "arm64"),
-    );
+    let cores = i64::try_from(cgroup::cores()).unwrap_or(1);
+    let configured = options.cpu_total_compute.filter(|total| *total > 0);
+    let speeds = speeds(options, &cpuinfo).unwrap_or_else(|| {
+        if configured.is_none() {
+            tracing::warn!(
+                "this machine does not name the speed of its cores, so each counts as {FALLBACK_MHZ} MHz; \
+                 set client.cpu_total_compute to the sum of their speeds"
+            );
+        }
+        vec![FALLBACK_MHZ]
+    });
+    // In a container, tasks may get the time of fewer cores than they run on.
+    let measured = speeds.iter().sum::<i64>() * cores / speeds.len() as i64;
+    let total = configured.unwrap_or(measured);
+    put(attributes, "cpu.arch", supervisor::processor::OWN);
     put(attributes, "cpu.numcores", cores);
-    put(attributes, "cpu.frequency", frequency);
-    put(attributes, "cpu.modelname", field(&cpuinfo, "model name").unwrap_or_default());
+    put(attributes, "cpu.frequency", measured / cores);
+    put_kinds(attributes, &speeds);
+    put(attributes, "cpu.modelname", model_name::of(&cpuinfo));
     put(attributes, "cpu.totalcompute", total);
     resources.cpu_shares = total;
     resources.cpu_cores = cores;
+}
+
+/// The speed of each core that the agent may use, or one speed for all, in MHz. Never empty.
+fn speeds(options: &Options, cpuinfo: &str) -> Option<Vec<i64>> {
+    let of_each = |read: fn(&Path) -> Option<i64>| {
+        let cores = cgroup::allowed_cores()?.into_iter();
+        cores.map(|core| read(&Path::new(CORES).join(format!("cpu{core}")))).collect::<Option<Vec<_>>>()
+    };
+    let of_firmware = || {
+        let entry = options.asks_firmware.then(|| fs::read(FIRMWARE_ENTRY))?;
+        speed::of_firmware(&entry.ok()?)
+    };
+    of_each(speed::of_core)
+        .or_else(|| Some(vec![speed::of_cpuinfo(cpuinfo)?]))
+        .or_else(|| of_each(speed::nominal))
+        .or_else(|| Some(vec![of_firmware()?]))
+}
+
+/// Sets Nomad's attributes for a processor with slow and fast cores. Only the fastest count as fast.
+fn put_kinds(attributes: &mut Attributes, speeds: &[i64]) {
+    attributes.retain(|key, _| !key.starts_with("cpu.frequency.") && !key.starts_with("cpu.numcores."));
+    let (Some(slowest), Some(fastest)) = (speeds.iter().min(), speeds.iter().max()) else { return };
+    if slowest == fastest {
+        return;
+    }
+    let fast = speeds.iter().filter(|speed| *speed == fastest).count();
+    put(attributes, "cpu.frequency.efficiency", slowest);
+    put(attributes, "cpu.frequency.performance", fastest);
+    put(attributes, "cpu.numcores.efficiency", speeds.len() - fast);
+    put(attributes, "cpu.numcores.performance", fast);
 }
 
 /// Withholds reserved and non-reservable cores from tasks, along with their share of the node's MHz.
@@ -50,50 +89,25 @@ pub(super) fn reserve(
     put(attributes, "cpu.usablecompute", (resources.cpu_shares - reserved.cpu_shares).max(0));
 }
 
-/// The base speed if the kernel knows it, because the cores cannot all keep their highest one.
-fn kernel_mhz(cpufreq: &Path) -> Option<i64> {
-    ["base_frequency", "cpuinfo_max_freq"].iter().find_map(|name| {
-        let text = fs::read_to_string(cpufreq.join(name)).ok()?;
-        Some(text.trim().parse::<i64>().ok()? / 1000).filter(|mhz| *mhz > 0)
-    })
-}
-
-/// The field "Current Speed" of an SMBIOS entry about a processor, which `dmidecode` shows too.
-fn firmware_mhz(entry: &[u8]) -> Option<i64> {
-    Some(i64::from(u16::from_le_bytes(entry.get(0x16..0x18)?.try_into().ok()?))).filter(|mhz| *mhz > 0)
-}
-
-fn field<'a>(cpuinfo: &'a str, name: &str) -> Option<&'a str> {
-    cpuinfo.lines().find_map(|line| {
-        let (key, value) = line.split_once(':')?;
-        (key.trim() == name).then(|| value.trim())
-    })
-}
-
-fn cpuinfo_mhz(cpuinfo: &str) -> Option<i64> {
-    Some(field(cpuinfo, "cpu MHz")?.parse::<f64>().ok()? as i64).filter(|mhz| *mhz > 0)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn the_base_speed_comes_before_the_highest_and_the_firmware_is_read() {
-        let dir = tempfile::tempdir().unwrap();
-        for (name, khz) in [("cpuinfo_max_freq", 4_800_000), ("base_frequency", 2_100_000)] {
-            fs::write(dir.path().join(name), format!("{khz}\n")).unwrap();
-            assert_eq!(kernel_mhz(dir.path()), Some(khz / 1000));
-        }
-        assert_eq!(firmware_mhz(&[&[0; 0x16][..], &2500_u16.to_le_bytes()].concat()), Some(2500));
-        assert_eq!(firmware_mhz(&[0; 0x20]), None);
-    }
-
-    #[test]
-    fn cpuinfo_is_read() {
-        let text = "processor\t: 0\nmodel name\t: Some CPU @ 2.50GHz\ncpu MHz\t\t: 2499.998\n";
-        assert_eq!(field(text, "model name"), Some("Some CPU @ 2.50GHz"));
-        assert_eq!(cpuinfo_mhz(text), Some(2499));
-        assert_eq!(cpuinfo_mhz(""), None);
+    fn slow_and_fast_cores_are_counted_apart() {
+        let mut attributes = Attributes::new();
+        put_kinds(&mut attributes, &[1800, 1800, 1800, 1800, 2400, 2400]);
+        let found: Vec<String> = attributes.iter().map(|(key, value)| format!("{key}={value}")).collect();
+        assert_eq!(
+            found,
+            [
+                "cpu.frequency.efficiency=1800",
+                "cpu.frequency.performance=2400",
+                "cpu.numcores.efficiency=4",
+                "cpu.numcores.performance=2"
+            ]
+        );
+        put_kinds(&mut attributes, &[2400, 2400]);
+        assert_eq!(attributes, Attributes::new());
     }
 }
