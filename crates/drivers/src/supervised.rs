@@ -138,7 +138,14 @@ impl<P: Program> Driver for SupervisedDriver<P> {
     }
 
     fn fingerprint(&self, now_ns: i64) -> BoxFuture<'_, DriverInfo> {
-        self.program.fingerprint(now_ns)
+        async move {
+            let mut info = self.program.fingerprint(now_ns).await;
+            if let (true, Some(defect)) = (info.healthy, self.context.hierarchies.defect) {
+                info.health_description = format!("Healthy, but {defect}");
+            }
+            info
+        }
+        .boxed()
     }
 
     fn abilities(&self) -> Abilities {
@@ -161,6 +168,9 @@ impl<P: Program> Driver for SupervisedDriver<P> {
         if self.abilities().root == Root::Host && task.dns != Dns::default() {
             let why = format!("tasks of {} read the machine's /etc/resolv.conf", self.name());
             report(progress, &format!("The network's \"dns\" block has no effect: {why}"));
+        }
+        if let Some(defect) = self.context.hierarchies.defect {
+            report(progress, &format!("On this node, {defect}"));
         }
         async { Ok(()) }.boxed()
     }

@@ -13,15 +13,27 @@ const CONTROLLERS: &[&str] = &["memory", "cpu", "cpuset"];
 /// v1 `cpuset` files that must be set before a new cgroup accepts processes.
 const CPUSET_FILES: &[&str] = &["cpuset.mems", "cpuset.cpus"];
 
+const NOT_MOUNTED: &str = "no cgroups are mounted, so tasks have no limits on memory and processor time; on Alpine, run \
+                           `rc-update add cgroups` and `rc-service cgroups start`, and restart the agent";
+const NO_MEMORY_CONTROLLER: &str = "the kernel offers no memory controller for cgroups, so tasks have no limit on their \
+                                    memory; add `cgroup_enable=memory` to its command line, which on Raspberry Pi OS is \
+                                    in /boot/firmware/cmdline.txt, and reboot";
+
 /// Parent groups that this agent may use.
 #[derive(Debug, Clone, Default)]
-pub struct Hierarchies(Vec<Hierarchy>);
+pub struct Hierarchies {
+    parents: Vec<Hierarchy>,
+    /// What keeps the kernel from limiting the memory of tasks, and what to change.
+    pub(crate) defect: Option<&'static str>,
+}
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Hierarchy {
     mount: PathBuf,
     /// The hierarchy has only the v1 `cpuset` controller.
     only_cores: bool,
+    /// The hierarchy has the v1 `memory` controller.
+    memory: bool,
     version_2: bool,
 }
 
@@ -30,7 +42,9 @@ impl Hierarchies {
     pub fn prepare(parent: &str) -> Self {
         let mounts = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
         let mut usable = Vec::new();
-        for hierarchy in hierarchies(&mounts) {
+        let mounted = hierarchies(&mounts);
+        let defect = defect(&mounted).inspect(|defect| tracing::warn!("{defect}"));
+        for hierarchy in mounted {
             match make_parent(&hierarchy, Path::new(parent)) {
                 Ok(dir) => usable.push(Hierarchy { mount: dir, ..hierarchy }),
                 Err(error) => {
@@ -39,12 +53,12 @@ impl Hierarchies {
                 }
             }
         }
-        Hierarchies(usable)
+        Hierarchies { parents: usable, defect }
     }
 
     /// The cgroups of one task. On v1, only pinned tasks need a `cpuset` cgroup.
     pub fn of_task(&self, name: &str, on_cores: bool) -> Cgroups {
-        let wanted = self.0.iter().filter(|hierarchy| on_cores || !hierarchy.only_cores);
+        let wanted = self.parents.iter().filter(|hierarchy| on_cores || !hierarchy.only_cores);
         Cgroups(wanted.map(|hierarchy| hierarchy.mount.join(name)).collect())
     }
 }
@@ -57,7 +71,12 @@ fn hierarchies(mounts: &str) -> Vec<Hierarchy> {
         let controls: Vec<&str> = options.split(',').filter(|option| CONTROLLERS.contains(option)).collect();
         let version_2 = kind == "cgroup2";
         if version_2 || (kind == "cgroup" && !controls.is_empty()) {
-            let hierarchy = Hierarchy { mount: at.into(), only_cores: controls == ["cpuset"], version_2 };
+            let hierarchy = Hierarchy {
+                mount: at.into(),
+                only_cores: controls == ["cpuset"],
+                memory: controls.contains(&"memory"),
+                version_2,
+            };
             // A hierarchy can be mounted more than once.
             if !found.contains(&hierarchy) {
                 found.push(hierarchy);
@@ -65,6 +84,18 @@ fn hierarchies(mounts: &str) -> Vec<Hierarchy> {
         }
     }
     found
+}
+
+fn defect(mounted: &[Hierarchy]) -> Option<&'static str> {
+    let limits_memory = |hierarchy: &Hierarchy| {
+        let listed = fs::read_to_string(hierarchy.mount.join("cgroup.controllers")).unwrap_or_default();
+        hierarchy.memory || listed.split_whitespace().any(|name| name == "memory")
+    };
+    match mounted {
+        [] => Some(NOT_MOUNTED),
+        _ if mounted.iter().any(limits_memory) => None,
+        _ => Some(NO_MEMORY_CONTROLLER),
+    }
 }
 
 fn make_parent(hierarchy: &Hierarchy, parent: &Path) -> io::Result<PathBuf> {
@@ -126,15 +157,29 @@ mod tests {
         let v1 = "cgroup /c/cpu,cpuacct cgroup rw,cpu,cpuacct 0 0\ncgroup /c/cpuset cgroup rw,cpuset 0 0\n\
                   cgroup /c/pids cgroup rw,pids 0 0\ntmpfs /c tmpfs rw 0 0\n";
         assert_eq!(dirs(v1), "/c/cpu,cpuacct /c/cpuset");
-        let parents = Hierarchies(hierarchies(v1));
+        let parents = Hierarchies { parents: hierarchies(v1), defect: None };
         assert_eq!(parents.of_task("a.t", false), Cgroups(vec!["/c/cpu,cpuacct/a.t".into()]));
         assert_eq!(parents.of_task("a.t", true).0.len(), 2);
     }
 
     #[test]
+    fn a_kernel_that_cannot_limit_memory_is_noticed() {
+        let dir = tempfile::tempdir().unwrap();
+        let v2 = format!("cgroup2 {} cgroup2 rw 0 0\n", dir.path().display());
+        let of = |mounts: &str| defect(&hierarchies(mounts));
+        fs::write(dir.path().join("cgroup.controllers"), "cpuset cpu io pids\n").unwrap();
+        assert_eq!(of(&v2), Some(NO_MEMORY_CONTROLLER));
+        assert_eq!(of(&format!("{v2}cgroup /c/memory cgroup rw,memory 0 0\n")), None);
+        fs::write(dir.path().join("cgroup.controllers"), "cpu memory\n").unwrap();
+        assert_eq!(of(&v2), None);
+        assert_eq!(of("proc /proc proc rw 0 0\n"), Some(NOT_MOUNTED));
+    }
+
+    #[test]
     fn a_parent_is_made_level_by_level() {
         let dir = tempfile::tempdir().unwrap();
-        let hierarchy = Hierarchy { mount: dir.path().to_owned(), only_cores: false, version_2: true };
+        let hierarchy =
+            Hierarchy { mount: dir.path().to_owned(), only_cores: false, memory: false, version_2: true };
         let made = make_parent(&hierarchy, Path::new("/outer/nomad.slice")).unwrap();
         assert_eq!(made, dir.path().join("outer/nomad.slice"));
         assert!(made.is_dir());

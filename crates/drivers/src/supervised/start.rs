@@ -89,6 +89,9 @@ pub(super) async fn start(
 async fn spawn(exe: &Path, task: &TaskConfig, spec: &Path) -> Result<String, StartFailure> {
     let mut command = Command::new(exe);
     command.arg("supervisor").arg(spec).env_clear();
+    // The allocator is to map only what it uses. Otherwise a kernel that always takes huge pages gives each supervisor one,
+    // which has 32 MiB where pages have 16 KiB.
+    command.env("MIMALLOC_ARENA_EAGER_COMMIT", "0");
     command.stdin(Stdio::null()).stdout(Stdio::piped());
     // Supervisor errors go to the same file that Nomad's executor uses.
     let diagnostics = task.dirs.open_own().and_then(|dir| dir.append(DIAGNOSTICS));
