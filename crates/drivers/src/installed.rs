@@ -16,7 +16,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Caches a program's version output until the program changes.
 pub(super) struct InstalledProgram {
-    name: &'static str,
+    /// The first of these that exists counts.
+    names: &'static [&'static str],
     argument: &'static str,
     known: Mutex<Option<Known>>,
 }
@@ -30,8 +31,8 @@ struct Known {
 
 impl InstalledProgram {
     /// `argument` makes the program print its version.
-    pub(super) const fn new(name: &'static str, argument: &'static str) -> Self {
-        InstalledProgram { name, argument, known: Mutex::new(None) }
+    pub(super) const fn new(names: &'static [&'static str], argument: &'static str) -> Self {
+        InstalledProgram { names, argument, known: Mutex::new(None) }
     }
 
     /// Returns `info` with attributes parsed from the version output, or an undetected driver if the program is
@@ -53,7 +54,7 @@ impl InstalledProgram {
 
     /// The version output; `None` if the program is missing or prints nothing.
     async fn ask(&self) -> Option<String> {
-        let path = find(self.name)?;
+        let path = self.names.iter().find_map(|name| find(name))?;
         let changed = path.metadata().and_then(|metadata| metadata.modified()).ok()?;
         let known = self.known.lock().clone();
         if let Some(known) = known.filter(|known| known.path == path && known.changed == changed) {

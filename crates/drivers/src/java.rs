@@ -56,7 +56,7 @@ fn attributes(version_output: &str) -> BTreeMap<String, String> {
 
 impl Java {
     pub(crate) fn new(settings: &Settings) -> Self {
-        Java { settings: Arc::new(settings.clone()), installed: InstalledProgram::new("java", "-version") }
+        Java { settings: Arc::new(settings.clone()), installed: InstalledProgram::new(&["java"], "-version") }
     }
 }
 

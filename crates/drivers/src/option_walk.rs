@@ -147,6 +147,7 @@ port_map | {"http": 80} | "NOMAD_PORT_http": "80"
 args | ["-snapshot"] | "-snapshot"
 machine_type | "q35" | type=q35
 emulator | "aarch64" | /qemu-system-aarch64
+emulator | "aarch64" | type=virt
 emulator | "qemu-system-arm" | /qemu-system-arm"#;
     walk_program(&qemu::Qemu::new(&Default::default()), &json!({"image_path": "x.img"}), &[own]);
 }

@@ -19,6 +19,7 @@ use plugin_config::Settings;
 
 const NAME: &str = "qemu";
 const EMULATOR: &str = "qemu-system-x86_64";
+const ARM_EMULATOR: &str = "qemu-system-aarch64";
 /// The prefix of every emulator's name, so that this driver cannot replace `raw_exec` for arbitrary programs.
 const EMULATORS: &str = "qemu-system-";
 const OPTIONS: &[&str] = &[
@@ -65,16 +66,20 @@ pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigErr
     if emulator.contains('/') {
         return Err(reader.invalid("emulator", format!("{emulator:?} is not an emulator such as {EMULATOR}")));
     }
-    let machine_type = or("machine_type", "pc")?;
+    let emulator = format!("{EMULATORS}{}", emulator.strip_prefix(EMULATORS).unwrap_or(&emulator));
+    // ARM's emulator knows no PC, and its general machine has no IDE.
+    let is_arm = emulator == ARM_EMULATOR;
+    let machine_type = or("machine_type", if is_arm { "virt" } else { "pc" })?;
+    let interface = or("drive_interface", if machine_type == "virt" { "virtio" } else { "ide" })?;
     // A comma would begin a further option, which `args_allowlist` does not see.
     if machine_type.contains(',') {
         return Err(reader.invalid("machine_type", format!("{machine_type:?} is not a machine such as q35")));
     }
     Ok(Config {
-        emulator: format!("{EMULATORS}{}", emulator.strip_prefix(EMULATORS).unwrap_or(&emulator)),
+        emulator,
         machine_type,
         image: reader.required_text("image_path")?,
-        interface: or("drive_interface", "ide")?,
+        interface,
         accelerator: or("accelerator", "tcg")?,
         graceful_shutdown: reader.flag("graceful_shutdown")?,
         guest_agent: reader.flag("guest_agent")?,
@@ -138,7 +143,10 @@ impl Config {
 
 impl Qemu {
     pub fn new(settings: &Settings) -> Self {
-        Qemu { settings: settings.clone(), installed: InstalledProgram::new(EMULATOR, "--version") }
+        Qemu {
+            settings: settings.clone(),
+            installed: InstalledProgram::new(&[EMULATOR, ARM_EMULATOR], "--version"),
+        }
     }
 
     /// Images must be in the task directory or an allowed path, so that a guest cannot read arbitrary host files.
