@@ -22,6 +22,7 @@ mod hcl;
 mod ignored;
 mod introduction;
 mod join;
+mod json;
 mod limits;
 mod load;
 mod merge;

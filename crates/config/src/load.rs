@@ -67,7 +67,7 @@ pub fn load_all(paths: &[PathBuf], dev: bool) -> (Loaded, Vec<ConfigError>) {
 
 /// Read one text as if it were a file of that name, for tests and for configuration that comes from elsewhere.
 pub fn parse(text: &str, name: &Path) -> Result<Config, ConfigError> {
-    let mut node = syntax(text, name, &[])?;
+    let mut node = syntax(text, name, &[])?.without_nulls();
     unsupported::screen(&mut node, name)?;
     decode(&node, name)
 }
@@ -128,18 +128,14 @@ fn read(file: &Path) -> Result<Node, ConfigError> {
         return Err(ConfigError::TooLarge { file: file.to_owned(), size, limit: FILE_SIZE_LIMIT });
     }
     let text = std::fs::read_to_string(file).map_err(unreadable)?;
-    syntax(&text, file, &[])
+    Ok(syntax(&text, file, &[])?.without_nulls())
 }
 
 fn syntax(text: &str, file: &Path, lists: &[&str]) -> Result<Node, ConfigError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let is_json = match file.extension().and_then(|e| e.to_str()) {
-        Some("json") => true,
-        Some("hcl") => false,
-        _ => text.trim_start().starts_with('{'),
-    };
-    if is_json {
-        Ok(Node::from_json(serde_json::from_str(text).map_err(|e| ConfigError::Syntax {
+    // As in Nomad, the text decides and not the file's name. No file in HCL begins with a bracket.
+    if text.trim_start().starts_with(['{', '[']) {
+        Ok(Node::from_json(crate::json::parse(text).map_err(|e| ConfigError::Syntax {
             file: file.to_owned(),
             line: u32::try_from(e.line()).unwrap_or(0),
             message: e.to_string(),

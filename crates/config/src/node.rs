@@ -49,6 +49,19 @@ impl Node {
         Node { line: 0, value }
     }
 
+    /// Leaves out the keys whose value is `null`, which templates write for a variable that is not set.
+    pub(crate) fn without_nulls(mut self) -> Node {
+        self.value = match self.value {
+            Value::List(items) => Value::List(items.into_iter().map(Node::without_nulls).collect()),
+            Value::Block(map) => {
+                let set = map.into_iter().filter(|(_, node)| node.value != Value::Null);
+                Value::Block(set.map(|(key, node)| (key, node.without_nulls())).inserted())
+            }
+            other => other,
+        };
+        self
+    }
+
     /// The tree as JSON, without its lines.
     pub(crate) fn into_json(self) -> serde_json::Value {
         match self.value {

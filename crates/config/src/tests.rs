@@ -67,6 +67,15 @@ fn the_same_configuration_in_both_syntaxes() {
 }
 
 #[test]
+fn what_a_template_writes_is_read_under_any_name() {
+    let wanted = hcl("log_level = \"WARN\"").unwrap();
+    let json = r#"{"datacenter": null, "vault": {"address": null}, "log_level": "WARN",}"#;
+    for (text, name) in [(json, "a.json"), (json, "a.hcl"), ("log_level = \"WARN\"", "a.json")] {
+        assert_eq!(parse(text, Path::new(name)).unwrap(), wanted, "{name}: {text}");
+    }
+}
+
+#[test]
 fn mistakes_name_file_line_and_key() {
     for (text, message) in [
         ("nosuch = 1", "agent.hcl:1: unexpected key nosuch"),
