@@ -19,7 +19,9 @@ flags! {
         jwks_url: Option<String> = value("url"),
         /// The CA certificate of that address
         jwks_ca_file: Option<String> = value("path"),
-        /// Remove what this command has created
+        /// The auth method's name, to keep one beside Nomad's. Default: nomad-workloads in Consul, jwt-nomad in Vault
+        auth_method: Option<String> = value("name"),
+        /// Remove what this command has created with the same options
         destroy: bool,
         /// Answer every question with yes
         y: bool,
@@ -42,6 +44,19 @@ pub(super) fn command() -> Command {
 }
 
 impl Setup {
+    /// The auth method's name, which becomes part of paths.
+    fn method<'a>(&'a self, usual: &'a str) -> Result<&'a str, Failure> {
+        let name = self.auth_method.as_deref().unwrap_or(usual);
+        if name.is_empty()
+            || !name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter))
+        {
+            return Err(Failure::new(format!(
+                "Invalid -auth-method {name:?}: expected letters, digits, - and _"
+            )));
+        }
+        Ok(name)
+    }
+
     /// The address of the key set, and its CA certificate or the empty text.
     fn jwks(&self) -> Result<(&str, String), Failure> {
         let certificate = self.jwks_ca_file.as_deref().map(spec::text).transpose();
@@ -52,6 +67,20 @@ impl Setup {
             certificate.unwrap_or_default(),
         ))
     }
+}
+
+/// Fails if an auth method that exists takes its keys from another address, as that of a Nomad beside Drover does.
+/// Such a method is neither used nor deleted. `keys` are the agents' settings that name the method.
+fn require_trust(method: &str, trusted: &Value, wanted: &str, keys: &str) -> Result<(), Failure> {
+    if trusted == wanted {
+        return Ok(());
+    }
+    let trusted = trusted.as_str().filter(|url| !url.is_empty()).unwrap_or("another source");
+    Err(Failure::new(format!(
+        "[✘] The auth method {method:?} exists, and takes its keys from {trusted} instead of {wanted}. If that is \
+         this cluster, give it as -jwks-url. If it is Nomad, run this command with -auth-method=drover-workloads, and \
+         set {keys} to that name on the client agents."
+    )))
 }
 
 impl Target {

@@ -37,7 +37,9 @@ pub(super) fn findings(shown: &Value, client_errors: ClientErrors) -> Vec<Findin
     found.extend(config.warnings().into_iter().chain(warnings).map(Finding::differs));
     for (peer, keys) in [("Consul", &["service_identity", "task_identity"][..]), ("Vault", &["enabled"])] {
         if keys.iter().any(|key| !file[peer.to_lowercase()][key].is_null()) {
-            let text = format!("Drover signs identities with keys of its own; let {peer} trust them too");
+            let text = format!(
+                "Drover signs identities with keys of its own; let {peer} trust them too, by `drover setup` with -auth-method"
+            );
             found.push(Finding::differs(text));
         }
     }

@@ -48,10 +48,32 @@ fn a_service_and_a_template_use_their_own_identities_and_another_job_cannot_read
         client {{ template {{ consul_retry {{ attempts = 1  backoff = \"20ms\" }} }} }}"
     );
     let agent = Agent::with_node(&["-dev"], &config);
-    let mut setup = drover(dir.path());
-    setup.args(["setup", "consul", "-y", &format!("-jwks-url={}/.well-known/jwks.json", agent.address)]);
-    let setup = setup.env("CONSUL_HTTP_ADDR", format!("127.0.0.1:{port}")).env("CONSUL_HTTP_TOKEN", "root");
-    Done(setup.output().unwrap()).ok();
+    let setup = |more: &[&str]| {
+        let mut setup = drover(dir.path());
+        setup.args(["setup", "consul", "-y", &format!("-jwks-url={}/.well-known/jwks.json", agent.address)]);
+        setup
+            .args(more)
+            .env("CONSUL_HTTP_ADDR", format!("127.0.0.1:{port}"))
+            .env("CONSUL_HTTP_TOKEN", "root");
+        Done(setup.output().unwrap())
+    };
+    setup(&[]).ok();
+
+    // The method of another cluster is neither taken for one's own nor deleted, and can have one beside it.
+    let config = json!({"JWKSURL": format!("{}/.well-known/jwks.json?other", agent.address)});
+    put("acl/auth-method", json!({"Name": "other", "Type": "jwt", "Config": config}));
+    for words in [&["-auth-method=other"][..], &["-auth-method=other", "-destroy"]] {
+        let refusal = setup(words).failed(1);
+        assert!(refusal.contains("?other"), "{refusal}");
+    }
+    setup(&["-auth-method=third"]).ok();
+    setup(&["-auth-method=third", "-destroy"]).ok();
+    let methods = call("GET", "acl/auth-methods", "");
+    let names: Vec<&Value> = methods.as_array().unwrap().iter().map(|method| &method["Name"]).collect();
+    assert_eq!(names, ["nomad-workloads", "other"]);
+
+    run_job(&agent, "sees", "consul {}", &template("{{ len nodes }} {{ len (service `consul|any`) }}"));
+    wait_for_file(&agent, "sees", "1 1");
 
     let (reads, once) =
         (template("{{ key `app/greeting` }}"), "reschedule {\n attempts = 0\n unlimited = false\n }\n");
@@ -95,7 +117,7 @@ fn a_service_and_a_template_use_their_own_identities_and_another_job_cannot_read
         logins()
     );
 
-    for job in ["first", "app"] {
+    for job in ["sees", "first", "app"] {
         agent.run(&["job", "stop", "-detach", job]).ok();
     }
     eventually("the logouts", || logins().is_empty());

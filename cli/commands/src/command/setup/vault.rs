@@ -1,17 +1,13 @@
 //! `setup vault`: make Vault accept the identities of tasks.
 
-use super::{Setup, Target, connect, switch, variable};
+use super::{Setup, Target, connect, require_trust, switch, variable};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use serde_json::{Value, json};
 
 const NAME: &str = "nomad-workloads";
-/// Each object's name in messages, and its path.
-const METHOD: (&str, &str) = ("JWT auth method \"jwt-nomad\"", "/v1/sys/auth/jwt-nomad");
-const CONFIG: (&str, &str) = ("configuration of \"jwt-nomad\"", "/v1/auth/jwt-nomad/config");
-const POLICY: (&str, &str) = ("policy \"nomad-workloads\"", "/v1/sys/policies/acl/nomad-workloads");
-const ROLE: (&str, &str) = ("role \"nomad-workloads\"", "/v1/auth/jwt-nomad/role/nomad-workloads");
+const METHOD: &str = "jwt-nomad";
 
 flags! {
     #[derive(Debug)]
@@ -39,15 +35,29 @@ async fn run(args: &SetupVault, console: Console) -> Result<u8, Failure> {
         .with_header("X-Vault-Token", &variable("VAULT_TOKEN").unwrap_or_default())
         .with_header("X-Vault-Namespace", &variable("VAULT_NAMESPACE").unwrap_or_default());
     let vault = Target { client, console, asks: !args.y };
+    let method = args.method(METHOD)?;
+    // A policy names its method's accessor, so each method needs one of its own.
+    let policy_name = if method == METHOD { NAME } else { method };
+    let (method_title, method_path) =
+        (format!("JWT auth method {method:?}"), format!("/v1/sys/auth/{method}"));
+    let (policy_title, policy_path) =
+        (format!("policy {policy_name:?}"), format!("/v1/sys/policies/acl/{policy_name}"));
+    let config_path = format!("/v1/auth/{method}/config");
+    let (url, certificate) = args.jwks()?;
+    let exists = accessor(&vault, method).await?.is_some();
+    let configured = if exists { vault.read(&config_path).await? } else { Value::Null };
+    if !configured.is_null() {
+        require_trust(method, &configured["data"]["jwks_url"], url, "vault.jwt_auth_backend_path")?;
+    }
     if args.destroy {
         // Vault deletes a method's configuration and roles with it.
-        vault.delete(POLICY.0, POLICY.1).await?;
-        return vault.delete(METHOD.0, METHOD.1).await.map(|()| 0);
+        vault.delete(&policy_title, &policy_path).await?;
+        return vault.delete(&method_title, &method_path).await.map(|()| 0);
     }
-    let (url, certificate) = args.jwks()?;
-    vault.create(METHOD.0, accessor(&vault).await?.is_some(), METHOD.1, &json!({ "type": "jwt" })).await?;
-    let accessor =
-        accessor(&vault).await?.ok_or_else(|| Failure::new("[✘] Vault does not list the new auth method"))?;
+    vault.create(&method_title, exists, &method_path, &json!({ "type": "jwt" })).await?;
+    let accessor = accessor(&vault, method)
+        .await?
+        .ok_or_else(|| Failure::new("[✘] Vault does not list the new auth method"))?;
     let config = json!({
         "jwks_url": url, "jwks_ca_pem": certificate, "jwt_supported_algs": ["EdDSA", "RS256"], "default_role": NAME,
     });
@@ -56,20 +66,24 @@ async fn run(args: &SetupVault, console: Console) -> Result<u8, Failure> {
     let role = json!({
         "role_type": "jwt", "bound_audiences": "vault.io", "claim_mappings": claims,
         "user_claim": "/nomad_job_id", "user_claim_json_pointer": true,
-        "token_type": "service", "token_period": "30m", "token_policies": [NAME],
+        "token_type": "service", "token_period": "30m", "token_policies": [policy_name],
     });
-    for ((what, path), body) in
-        [(CONFIG, config), (POLICY, json!({ "policy": policy(&accessor, mount) })), (ROLE, role)]
-    {
-        vault.create(what, !vault.read(path).await?.is_null(), path, &body).await?;
+    for (what, path, body) in [
+        (format!("configuration of {method:?}"), config_path, config),
+        (policy_title, policy_path, json!({ "policy": policy(&accessor, mount) })),
+        (format!("role {NAME:?}"), format!("/v1/auth/{method}/role/{NAME}"), role),
+    ] {
+        vault.create(&what, !vault.read(&path).await?.is_null(), &path, &body).await?;
     }
     console.line("\nVault now accepts identities with the audience \"vault.io\".");
     console.line(format!("Each may read {mount}/data/<namespace>/<job> and what is below it."));
     Ok(0)
 }
 
-async fn accessor(vault: &Target) -> Result<Option<String>, Failure> {
-    Ok(vault.read("/v1/sys/auth").await?["data"]["jwt-nomad/"]["accessor"].as_str().map(str::to_owned))
+async fn accessor(vault: &Target, method: &str) -> Result<Option<String>, Failure> {
+    Ok(vault.read("/v1/sys/auth").await?["data"][format!("{method}/")]["accessor"]
+        .as_str()
+        .map(str::to_owned))
 }
 
 fn policy(accessor: &str, mount: &str) -> String {
