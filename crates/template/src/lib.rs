@@ -100,7 +100,7 @@ impl Template {
         Self::read(text, delimiters(left, right), &|name| function::find(name).is_some())
     }
 
-    /// The functions in a task's template that fail whenever they are called, each with the reason.
+    /// The functions in a task's template that fail whenever they are called like that, each with the reason.
     ///
     /// # Errors
     ///
@@ -116,7 +116,15 @@ impl Template {
             found.borrow_mut().extend(refused.copied());
             function::find(name).is_some()
         })?;
-        Ok(found.into_inner())
+        let mut found = found.into_inner();
+        let (left, right) = delimiters(left, right);
+        let actions = text.split(left).skip(1).map(|rest| rest.split(right).next().unwrap_or_default());
+        for action in actions.filter(|action| function::refused::names_scope(action)) {
+            let words: Vec<&str> = action.split(|letter: char| !letter.is_alphanumeric()).collect();
+            let used = function::refused::SCOPED.iter().filter(|name| words.contains(name));
+            found.extend(used.map(|name| (*name, function::refused::NO_SCOPES)));
+        }
+        Ok(found)
     }
 
     fn read(

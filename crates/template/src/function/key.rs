@@ -3,7 +3,7 @@
 use sorting::SliceOrder;
 
 use super::Kind::Text;
-use super::{Function, Outcome, RenderContext, function, string};
+use super::{Function, Outcome, RenderContext, function, refused, string};
 use crate::value::Value;
 
 pub(super) const TABLE: &[Function] = &[
@@ -31,13 +31,16 @@ pub(super) const TABLE: &[Function] = &[
 ];
 
 /// The path without the datacenter that may follow it.
-fn plain(written: &str) -> String {
-    written.split('@').next().unwrap_or_default().trim_matches('/').to_owned()
+fn plain(written: &str) -> Result<String, String> {
+    if refused::names_scope(written) {
+        return Err(refused::NO_SCOPES.to_owned());
+    }
+    Ok(written.split('@').next().unwrap_or_default().trim_matches('/').to_owned())
 }
 
 /// A key's value: `None` while the query is pending, `Some(None)` if the key does not exist.
 fn lookup(written: &str, context: &mut RenderContext<'_>) -> Result<Option<Option<String>>, String> {
-    let path = plain(written);
+    let path = plain(written)?;
     if path.is_empty() {
         return Ok(Some(None));
     }
@@ -78,7 +81,7 @@ fn pair(path: &str, key: &str, value: Option<String>) -> Value {
 /// The keys right below a path, or all of them if `deep`. A `safe` list waits until there is one.
 fn list(given: &[Value], context: &mut RenderContext<'_>, deep: bool, safe: bool) -> Outcome {
     let written = string(given, 0);
-    let prefix = plain(&written);
+    let prefix = plain(&written)?;
     let start = if prefix.is_empty() { String::new() } else { format!("{prefix}/") };
     let found = match context.backends().consul {
         true => context.consul_keys(&written, true)?,

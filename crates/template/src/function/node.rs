@@ -31,7 +31,7 @@ impl Selection {
     fn read(kind: &str, given: &[Value], takes: [bool; 2]) -> Result<Selection, String> {
         let written: String = (0..given.len()).map(|at| string(given, at)).collect();
         if written.contains('?') {
-            return Err(format!("{kind}: Consul's namespaces, partitions and peers are not supported"));
+            return Err(format!("{kind}: {}", super::refused::NO_SCOPES));
         }
         let (rest, near) = written.split_once('~').unwrap_or((&written, ""));
         let (name, datacenter) = rest.split_once('@').unwrap_or((rest, ""));

@@ -18,6 +18,29 @@ const CONNECT: &str = "it needs Consul Connect, which is not supported";
 const PARTITIONS: &str = "it needs Consul's partitions or peers, which are not supported";
 const CHANCE: &str = "random values are not supported: they would change on every render";
 
+const SCOPES: [&str; 4] = ["?ns=", "?partition=", "?peer=", "?sameness-group="];
+/// The functions of Consul that take one of these.
+pub(crate) const SCOPED: [&str; 12] = [
+    "key",
+    "keyExists",
+    "keyExistsGet",
+    "keyOrDefault",
+    "ls",
+    "node",
+    "nodes",
+    "safeLs",
+    "safeTree",
+    "service",
+    "services",
+    "tree",
+];
+pub(crate) const NO_SCOPES: &str = "Consul's namespaces, partitions and peers are not supported";
+
+/// True if a text chooses one of Consul's namespaces, partitions or peers, as `key "a?ns=b"` does.
+pub(crate) fn names_scope(text: &str) -> bool {
+    SCOPES.iter().any(|scope| text.contains(scope))
+}
+
 refused! {
     "caLeaf": CONNECT,
     "caRoots": CONNECT,

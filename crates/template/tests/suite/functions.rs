@@ -153,5 +153,8 @@ fn refused_functions_are_found_without_a_render() {
     let found = Template::refused_in(text, "[[", "]]").unwrap();
     assert_eq!(Vec::from_iter(found.keys().copied()), ["caRoots", "sprig_shuffle"]);
     assert!(render("{{ caRoots }}").text.unwrap_err().to_string().ends_with(found["caRoots"]));
+    let scoped =
+        Template::refused_in("service?ns=a {{ key `b` }} {{ range nodes `?ns=a` }}{{ end }}", "", "");
+    assert_eq!(scoped.unwrap().into_keys().collect::<Vec<_>>(), ["nodes"]);
     assert!(Template::refused_in("{{ nosuch }}", "", "").is_err());
 }

@@ -104,6 +104,7 @@ fn what_needs_connect_or_a_licence_is_refused_by_name() {
             "calling partitions: it needs Consul's partitions or peers, which are not supported",
         ),
         ("{{ nodes `?ns=a` }}", "catalog.nodes: Consul's namespaces, partitions and peers are not supported"),
+        ("{{ key `a/b?ns=a` }}", "calling key: Consul's namespaces, partitions and peers are not supported"),
         ("{{ node `../kv` }}", "catalog.node: invalid format: \"../kv\""),
         ("{{ nodes `east` }}", "catalog.nodes: invalid format: \"east\""),
     ] {
