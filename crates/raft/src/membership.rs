@@ -39,6 +39,9 @@ pub enum MemberError {
     /// There is no such member.
     #[error("server {0} is not a member")]
     Unknown(u64),
+    /// Only a voter can lead.
+    #[error("server {0} has no vote, so it cannot lead")]
+    NoVote(u64),
     /// The last voter stays.
     #[error("the last voter cannot be removed")]
     LastVoter,

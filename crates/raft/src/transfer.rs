@@ -33,8 +33,10 @@ pub(crate) async fn transfer(inner: &Inner, to: u64) -> Result<(), MemberError> 
     if !inner.leads() {
         return Err(MemberError::NotLeader);
     }
-    let target = member_of(&inner.core.metrics().borrow(), to).filter(|member| member.voter);
-    let target = target.ok_or(MemberError::Unknown(to))?;
+    let target = member_of(&inner.core.metrics().borrow(), to).ok_or(MemberError::Unknown(to))?;
+    if !target.voter {
+        return Err(MemberError::NoVote(to));
+    }
     if inner.peers.handing_over.swap(true, Ordering::AcqRel) {
         return Err(MemberError::Busy);
     }

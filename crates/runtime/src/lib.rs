@@ -22,4 +22,4 @@ pub use clock::{Clock, Ticks};
 pub use metrics::Metrics;
 pub use mint::Mint;
 pub use shutdown::Shutdown;
-pub use version::{COMPAT_VERSION, DROVER_VERSION};
+pub use version::{COMPAT_VERSION, DROVER_VERSION, PROCESSOR};

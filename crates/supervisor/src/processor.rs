@@ -1,18 +1,13 @@
 //! The kinds of processors, by the names that Go, Docker and `${attr.cpu.arch}` use.
 
-/// The processor that this program was built for.
-pub const OWN: &str = match std::env::consts::ARCH.as_bytes() {
-    b"x86_64" => "amd64",
-    b"aarch64" => "arm64",
-    _ => std::env::consts::ARCH,
-};
+use runtime::PROCESSOR;
 
 /// What to do about a program or an image for another processor.
 const ADVICE: &str = "build it for both, or give the task a constraint on ${attr.cpu.arch}";
 
 /// Ends a sentence about a program or an image that is for `processor`. `None` if that is this machine's.
 pub fn mismatch(processor: &str) -> Option<String> {
-    (processor != OWN).then(|| format!("is for {processor}, and this node has {OWN}; {ADVICE}"))
+    (processor != PROCESSOR).then(|| format!("is for {processor}, and this node has {PROCESSOR}; {ADVICE}"))
 }
 
 /// The processor that the beginning of an ELF file names. `None` for any other file.

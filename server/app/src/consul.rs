@@ -53,7 +53,11 @@ impl App {
 
     /// The URL of a Consul beside this server that the cluster can no longer take by itself.
     pub fn unused_consul(&self) -> Option<String> {
-        self.consul_beside().filter(|_| !self.uses_found_consul() && !self.may_take_consul())
+        // In this order, a Consul that is taken between the two questions counts as used.
+        if self.may_take_consul() || self.uses_found_consul() {
+            return None;
+        }
+        self.consul_beside()
     }
 
     /// Takes a Consul that this server or a node has found, unless that is too late. Only the leader can.

@@ -33,7 +33,7 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
     // In a container, tasks may get the time of fewer cores than they run on.
     let measured = speeds.iter().sum::<i64>() * cores / speeds.len() as i64;
     let total = configured.unwrap_or(measured);
-    put(attributes, "cpu.arch", supervisor::processor::OWN);
+    put(attributes, "cpu.arch", runtime::PROCESSOR);
     put(attributes, "cpu.numcores", cores);
     put(attributes, "cpu.frequency", measured / cores);
     put_kinds(attributes, &speeds);

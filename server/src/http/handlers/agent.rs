@@ -32,7 +32,7 @@ pub(crate) async fn own(app: &Arc<HttpApp>, request: &Request) -> Result<Respons
     .into();
     let serf = [("members".to_owned(), text(&app.raft.members().len()))].into();
     let runtime = [
-        ("arch".to_owned(), std::env::consts::ARCH.to_owned()),
+        ("arch".to_owned(), runtime::PROCESSOR.to_owned()),
         ("kernel.name".to_owned(), std::env::consts::OS.to_owned()),
         ("version".to_owned(), runtime::DROVER_VERSION.to_owned()),
     ];
