@@ -1,7 +1,7 @@
 //! Tells whether a release before 0.4.0 has made an agent's data. Such an agent has to survive its upgrade, so it only
 //! warns of some settings that a new agent refuses.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use config::Config;
 
@@ -25,7 +25,14 @@ pub(super) fn mark_if_new(config: &Config) -> Result<(), (PathBuf, std::io::Erro
         return Ok(());
     }
     let version = concat!(env!("CARGO_PKG_VERSION"), "\n");
-    marks(config).try_for_each(|mark| std::fs::write(&mark, version).map_err(|error| (mark, error)))
+    // Without its mark after a power cut, the agent would count as one of an earlier release.
+    let write = |mark: &Path| {
+        std::fs::write(mark, version)?;
+        [mark, mark.parent().unwrap_or(mark)]
+            .iter()
+            .try_for_each(|path| std::fs::File::open(path)?.sync_all())
+    };
+    marks(config).try_for_each(|mark| write(&mark).map_err(|error| (mark, error)))
 }
 
 fn marks(config: &Config) -> impl Iterator<Item = PathBuf> {
