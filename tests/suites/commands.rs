@@ -10,6 +10,7 @@ mod configuration;
 mod demo;
 mod devices;
 pub(crate) mod discovery;
+mod docker_node;
 mod golden;
 mod guards;
 mod hosts;
