@@ -111,12 +111,11 @@ pub(super) fn cover(at: &Path) -> Result<(), String> {
 /// disks.
 pub(super) fn restrict(at: &Path, also: MsFlags) -> nix::Result<()> {
     let has = statvfs(at)?.flags();
+    // The kernel keeps the flags about access times by itself if none is named.
     let kept = [
         (FsFlags::ST_RDONLY, MsFlags::MS_RDONLY),
         (FsFlags::ST_NOSUID, MsFlags::MS_NOSUID),
         (FsFlags::ST_NOEXEC, MsFlags::MS_NOEXEC),
-        (FsFlags::ST_NOATIME, MsFlags::MS_NOATIME),
-        (FsFlags::ST_RELATIME, MsFlags::MS_RELATIME),
     ];
     let start = MsFlags::MS_REMOUNT | MsFlags::MS_BIND | MsFlags::MS_NODEV | also;
     let kept = kept.into_iter().filter(|(known, _)| has.contains(*known));
