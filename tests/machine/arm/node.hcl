@@ -1,0 +1,13 @@
+discovery {
+  find_consul = false
+}
+
+client {
+  enabled = true
+}
+
+plugin "raw_exec" {
+  config {
+    enabled = true
+  }
+}
