@@ -91,6 +91,8 @@ struct Writer {
     medium: Box<dyn Medium>,
     /// The version that the medium has.
     version: u64,
+    /// The medium has the name of this life.
+    has_life: bool,
 }
 
 impl Store {
@@ -107,15 +109,16 @@ impl Store {
     /// A store whose medium has `rows`, and has kept `life`. `boot` names this run of the machine.
     pub(crate) fn over(mut medium: Box<dyn Medium>, rows: Rows, boot: &str, life: Option<String>) -> Self {
         let life = life.filter(|life| life.rsplit_once(' ').is_some_and(|(of, _)| of == boot));
+        let mut has_life = true;
         let life = life.unwrap_or_else(|| {
             let life = format!("{boot} {}", runtime::Mint::random().id());
-            medium.set_life(Some(&life));
+            has_life = medium.set_life(Some(&life));
             life
         });
         Store(Arc::new(Inner {
             life,
             memory: Mutex::new(Memory { rows, ..Memory::default() }),
-            writer: tokio::sync::Mutex::new(Writer { medium, version: 0 }),
+            writer: tokio::sync::Mutex::new(Writer { medium, version: 0, has_life }),
             trouble: watch::Sender::new(None),
         }))
     }
@@ -157,6 +160,12 @@ impl Store {
     /// Writes all rows anew if the store has trouble.
     pub(crate) async fn heal(&self) -> Result<(), StoreError> {
         if self.0.check().is_ok() {
+            // An agent that has started on a full disk could not name its life then.
+            if let Ok(mut writer) = self.0.writer.try_lock()
+                && !writer.has_life
+            {
+                writer.has_life = writer.medium.set_life(Some(&self.0.life));
+            }
             return Ok(());
         }
         let inner = Arc::clone(&self.0);
@@ -271,7 +280,7 @@ impl Inner {
         let wanted = self.memory.lock().version;
         self.write(wanted).await?;
         let mut writer = self.writer.lock().await;
-        self.check().map(|()| writer.medium.set_life(Some(&self.life)))
+        self.check().map(|()| writer.has_life = writer.medium.set_life(Some(&self.life)))
     }
 
     fn fail(&self, writer: &mut Writer, error: &StoreError) {

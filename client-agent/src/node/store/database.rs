@@ -106,10 +106,10 @@ impl Medium for Database {
         blocking(move || Ok(sync_tree(&path)?))
     }
 
-    fn set_life(&mut self, life: Option<&str>) {
+    fn set_life(&mut self, life: Option<&str>) -> bool {
         let path = self.dir.join(LIFE);
         // Without the file, the next agent only asks the servers before it starts a task.
-        let _ = life.map_or_else(|| fs::remove_file(&path), |life| fs::write(&path, life));
+        life.map_or_else(|| fs::remove_file(&path), |life| fs::write(&path, life)).is_ok()
     }
 }
 

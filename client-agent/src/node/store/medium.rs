@@ -21,5 +21,6 @@ pub(crate) trait Medium: Send {
     /// Makes what was written outlast a power cut.
     fn sync(&mut self) -> BoxFuture<'_, Result<(), StoreError>>;
     /// Keeps the name of the [store's life](super::Store::life) for the next agent. Forgetting it needs no room.
-    fn set_life(&mut self, life: Option<&str>);
+    /// Returns whether that has worked.
+    fn set_life(&mut self, life: Option<&str>) -> bool;
 }

@@ -55,10 +55,12 @@ impl Medium for Machine {
         self.step(|state| state.written = vec![state.rows()]).map(Ok).boxed()
     }
 
-    fn set_life(&mut self, life: Option<&str>) {
+    fn set_life(&mut self, life: Option<&str>) -> bool {
         let mut state = self.read();
-        if state.agent_runs && (life.is_none() || !state.is_full) {
+        let works = state.agent_runs && (life.is_none() || !state.is_full);
+        if works {
             state.life = life.map(str::to_owned);
         }
+        works
     }
 }
