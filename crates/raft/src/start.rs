@@ -10,6 +10,7 @@ use disk::host;
 use futures::future::{BoxFuture, FutureExt};
 use openraft::{Config, SnapshotPolicy};
 use parking_lot::Mutex;
+use sorting::Inserted;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use wal::{Opened, Wal, WalError, WalOptions};
@@ -252,7 +253,8 @@ fn open(options: &Options) -> Result<OnDisk, StartError> {
     }
 }
 
-/// Fails if a reachable seed belongs to another cluster than the data directory.
+/// Fails if seeds belong to another cluster than the data directory, and no other server of its own can be left. A
+/// stranger beside those is only logged, as it is later.
 async fn check_cluster(inner: &Inner) -> Result<(), StartError> {
     let Some(mine) = inner.identity.cluster_id() else {
         return Ok(());
@@ -262,15 +264,27 @@ async fn check_cluster(inner: &Inner) -> Result<(), StartError> {
     }
     // A seed that is slow to answer does not hold up the start. Its messages are refused later.
     let _ = tokio::time::timeout(CHECK_LIMIT, bootstrap::greet::round(inner)).await;
-    let direct = inner.known.all().into_iter().filter_map(|peer| peer.direct);
-    for direct in direct {
-        if let Some(theirs) = direct.cluster.filter(|theirs| *theirs != mine) {
-            let dir = inner.options.data_dir.clone();
-            let peer = direct.greeting.me.rpc_addr;
-            return Err(StartError::OtherCluster { dir, mine, peer, theirs });
+    let answers: Vec<_> = inner.known.all().into_iter().filter_map(|peer| peer.direct).collect();
+    let strangers: BTreeMap<_, _> = answers
+        .iter()
+        .filter_map(|answer| {
+            Some((&answer.greeting.me.rpc_addr, answer.cluster.as_ref().filter(|id| **id != mine)?))
+        })
+        .inserted();
+    let members = crate::leadership::members_of(&inner.core.metrics().borrow());
+    let may_return = |member: &crate::Member| {
+        member.name != inner.options.name && !strangers.contains_key(&member.rpc_addr)
+    };
+    let has_company = answers.iter().any(|answer| {
+        answer.cluster.as_ref() == Some(&mine) && answer.greeting.me.name != inner.options.name
+    }) || members.iter().any(may_return);
+    match strangers.first_key_value() {
+        Some((peer, theirs)) if !has_company => {
+            let (dir, peer, theirs) = (inner.options.data_dir.clone(), (*peer).clone(), (*theirs).clone());
+            Err(StartError::OtherCluster { dir, mine, peer, theirs })
         }
+        _ => Ok(()),
     }
-    Ok(())
 }
 
 fn config(options: &Options) -> Result<Config, StartError> {

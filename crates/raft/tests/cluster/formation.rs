@@ -169,6 +169,25 @@ async fn a_directory_of_another_cluster_is_refused_by_name() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_stranger_among_the_seeds_keeps_no_member_from_starting() {
+    let mut servers = three([0, 1, 2], |_| {}).await;
+    write(&servers, noop()).await;
+    settle(&servers).await;
+    let mut stranger = Server::new("stranger", 1).await;
+    stranger.start().await;
+    eventually("its own cluster", || stranger.is_leader()).await;
+    // The first to start again hears only the stranger.
+    stop_all(&mut servers).await;
+    for server in &mut servers {
+        server.reseed(std::slice::from_ref(&stranger.addr));
+        server.start().await;
+    }
+    leader(&servers).await;
+    stranger.stop().await;
+    stop_all(&mut servers).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_lost_its_log_does_not_begin_again_as_itself() {
     let mut servers = vec![Server::new("alone", 1).await];
     servers[0].start().await;
