@@ -93,10 +93,17 @@ fn key_text(key: &str) -> String {
     if word { key.to_owned() } else { format!("\"{}\"", escaped(key)) }
 }
 
+/// Between `${` and its closing brace, the reader takes no escapes and sees no closing quote.
+fn opens_unreadable_reference(text: &str) -> bool {
+    let Some(inside) = text.strip_prefix("${") else { return false };
+    !inside.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || "._-: ".contains(c)).starts_with('}')
+}
+
 fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
+    for (at, c) in text.char_indices() {
         match c {
+            '$' if opens_unreadable_reference(&text[at..]) => out.push_str("\\u0024"),
             '"' => out.push_str("\\\""),
             '\\' => out.push_str("\\\\"),
             '\n' => out.push_str("\\n"),
@@ -188,5 +195,9 @@ mod tests {
         assert!(text.contains("  \"a b\" = \"x\\ny\"\n  q     = \"\\\"\\\\\"\n"), "{text}");
         let read = config::values(&text, std::path::Path::new("v.hcl")).unwrap();
         assert_eq!(read["items"], serde_json::json!({"a b": "x\ny", "q": "\"\\", "tab": "\t"}));
+        for value in ["k9${zz", "${a\"b}", "${plain.name}", "$${"] {
+            let read = config::values(&hcl(&variable(&[("k", value)])), std::path::Path::new("v.hcl"));
+            assert_eq!(read.unwrap()["items"]["k"], value);
+        }
     }
 }
