@@ -98,7 +98,18 @@ pub fn block(node: &Node, csi_volumes: &[String], short: bool) -> String {
     }
     let name = if short { "Drivers" } else { "Driver Status" };
     pairs.push((name, drivers.join(",")));
+    pairs.extend(driver_notes(node).into_iter().map(|note| ("Driver Note", note)));
     output::key_values(&pairs)
+}
+
+/// What the detected drivers say of their health beyond "Healthy", each text once.
+fn driver_notes(node: &Node) -> Vec<String> {
+    let mut by_text: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for (name, driver) in node.drivers.iter().filter(|(_, driver)| driver.detected) {
+        by_text.entry(&driver.health_description).or_default().push(name);
+    }
+    by_text.retain(|text, _| !matches!(*text, "" | "Healthy"));
+    by_text.into_iter().map(|(text, names)| format!("{}: {text}", names.join(", "))).collect()
 }
 
 /// The table of the node's events, the newest first.
@@ -172,6 +183,18 @@ pub fn allocated(node: &Node, allocs: &[Allocation]) -> String {
 mod tests {
     use super::*;
     use api::nodes::Driver;
+
+    #[test]
+    fn what_drivers_say_of_their_health_is_shown_once() {
+        let names = ["docker", "exec", "raw_exec"].map(str::to_owned);
+        let drivers = ["Healthy", "Healthy, but no limits", "Healthy, but no limits"].map(|text| Driver {
+            detected: true,
+            health_description: text.into(),
+            ..Driver::default()
+        });
+        let node = Node { drivers: names.into_iter().zip(drivers).collect(), ..Node::default() };
+        assert_eq!(driver_notes(&node), ["exec, raw_exec: Healthy, but no limits"]);
+    }
 
     #[test]
     fn output_matches_nomad() {
