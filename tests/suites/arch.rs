@@ -1,6 +1,7 @@
 //! Checks the rules of `ARCHITECTURE.md` and `CONTRIBUTING.md`, and that the manual is current.
 
 mod configuration;
+mod decisions;
 mod dependencies;
 mod features;
 mod files;

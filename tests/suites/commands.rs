@@ -20,6 +20,7 @@ mod jobs;
 mod metrics;
 mod mistakes;
 mod monitors;
+mod odd_jobs;
 mod operators;
 mod quotas;
 mod recorded;

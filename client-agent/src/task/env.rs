@@ -180,8 +180,12 @@ fn known(
 fn meta(env: &mut BTreeMap<String, String>, alloc: &Allocation, task: &Task, variables: Variables<'_>) {
     let group = alloc.group().map(|group| &group.meta);
     // Task metadata overrides the group's, which overrides the job's.
+    // An optional key that a dispatch has left out is empty.
+    let empty = String::new();
+    let optional =
+        alloc.job.parameterized_job.iter().flat_map(|block| &block.meta_optional).map(|key| (key, &empty));
     let all: BTreeMap<&String, &String> =
-        alloc.job.meta.iter().chain(group.into_iter().flatten()).chain(&task.meta).inserted();
+        optional.chain(&alloc.job.meta).chain(group.into_iter().flatten()).chain(&task.meta).inserted();
     let named = variables.with_env(env);
     let waiting = all.into_iter().map(|(key, text)| {
         let key = named.text(key);

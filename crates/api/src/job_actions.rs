@@ -17,8 +17,8 @@ shape! {
         "JobID" job_id: String,
         /// The version to return to.
         "JobVersion" job_version: u64,
-        /// Return to the release before the present one, and keep the present counts. Versions that only change counts or
-        /// stop the job are no releases. It overrides `JobVersion`. Nomad does not have this field.
+        /// Return to the revision before the present one, and keep the present counts. Versions that only change counts or
+        /// stop the job are no revisions. It overrides `JobVersion`. Nomad does not have this field.
         "PreviousRelease" previous_release: bool = empty,
         /// The tag of the version to return to. It overrides `JobVersion`.
         "TaggedVersion" tagged_version: String,

@@ -111,6 +111,15 @@ impl BlockedEvals {
         self.wake(|eval| eval.waits_for_node() && eval.node_id == node);
     }
 
+    /// Wakes a job's evaluations, because it may not need the room any more that they wait for.
+    pub fn needs_less(&mut self, state: &State, job: &model::JobKey) {
+        for eval in state.evals_of_job(job) {
+            if let Some(eval) = self.blocked.remove(&eval.id) {
+                self.woken.add(eval);
+            }
+        }
+    }
+
     /// Periodically wakes evaluations blocked by plan conflicts, which could otherwise wait hours for freed capacity.
     pub fn tick(&mut self, now_ms: u64) {
         if now_ms >= self.conflicts_at_ms {

@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 
 use model::id::{AllocId, JobKey, NodeId};
 use model::{Allocation, JobType, Node};
+use scheduler::places::Places;
 use sorting::Inserted;
 use state::{MoveSteps, State};
 
@@ -69,7 +70,9 @@ impl Drainer {
             needed.extend(plugins.iter().map(|alloc| alloc.id));
             if drain.forced(now_ns) {
                 drains.allocs.extend(left.iter().filter(|alloc| stays(alloc)).map(|alloc| alloc.id));
-                drains.nodes.extend(plugins.is_empty().then_some(node.id));
+                // A tool may turn the machine off once the drain is complete. A node that is away reports no end.
+                let has_ended = left.is_empty() || node.is_unreachable();
+                drains.nodes.extend((plugins.is_empty() && has_ended).then_some(node.id));
             } else if left.is_empty() {
                 drains.nodes.push(node.id);
             } else if left.iter().all(|alloc| alloc.job.kind == JobType::System) {
@@ -111,10 +114,10 @@ fn of_service(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -
         is_drained(alloc)
             || !cancelled.contains(&alloc.id) && moves::target(state, job, alloc) == moves::Target::Free
     };
-    let leaving = job
-        .task_groups
-        .iter()
-        .flat_map(|task_group| group::leaving(state, job, task_group, &allocs, &is_due, now_ns));
+    let places = Places::at(state, job, now_ns);
+    let leaving = job.task_groups.iter().flat_map(|own| {
+        group::leaving(state, job, own, (&allocs, places.of_group(&own.name)), &is_due, now_ns)
+    });
     let (drained, asked): (Vec<_>, Vec<_>) =
         leaving.partition(|id| state.alloc(*id).is_some_and(|alloc| is_drained(alloc)));
     steps.begin.extend(asked);

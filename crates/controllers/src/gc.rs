@@ -53,8 +53,12 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
     let moving: BTreeSet<_> =
         draining.flat_map(|node| state.allocs_of_node(node.id)).map(|alloc| alloc.job_key()).inserted();
     let followed = |alloc: &Allocation| !moving.is_empty() && moving.contains(&alloc.job_key());
-    let needed =
-        |alloc: &Allocation| state.needs_alloc(alloc) || followed(alloc) || state.is_disk_awaited(alloc);
+    // Without its row, the node's inventory would bring back an allocation that was stopped since the restore.
+    let is_unreported =
+        |alloc: &Allocation| state.node(alloc.node_id).is_some_and(|node| node.owes_inventory);
+    let needed = |alloc: &Allocation| {
+        state.needs_alloc(alloc) || followed(alloc) || state.is_disk_awaited(alloc) || is_unreported(alloc)
+    };
     let allocs = state.allocs().filter(|alloc| old_alloc(alloc) && !needed(alloc));
     let mut collect =
         Collect { allocs: allocs.map(|alloc| alloc.id).take(COLLECT_MAX).collect(), ..Collect::default() };

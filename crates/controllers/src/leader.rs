@@ -125,6 +125,12 @@ impl Leader {
                     let class = state.node(alloc.node_id).map_or("", |node| &node.computed_class);
                     self.blocked.freed(class, alloc.node_id, index);
                 }
+                // Work that was given up as lost turns out to be done.
+                Event::Alloc { alloc, .. }
+                    if alloc.client_status == model::ClientStatus::Lost && alloc.is_last_attempt() =>
+                {
+                    self.blocked.needs_less(state, &alloc.job_key());
+                }
                 Event::Deployment(own) => self.deployments.note(own, written_ns(own), now.ticks_ns),
                 Event::Job { key, .. } | Event::JobRemoved { key, .. } | Event::Launched(key) => {
                     self.periodic.note(state, key, now.wall_ns)

@@ -2,6 +2,7 @@
 
 pub mod action;
 pub mod affinity;
+mod bare_words;
 pub mod connect;
 pub mod constraint;
 pub mod defaults;
@@ -209,11 +210,12 @@ pub struct Job {
     pub stable: bool,
     /// Counts changes of the specification, from 0.
     pub version: u64,
-    /// True if this version only changes the counts of a release that is rolled out, and so is no release.
+    /// True if this version only changes the counts of a revision that is rolled out, and so is no revision.
     pub only_counts: bool,
-    /// True if this version only scales, stops or starts the release of the version before it. The version that began a
-    /// release stands for it in the history.
-    pub continues_release: bool,
+    /// True if this version only scales, stops or starts the revision of the version before it. The version that began a
+    /// revision stands for it in the history.
+    #[serde(rename = "continues_release")]
+    pub continues_revision: bool,
     /// True if this release [has worked](crate::Deployment::shows_that_it_works), although it may not be `stable`.
     pub has_worked: bool,
     /// When it was registered, ns since 1970.
@@ -238,6 +240,19 @@ impl Job {
 
     pub fn parent_key(&self) -> Option<JobKey> {
         (!self.parent_id.is_empty()).then(|| JobKey::new(&self.namespace, &self.parent_id))
+    }
+
+    /// The id of the job that a user has registered, whose rights this one has. A launch of a dispatched job is two steps
+    /// away from it.
+    pub fn registered_id(&self) -> &str {
+        let is_launch =
+            self.id.strip_prefix(&self.parent_id).is_some_and(|rest| rest.starts_with("/periodic-"));
+        match self.parent_id.rsplit_once("/dispatch-") {
+            _ if self.parent_id.is_empty() => &self.id,
+            // No user can set `dispatched`, so a job that only has such an id gets no other's rights.
+            Some((registered, _)) if is_launch && self.dispatched => registered,
+            _ => &self.parent_id,
+        }
     }
 
     /// Scaling policies of its groups and tasks.
@@ -266,8 +281,8 @@ impl Job {
     }
 
     /// True if the two differ at most in their counts, in being stopped and in who has registered them.
-    pub fn same_release(&self, other: &Job) -> bool {
-        let release = |job: &Job| {
+    pub fn same_revision(&self, other: &Job) -> bool {
+        let revision = |job: &Job| {
             let mut job = Job { stop: false, nomad_token_id: String::new(), ..job.specification() };
             job.task_groups.iter_mut().for_each(|group| group.count = 0);
             if let Some(block) = &mut job.multiregion {
@@ -277,7 +292,7 @@ impl Job {
             job.scaling_policies_mut().for_each(|policy| (policy.enabled, policy.modify_index) = (None, 0));
             job
         };
-        release(self) == release(other)
+        revision(self) == revision(other)
     }
 
     /// Gives each group the count that it has in `other`.
@@ -302,7 +317,7 @@ impl Job {
             stable: false,
             version: 0,
             only_counts: false,
-            continues_release: false,
+            continues_revision: false,
             has_worked: false,
             submit_time_ns: 0,
             create_index: 0,

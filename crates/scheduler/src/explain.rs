@@ -38,7 +38,7 @@ pub use drivers::missing_drivers;
 pub use failure::{Failure, failures};
 pub use health::{Health, failed_placement, node_state, stalls};
 pub use holds::{dependencies, holds};
-pub use next_attempt::{NextAttempt, NoAttempt};
+pub use next_attempt::NextAttempt;
 pub use notice::{Notice, Outlook, notices};
 pub use outcome::{Progress, failed_deployment, failed_evaluation, halted, progress};
 pub use paced::{may_stall, paced};

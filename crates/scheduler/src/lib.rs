@@ -6,6 +6,7 @@
 pub mod explain;
 pub mod feasible;
 pub mod kind;
+pub mod places;
 pub mod rank;
 pub mod rebalance;
 pub mod reconcile;

@@ -41,13 +41,13 @@ pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision 
     }
 }
 
-/// Also returns, by group, how many new names have found no room and so would hold up an update for ever.
+/// Also returns, by group, the indexes of the places that have found no room and so would hold up an update for ever.
 fn decide(
     state: &State,
     eval: &Evaluation,
     context: &Context,
-    without_room: &BTreeMap<String, usize>,
-) -> (Decision, BTreeMap<String, usize>) {
+    without_room: &BTreeMap<String, BTreeSet<u64>>,
+) -> (Decision, BTreeMap<String, BTreeSet<u64>>) {
     let key = eval.job_key();
     let job = state.job(&key).filter(|job| !job.stop).map(|job| &**job);
     let mut work = PlanBuilder::new(state, eval, context, job);
@@ -56,8 +56,8 @@ fn decide(
         key: &key,
         job,
         deployment: work.deployment,
-        rolled_out: job.is_some_and(|job| deployment::rolled_out(state, job)),
-        eval,
+        rolled_out: job.is_some_and(|job| state.revisions(job).is_rolled_out()),
+        eval: Some(eval),
         now_ns: context.now_ns,
         without_room,
     };
@@ -92,7 +92,7 @@ fn decide(
             false => work.recount_deployment(&changes, input.rolled_out),
         }
     }
-    let without_room = job.map(|job| work.names_without_room(job, &changes)).unwrap_or_default();
+    let without_room = job.map(|job| work.places_without_room(job, &changes)).unwrap_or_default();
     (work.finish(&changes), without_room)
 }
 

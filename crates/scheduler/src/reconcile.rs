@@ -3,6 +3,8 @@
 pub(crate) mod canaries;
 mod group;
 pub mod in_place_update;
+mod job;
+pub(crate) mod place;
 pub(crate) mod presence;
 mod reconnect;
 pub mod reschedule;
@@ -10,21 +12,17 @@ pub(crate) mod rollout;
 mod slot;
 pub(crate) mod staying;
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::alloc::Leaving;
 use model::eval::DesiredUpdates;
 use model::id::{AllocId, JobKey, NodeId};
-use model::job::limits::CANARIES_MAX;
 use model::plan::{Mark, PlannedStop, Rescheduled};
-use model::{Allocation, ClientStatus, Deployment, Evaluation, Job, JobType, TaskGroup, Trigger};
-use state::{Gate, State};
+use model::{Allocation, ClientStatus, Deployment, Evaluation, Job, Trigger};
+use state::State;
 
-use crate::kind;
-use presence::Presence;
-use rollout::Rollout;
-use staying::Staying;
+pub use job::reconcile;
+use place::Place;
 
 /// An allocation to place.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -66,8 +64,8 @@ pub struct GroupChanges {
     pub name: String,
     /// Allocations to stop.
     pub stops: Vec<PlannedStop>,
-    /// Allocations to make.
-    pub wanted: Vec<PlacementRequest>,
+    /// What becomes of each place. Those that start are in the order in which they get the room that there is.
+    pub places: Vec<Place>,
     /// Allocations to update in place.
     pub in_place: Vec<AllocId>,
     /// Updates to allocations that stay.
@@ -76,6 +74,8 @@ pub struct GroupChanges {
     pub(crate) timers: BTreeMap<AllocId, (i64, Trigger)>,
     /// The changes need a deployment.
     pub rolls_out: bool,
+    /// The update cannot go on before a place has found a node.
+    pub awaits_room: bool,
     /// Healthy allocations that the deployment asks for.
     pub total: i64,
     /// Canaries that the deployment asks for.
@@ -100,8 +100,8 @@ impl GroupChanges {
     }
 
     /// Asks for an evaluation at this time, ns since 1970. Of an allocation's times only the earliest counts.
-    fn look_again(&mut self, alloc: &Allocation, at_ns: i64, trigger: Trigger) {
-        let timer = self.timers.entry(alloc.id).or_insert((at_ns, trigger));
+    fn look_again(&mut self, alloc: AllocId, at_ns: i64, trigger: Trigger) {
+        let timer = self.timers.entry(alloc).or_insert((at_ns, trigger));
         *timer = (at_ns, trigger).min(*timer);
     }
 }
@@ -116,11 +116,12 @@ pub struct ReconcileInput<'a> {
     pub deployment: Option<&'a Deployment>,
     /// A deployment of this version has succeeded.
     pub rolled_out: bool,
-    pub eval: &'a Evaluation,
+    /// `None` asks what happens if nobody has the job evaluated.
+    pub eval: Option<&'a Evaluation>,
     /// Now, ns since 1970.
     pub now_ns: i64,
-    /// By group, how many of the names that never had an allocation are known to find no room.
-    pub without_room: &'a BTreeMap<String, usize>,
+    /// By group, the indexes of the places that are known to find no room.
+    pub without_room: &'a BTreeMap<String, BTreeSet<u64>>,
 }
 
 impl ReconcileInput<'_> {
@@ -129,57 +130,4 @@ impl ReconcileInput<'_> {
         let status = presence::is_lost_when_stopped(self, alloc).then_some(ClientStatus::Lost);
         PlannedStop::new(alloc, why, status)
     }
-}
-
-/// Compares a job with its existing allocations.
-pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
-    let is_undecided = input.job.and_then(Job::kept_version).is_some();
-    let changes = compare(input, is_undecided || input.deployment.is_some_and(Deployment::keeps_surplus));
-    let begins_with_canaries = input.deployment.is_none() && changes.iter().any(|group| group.canaries > 0);
-    if begins_with_canaries { compare(input, true) } else { changes }
-}
-
-fn compare(input: &ReconcileInput<'_>, keeps_surplus: bool) -> Vec<GroupChanges> {
-    let mut existing: BTreeMap<&str, Vec<&Arc<Allocation>>> = BTreeMap::new();
-    for alloc in input.state.allocs_of_job(input.key) {
-        existing.entry(&alloc.task_group).or_default().push(alloc);
-    }
-    let mut changes = Vec::new();
-    if let Some(job) = input.job {
-        // While the surplus is kept, a group that the version removes is one with a count of 0.
-        let removed = existing.iter().filter(|(name, _)| keeps_surplus && job.group(name).is_none());
-        let removed = removed.filter_map(|(_, allocs)| allocs[0].group());
-        let removed: Vec<_> = removed.map(|group| TaskGroup { count: 0, ..group.clone() }).collect();
-        let mut staying = Staying::new(input.state, job);
-        // A job that was stored before there was this limit may ask for more.
-        let mut canaries_left = CANARIES_MAX;
-        for group in job.task_groups.iter().chain(&removed) {
-            let canaries_max =
-                group.update.as_ref().map_or(0, |update| update.canary).clamp(0, canaries_left);
-            canaries_left -= canaries_max;
-            let allocs = existing.remove(group.name.as_str()).unwrap_or_default();
-            let rollout = Rollout::new(input, job, group);
-            changes.push(match job.kind {
-                // A child that was queued again has ended allocations, which must not be replaced yet.
-                _ if rollout.gate == Gate::Queue => GroupChanges::new(&group.name),
-                JobType::System | JobType::Sysbatch => {
-                    kind::system::reconcile(input, rollout, &allocs, &mut staying, keeps_surplus)
-                }
-                _ => group::reconcile(input, rollout, &allocs, &mut staying, canaries_max, keeps_surplus),
-            });
-        }
-    }
-    // What is left belongs to groups that the job does not have (any more).
-    let why = if input.job.is_some() { Leaving::NotNeeded } else { Leaving::JobStopped };
-    for (name, allocs) in existing {
-        let mut group = GroupChanges::new(name);
-        for alloc in allocs {
-            if group.follow_node(input, alloc) != Presence::Gone {
-                group.stop_needless(input, alloc, why);
-            }
-        }
-        group.updates.stop = group.stops.len() as u64;
-        changes.push(group);
-    }
-    changes
 }

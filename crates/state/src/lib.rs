@@ -36,6 +36,7 @@ pub use state::dependencies::{Readiness, Unmet};
 pub use state::gate::Gate;
 pub use state::pacing::Round;
 pub use state::progress::{Healthy, Progress};
+pub use state::revisions::Revisions;
 pub use state::seek::{Rows, Seek};
 pub use state::standing::Standing;
 pub use state::work::Work;

@@ -60,8 +60,8 @@ pub enum Rule {
     LastCountStaysInEvents,
     /// An allocation stores why it leaves. Before, that was read from other fields.
     LeavingIsStored,
-    /// A version that only changes counts is marked, is not reverted, and pushes no release out of the history.
-    CountsAreNoReleases,
+    /// A version that only changes counts is marked, is not reverted, and pushes no revision out of the history.
+    CountsAreNoRevisions,
     /// The evaluation that follows a revert has the job's priority. Before, it had that of the failed deployment.
     PrioritiesEndWithTheirVersion,
     /// One command scales several groups, and `apply` checks the job's totals. Before, each group made a version.
@@ -80,8 +80,8 @@ pub enum Rule {
     ObjectsNeedTheirNamespace,
     /// A quota stores its limits also as they were written.
     QuotasKeepTheirForm,
-    /// A release stores that it has worked. Before, only a version whose own deployment succeeded did.
-    ReleasesRememberSuccess,
+    /// A revision stores that it has worked. Before, only a version whose own deployment succeeded did.
+    RevisionsRememberSuccess,
     /// A version stores how it came about, and a revert waits for no other job. Before, only an automatic one did not.
     VersionsKnowTheirOrigin,
     /// A node can say that it has trouble, that it begins ineligible, or that it wants a drain before its agent ends.
@@ -98,6 +98,13 @@ pub enum Rule {
     RestoresTakeOver,
     /// A root key can be prepublished, stores when it was retired, and stays while a task may hold an identity of it.
     RootKeysRotate,
+    /// The replacement of a lost allocation has the attempts that were used. Before, it began with none.
+    LossesKeepTheirHistory,
+    /// The canaries of a paused deployment cannot be promoted. Before, that stopped old allocations in spite of the pause.
+    PausesHoldPromotions,
+    /// After a restore, a waiting allocation is not released before its node has said whether it has begun. Before, the
+    /// release made the backup's row look newer than what the node knew.
+    InventoriesComeFirst,
 }
 
 impl Rule {
@@ -128,7 +135,7 @@ impl Rule {
             | OpenVerdictsAreStored
             | LastCountStaysInEvents => FeatureLevel::PACING,
             LeavingIsStored
-            | CountsAreNoReleases
+            | CountsAreNoRevisions
             | PrioritiesEndWithTheirVersion
             | GroupsScaleTogether
             | FinishedWorkAwaitsNoTimer
@@ -137,7 +144,7 @@ impl Rule {
             | EveryChangeRaisesAnIndex
             | ObjectsNeedTheirNamespace
             | QuotasKeepTheirForm
-            | ReleasesRememberSuccess
+            | RevisionsRememberSuccess
             | SnapshotsHaveOwners
             | VersionsKnowTheirOrigin
             | VolumeClaimsKnowTheirOrigin
@@ -146,6 +153,7 @@ impl Rule {
             | RootKeysRotate
             | NodesLimitTheirWork
             | NetworkAddressesAreStored => FeatureLevel::RELEASE_0_3,
+            LossesKeepTheirHistory | PausesHoldPromotions | InventoriesComeFirst => FeatureLevel::RELEASE_0_4,
         }
     }
 }

@@ -10,8 +10,8 @@ pub(crate) mod gate;
 pub(crate) mod pacing;
 pub(crate) mod progress;
 mod quota;
-mod releases;
 mod retention;
+pub(crate) mod revisions;
 mod root_keys;
 pub(crate) mod seek;
 pub(crate) mod standing;
@@ -171,16 +171,22 @@ impl State {
     }
 
     /// All stored versions of a job, newest first, each with whether it belongs to its history. That holds the tracked
-    /// number of versions and of releases, the tagged ones and the newest stable one.
+    /// number of versions and of revisions, the tagged ones and the newest stable one.
     pub(crate) fn versions_by_history(&self, key: &JobKey) -> impl Iterator<Item = (&Arc<Job>, bool)> {
         let stored = self.job(key).into_iter().flat_map(|job| self.jobs.versions_of(key, job.create_index));
-        let (tracked, mut releases, mut has_stable) = (self.tracked_versions(), 0, false);
+        let (tracked, mut revisions, mut has_stable) = (self.tracked_versions(), 0, false);
         stored.collect::<Vec<_>>().into_iter().rev().enumerate().map(move |(at, job)| {
-            releases += usize::from(!job.continues_release);
-            let is_newest_stable = job.stable && !std::mem::replace(&mut has_stable, true);
-            let is_tracked = at < tracked || !job.continues_release && releases <= tracked;
+            let own = self.revisions(job);
+            revisions += usize::from(own.is_new());
+            let is_newest_stable = own.is_stable() && !std::mem::replace(&mut has_stable, true);
+            let is_tracked = at < tracked || own.is_new() && revisions <= tracked;
             (job, is_tracked || is_newest_stable || job.version_tag.is_some())
         })
+    }
+
+    /// True for a child whose parent is gone.
+    pub fn is_orphan(&self, job: &Job) -> bool {
+        job.parent_key().is_some_and(|parent| self.job(&parent).is_none())
     }
 
     /// How many untagged versions are kept of a job.

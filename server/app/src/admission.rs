@@ -277,9 +277,11 @@ impl Jobs<'_> {
         let mut lines =
             if is_user || is_misspelt() { self.namespace_and_pool_faults(job) } else { Vec::new() };
         lines.extend(self.own_faults(job, is_user));
-        lines.extend(
-            job.missing_braces(self.app.state().job(&job.key()).filter(|_| is_user).map(|old| &**old)),
-        );
+        let stored = if is_user { self.app.state().job(&job.key()).cloned() } else { None };
+        lines.extend(job.missing_braces(stored.as_deref()));
+        if stored.is_none() {
+            lines.extend(crate::job_ids::fault(&job.id));
+        }
         // The cycle shows other jobs. `apply` refuses it for every caller.
         if caller.may_read(&[Source::Jobs(job.namespace.clone())]) {
             lines.extend(self.app.state().dependency_cycle(job));

@@ -105,9 +105,7 @@ impl Identities<'_> {
         claim("jti", self.app.mint.id().into());
         claim("sub", subject.join(":").into());
         claim("nomad_namespace", alloc.namespace.clone().into());
-        // A child job is identified by its parent's id.
-        let named = if job.parent_id.is_empty() { &job.id } else { &job.parent_id };
-        claim("nomad_job_id", named.clone().into());
+        claim("nomad_job_id", job.registered_id().into());
         claim("nomad_allocation_id", alloc.id.to_string().into());
         claim(kind, name.into());
         if identity.ttl.0 > 0 {

@@ -77,13 +77,13 @@ impl Jobs<'_> {
         };
         let mut version = request.job_version;
         if request.previous_release {
-            let Some(release) = state.previous_release(current) else {
+            let Some(last_good) = state.revisions(current).last_good() else {
                 return refuse(format!(
                     "job \"{}\" has no earlier release in its history that has been healthy",
                     key.id()
                 ));
             };
-            version = release.version;
+            version = last_good.version;
         }
         if !request.tagged_version.is_empty() {
             let tagged = |job: &&std::sync::Arc<Job>| {
@@ -115,7 +115,7 @@ impl Jobs<'_> {
         let mut job = Job { version_tag: None, rollout_id: RolloutId::NIL, ..(**job).clone() };
         if request.previous_release {
             job.take_counts_of(current);
-            let in_force = state.version_in_force(current);
+            let in_force = state.revisions(current).in_force();
             for group in &mut job.task_groups {
                 // A lower count is not in force before its promotion.
                 let earlier = in_force.as_ref().and_then(|job| job.group(&group.name));

@@ -22,6 +22,7 @@ pub mod forward;
 pub(crate) mod health;
 mod identities;
 mod introduction;
+pub mod job_ids;
 pub mod job_operations;
 pub mod job_summary;
 pub mod jobs;

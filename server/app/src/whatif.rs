@@ -171,9 +171,16 @@ impl Simulation<'_> {
 
     fn register(&mut self, job: api::job::Job) -> Result<(), ApiError> {
         let mut job = self.app.jobs().admit_dry_run(&Caller::UNCHECKED, job, None)?;
-        // As in a plan, the question is whether the job fits once it no longer waits.
-        job.depends_on.clear();
-        job.task_groups.iter_mut().for_each(|group| group.depends_on.clear());
+        // As in a plan, the question is whether the job fits once it no longer waits. But without its dependencies, an unchanged
+        // job would be a new version.
+        if !self
+            .state
+            .job(&job.key())
+            .is_some_and(|stored| stored.hold.is_none() && stored.same_specification(&job))
+        {
+            job.depends_on.clear();
+            job.task_groups.iter_mut().for_each(|group| group.depends_on.clear());
+        }
         let eval = self.app.jobs().new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
         self.apply(Command::RegisterJob {
             job: Box::new(job),

@@ -106,14 +106,20 @@ impl Route {
         if path.starts_with("/v1/volume/") && ["%2F", "%2f"].iter().any(|slash| path.contains(slash)) {
             return Err(ApiError::BadRequest("the id of a volume cannot contain a slash".to_owned()));
         }
+        // An escaped slash belongs to a job's id, also before a word such as `summary`.
+        let escaped = path.starts_with("/v1/job/").then_some(path);
         let path = api::query::percent_decode(path, false);
+        let fit = |pattern| match escaped {
+            Some(escaped) => pattern::fit(pattern, escaped).map(Args::decoded),
+            None => pattern::fit(pattern, &path),
+        };
         let mut fitting = None;
         for row in table::all() {
             // The first matching row fixes the path. Only rows with that path are then tried for the method.
             if fitting.is_some_and(|path| path != row.path) {
                 continue;
             }
-            let Some(args) = pattern::fit(row.path, &path) else { continue };
+            let Some(args) = fit(row.path) else { continue };
             fitting = Some(row.path);
             if row.verb.takes(method) {
                 return Ok(Route { row, args });

@@ -50,3 +50,18 @@ fn rows_of_one_path_are_adjacent_and_no_row_shadows_another() {
         seen.push((row.path, row.verb));
     }
 }
+
+#[test]
+fn an_escaped_slash_belongs_to_the_id_of_a_job() {
+    let id = || "billing/summary".to_owned();
+    assert_eq!(found(&Method::DELETE, "/v1/job/billing%2Fsummary"), ("/v1/job/*job", id()));
+    assert_eq!(found(&Method::GET, "/v1/job/billing%2Fsummary/summary"), ("/v1/job/*job/summary", id()));
+}
+
+#[test]
+fn the_admission_knows_every_route_of_a_job() {
+    let routes = table::all().filter_map(|row| row.path.strip_prefix("/v1/job/*job/"));
+    let routes: std::collections::BTreeSet<_> =
+        routes.map(|route| route.trim_start_matches("versions/:tag/")).collect();
+    assert_eq!(Vec::from_iter(routes), app::job_ids::JOB_ROUTES);
+}

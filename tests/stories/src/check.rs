@@ -1,11 +1,12 @@
 //! Checks the promises. It reads rows and modelled processes, and calls nothing that the scheduler or a controller
-//! decides with: each notion, such as "healthy", is defined again here.
+//! decides with: each notion, such as "healthy", is defined again here. What it lets pass is an [`Excuse`].
 
 mod availability;
 mod convergence;
 mod counts;
 mod disconnects;
 mod doubles;
+mod excuse;
 mod finality;
 mod hangs;
 mod holds;
@@ -16,6 +17,7 @@ mod restores;
 mod room;
 mod success;
 mod turn;
+mod waits;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -30,6 +32,7 @@ use state::{Event, State};
 
 use crate::SECOND_NS;
 use crate::machine::Machine;
+pub use excuse::Excuse;
 
 /// How long the leader may take to do what is due, with late commands and reports.
 const PATIENCE_NS: i64 = 12 * SECOND_NS;
@@ -78,6 +81,7 @@ pub(crate) struct Checker {
     holds: holds::Ledger,
     moves: moves::Ledger,
     restores: restores::Ledger,
+    waits: waits::Ledger,
     /// The allocations whose agents last reported an unhealthy restart.
     sick: BTreeSet<AllocId>,
     /// The allocations that were canaries at some time.
@@ -166,6 +170,7 @@ impl Checker {
         self.no_doubles(machines, now_ns);
         if !state.awaits_nodes() {
             self.nothing_hangs(state, machines, now_ns);
+            self.waits_end_in_time(state, now_ns);
         }
     }
 
@@ -235,6 +240,15 @@ fn is_surplus(job: &Job, alloc: &Allocation) -> bool {
     job.stop
         || alloc.job_create_index != job.create_index
         || job.group(&alloc.task_group).is_none_or(|group| alloc.index() >= Some(group.count.unsigned_abs()))
+}
+
+/// True if its tasks have come to their own end without a failure.
+fn has_succeeded(alloc: &Allocation) -> bool {
+    let tasks = || alloc.task_states.values();
+    let is_through = |task: &model::TaskState| {
+        task.state == model::TaskRunState::Dead && !task.failed && task.events.is_empty()
+    };
+    tasks().next().is_some() && tasks().all(is_through)
 }
 
 fn is_blocked(state: &State, job: &Job) -> bool {

@@ -28,7 +28,7 @@ mod step;
 mod storage;
 mod world;
 
-pub use check::Breach;
+pub use check::{Breach, Excuse};
 pub use invent::{invent, invent_pacing, invent_regions, invent_restores};
 pub use script::{Alloc, Script, Seen};
 pub use shrink::shrink;

@@ -8,7 +8,9 @@ use std::time::Instant;
 
 use clap::Parser;
 use model::injected_faults::{self, Bug};
-use stories::{Breach, invent, invent_pacing, invent_regions, invent_restores, invent_volumes, shrink, tell};
+use stories::{
+    Breach, Excuse, invent, invent_pacing, invent_regions, invent_restores, invent_volumes, shrink, tell,
+};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -119,6 +121,9 @@ fn tell_many(arguments: &Arguments) -> bool {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
     let found = found.into_inner().expect("no thread panics with the lock");
+    // Before the shrinking, which tells stories again.
+    let uses: Vec<_> = Excuse::ALL.iter().map(|excuse| format!("{excuse:?} {}", excuse.uses())).collect();
+    println!("excuses: {}", uses.join(", "));
     for breaches in found.values() {
         for (seed, breach) in breaches.iter().take(arguments.examples) {
             let story = shrink(&invent(*seed), breach);

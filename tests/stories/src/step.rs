@@ -72,7 +72,7 @@ impl World {
 
     /// Registers a version that only this region has.
     pub(crate) fn register(&mut self, job: Job) {
-        self.register_copy(Job { rollout_id: RolloutId::NIL, ..job });
+        self.register_copy(Job { rollout_id: RolloutId::NIL, origin: None, ..job });
     }
 
     pub(crate) fn register_copy(&mut self, job: Job) {

@@ -7,9 +7,10 @@ mod rules {
     mod finality;
     mod nodes;
     mod updates;
+    mod without_operator;
 }
 
-use stories::{invent, invent_pacing, invent_regions, invent_restores, invent_volumes, tell};
+use stories::{Excuse, invent, invent_pacing, invent_regions, invent_restores, invent_volumes, tell};
 
 #[test]
 fn mended_faults_stay_mended() {
@@ -18,6 +19,13 @@ fn mended_faults_stay_mended() {
     let broken: Vec<_> =
         told.filter_map(|(title, story)| Some(format!("{title}: {}", tell(story, false).err()?))).collect();
     assert!(broken.is_empty(), "{broken:#?}");
+}
+
+#[test]
+fn each_excuse_is_an_exception_in_the_manual() {
+    let manual = include_str!("../../../docs/concepts/promises.md");
+    let unnamed: Vec<_> = Excuse::ALL.iter().filter(|excuse| !manual.contains(excuse.words())).collect();
+    assert!(unnamed.is_empty(), "{unnamed:?}");
 }
 
 #[test]

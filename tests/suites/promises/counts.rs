@@ -1,4 +1,4 @@
-//! CountIsNoRelease: what a higher or a lower count does to the allocations that run.
+//! CountIsNoRevision: what a higher or a lower count does to the allocations that run.
 
 use serde_json::json;
 

@@ -104,7 +104,8 @@ impl<'a> Survey<'a> {
 }
 
 fn has_finished_work(state: &State, job: &Job) -> bool {
-    job.kind == JobType::Batch && state.batch_work(job).iter().any(|(alloc, _)| alloc.is_last_attempt())
+    let is_finished = |alloc: &model::Allocation| alloc.leaving() == Some(model::alloc::Leaving::Finished);
+    job.kind == JobType::Batch && state.batch_work(job).iter().any(|(alloc, _)| is_finished(alloc))
 }
 
 fn cooldown(state: &State, job: &Job, group: &str, policy: &Policy, now_ns: i64) -> Option<Pause> {

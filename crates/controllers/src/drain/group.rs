@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use model::id::AllocId;
 use model::job::MigrateStrategy;
-use model::{Allocation, ClientStatus, Deployment, Job, TaskGroup};
-use sorting::Inserted;
+use model::{Allocation, ClientStatus, Job, TaskGroup};
+use scheduler::places::{Place, Role};
 use state::State;
 
 use super::health::health;
@@ -13,13 +13,13 @@ use super::stays;
 
 /// The allocations of the group that leave their nodes now, of those for which that `is_due`.
 ///
-/// Each name without a running, judged allocation uses up one of `max_parallel`. An allocation that was unhealthy before
+/// Each place without a running, judged allocation uses up one of `max_parallel`. An allocation that was unhealthy before
 /// the drain does not, because no waiting would mend it. One that replaced a healthy allocation does.
 pub(super) fn leaving(
     state: &State,
     job: &Job,
     group: &TaskGroup,
-    allocs: &[&Allocation],
+    (allocs, places): (&[&Allocation], &[Place]),
     is_due: &dyn Fn(&Allocation) -> bool,
     now_ns: i64,
 ) -> Vec<AllocId> {
@@ -36,7 +36,7 @@ pub(super) fn leaving(
             continue;
         }
         let Some(is_healthy) = health(state, alloc, &migrate, now_ns) else { continue };
-        judged.insert(alloc.index().unwrap_or(0));
+        judged.insert(alloc.id);
         if is_healthy {
             healthy.extend(drained);
         } else {
@@ -45,64 +45,43 @@ pub(super) fn leaving(
                 usize::from(replaces_healthy(state, alloc) || outlasts_healthy(state, alloc, &allocs));
         }
     }
-    let open = open_slots(state, job, group, &allocs, &judged);
+    let open = open_places(state, job, group, places, &judged);
     let room = usize::try_from(migrate.max_parallel).unwrap_or(0).saturating_sub(open);
     let room_for_healthy = room.saturating_sub(unhealthy.len() + failed_moves);
     leaving.extend(unhealthy.into_iter().take(room).chain(healthy.into_iter().take(room_for_healthy)));
     leaving
 }
 
-/// How many slots have a judged allocation. One beyond the count stands only for a slot without an allocation; the
-/// scheduler is about to stop the others.
-fn filled(group: &TaskGroup, allocs: &[&Allocation], judged: &BTreeSet<u64>) -> usize {
-    let count = u64::try_from(group.count).unwrap_or(0);
-    let live = allocs.iter().filter(|alloc| !alloc.terminal() && !alloc.is_canary());
-    let taken: BTreeSet<u64> =
-        live.filter_map(|alloc| alloc.index()).filter(|index| *index < count).inserted();
-    judged.range(..count).count() + judged.range(count..).count().min(count as usize - taken.len())
-}
-
-/// How many of the slots that the group should have now lack a judged allocation. A deployment that waits or has failed
-/// places no new names, and one that keeps the surplus replaces it too.
-fn open_slots(
+/// How many of the group's places lack a judged allocation. One that never had any counts only while the version may
+/// advance, because the drain could otherwise wait for it for ever.
+fn open_places(
     state: &State,
     job: &Job,
     group: &TaskGroup,
-    allocs: &[&Allocation],
-    judged: &BTreeSet<u64>,
+    places: &[Place],
+    judged: &BTreeSet<AllocId>,
 ) -> usize {
-    let (count, deployment) = (group.count.unsigned_abs(), state.open_deployment(job));
-    let taken_away = |alloc: &Allocation| {
-        alloc.desired_transition.should_migrate()
-            || !matches!(
-                alloc.client_status,
-                ClientStatus::Complete | ClientStatus::Running | ClientStatus::Pending
-            )
+    let advances = state.gate(job, group, state.open_deployment(job)).advances();
+    let is_open = |place: &&Place| match place.role {
+        Role::Canary => false,
+        _ if place.alloc_id.is_nil() => advances,
+        _ => !judged.contains(&place.alloc_id),
     };
-    let placed = allocs.iter().filter(|alloc| !alloc.is_canary() && (!alloc.terminal() || taken_away(alloc)));
-    if deployment.is_some_and(Deployment::keeps_surplus) {
-        let is_kept = |alloc: &&&Allocation| {
-            alloc.index() < Some(count) || !alloc.terminal() || alloc.modify_index >= job.job_modify_index
-        };
-        let slots: BTreeSet<u64> = placed.filter(is_kept).filter_map(|alloc| alloc.index()).inserted();
-        return slots.difference(judged).count();
-    }
-    let expected = match state.gate(job, group, deployment).advances() {
-        true => count as usize,
-        false => (count as usize).min(placed.map(|alloc| &alloc.name).inserted::<BTreeSet<_>>().len()),
-    };
-    expected.saturating_sub(filled(group, allocs, judged))
+    places.iter().filter(is_open).count()
 }
 
-/// True if the allocation has come back with its node, after a drain that still goes on has moved its healthy stand-in.
+/// True if a drain that still goes on moves another allocation of this name: one that surges and waits for it, or the healthy
+/// stand-in that it has found when its node came back.
 fn outlasts_healthy(state: &State, alloc: &Allocation, allocs: &[&Allocation]) -> bool {
-    !alloc.status_changes.is_empty()
-        && allocs
-            .iter()
-            .filter(|other| other.name == alloc.name && other.create_index > alloc.create_index)
-            .any(|other| {
-                other.verdict() == Some(true) && other.is_moving() && state.is_on_draining_node(other)
-            })
+    let was_stand_in = |other: &Allocation| {
+        !alloc.status_changes.is_empty()
+            && other.create_index > alloc.create_index
+            && other.verdict() == Some(true)
+            && other.is_moving()
+    };
+    let mut drained =
+        allocs.iter().filter(|other| other.name == alloc.name && state.is_on_draining_node(other));
+    drained.any(|other| other.surges() && stays(other) || was_stand_in(other))
 }
 
 /// True if the allocation is there because a drain that still goes on has moved a healthy one.

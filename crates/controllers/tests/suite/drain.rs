@@ -161,7 +161,9 @@ fn work_may_finish_until_the_deadline(kind: JobType) {
     assert_eq!(leader.advance(59), (0, 0));
     leader.report(placed[0], ClientStatus::Complete);
     assert_eq!(leader.advance(0), (0, 0));
-    assert_eq!(leader.advance(1), (1, 1));
+    assert_eq!(leader.advance(1), (1, 0));
+    leader.report(placed[1], ClientStatus::Complete);
+    assert_eq!(leader.advance(0), (0, 1));
     let last = leader.cluster.state.node(node).unwrap().events.last().unwrap().clone();
     assert_eq!(last.details["deadline_reached"], "true");
     assert!(leader.cluster.state.alloc(placed[1]).unwrap().desired_transition.should_migrate());
@@ -188,7 +190,7 @@ fn system_jobs_leave_last_or_stay() {
 }
 
 #[test]
-fn a_forced_drain_does_not_wait() {
+fn a_forced_drain_stops_everything_at_once() {
     let mut leader = Leader::new();
     let (node, other) = (leader.node(), leader.node());
     leader.register("web", JobType::Service, 3, 1);
@@ -196,7 +198,7 @@ fn a_forced_drain_does_not_wait() {
     leader.place("web", &[node, node, other]);
     leader.place("everywhere", &[node]);
     leader.drain(node, within(-1));
-    assert_eq!(leader.advance(0), (3, 1));
+    assert_eq!(leader.advance(0), (3, 0));
 }
 
 #[test]
@@ -208,7 +210,7 @@ fn outdated_drain_decision_has_no_effect() {
     leader.drain(node, within(-1));
     let Drains { allocs, nodes, .. } =
         leader.drainer.decide(&leader.cluster.state, leader.cluster.now_ns, 100);
-    assert_eq!((allocs.len(), nodes.len()), (1, 1));
+    assert_eq!((allocs.len(), nodes.len()), (1, 0));
     leader.drain(node, None);
     let seed = leader.cluster.seed();
     let operation = Operation::AdvanceDrains { tenure: 1, allocs, nodes, seed };

@@ -14,7 +14,7 @@ pub enum Rollback {
     /// The version has the specification that has just failed.
     SameSpecification(u64),
     /// The version that has failed differs from this one only in its counts.
-    SameRelease(u64),
+    SameRevision(u64),
     /// The job's namespace no longer allows the version.
     Forbidden(u64),
 }
@@ -33,7 +33,7 @@ impl Rollback {
             Self::To(version),
             Self::NoStableVersion,
             Self::SameSpecification(version),
-            Self::SameRelease(version),
+            Self::SameRevision(version),
             Self::Forbidden(version),
         ];
         all.into_iter().find(|rollback| rollback.to_string() == text)
@@ -46,7 +46,7 @@ impl fmt::Display for Rollback {
             Self::To(version) => return write!(f, "rolling back to job version {version}"),
             Self::NoStableVersion => return f.write_str("no stable job version to auto revert to"),
             Self::SameSpecification(version) => (version, "current job has same specification"),
-            Self::SameRelease(version) => (version, "only the counts have changed"),
+            Self::SameRevision(version) => (version, "only the counts have changed"),
             Self::Forbidden(version) => (version, "its namespace no longer allows it"),
         };
         write!(f, "not rolling back to stable job version {version} as {why}")

@@ -112,7 +112,7 @@ impl Job {
             parent_id: self.id.clone(),
             version: 0,
             only_counts: false,
-            continues_release: false,
+            continues_revision: false,
             has_worked: false,
             origin: None,
             version_tag: None,

@@ -30,11 +30,13 @@ impl Preserved {
         let mut bytes = 0;
         for group in &mut job.task_groups {
             let Some(old) = current.group(&group.name) else { continue };
-            if self.counts {
-                group.count = old.count;
-            } else if let Some(policy) = group.scaling.as_ref().filter(|_| self.scaled.contains(&group.name))
-            {
-                group.count = old.count.min(policy.max.unwrap_or(i64::MAX)).max(policy.min.unwrap_or(0));
+            if self.counts || group.scaling.is_some() && self.scaled.contains(&group.name) {
+                group.count = match &group.scaling {
+                    Some(policy) => {
+                        old.count.min(policy.max.unwrap_or(i64::MAX)).max(policy.min.unwrap_or(0))
+                    }
+                    None => old.count,
+                };
             }
             let tasks = old.tasks.iter().filter(|_| self.resources);
             let resources: BTreeMap<_, _> = tasks.map(|task| (&task.name, &task.resources)).inserted();

@@ -10,6 +10,6 @@ fn a_regions_count_makes_no_release() {
         let block = Multiregion { regions: vec![region].into(), strategy: None };
         Job { multiregion: Some(Box::new(block)), ..Job::default() }
     };
-    assert!(job("east", 1).same_release(&job("east", 5)));
-    assert!(!job("east", 1).same_release(&job("west", 1)));
+    assert!(job("east", 1).same_revision(&job("east", 5)));
+    assert!(!job("east", 1).same_revision(&job("west", 1)));
 }

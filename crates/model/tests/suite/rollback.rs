@@ -9,7 +9,7 @@ fn a_description_gives_its_rollback_back() {
         Rollback::To(12),
         Rollback::NoStableVersion,
         Rollback::SameSpecification(0),
-        Rollback::SameRelease(1),
+        Rollback::SameRevision(1),
         Rollback::Forbidden(3),
     ] {
         assert_eq!(Rollback::of_description(&rollback.describe(reason)), Some(rollback));

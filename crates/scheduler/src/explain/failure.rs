@@ -1,11 +1,14 @@
 //! Says why an allocation fails. `job explain`, `job run`, `job wait` and the web interface all show these sentences.
 
+use std::cell::OnceCell;
+
 use model::{AllocId, Allocation, ClientStatus, Job, TaskEvent, TaskState};
 use state::State;
 
 use super::current::{awaits_restart, is_broken, is_restarting, troubled};
 use super::next_attempt::NextAttempt;
 use super::wording::{counted, quoted};
+use crate::places::Places;
 
 const TERMINATED: &str = "Terminated";
 const NOT_RESTARTING: &str = "Not Restarting";
@@ -31,6 +34,11 @@ pub struct Failure {
 impl Failure {
     /// `None` if nothing is wrong with the allocation.
     pub fn of(state: &State, alloc: &Allocation) -> Option<Failure> {
+        Failure::among(state, alloc, &OnceCell::new())
+    }
+
+    /// For several allocations of one job, whose `places` are then found only once.
+    pub(super) fn among(state: &State, alloc: &Allocation, places: &OnceCell<Places>) -> Option<Failure> {
         if !is_broken(alloc) && !is_restarting(alloc) {
             return None;
         }
@@ -58,7 +66,9 @@ impl Failure {
             exit_code: event.filter(|event| event.kind == TERMINATED).map(|event| event.exit_code),
             restarts: blamed.map_or(0, |(_, task)| task.restarts),
             cause,
-            next: NextAttempt::of(state, alloc, blamed.map(|(_, task)| task)),
+            next: NextAttempt::of(state, alloc, blamed.map(|(_, task)| task), |job| {
+                places.get_or_init(|| Places::of(state, job))
+            }),
         })
     }
 
@@ -70,7 +80,8 @@ impl Failure {
 
 /// What is wrong with a job's allocations now: the broken first, then the newest.
 pub fn failures<'a>(state: &'a State, job: &Job) -> impl Iterator<Item = Failure> + use<'a> {
-    troubled(state, job).into_iter().filter_map(|alloc| Failure::of(state, alloc))
+    let places = OnceCell::new();
+    troubled(state, job).into_iter().filter_map(move |alloc| Failure::among(state, alloc, &places))
 }
 
 /// The last event that names a cause. Those after it only say what the restart policy did about it.

@@ -1,11 +1,10 @@
 //! Says when a failing allocation is tried again, or why it is not.
 
-use model::eval::Trigger;
 use model::{Allocation, ClientStatus, DeploymentStatus, Job, TaskState};
 use state::State;
 
-use super::current::runs_everywhere;
-use crate::reconcile::reschedule::{self, RescheduleTime};
+use super::current::{is_broken, runs_everywhere};
+use crate::places::{Course, NoAttempt, Places, Wait};
 
 /// What follows a failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,20 +23,14 @@ pub enum NextAttempt {
     Never(NoAttempt),
 }
 
-/// Why no attempt follows.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NoAttempt {
-    JobStopped,
-    DeploymentFailed,
-    SystemJob,
-    ReschedulingOff,
-    AttemptsUsed,
-    ReplacingOff,
-}
-
 impl NextAttempt {
-    /// `blamed` is the task that made the allocation fail or restart.
-    pub(super) fn of(state: &State, alloc: &Allocation, blamed: Option<&TaskState>) -> NextAttempt {
+    /// `blamed` is the task that made the allocation fail or restart. `places` finds those of the allocation's job.
+    pub(super) fn of<'a>(
+        state: &State,
+        alloc: &Allocation,
+        blamed: Option<&TaskState>,
+        places: impl FnOnce(&Job) -> &'a Places,
+    ) -> NextAttempt {
         if !alloc.next_allocation.is_nil() {
             return NextAttempt::Replaced;
         }
@@ -45,21 +38,26 @@ impl NextAttempt {
         let Some(job) = job.filter(|job| !job.stop && job.create_index == alloc.job_create_index) else {
             return NextAttempt::Never(NoAttempt::JobStopped);
         };
-        let follow_up = state.eval(alloc.follow_up_eval).filter(|eval| {
-            !eval.terminal() && eval.wait_until_ns > 0 && eval.triggered_by != Trigger::MaxDisconnectTimeout
-        });
-        let later = follow_up.map(|eval| NextAttempt::Reschedule(eval.wait_until_ns));
-        match alloc.client_status {
-            ClientStatus::Unknown if forbids_replacing(alloc) => NextAttempt::Never(NoAttempt::ReplacingOff),
-            ClientStatus::Unknown => {
-                later.or_else(|| stand_in(state, job, alloc)).unwrap_or(NextAttempt::AwaitsNode)
+        if !is_broken(alloc) {
+            return NextAttempt::Restart(blamed.and_then(restart_ns).unwrap_or(0));
+        }
+        let has_failed = |deployment: &model::Deployment| deployment.status == DeploymentStatus::Failed;
+        match places(job).of_alloc(alloc).map(|place| &place.course) {
+            Some(Course::Starts(_)) => NextAttempt::Due,
+            Some(Course::Waits { why: Wait::Delay | Wait::StandIn, until_ns: Some(at_ns) }) => {
+                NextAttempt::Reschedule(*at_ns)
             }
-            ClientStatus::Lost if runs_everywhere(job) => NextAttempt::AwaitsNode,
-            ClientStatus::Lost => later.unwrap_or(NextAttempt::Due),
-            ClientStatus::Failed => {
-                obstacle(state, job, alloc).map(NextAttempt::Never).or(later).unwrap_or(NextAttempt::Due)
+            Some(Course::Waits { why: Wait::Gate, .. }) => NextAttempt::Due,
+            Some(Course::Waits { .. } | Course::Serves) => NextAttempt::AwaitsNode,
+            Some(Course::GivenUp(why)) => NextAttempt::Never(*why),
+            // A system job has no place on a node that is down, and a failed deployment none for its canaries.
+            None if runs_everywhere(job) && alloc.client_status != ClientStatus::Failed => {
+                NextAttempt::AwaitsNode
             }
-            _ => NextAttempt::Restart(blamed.and_then(restart_ns).unwrap_or(0)),
+            None if state.deployment(alloc.deployment_id).is_some_and(|found| has_failed(found)) => {
+                NextAttempt::Never(NoAttempt::DeploymentFailed)
+            }
+            None | Some(Course::Done) => NextAttempt::Never(NoAttempt::NotNeeded),
         }
     }
 
@@ -80,6 +78,9 @@ impl NextAttempt {
             NextAttempt::Replaced => "The allocation was replaced.",
             NextAttempt::AwaitsNode => "The allocation waits for its client to return.",
             NextAttempt::Never(NoAttempt::JobStopped) => "No attempt follows, because the job is stopped.",
+            NextAttempt::Never(NoAttempt::NotNeeded) => {
+                "No attempt follows, because the job does not need it any more."
+            }
             NextAttempt::Never(NoAttempt::DeploymentFailed) => {
                 "No attempt follows, because its deployment has failed."
             }
@@ -97,48 +98,6 @@ impl NextAttempt {
             }
         }
     }
-}
-
-fn forbids_replacing(alloc: &Allocation) -> bool {
-    alloc.group().is_some_and(|group| !group.replaces_unreachable()) && !alloc.stopped_by_operator()
-}
-
-/// When an unknown allocation gets another beside it, if it does.
-fn stand_in(state: &State, job: &Job, alloc: &Allocation) -> Option<NextAttempt> {
-    let group =
-        alloc.group().filter(|group| group.stop_on_client_after_ns().is_none() && !runs_everywhere(job))?;
-    let since_ns = alloc.unknown_since_ns()?;
-    let lacks_room =
-        state.job_summary(&job.key())?.groups.get(&group.name).is_some_and(|counts| counts.queued > 0);
-    match reschedule::decide(alloc, since_ns, since_ns) {
-        RescheduleTime::Never => None,
-        RescheduleTime::At(at_ns, _) if !lacks_room => Some(NextAttempt::Reschedule(at_ns)),
-        _ => Some(NextAttempt::Due),
-    }
-}
-
-/// What keeps a failed allocation from being replaced.
-fn obstacle(state: &State, job: &Job, alloc: &Allocation) -> Option<NoAttempt> {
-    if alloc.desired_transition.force_reschedule == Some(true) {
-        return None;
-    }
-    let failed = state
-        .deployment(alloc.deployment_id)
-        .is_some_and(|deployment| deployment.status == DeploymentStatus::Failed)
-        && super::waiting::gate(state, job) != state::Gate::Short;
-    if failed && (alloc.verdict() != Some(true) || runs_everywhere(job)) {
-        return Some(NoAttempt::DeploymentFailed);
-    }
-    if runs_everywhere(job) {
-        return Some(NoAttempt::SystemJob);
-    }
-    let policy = alloc.group().and_then(|group| group.reschedule_policy.as_ref());
-    if !policy.is_some_and(|policy| policy.enabled()) {
-        return Some(NoAttempt::ReschedulingOff);
-    }
-    let failed_ns = reschedule::failed_at(alloc);
-    (reschedule::decide(alloc, failed_ns, failed_ns) == RescheduleTime::Never)
-        .then_some(NoAttempt::AttemptsUsed)
 }
 
 /// The time that the task's last `Restarting` event has announced.

@@ -3,6 +3,7 @@
 //! A new reason is one more notice in [`paced`]. If it needs a person, [`super::may_stall`] must be true for its job.
 //! It then reaches "Needs attention" and the metrics too, through [`super::Health`].
 
+use std::cell::OnceCell;
 use std::time::Duration;
 
 use model::{Job, JobType};
@@ -10,6 +11,7 @@ use state::{Gate, State};
 
 use super::waiting::gate;
 use super::{awaits_promotion, deployment_wait, drain_waits, failed_evaluation, paced, volume_waits};
+use crate::places::{Course, Places, Wait};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Notice {
@@ -72,12 +74,13 @@ pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
 /// Batch work that an operator has stopped waits like a failure, but is not listed among the failures.
 fn delayed_attempt(state: &State, job: &Job) -> Option<String> {
     let key = (job.kind == JobType::Batch).then(|| job.key())?;
-    let mut stopped = state
-        .allocs_of_job(&key)
-        .filter(|alloc| alloc.stopped_by_operator() && alloc.is_of(job) && alloc.next_allocation.is_nil());
+    let mut stopped = state.allocs_of_job(&key).filter(|alloc| alloc.stopped_by_operator());
+    let places = OnceCell::new();
     stopped.find_map(|alloc| {
-        let timer = state.eval(alloc.follow_up_eval).filter(|eval| !eval.terminal() && eval.wait_until_ns > 0)?;
-        let delay = Duration::from_nanos(timer.wait_until_ns.saturating_sub(timer.create_time_ns).max(0).unsigned_abs());
+        let place = places.get_or_init(|| Places::of(state, job)).of_alloc(alloc)?;
+        let Course::Waits { why: Wait::Delay, until_ns: Some(until_ns) } = place.course else { return None };
+        let since_ns = state.eval(alloc.follow_up_eval)?.create_time_ns;
+        let delay = Duration::from_nanos(until_ns.saturating_sub(since_ns).max(0).unsigned_abs());
         Some(format!(
             "An operator has stopped {}. By its reschedule block, the next attempt begins {:.0} s after the stop.",
             alloc.name,

@@ -1,5 +1,6 @@
 //! Says how far a job's present version has come, and why it will come no further.
 
+use std::cell::OnceCell;
 use std::cmp::Reverse;
 
 use model::alloc::Leaving;
@@ -12,6 +13,7 @@ use super::holds::has_queue;
 use super::next_attempt::NextAttempt;
 use super::waiting::{deployment_wait, gate};
 use super::{GroupExplanation, Notice, Outlook};
+use crate::places::NoAttempt;
 
 /// The answer to `job wait`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,7 +58,8 @@ pub fn halted(state: &State, job: &Job) -> Option<String> {
     }
     // An allocation of an older version is replaced by the update, whatever its own policy says.
     let mut present = failures(state, job).filter(|failure| failure.job_version == job.version);
-    let last = present.find(|failure| matches!(failure.next, NextAttempt::Never(_)));
+    let last = present
+        .find(|failure| matches!(failure.next, NextAttempt::Never(why) if why != NoAttempt::NotNeeded));
     last.map(|failure| failure.reason()).or_else(|| undone_work(state, job))
 }
 
@@ -105,5 +108,6 @@ pub fn failed_deployment<'a>(state: &'a State, job: &Job) -> Option<(&'a Deploym
     let mut own: Vec<_> =
         state.allocs_of_job(&key).filter(|alloc| alloc.deployment_id == deployment.id).collect();
     own.order_by_key(|alloc| (Reverse(alloc.create_index), alloc.index()));
-    Some((deployment, own.into_iter().filter_map(|alloc| Failure::of(state, alloc)).collect()))
+    let places = OnceCell::new();
+    Some((deployment, own.into_iter().filter_map(|alloc| Failure::among(state, alloc, &places)).collect()))
 }

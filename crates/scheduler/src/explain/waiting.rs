@@ -1,13 +1,13 @@
 //! Says what a deployment or a drain is waiting for.
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use model::{Allocation, ClientStatus, Deployment, DeploymentStatus, Job, JobType, Node};
 use state::{Gate, State};
 
-use super::current::{is_broken, is_restarting, troubled};
+use super::current::{is_broken, is_restarting};
 use super::wording::counted;
+use crate::places::{Course, Place, Places};
 
 /// Number of drains to explain for one job, and of groups for one drain.
 const DRAINS_MAX: usize = 5;
@@ -43,10 +43,12 @@ pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
             format!("The canaries of version {version} are healthy and wait for promotion.")
         }
         Gate::Open | Gate::Canaries | Gate::Queue | Gate::Dependency | Gate::Decision => {
-            let own = |alloc: &Allocation| {
-                alloc.job_version == version || alloc.client_status == ClientStatus::Unknown
-            };
-            let awaited = awaited(state, job, |group| deployment.task_groups.contains_key(group), own);
+            let places = Places::of(state, job);
+            let mut groups = places.groups().filter(|(name, _)| deployment.task_groups.contains_key(*name));
+            // Until an allocation's node answers, the deployment can neither replace it nor count it.
+            let is_awaited = |place: &Place| place.is_unproven || place.course != Course::Serves;
+            let awaited = groups
+                .find_map(|(name, own)| worst(state, job, name, own.iter().filter(|one| is_awaited(one))));
             let other =
                 if job.hold.is_some() { "the groups that depend on other jobs" } else { "the scheduler" };
             format!("The deployment of version {version} waits for {}.", awaited.as_deref().unwrap_or(other))
@@ -91,35 +93,37 @@ fn drain_awaits(state: &State, node: &Node, alloc: &Allocation) -> String {
         JobType::Batch | JobType::Sysbatch => return format!("{name} to finish"),
         _ => {}
     }
-    let awaited = awaited(state, job, |group| group == alloc.task_group, |other| other.node_id != node.id);
+    let places = Places::of(state, job);
+    let is_elsewhere = |place: &&Place| {
+        state
+            .alloc(place.alloc_id)
+            .is_none_or(|other| other.terminal() || other.node_id != node.id && !other.serves())
+    };
+    let awaited =
+        worst(state, job, &alloc.task_group, places.of_group(&alloc.task_group).iter().filter(is_elsewhere));
     awaited.map_or_else(|| format!("{name} to move"), |awaited| format!("{awaited}, before it moves {name}"))
 }
 
-/// What keeps the allocations that `counts` from all being healthy, in the first of the `groups` that has a reason.
-fn awaited(
+/// Puts into words what is worst about these places of a group.
+fn worst<'a>(
     state: &State,
     job: &Job,
-    groups: impl Fn(&str) -> bool,
-    counts: impl Fn(&Allocation) -> bool,
+    group: &str,
+    places: impl Iterator<Item = &'a Place>,
 ) -> Option<String> {
-    let key = job.key();
-    let unproven = state.allocs_of_job(&key).filter(|alloc| !alloc.terminal() && !alloc.serves());
-    let candidates = unproven.chain(troubled(state, job));
-    let alloc = candidates
-        .filter(|alloc| groups(&alloc.task_group) && counts(alloc))
-        .max_by_key(|&alloc| (Reverse(&alloc.task_group), is_broken(alloc), alloc.create_index, alloc.id));
-    let mut summaries = state.job_summary(&key).into_iter().flat_map(|summary| &summary.groups);
-    if let Some((group, summary)) = summaries.find(|(group, summary)| summary.queued > 0 && groups(group))
-        && alloc.is_none_or(|alloc| *group <= alloc.task_group)
-    {
+    // The table says that a place starts when there is room, and the last evaluation whether there was.
+    let queued = state.job_summary(&job.key()).and_then(|summary| summary.groups.get(group));
+    if let Some(queued) = queued.map(|counts| counts.queued).filter(|queued| *queued > 0) {
         let quota = job.group(group).and_then(|group| super::quota_against(state, job, group));
-        let missing = format!("{} of group {group}", counted(summary.queued, "allocation"));
+        let missing = format!("{} of group {group}", counted(queued, "allocation"));
         return Some(match quota {
             Some(quota) => format!("room for {missing} in {quota}"),
             None => format!("a node for {missing}"),
         });
     }
-    let alloc = alloc?;
+    let allocs = places.filter_map(|place| state.alloc(place.alloc_id));
+    let allocs = allocs.filter(|alloc| is_broken(alloc) || !alloc.terminal() && !alloc.serves());
+    let alloc = allocs.max_by_key(|alloc| (is_broken(alloc), alloc.create_index, alloc.id))?;
     let stopping = state
         .alloc(alloc.awaits.first().copied().unwrap_or(alloc.previous_allocation))
         .filter(|previous| previous.occupies());

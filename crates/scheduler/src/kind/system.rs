@@ -15,7 +15,8 @@ use state::{Gate, State};
 
 use crate::feasible::in_reach;
 use crate::reconcile::canaries::{Difference, Outlook, Stage, calls_for_canaries};
-use crate::reconcile::rollout::{Rollout, reliance};
+use crate::reconcile::place::{Course, Place, Role};
+use crate::reconcile::rollout::{Outset, Rollout, reliance};
 use crate::reconcile::staying::Staying;
 use crate::reconcile::{GroupChanges, PlacementRequest, ReconcileInput};
 
@@ -24,59 +25,20 @@ pub fn nodes<'a>(state: &'a State, job: &'a Job) -> impl Iterator<Item = &'a Arc
     state.nodes().filter(|node| node.ready() && in_reach(job, node))
 }
 
-/// Compares a group of a system job with its existing allocations.
-pub(crate) fn reconcile<'a>(
-    input: &ReconcileInput<'a>,
-    rollout: Rollout<'a>,
-    allocs: &[&'a Arc<Allocation>],
-    staying: &mut Staying<'a>,
-    keeps_surplus: bool,
-) -> GroupChanges {
-    let (job, group) = (rollout.job, rollout.group);
-    let mut work = SystemReconciler {
-        input: *input,
-        job,
-        group,
-        rollout,
-        keeps_surplus,
-        changes: GroupChanges::new(&group.name),
-        held: BTreeSet::new(),
-        before: BTreeMap::new(),
-        outdated: Vec::new(),
-        excluded: Vec::new(),
-        incumbent: None,
-        canaries: 0,
-        updated: 0,
-    };
-    for alloc in allocs {
-        work.look_at(alloc, staying);
-    }
-    work.keep_failures();
-    // The canaries of an earlier version go first.
-    work.outdated.order_by_key(|alloc| (!alloc.is_canary(), reliance(alloc)));
-    let changed = !work.outdated.is_empty() || !work.changes.in_place.is_empty();
-    let canaries = work.wanted_canaries();
-    work.rollout.begin(&mut work.changes, changed, canaries);
-    let filled = work.fill(changed && !work.rollout.gate.is_halted(), staying);
-    work.replace();
-    work.changes.wanted.extend(filled);
-    let is_first = work.rollout.stage != Stage::Begun && !allocs.iter().any(|alloc| alloc.is_of(job));
-    if is_first && !changed && !work.changes.wanted.is_empty() {
-        work.rollout.begin(&mut work.changes, true, 0);
-    }
-    work.changes
-}
-
 /// A node and an allocation name index.
 type Slot = (NodeId, u64);
 
-struct SystemReconciler<'a> {
+/// The place for which an allocation stands. A system job's canary takes the place of the allocation on its node.
+fn place_of(alloc: &Allocation, course: Course) -> Place {
+    Place::new(alloc.index().unwrap_or(0), Role::Counted, Some(alloc), course)
+}
+
+/// A group of a system job whose allocations are compared with the job's version.
+pub(crate) struct Survey<'a> {
     input: ReconcileInput<'a>,
     job: &'a Job,
     group: &'a TaskGroup,
-    rollout: Rollout<'a>,
-    /// The version may still be given up, so what is beyond its count stays.
-    keeps_surplus: bool,
+    outset: Outset<'a>,
     changes: GroupChanges,
     /// Slots that are occupied or need no allocation.
     held: BTreeSet<Slot>,
@@ -85,6 +47,10 @@ struct SystemReconciler<'a> {
     outdated: Vec<&'a Allocation>,
     /// Allocations of older versions on nodes that the new one rules out.
     excluded: Vec<&'a Allocation>,
+    /// Allocations beyond the count, which stay while the version may still be given up.
+    surplus: Vec<&'a Allocation>,
+    /// No allocation has this version, and no deployment.
+    is_first: bool,
     /// The best allocation of an older version. Its version goes to the empty slots while the rollout waits.
     incumbent: Option<&'a Allocation>,
     /// This deployment's canaries, those that are being placed included.
@@ -93,12 +59,66 @@ struct SystemReconciler<'a> {
     updated: i64,
 }
 
-impl SystemReconciler<'_> {
+impl<'a> Survey<'a> {
+    pub(crate) fn new(outset: Outset<'a>, allocs: &[&'a Arc<Allocation>], staying: &mut Staying<'a>) -> Self {
+        let Outset { input, job, group, stage, .. } = outset;
+        let mut survey = Survey {
+            input,
+            job,
+            group,
+            outset,
+            changes: GroupChanges::new(&group.name),
+            held: BTreeSet::new(),
+            before: BTreeMap::new(),
+            outdated: Vec::new(),
+            excluded: Vec::new(),
+            surplus: Vec::new(),
+            is_first: stage != Stage::Begun && !allocs.iter().any(|alloc| alloc.is_of(job)),
+            incumbent: None,
+            canaries: 0,
+            updated: 0,
+        };
+        for alloc in allocs {
+            survey.look_at(alloc, staying);
+        }
+        survey.keep_failures();
+        // The canaries of an earlier version go first.
+        survey.outdated.order_by_key(|alloc| (!alloc.is_canary(), reliance(alloc)));
+        survey.changes.canaries = outset.canaries(survey.canaries_of_new_deployment());
+        survey
+    }
+
+    /// The canaries of the deployment that exists or would begin now.
+    pub(crate) fn wanted_canaries(&self) -> i64 {
+        self.changes.canaries
+    }
+
+    /// Decides the course of each place. If the job `keeps_surplus`, a lower count removes nothing yet.
+    pub(crate) fn decide(mut self, keeps_surplus: bool, staying: &mut Staying<'a>) -> GroupChanges {
+        for alloc in std::mem::take(&mut self.surplus) {
+            match keeps_surplus {
+                true => self.changes.add(Place { role: Role::Surplus, ..place_of(alloc, Course::Serves) }),
+                false => self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded),
+            }
+        }
+        let rollout = Rollout::new(self.outset, self.changes.canaries);
+        let changed = !self.outdated.is_empty() || !self.changes.in_place.is_empty();
+        let settled = self.changes.places.len();
+        self.fill(rollout.gate, changed && !rollout.gate.is_halted(), staying);
+        let filled = self.changes.places.len() - settled;
+        self.replace(&rollout);
+        // The replacements get their room first.
+        self.changes.places[settled..].rotate_left(filled);
+        let has_work = changed || self.is_first && self.changes.wanted().next().is_some();
+        self.outset.note_work(&mut self.changes, has_work);
+        self.changes
+    }
+
     /// Canaries are a percentage of the feasible nodes, rounded up. Each replaces the allocation on its node, so there
     /// are at most `max_parallel`, and reverting to the version on the other nodes needs none.
-    fn wanted_canaries(&self) -> i64 {
+    fn canaries_of_new_deployment(&self) -> i64 {
         let tries = self.outdated.iter().any(|alloc| !alloc.is_canary())
-            && calls_for_canaries(self.rollout.stage, Difference::Tasks, Outlook::Stays);
+            && calls_for_canaries(self.outset.stage, Difference::Tasks, Outlook::Stays);
         let Some(update) = self.group.rolling_update().filter(|update| tries && update.canary > 0) else {
             return 0;
         };
@@ -132,9 +152,9 @@ impl SystemReconciler<'_> {
     }
 
     /// Replaces outdated allocations as far as the rollout allows.
-    fn replace(&mut self) {
-        let canary = self.rollout.gate == Gate::Canaries;
-        let mut now = self.rollout.room().min(self.outdated.len());
+    fn replace(&mut self, rollout: &Rollout<'a>) {
+        let canary = rollout.gate == Gate::Canaries;
+        let mut now = rollout.room(&self.changes.places, |_| true).min(self.outdated.len());
         if canary {
             now = now.min(self.missing_canaries());
             self.changes.updates.canary += now as u64;
@@ -146,26 +166,33 @@ impl SystemReconciler<'_> {
         }
         self.put_fitting_first(now);
         for alloc in &self.outdated[..now] {
-            self.changes.wanted.push(PlacementRequest {
+            let request = PlacementRequest {
                 index: alloc.index().unwrap_or(0),
                 previous: alloc.id,
                 only: Some(alloc.node_id),
                 instead_of: Some(self.input.stop_of(alloc, Leaving::Update)),
                 canary,
                 ..PlacementRequest::default()
-            });
+            };
+            self.changes.add(Place { is_unproven: true, ..place_of(alloc, Course::starts(request)) });
+        }
+        for alloc in &self.outdated[now..] {
+            self.changes.add(place_of(alloc, Course::Serves));
         }
         self.changes.updates.destructive_update = now as u64;
         self.changes.updates.ignore += (self.outdated.len() - now) as u64;
         for alloc in &self.excluded {
-            match self.rollout.gate.advances() {
+            match rollout.gate.advances() {
                 // Nomad's plan annotations call this a stop only if the datacenter or the pool rules the node out.
                 true if self.input.state.node(alloc.node_id).is_some_and(|node| in_reach(self.job, node)) => {
                     self.changes.stops.push(self.input.stop_of(alloc, Leaving::NotNeeded));
                     self.changes.updates.destructive_update += 1;
                 }
                 true => self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded),
-                false => self.changes.updates.ignore += 1,
+                false => {
+                    self.changes.updates.ignore += 1;
+                    self.changes.add(place_of(alloc, Course::Serves));
+                }
             }
         }
     }

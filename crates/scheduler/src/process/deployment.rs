@@ -6,7 +6,7 @@ use model::injected_faults::{self, Bug};
 use model::job::ReschedulePolicy;
 use model::plan::GroupTotal;
 use model::{Job, JobType};
-use state::{Rule, State};
+use state::Rule;
 
 use super::{DRAW_DEPLOYMENT, PlanBuilder};
 use crate::kind;
@@ -92,8 +92,10 @@ impl PlanBuilder<'_> {
                 fails_at_once: !group.reschedule_policy.as_ref().is_some_and(ReschedulePolicy::enabled),
                 ..GroupDeployment::default()
             };
-            // A release waits for its first room without a deadline. A count must not, because it blocks the next one.
-            if job.only_counts && !job.takes_turns() && changes.total > 0 {
+            // A revision waits for its first room without a deadline. A count must not, because it blocks the next one,
+            // and neither must an update that only a place without a node keeps from beginning.
+            let is_timed = self.state.revisions(job).changes_only_counts() || changes.awaits_room;
+            if is_timed && !job.takes_turns() && changes.total > 0 {
                 progress.renew_deadline(self.context.now_ns);
             }
             Some((group.name.clone(), progress))
@@ -113,13 +115,4 @@ impl PlanBuilder<'_> {
         };
         Deployment { status_description: deployment.opening_description().to_owned(), ..deployment }
     }
-}
-
-/// Whether a deployment of this version has succeeded. The job remembers that when the deployment is collected.
-pub(super) fn rolled_out(state: &State, job: &Job) -> bool {
-    let key = job.key();
-    let mut deployments = state.deployments_of_job(&key);
-    job.stable
-        || deployments
-            .any(|deployment| deployment.is_of(job) && deployment.status == DeploymentStatus::Successful)
 }

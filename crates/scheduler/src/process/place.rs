@@ -9,7 +9,7 @@ use sorting::{Inserted, SliceOrder};
 
 use super::PlanBuilder;
 use super::quota::QuotaCheck;
-use crate::reconcile::{GroupChanges, PlacementRequest, Urgency};
+use crate::reconcile::{GroupChanges, PlacementRequest};
 use crate::stack::{PlacementHints, Refused, Stack};
 
 /// Limit on placement passes that are repeated because a replacement did not fit.
@@ -19,7 +19,7 @@ impl<'a> PlanBuilder<'a> {
     /// Places as much as fits. An allocation frees its resources only if its own replacement is placed; otherwise the
     /// pass is repeated with that allocation kept.
     pub(super) fn place_all(&mut self, job: &'a Job, changes: &mut [GroupChanges]) {
-        if changes.iter().all(|group| group.wanted.is_empty()) {
+        if changes.iter().all(|group| group.wanted().next().is_none()) {
             return;
         }
         let before = (self.plan.clone(), self.eval.clone(), self.drawn);
@@ -33,12 +33,15 @@ impl<'a> PlanBuilder<'a> {
                 // These fitted only in the room of those that failed in the first pass, so those may fit after all.
                 self.stuck.clear();
             }
-            let all =
-                changes.iter().flat_map(|group| &group.wanted).filter_map(|request| self.replaced(request));
-            match pass < PASSES_MAX {
-                true => self.stuck.extend(found_none),
+            if pass < PASSES_MAX {
+                self.stuck.extend(found_none);
+            } else {
                 // Too many passes: replace nothing in this evaluation.
-                false => self.stuck.extend(all.map(|id| (id, Refused::Exhausted)).collect::<Vec<_>>()),
+                let all = changes
+                    .iter()
+                    .flat_map(GroupChanges::wanted)
+                    .filter_map(|request| self.replaced(request));
+                self.stuck.extend(all.map(|id| (id, Refused::Exhausted)).collect::<Vec<_>>());
             }
             let failed = std::mem::take(&mut self.eval.failed_tg_allocs);
             (self.plan, self.eval, self.drawn) = before.clone();
@@ -49,28 +52,35 @@ impl<'a> PlanBuilder<'a> {
         }
     }
 
-    /// How many names got no first allocation, in each group that still runs an older version.
-    pub(super) fn names_without_room(&self, job: &Job, changes: &[GroupChanges]) -> BTreeMap<String, usize> {
+    /// The empty places that got no allocation, in each group that still runs an older version.
+    pub(super) fn places_without_room(
+        &self,
+        job: &Job,
+        changes: &[GroupChanges],
+    ) -> BTreeMap<String, BTreeSet<u64>> {
         if self.eval.failed_tg_allocs.is_empty() {
             return BTreeMap::new();
         }
         let older =
             self.state.allocs_of_job(&self.plan.job).filter(|alloc| !alloc.terminal() && !alloc.is_of(job));
         let updated: BTreeSet<&str> = older.map(|alloc| &*alloc.task_group).inserted();
-        let is_new = |request: &&PlacementRequest| request.urgency == Urgency::New && request.only.is_none();
-        let mut missing: BTreeMap<String, usize> = changes
-            .iter()
-            .filter(|group| updated.contains(group.name.as_str()))
-            .map(|group| (group.name.clone(), group.wanted.iter().filter(is_new).count()))
-            .inserted();
-        for placed in
-            self.plan.placements.iter().filter(|placement| placement.previous.is_nil() && !placement.canary)
-        {
-            if let Some(count) = missing.get_mut(&placed.task_group) {
-                *count = count.saturating_sub(1);
+        let is_empty = |request: &&PlacementRequest| {
+            !request.canary
+                && request.only.is_none()
+                && request.older_version.is_none()
+                && self.replaced(request).is_none()
+        };
+        let mut missing: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
+        for group in changes.iter().filter(|group| updated.contains(group.name.as_str())) {
+            missing
+                .insert(group.name.clone(), group.wanted().filter(is_empty).map(|one| one.index).inserted());
+        }
+        for placed in self.plan.placements.iter().filter(|placement| !placement.canary) {
+            if let Some(indexes) = missing.get_mut(&placed.task_group) {
+                indexes.remove(&placed.index);
             }
         }
-        missing.retain(|_, count| *count > 0);
+        missing.retain(|_, indexes| !indexes.is_empty());
         missing
     }
 
@@ -83,16 +93,15 @@ impl<'a> PlanBuilder<'a> {
     /// Runs one pass and returns the allocations whose replacement failed, with the cause.
     fn place_once(&mut self, job: &'a Job, changes: &mut [GroupChanges]) -> Vec<(AllocId, Refused)> {
         let replaced =
-            changes.iter().flat_map(|group| &group.wanted).filter_map(|request| self.replaced(request));
+            changes.iter().flat_map(GroupChanges::wanted).filter_map(|request| self.replaced(request));
         let leaving = replaced.filter(|id| !self.stuck.contains_key(id));
         let stopped: Vec<AllocId> = self.plan.stops.iter().map(|stop| stop.alloc_id).chain(leaving).collect();
         let mut stack = Stack::new(self.state, job, &stopped, self.context.seed);
         self.quota = self.state.quota_budget(&job.namespace, stopped.iter().copied()).map(QuotaCheck::new);
         let mut found_none = Vec::new();
-        for changes in changes.iter_mut().filter(|group| !group.wanted.is_empty()) {
-            let wanted = changes.wanted.clone();
+        for changes in changes.iter_mut().filter(|group| group.wanted().next().is_some()) {
             let (as_before, wanted): (Vec<_>, Vec<_>) =
-                wanted.into_iter().partition(|request| request.older_version.is_some());
+                changes.wanted().cloned().partition(|request| request.older_version.is_some());
             let placed = self.plan.placements.len();
             self.place_as_before(job, changes, as_before, &stopped);
             stack.reserve(&self.plan, placed);

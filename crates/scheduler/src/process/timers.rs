@@ -30,7 +30,7 @@ impl GroupChanges {
             // A newer evaluation may be about to supersede one that is due.
             let comes = linked.is_some_and(|eval| {
                 let ahead = (input.now_ns.saturating_add(1)..=at_ns).contains(&eval.wait_until_ns);
-                eval.id != input.eval.id && eval.status == EvalStatus::Pending && ahead
+                input.eval.is_none_or(|own| own.id != eval.id) && eval.status == EvalStatus::Pending && ahead
             });
             // A change of the status unlinks the evaluation.
             if !comes || marked.contains(&alloc_id) {

@@ -72,7 +72,7 @@ impl Tally {
 pub struct Goal<'a> {
     pub attribute: &'a str,
     /// This spread's share of the total weight.
-    share: f64,
+    pub(crate) share: f64,
     /// No affinity outweighs it.
     decides: bool,
     /// Desired counts per value; `None` for an even spread.

@@ -10,6 +10,8 @@ pub(crate) enum Stage {
     Due,
     /// It has to wait for another job or another region. Until then, allocations are replaced in their old version.
     Waiting,
+    /// It is an automatic revert, which begins now. Its version has worked, and nobody is there to promote it.
+    Returning,
     /// It has a deployment, or has had a successful one.
     Begun,
 }
@@ -25,7 +27,7 @@ pub(crate) enum Difference {
     OtherNodes,
     /// It can be updated in place, wherever it runs.
     Harmless,
-    /// It is of the same release, and has to move only because its node has changed. There is nothing to try out.
+    /// It is of the same revision, and has to move only because its node has changed. There is nothing to try out.
     ChangedNode,
 }
 
@@ -42,7 +44,9 @@ pub(crate) enum Outlook {
 
 pub(crate) fn calls_for_canaries(stage: Stage, difference: Difference, outlook: Outlook) -> bool {
     match (stage, difference, outlook) {
-        (Stage::Begun, ..) | (_, Difference::Harmless | Difference::ChangedNode, _) => false,
+        (Stage::Begun | Stage::Returning, ..) | (_, Difference::Harmless | Difference::ChangedNode, _) => {
+            false
+        }
         // By the time that it begins, the old version may run in this slot again, and on any of its nodes.
         (Stage::Waiting, ..) => true,
         (Stage::Due, Difference::Tasks, Outlook::Stays | Outlook::Ends) => true,
@@ -63,6 +67,7 @@ mod tests {
         for (stage, row) in [
             (Stage::Due, "yyn ynn nnn nnn nnn"),
             (Stage::Waiting, "yyy yyy yyy nnn nnn"),
+            (Stage::Returning, "nnn nnn nnn nnn nnn"),
             (Stage::Begun, "nnn nnn nnn nnn nnn"),
         ] {
             let letter =

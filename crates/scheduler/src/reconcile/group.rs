@@ -1,24 +1,28 @@
-//! Reconciles one group of a service or batch job, slot by slot. See `docs/internals/rollouts.md`.
+//! Reconciles one group of a service or batch job, place by place. See `docs/internals/rollouts.md`.
 
+mod lower_count;
 mod replace;
 mod sort;
+mod survey;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use model::{AllocId, Allocation, ClientStatus, Job, TaskGroup};
+use model::alloc::Leaving;
+use model::{AllocId, Allocation};
 use sorting::SliceOrder;
+use state::Gate;
 
-use super::canaries::{Difference, Outlook, Stage, calls_for_canaries};
-use super::rollout::{Rollout, reliance};
+use super::GroupChanges;
+use super::canaries::{Difference, Outlook};
+use super::place::{Course, Place, Role};
+use super::rollout::{Outset, Rollout, reliance};
 use super::slot::Occupant;
 use super::staying::Staying;
-use super::{GroupChanges, ReconcileInput};
+use sort::Entry;
+pub(super) use survey::Survey;
 
 struct GroupReconciler<'a> {
-    input: ReconcileInput<'a>,
-    job: &'a Job,
-    group: &'a TaskGroup,
+    outset: Outset<'a>,
     rollout: Rollout<'a>,
     changes: GroupChanges,
     /// An allocation of the new version is healthy.
@@ -26,128 +30,135 @@ struct GroupReconciler<'a> {
     in_place: BTreeSet<AllocId>,
 }
 
-/// Allocations that an update has to replace, each with its slot's index, in the order in which it does.
+/// Allocations that an update has to replace, each with its place's index, in the order in which it does.
 type Outdated<'a> = Vec<(u64, &'a Allocation)>;
 
-/// Compares a group with its allocations. `canaries_max` is its `update.canary`, within the job's limit.
-pub(super) fn reconcile<'a>(
-    input: &ReconcileInput<'a>,
-    rollout: Rollout<'a>,
-    allocs: &[&'a Arc<Allocation>],
-    staying: &mut Staying<'a>,
-    canaries_max: i64,
-    keeps_surplus: bool,
-) -> GroupChanges {
-    let (job, group) = (rollout.job, rollout.group);
-    let changes = GroupChanges { total: group.count, ..GroupChanges::new(&group.name) };
-    let trusted = allocs.iter().any(|alloc| alloc.is_of(job) && alloc.serves());
-    let mut work =
-        GroupReconciler { input: *input, job, group, rollout, changes, trusted, in_place: BTreeSet::new() };
-    let (occupants, canaries, surplus) = work.sort(allocs, keeps_surplus);
-    let (mut outdated, mut older) = work.compare_versions(&occupants, staying);
-    let is_first = work.rollout.stage != Stage::Begun && !allocs.iter().any(|alloc| alloc.is_of(job));
-    let has_work =
-        group.count > 0 && (is_first || older.iter().any(|(_, outlook)| *outlook != Outlook::Gone));
-    // These have no slot below the count now, but may get one later.
-    let beside = allocs.iter().map(|alloc| &***alloc).filter(|alloc| {
-        (alloc.surges() || alloc.client_status == ClientStatus::Unknown && !alloc.next_allocation.is_nil())
-            && !alloc.terminal()
-    });
-    let beyond = surplus.values().filter_map(|occupant| occupant.outlook());
-    for (alloc, outlook) in beside.map(|alloc| (alloc, Outlook::Stays)).chain(beyond) {
-        older.extend(match staying.difference(group, alloc) {
-            Difference::Tasks => Some((Difference::Tasks, outlook)),
-            Difference::OtherNodes => Some((Difference::ThisNode, outlook)),
-            _ => None,
-        });
-    }
-    let tries = older
-        .iter()
-        .any(|(difference, outlook)| calls_for_canaries(work.rollout.stage, *difference, *outlook));
-    work.rollout.begin(&mut work.changes, has_work, if tries { canaries_max } else { 0 });
+impl<'a> Survey<'a> {
+    /// Decides the course of each place. If the job `keeps_surplus`, a lower count removes nothing yet.
+    pub(in crate::reconcile) fn decide(
+        mut self,
+        keeps_surplus: bool,
+        staying: &mut Staying<'a>,
+    ) -> GroupChanges {
+        let surplus = if keeps_surplus { self.keep_surplus(staying) } else { self.remove_surplus() };
+        let canaries = self.wanted_canaries();
+        let Survey { outset, mut changes, slots, trusted, canaries_max, has_work, .. } = self;
+        changes.canaries = canaries;
+        outset.note_work(&mut changes, has_work);
+        let rollout = Rollout::new(outset, canaries);
+        let mut work = GroupReconciler { outset, rollout, changes, trusted, in_place: BTreeSet::new() };
 
-    work.tend_canaries(canaries, &outdated, canaries_max);
-    // A slot that an update may take is tended only once it is clear that the update does not. A new name without room
-    // comes after the update, so that it takes neither its turn nor the room that it frees.
-    let empty = (0..).zip(&occupants).filter(|(_, slot)| matches!(slot, Occupant::Empty)).map(|slot| slot.0);
-    let without_room: Vec<_> = empty.take(input.without_room.get(&group.name).map_or(0, |n| *n)).collect();
-    let mut waits = vec![false; occupants.len()];
-    outdated.iter().map(|slot| &slot.0).chain(&without_room).for_each(|index| waits[*index as usize] = true);
-    for (index, occupant) in (0..).zip(&occupants).filter(|(index, _)| !waits[*index as usize]) {
-        work.tend(index, *occupant, false);
+        let outdated = work.update_in_place(&slots.counted);
+        work.tend_canaries(slots.canaries, &outdated, canaries_max);
+        work.tend_counted(slots.counted, outdated);
+        for entry in surplus {
+            let (index, occupant) = (entry.index, entry.settle(&mut work.changes));
+            if occupant.outlook().is_some() {
+                work.tend(index, occupant, Role::Surplus);
+            }
+        }
+        // A place without room comes after the update, so that it does not take the room that the update frees.
+        let turn = |place: &Place| {
+            (place.role == Role::Surplus, place.lacks_room, place.request().map(|one| one.urgency))
+        };
+        work.changes.places.order_by_key(turn);
+        // `tend` has counted those too that are updated in place.
+        let updates = &mut work.changes.updates;
+        updates.ignore = updates.ignore.saturating_sub(updates.in_place_update);
+        work.changes
     }
-    let room = if work.rollout.gate.advances() { work.rollout.room() } else { 0 };
-    for (index, _) in outdated.split_off(room.min(outdated.len())) {
-        work.tend(index, occupants[index as usize], false);
+
+    /// Stops what a lower count removes. Returns no places, because none stays beyond the count.
+    fn remove_surplus(&mut self) -> Vec<Entry<'a>> {
+        for alloc in self.slots.removed.drain(..).flat_map(|entry| entry.unstopped) {
+            self.changes.stop_needless(&self.outset.input, alloc, Leaving::NotNeeded);
+        }
+        Vec::new()
     }
-    for (index, alloc) in outdated {
-        let update = work.update(index, alloc);
-        work.changes.wanted.push(update);
-    }
-    work.changes.wanted.order_by_key(|wanted| wanted.urgency);
-    without_room.into_iter().for_each(|index| work.tend(index, Occupant::Empty, false));
-    // The surplus is replaced in its own version.
-    work.rollout.gate = work.rollout.gate.max(state::Gate::Canaries);
-    for (index, occupant) in surplus.into_iter().filter(|(_, occupant)| occupant.outlook().is_some()) {
-        work.tend(index, occupant, false);
-    }
-    // `tend` has counted those too that are updated in place.
-    let updates = &mut work.changes.updates;
-    updates.ignore = updates.ignore.saturating_sub(updates.in_place_update);
-    work.changes
 }
 
 impl<'a> GroupReconciler<'a> {
-    /// Updates in place what can be. Returns what has to be replaced, and how each slot of an older version stands.
-    fn compare_versions(
-        &mut self,
-        occupants: &[Occupant<'a>],
-        staying: &mut Staying<'a>,
-    ) -> (Outdated<'a>, Vec<(Difference, Outlook)>) {
-        let (job, group, mut outdated, mut older) = (self.job, self.group, Outdated::new(), Vec::new());
-        for (index, occupant) in (0..).zip(occupants) {
-            let Some((alloc, outlook)) = occupant.outlook() else { continue };
-            let is_settled = outlook == Outlook::Stays && !alloc.surges();
-            if alloc.is_of(job) {
+    /// Updates in place what can be, and returns what has to be replaced.
+    fn update_in_place(&mut self, counted: &[Entry<'a>]) -> Outdated<'a> {
+        let mut outdated = Outdated::new();
+        for (index, entry) in (0..).zip(counted) {
+            let Some((alloc, Outlook::Stays)) = entry.occupant.outlook() else { continue };
+            match entry.difference {
+                _ if alloc.surges() => {}
                 // An earlier deployment of this version has answered for it.
-                self.changes.total -= i64::from(is_settled && !self.rollout.owns(alloc));
-                continue;
-            }
-            let difference = match staying.difference(group, alloc) {
-                Difference::Tasks => Difference::Tasks,
-                _ if outlook == Outlook::Stays && !staying.admits(group, alloc) => {
-                    staying.why_not(group, alloc)
-                }
-                of_version => of_version,
-            };
-            older.push((difference, outlook));
-            match difference {
-                _ if !is_settled => {}
-                Difference::OtherNodes | Difference::Harmless if self.rollout.gate.is_halted() => {}
-                Difference::OtherNodes | Difference::Harmless => {
+                None => self.changes.total -= i64::from(!self.outset.owns(alloc)),
+                Some(Difference::OtherNodes | Difference::Harmless) if self.rollout.gate.is_halted() => {}
+                Some(Difference::OtherNodes | Difference::Harmless) => {
                     self.changes.in_place.push(alloc.id);
                     self.in_place.insert(alloc.id);
                 }
-                _ if matches!(occupant, Occupant::Awaited(_)) => {}
-                _ => outdated.push((index, alloc)),
+                Some(_) if matches!(entry.occupant, Occupant::Awaited(_)) => {}
+                Some(_) => outdated.push((index, alloc)),
             }
         }
         self.changes.updates.in_place_update = self.changes.in_place.len() as u64;
         outdated.order_by_key(|(_, alloc)| reliance(alloc));
-        (outdated, older)
+        outdated
     }
 
     /// Canaries run beside the count until the promotion, under the names that they will take.
-    fn tend_canaries(&mut self, mut slots: BTreeMap<u64, Occupant<'a>>, outdated: &Outdated<'a>, most: i64) {
-        let wanted =
-            if self.rollout.gate == state::Gate::Canaries { self.changes.canaries.min(most) } else { 0 };
+    fn tend_canaries(&mut self, entries: Vec<Entry<'a>>, outdated: &Outdated<'a>, most: i64) {
+        let wanted = if self.rollout.gate == Gate::Canaries { self.changes.canaries.min(most) } else { 0 };
+        let mut slots = BTreeMap::new();
+        for entry in entries {
+            slots.insert(entry.index, entry.settle(&mut self.changes));
+        }
         let mut names = outdated.iter().map(|(index, _)| *index).chain(0..);
         while (slots.len() as i64) < wanted {
             slots
                 .extend(names.find(|index| !slots.contains_key(index)).map(|index| (index, Occupant::Empty)));
         }
         for (index, occupant) in slots {
-            self.tend(index, occupant, true);
+            self.tend(index, occupant, Role::Canary);
         }
+    }
+
+    /// The places of the update come last, because the others decide how far it may go.
+    fn tend_counted(&mut self, counted: Vec<Entry<'a>>, mut outdated: Outdated<'a>) {
+        let occupants: Vec<_> = counted.into_iter().map(|entry| entry.settle(&mut self.changes)).collect();
+        let mut is_outdated = vec![false; occupants.len()];
+        outdated.iter().for_each(|(index, _)| is_outdated[*index as usize] = true);
+        for (index, occupant) in (0..).zip(&occupants).filter(|(index, _)| !is_outdated[*index as usize]) {
+            self.tend(index, *occupant, Role::Counted);
+        }
+        let room = self.room_for_update(&occupants, &outdated).min(outdated.len());
+        for (index, _) in outdated.split_off(room) {
+            self.tend(index, occupants[index as usize], Role::Counted);
+        }
+        for (index, alloc) in outdated {
+            let course = Course::starts(self.update(index, alloc));
+            self.changes
+                .add(Place { is_unproven: true, ..Place::new(index, Role::Counted, Some(alloc), course) });
+        }
+    }
+
+    /// A place without a node would hold up the update for ever, so it does not count against `max_parallel`. But the
+    /// update does not stop the last allocation that works for that.
+    fn room_for_update(&mut self, occupants: &[Occupant<'a>], outdated: &Outdated<'a>) -> usize {
+        if !self.rollout.gate.advances() || outdated.is_empty() {
+            return 0;
+        }
+        let places = &self.changes.places;
+        let usual = self.rollout.room(places, |_| true);
+        if !places.iter().any(|place| place.lacks_room) {
+            return usual;
+        }
+        let is_relied_on = |occupant: &Occupant<'_>| matches!(occupant, Occupant::Present(alloc) if !alloc.is_moving() && reliance(alloc) > 0);
+        let (mut working, mut updated) = (0, 0);
+        for (index, _) in outdated {
+            working += usize::from(is_relied_on(&occupants[*index as usize]));
+        }
+        for place in places.iter().filter(|place| place.role == Role::Counted && !place.is_unproven) {
+            updated += usize::from(is_relied_on(&occupants[place.index as usize]));
+        }
+        let spare = outdated.len() - usize::from(working > 0 && updated == 0);
+        let room = self.rollout.room(places, |place| !place.lacks_room).min(spare).max(usual);
+        self.changes.awaits_room = room == 0;
+        room
     }
 }

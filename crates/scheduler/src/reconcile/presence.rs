@@ -5,6 +5,7 @@ use model::injected_faults::{self, Bug};
 use model::plan::{Mark, PlannedStop};
 use model::{Allocation, ClientStatus, DesiredStatus, Trigger};
 
+use super::place::{Course, NoAttempt, Wait};
 use super::{GroupChanges, ReconcileInput};
 
 const UNKNOWN: &str = "alloc is unknown since its node is disconnected";
@@ -54,6 +55,15 @@ fn examine(input: &ReconcileInput<'_>, alloc: &Allocation) -> (Presence, Option<
     }
 }
 
+/// The course of a place whose allocation may still run, and gets no stand-in.
+pub(crate) fn wait_for_node(input: &ReconcileInput<'_>, alloc: &Allocation) -> Course {
+    let is_back = input.state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable());
+    if !is_back && alloc.group().is_some_and(|group| !group.replaces_unreachable()) {
+        return Course::GivenUp(NoAttempt::ReplacingOff);
+    }
+    Course::Waits { why: Wait::Node, until_ns: examine(input, alloc).1 }
+}
+
 /// True if an allocation that is stopped now can be given up as lost.
 pub(super) fn is_lost_when_stopped(input: &ReconcileInput<'_>, alloc: &Allocation) -> bool {
     alloc.occupies() && matches!(examine(input, alloc).0, Presence::Away(_))
@@ -90,7 +100,7 @@ impl GroupChanges {
             _ => {}
         }
         if let Some(at_ns) = again_ns {
-            self.look_again(alloc, at_ns, Trigger::MaxDisconnectTimeout);
+            self.look_again(alloc.id, at_ns, Trigger::MaxDisconnectTimeout);
         }
         if alloc.terminal() { Presence::Gone } else { presence }
     }

@@ -3,6 +3,8 @@
 use model::Allocation;
 use model::job::{DelayFunction, ReschedulePolicy};
 
+use super::place::NoAttempt;
+
 /// A reschedule that is due within this time happens at once.
 const SOON_NS: i64 = 1_000_000_000;
 /// Reschedules that are due within this window share one evaluation.
@@ -10,8 +12,7 @@ pub(crate) const BATCH_NS: i64 = 5_000_000_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RescheduleTime {
-    /// There is no policy, or its attempts are used up.
-    Never,
+    Never(NoAttempt),
     /// Holds the delay that applied, ns.
     Now(i64),
     /// Holds the due time, ns since 1970, and the delay, ns.
@@ -21,10 +22,11 @@ pub enum RescheduleTime {
 /// Uses the policy of the allocation's own job version. The delay begins at `failed_ns`.
 pub fn decide(alloc: &Allocation, failed_ns: i64, now_ns: i64) -> RescheduleTime {
     let Some(policy) = alloc.group().and_then(|group| group.reschedule_policy.as_ref()) else {
-        return RescheduleTime::Never;
+        return RescheduleTime::Never(NoAttempt::ReschedulingOff);
     };
     if !policy.unlimited && attempts_used(alloc, policy, failed_ns) >= policy.attempts.max(0) as usize {
-        return RescheduleTime::Never;
+        let why = if policy.enabled() { NoAttempt::AttemptsUsed } else { NoAttempt::ReschedulingOff };
+        return RescheduleTime::Never(why);
     }
     let delay_ns = next_delay(alloc, policy, failed_ns);
     let at_ns = failed_ns.saturating_add(delay_ns);
@@ -132,6 +134,9 @@ mod tests {
             decide(&failed(policy.clone(), &[]), 100 * SECOND, 105 * SECOND),
             RescheduleTime::Now(5 * SECOND)
         );
-        assert_eq!(decide(&failed(policy, &[5]), 100 * SECOND, 105 * SECOND), RescheduleTime::Never);
+        assert_eq!(
+            decide(&failed(policy, &[5]), 100 * SECOND, 105 * SECOND),
+            RescheduleTime::Never(NoAttempt::AttemptsUsed)
+        );
     }
 }

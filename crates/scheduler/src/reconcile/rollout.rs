@@ -5,50 +5,39 @@ use model::{Allocation, ClientStatus, GroupDeployment, Job, JobType, TaskGroup};
 use state::Gate;
 
 use super::canaries::Stage;
+use super::place::Place;
 use super::{GroupChanges, ReconcileInput};
 
-pub(crate) struct Rollout<'a> {
-    input: ReconcileInput<'a>,
+/// What is known of a group before a look at its allocations.
+#[derive(Clone, Copy)]
+pub(crate) struct Outset<'a> {
+    pub(crate) input: ReconcileInput<'a>,
     pub(crate) job: &'a Job,
     pub(crate) group: &'a TaskGroup,
-    pub(crate) gate: Gate,
+    /// The gate by the deployment that exists. One that begins now may have canaries; see [`Rollout::gate`].
+    pub(crate) stored_gate: Gate,
     pub(crate) stage: Stage,
     /// The group's part of this version's active or failed deployment.
     progress: Option<&'a GroupDeployment>,
     /// `None` if nothing paces the update.
     pub(crate) max_parallel: Option<usize>,
-    /// The places that the deployment has taken and not yet made healthy.
-    unproven: usize,
-    /// In one of them an allocation has crashed or was found unhealthy.
-    troubled: bool,
 }
 
-impl<'a> Rollout<'a> {
+impl<'a> Outset<'a> {
     pub(crate) fn new(input: &ReconcileInput<'a>, job: &'a Job, group: &'a TaskGroup) -> Self {
-        let (input, deployment) = (*input, input.deployment);
+        let deployment = input.deployment;
         let update =
             group.rolling_update().filter(|_| matches!(job.kind, JobType::Service | JobType::System));
         let max_parallel = update.map(|update| usize::try_from(update.max_parallel).unwrap_or(usize::MAX));
         let progress = deployment.and_then(|deployment| deployment.task_groups.get(&group.name));
-        let gate = input.state.gate(job, group, deployment);
+        let stored_gate = input.state.gate(job, group, deployment);
         let stage = match () {
             () if deployment.is_some() || input.rolled_out => Stage::Begun,
-            () if gate.is_halted() || job.takes_turns() => Stage::Waiting,
+            () if input.state.revisions(job).is_automatic_revert() => Stage::Returning,
+            () if stored_gate.is_halted() || job.takes_turns() => Stage::Waiting,
             () => Stage::Due,
         };
-        Rollout { input, job, group, gate, stage, progress, max_parallel, unproven: 0, troubled: false }
-    }
-
-    /// Says whether the group needs a deployment. If it has none yet, that begins with these `canaries`. A group that
-    /// waits begins none, but another group's takes its numbers.
-    pub(crate) fn begin(&mut self, changes: &mut GroupChanges, has_work: bool, canaries: i64) {
-        let has_work = has_work && self.max_parallel.is_some();
-        changes.rolls_out = has_work && !self.gate.is_halted();
-        changes.canaries =
-            self.progress.map_or(if has_work { canaries } else { 0 }, |progress| progress.desired_canaries);
-        if self.progress.is_none() && changes.canaries > 0 && self.gate == Gate::Open {
-            self.gate = Gate::Canaries;
-        }
+        Outset { input: *input, job, group, stored_gate, stage, progress, max_parallel }
     }
 
     pub(crate) fn awaits_promotion(&self) -> bool {
@@ -60,31 +49,63 @@ impl<'a> Rollout<'a> {
         self.input.deployment.is_some_and(|deployment| deployment.id == alloc.deployment_id)
     }
 
-    /// Counts a place that has no healthy allocation of the new version. `last` is its newest allocation.
-    pub(crate) fn note_unproven(&mut self, last: Option<&Allocation>) {
-        if injected_faults::is_active(Bug::CrashFreesItsPlace) && last.is_some_and(Allocation::terminal) {
-            return;
+    /// The canaries of the group's deployment. If it has none yet, that begins with the `wanted` ones. A group that waits
+    /// begins no deployment, but another group's takes its numbers.
+    pub(crate) fn canaries(&self, wanted: i64) -> i64 {
+        match self.progress {
+            Some(progress) => progress.desired_canaries,
+            None if self.max_parallel.is_some() => wanted,
+            None => 0,
         }
-        self.unproven += 1;
-        self.troubled = self.troubled || last.is_some_and(|last| self.follows_a_crash(last));
     }
 
-    /// How many allocations of older versions may be replaced now.
-    pub(crate) fn room(&self) -> usize {
-        match self.max_parallel {
-            _ if self.gate.is_halted() => 0,
-            None => usize::MAX,
-            Some(_) if self.troubled => 0,
-            Some(max_parallel) => max_parallel.saturating_sub(self.unproven),
+    /// Says in `changes` whether the group needs a deployment for the work that it has.
+    pub(crate) fn note_work(&self, changes: &mut GroupChanges, has_work: bool) {
+        changes.rolls_out = has_work && self.max_parallel.is_some() && !self.stored_gate.is_halted();
+    }
+}
+
+pub(crate) struct Rollout<'a> {
+    outset: Outset<'a>,
+    /// The gate that holds in this evaluation.
+    pub(crate) gate: Gate,
+}
+
+impl<'a> Rollout<'a> {
+    /// `canaries` is the result of [`Outset::canaries`].
+    pub(crate) fn new(outset: Outset<'a>, canaries: i64) -> Self {
+        let begins_with_canaries = outset.progress.is_none() && canaries > 0;
+        let gate = match outset.stored_gate {
+            Gate::Open if begins_with_canaries => Gate::Canaries,
+            stored => stored,
+        };
+        Rollout { outset, gate }
+    }
+
+    /// How many allocations of older versions may be replaced now. Each unproven place that `counts` takes one of
+    /// `max_parallel`, and a crash in any unproven place takes all.
+    pub(crate) fn room(&self, places: &[Place], counts: impl Fn(&Place) -> bool) -> usize {
+        let mut room = match self.outset.max_parallel {
+            _ if self.gate.is_halted() => return 0,
+            None => return usize::MAX,
+            Some(max_parallel) => max_parallel,
+        };
+        for place in places.iter().filter(|place| place.is_unproven) {
+            match self.outset.input.state.alloc(place.alloc_id) {
+                Some(last) if last.terminal() && injected_faults::is_active(Bug::CrashFreesItsPlace) => {}
+                Some(last) if self.follows_a_crash(last) => return 0,
+                _ => room = room.saturating_sub(usize::from(counts(place))),
+            }
         }
+        room
     }
 
     /// True if the allocation or a predecessor in this deployment went wrong, and none has been healthy since.
     fn follows_a_crash(&self, last: &Allocation) -> bool {
         let line = std::iter::successors(Some(last), |alloc| {
-            self.input.state.alloc(alloc.previous_allocation).map(|previous| &**previous)
+            self.outset.input.state.alloc(alloc.previous_allocation).map(|previous| &**previous)
         });
-        for alloc in line.take_while(|alloc| self.owns(alloc)) {
+        for alloc in line.take_while(|alloc| self.outset.owns(alloc)) {
             let restarted = alloc.task_states.values().any(|task| task.restarts > 0);
             match alloc.verdict() {
                 _ if alloc.client_status == ClientStatus::Failed => return true,

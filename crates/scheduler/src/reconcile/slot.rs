@@ -1,6 +1,7 @@
 //! A slot is one name of a group. This module sorts a slot's allocations and finds the one that stands for it.
 
 use model::alloc::Leaving;
+use model::plan::PlannedStop;
 use model::{Allocation, DesiredStatus, Job, JobType, TaskGroup};
 use sorting::SliceOrder;
 
@@ -41,8 +42,32 @@ impl<'a> Occupant<'a> {
     }
 }
 
+/// The allocations of a slot that another has made needless.
+#[derive(Default)]
+pub(super) struct Needless {
+    stops: Vec<PlannedStop>,
+    /// How many of them a plan's annotations count as stopped, and as reconnected.
+    stopped: u64,
+    reconnected: u64,
+}
+
+impl Needless {
+    pub(super) fn stop(mut self, changes: &mut GroupChanges) {
+        changes.stops.append(&mut self.stops);
+        changes.updates.stop += self.stopped;
+        changes.updates.reconnect += self.reconnected;
+    }
+
+    fn add_live(&mut self, input: &ReconcileInput<'_>, alloc: &Allocation, why: Leaving) {
+        self.stops.push(input.stop_of(alloc, why));
+        self.stopped += 1;
+        self.reconnected += u64::from(why == Leaving::Reconnected);
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Slot<'a> {
+    pub(super) index: u64,
     /// The allocations that should run, with their presence.
     live: Vec<(&'a Allocation, Presence)>,
     failed: Vec<&'a Allocation>,
@@ -51,6 +76,20 @@ pub(super) struct Slot<'a> {
 }
 
 impl<'a> Slot<'a> {
+    pub(super) fn new(index: u64) -> Self {
+        Slot { index, ..Slot::default() }
+    }
+
+    /// True if nothing of a slot beyond the count runs, or has ended since the present version took it in.
+    pub(super) fn is_past(&self, job: &Job) -> bool {
+        let mut ended = self.failed.iter().chain(&self.vacated);
+        self.live.is_empty() && !ended.any(|alloc| alloc.is_of(job) && alloc.next_allocation.is_nil())
+    }
+
+    pub(super) fn newest_live(&self) -> Option<&'a Allocation> {
+        self.live.iter().map(|(alloc, _)| *alloc).max_by_key(|alloc| alloc.create_index)
+    }
+
     /// Adds an allocation. `wanted_since` is the index from which all versions of the job have asked for this slot.
     pub(super) fn add(&mut self, job: &Job, alloc: &'a Allocation, presence: Presence, wanted_since: u64) {
         if presence != Presence::Gone {
@@ -102,43 +141,44 @@ impl<'a> Slot<'a> {
 
     /// A surging allocation stands for the slot only until it has a replacement. It then runs on beside the slot, until
     /// it is told to migrate. Returns those that run on.
-    fn set_surging_aside(&mut self, changes: &mut GroupChanges) -> Vec<&'a Allocation> {
+    fn set_surging_aside(&mut self, needless: &mut Needless) -> Vec<&'a Allocation> {
         let newest = self.unstopped().map(|alloc| alloc.create_index).max().unwrap_or(0);
         let relieved = self.live.extract_if(.., |(alloc, presence)| {
             alloc.surges() && *presence == Presence::Here && alloc.create_index < newest
         });
         let (leaving, staying): (Vec<_>, _) =
             relieved.map(|(alloc, _)| alloc).partition(|alloc| alloc.desired_transition.should_migrate());
-        leaving.into_iter().for_each(|alloc| changes.stop(alloc, alloc.leaving().unwrap_or(Leaving::Drain)));
+        for alloc in leaving {
+            needless.stops.push(PlannedStop::new(alloc, alloc.leaving().unwrap_or(Leaving::Drain), None));
+        }
         staying
     }
 
-    /// Stops the allocations that another has made needless.
+    /// Finds the allocation that stands for the slot.
     pub(super) fn settle(
         mut self,
         input: &ReconcileInput<'_>,
         job: &Job,
         group: &TaskGroup,
-        changes: &mut GroupChanges,
-    ) -> Occupant<'a> {
+    ) -> (Occupant<'a>, Needless) {
+        let mut needless = Needless::default();
         if self.finished {
-            self.live.iter().for_each(|(alloc, _)| changes.stop_needless(input, alloc, Leaving::NotNeeded));
-            return Occupant::Finished;
+            self.live.iter().for_each(|(alloc, _)| needless.add_live(input, alloc, Leaving::NotNeeded));
+            return (Occupant::Finished, needless);
         }
         self.live.order_by_key(|(alloc, _)| alloc.create_index);
-        let surging = self.set_surging_aside(changes);
+        let surging = self.set_surging_aside(&mut needless);
         let here =
             self.live.iter().filter(|(_, presence)| *presence == Presence::Here).map(|(alloc, _)| *alloc);
         let mut choose = |earlier: &'a Allocation, later: &'a Allocation| {
             let keeps_earlier = reconnect::keeps_earlier(input, job, group, earlier, later);
-            let (kept, needless) = if keeps_earlier { (earlier, later) } else { (later, earlier) };
+            let (kept, other) = if keeps_earlier { (earlier, later) } else { (later, earlier) };
             let reconnected = reconnect::has_been_away(earlier) || reconnect::has_been_away(later);
-            changes.stop_needless(
+            needless.add_live(
                 input,
-                needless,
+                other,
                 if reconnected { Leaving::Reconnected } else { Leaving::NotNeeded },
             );
-            changes.updates.reconnect += u64::from(reconnected);
             kept
         };
         // An older allocation that has come back may displace the replacement. It then meets the surging one too.
@@ -149,6 +189,12 @@ impl<'a> Slot<'a> {
         let awaited = self.live.iter().rfind(|(_, presence)| *presence == Presence::Awaited);
         let newest_failed = self.failed.iter().copied().max_by_key(|alloc| alloc.create_index);
         let occupant = match (kept, awaited, newest_failed, self.live.last()) {
+            // After a restore, an older allocation may turn up. It runs on, but nothing replaces it while the newer may run.
+            (Some(kept), Some((newer, _)), ..)
+                if newer.create_index > kept.create_index && !kept.is_moving() =>
+            {
+                Occupant::Awaited(newer)
+            }
             (Some(alloc), ..) => Occupant::Present(alloc),
             (_, Some((alloc, _)), ..) => Occupant::Awaited(alloc),
             (.., Some(alloc), _) => Occupant::Failed(alloc),
@@ -159,7 +205,9 @@ impl<'a> Slot<'a> {
         let superseded = |alloc: &&&Allocation| {
             kept.is_some() || newest_failed.is_some_and(|newest| newest.id != alloc.id)
         };
-        self.failed.iter().filter(superseded).for_each(|alloc| changes.stop(alloc, Leaving::NotNeeded));
-        occupant
+        for alloc in self.failed.iter().filter(superseded) {
+            needless.stops.push(PlannedStop::new(alloc, Leaving::NotNeeded, None));
+        }
+        (occupant, needless)
     }
 }

@@ -19,14 +19,14 @@ pub(crate) struct Staying<'a> {
     pub(crate) properties: Tally<'a>,
     /// By group, incarnation and version, so that two versions are not compared again for each allocation.
     differences: BTreeMap<(&'a str, u64, u64), Difference>,
-    /// Whether an incarnation's version is the same release as the new one.
-    same_releases: BTreeMap<(u64, u64), bool>,
+    /// Whether an incarnation's version is the same revision as the new one.
+    same_revisions: BTreeMap<(u64, u64), bool>,
 }
 
 impl<'a> Staying<'a> {
     pub(crate) fn new(state: &'a State, job: &'a Job) -> Self {
-        let (filters, differences, same_releases) = Default::default();
-        Staying { state, job, filters, properties: Tally::new(state, job), differences, same_releases }
+        let (filters, differences, same_revisions) = Default::default();
+        Staying { state, job, filters, properties: Tally::new(state, job), differences, same_revisions }
     }
 
     /// How the allocation's version differs from the new one, on whatever node.
@@ -51,8 +51,8 @@ impl<'a> Staying<'a> {
     /// Tells, for an allocation that may not stay, whether the version or the node is the cause.
     pub(crate) fn why_not(&mut self, group: &'a TaskGroup, alloc: &Allocation) -> Difference {
         let is_unfit = self.state.node(alloc.node_id).is_some_and(|node| !self.filter(group).node(node));
-        let known = self.same_releases.entry((alloc.job_create_index, alloc.job_version));
-        let has_changed = is_unfit && *known.or_insert_with(|| alloc.job.same_release(self.job));
+        let known = self.same_revisions.entry((alloc.job_create_index, alloc.job_version));
+        let has_changed = is_unfit && *known.or_insert_with(|| alloc.job.same_revision(self.job));
         if has_changed { Difference::ChangedNode } else { Difference::ThisNode }
     }
 }

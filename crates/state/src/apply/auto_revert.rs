@@ -37,13 +37,13 @@ impl Tx<'_> {
         let current = self.state.job(&deployment.job_key()).is_some_and(|job| deployment.is_of(job));
         let revert = revert && (current || !self.has_rule(Rule::RevertSparesNewerVersions));
         let (target, rollback) = if revert { self.revert_target(deployment) } else { (None, None) };
-        // A revert to a stable release with a count that never fitted is no more than that count.
+        // A revert to a stable revision with a count that never fitted is no more than that count.
         let counted = self
             .state
             .job(&deployment.job_key())
-            .filter(|_| matches!(rollback, Some(Rollback::SameRelease(_))));
-        if let Some(job) = counted.filter(|job| !job.only_counts) {
-            self.put_version(Job { only_counts: true, ..(**job).clone() });
+            .filter(|_| matches!(rollback, Some(Rollback::SameRevision(_))));
+        if let Some(job) = counted.cloned() {
+            self.mark_as_count(&job);
         }
         let description = rollback.map_or_else(|| reason.to_owned(), |rollback| rollback.describe(reason));
         let status = DeploymentStatus::Failed;
@@ -64,22 +64,20 @@ impl Tx<'_> {
     /// The version to return to, if there is one, and what the deployment says about it.
     fn revert_target(&self, deployment: &Deployment) -> (Option<Arc<Job>>, Option<Rollback>) {
         let key = deployment.job_key();
-        let versions = self.state.job_versions(&key);
-        let Some((current, stable)) = self.state.job(&key).zip(versions.iter().find(|job| job.stable)) else {
+        let current = self.state.job(&key);
+        let Some((current, (stable, target))) =
+            current.zip(current.and_then(|job| self.state.revisions(job).stable()))
+        else {
             return (None, Some(Rollback::NoStableVersion));
         };
-        // The stable release has been scaled since, whether or not there was room for that.
-        let is_scaled =
-            |job: &&Arc<Job>| job.only_counts && job.version > stable.version && job.same_release(stable);
-        let target = versions.iter().find(is_scaled).unwrap_or(stable);
         let refusal = match () {
             () if stable.same_specification(current) => Rollback::SameSpecification(stable.version),
-            () if self.has_rule(Rule::CountsAreNoReleases) && stable.same_release(current) => {
-                Rollback::SameRelease(stable.version)
+            () if self.has_rule(Rule::CountsAreNoRevisions) && stable.same_revision(current) => {
+                Rollback::SameRevision(stable.version)
             }
-            () if current.only_counts => return (None, None),
-            () if self.forbids(target).is_some() => Rollback::Forbidden(target.version),
-            () => return (Some(Arc::clone(target)), Some(Rollback::To(target.version))),
+            () if self.state.revisions(current).changes_only_counts() => return (None, None),
+            () if self.forbids(&target).is_some() => Rollback::Forbidden(target.version),
+            () => return (Some(Arc::clone(&target)), Some(Rollback::To(target.version))),
         };
         (None, Some(refusal))
     }

@@ -117,7 +117,7 @@ impl Tx<'_> {
             status_description: String::new(),
             stable: false,
             only_counts: false,
-            continues_release: false,
+            continues_revision: false,
             has_worked: false,
             version_tag: self.kept_tag(&job),
             create_index: self.index,
@@ -145,9 +145,9 @@ impl Tx<'_> {
         // The copies of a rollout ask for the same version in all regions.
         job.version = (existing.version + 1).max(if is_rollout { job.version } else { 0 });
         let mut groups = existing.task_groups.iter().zip(&job.task_groups);
-        let is_same_release = (existing.stop != job.stop || groups.any(|(old, new)| old.count != new.count))
-            && job.same_release(existing);
-        self.put_next_version(existing, job, is_same_release);
+        let is_same_revision = (existing.stop != job.stop || groups.any(|(old, new)| old.count != new.count))
+            && job.same_revision(existing);
+        self.put_next_version(existing, job, is_same_revision);
         self.index
     }
 
@@ -198,8 +198,8 @@ impl Tx<'_> {
                 // An autoscaler must not act on a stopped job.
                 stopped.scaling_policies_mut().for_each(|policy| policy.enabled = Some(false));
             }
-            let is_same_release = running.is_none();
-            self.put_next_version(&job, stopped, is_same_release);
+            let is_same_revision = running.is_none();
+            self.put_next_version(&job, stopped, is_same_revision);
             self.keep_submission(key, None);
             self.prune_versions(key);
             self.reset_schedule(key);

@@ -281,7 +281,7 @@ impl Tx<'_> {
             deployment_status: (!placement.deployment_id.is_nil())
                 .then(|| DeploymentHealth { canary, ..DeploymentHealth::default() }),
             previous_allocation: placement.previous,
-            reschedule_events: self.reschedule_events(placement).into(),
+            reschedule_events: self.reschedule_events(placement, job).into(),
             preempted_allocations: placement.preempted.clone().into(),
             modify_time_ns: self.now_ns,
             trace: self.trace.into(),
@@ -303,9 +303,15 @@ impl Tx<'_> {
     }
 
     /// The reschedule history of a new allocation. An update or a migration starts with none, except at level 0.
-    fn reschedule_events(&self, placement: &Placement) -> Vec<RescheduleEvent> {
-        let inherits = placement.rescheduled.is_some() || !self.has_rule(Rule::UpdatesStartWithoutHistory);
-        let Some(previous) = self.state.alloc(placement.previous).filter(|_| inherits) else {
+    fn reschedule_events(&self, placement: &Placement, job: &Job) -> Vec<RescheduleEvent> {
+        let inherits = |previous: &Allocation| {
+            let is_loss = previous.leaving() == Some(Leaving::Lost) && previous.is_of(job);
+            placement.rescheduled.is_some()
+                || is_loss && self.has_rule(Rule::LossesKeepTheirHistory)
+                || !self.has_rule(Rule::UpdatesStartWithoutHistory)
+        };
+        let Some(previous) = self.state.alloc(placement.previous).filter(|previous| inherits(previous))
+        else {
             return Vec::new();
         };
         let mut events = previous.reschedule_events.to_vec();

@@ -58,10 +58,15 @@ impl Tx<'_> {
         let waiting: BTreeSet<_> =
             freed.into_iter().flat_map(|id| self.state.allocs.waiting_for(id)).inserted();
         let ended = |id: &AllocId| self.state.alloc(*id).is_none_or(|before| !before.occupies());
+        let may_have_begun = |alloc: &Allocation| {
+            alloc.create_index < self.state.restored_index
+                && self.state.node(alloc.node_id).is_some_and(|node| node.owes_inventory)
+                && self.has_rule(Rule::InventoriesComeFirst)
+        };
         let free = waiting
             .into_iter()
             .filter_map(|id| self.state.alloc(id))
-            .filter(|alloc| alloc.is_withheld() && alloc.awaits.iter().all(ended));
+            .filter(|alloc| alloc.is_withheld() && alloc.awaits.iter().all(ended) && !may_have_begun(alloc));
         for alloc in free.cloned().collect::<Vec<_>>() {
             let (awaits, client_description) = Default::default();
             self.put_alloc(

@@ -12,32 +12,39 @@ use crate::row::RowKey;
 use crate::table::Table;
 
 impl Tx<'_> {
-    /// Stores the version that follows `before`, with its place among the releases. Every new version of a job that the
+    /// Stores the version that follows `before`, with its place among the revisions. Every new version of a job that the
     /// servers make comes through here.
-    pub(super) fn put_next_version(&mut self, before: &Job, mut job: Job, is_same_release: bool) {
+    pub(super) fn put_next_version(&mut self, before: &Job, mut job: Job, is_same_revision: bool) {
         job.task_groups.share_with(&before.task_groups);
-        // A stopped version begins no release, because no revert returns to it.
-        let continues_release = is_same_release
-            && (before.continues_release || !before.stop)
-            && self.has_rule(Rule::CountsAreNoReleases);
-        let only_counts = continues_release && !job.stop && self.may_be_scaled(before);
-        self.put_job(Job { continues_release, only_counts, has_worked: false, ..job });
+        // A stopped version begins no revision, because no revert returns to it.
+        let continues_revision = is_same_revision
+            && (before.continues_revision || !before.stop)
+            && self.has_rule(Rule::CountsAreNoRevisions);
+        let only_counts = continues_revision && !job.stop && self.may_be_scaled(before);
+        self.put_job(Job { continues_revision, only_counts, has_worked: false, ..job });
     }
 
-    /// False for a release that has not yet taken the place of a stable one. A new count then goes on with that release,
+    /// Notes that a version turns out to change no more than counts.
+    pub(super) fn mark_as_count(&mut self, job: &Job) {
+        if !job.only_counts {
+            self.put_version(Job { only_counts: true, ..job.clone() });
+        }
+    }
+
+    /// False for a revision that has not yet taken the place of a stable one. A new count then goes on with that revision,
     /// and can be reverted as it can.
     fn may_be_scaled(&self, job: &Job) -> bool {
         let displaces = || {
             let stable = self.state.job_versions(&job.key()).into_iter().find(|version| version.stable);
-            stable.is_some_and(|stable| !stable.same_release(job))
+            stable.is_some_and(|stable| !stable.same_revision(job))
         };
-        // A release that needs no deployment never becomes stable.
+        // A revision that needs no deployment never becomes stable.
         let is_deployed =
             job.task_groups.iter().any(|group| group.count > 0 && group.rolling_update().is_some());
         job.only_counts || !is_deployed || !displaces()
     }
 
-    /// Stores what a deployment's end shows in the version that began its release, because a collection removes the
+    /// Stores what a deployment's end shows in the version that began its revision, because a collection removes the
     /// deployment, and later counts remove the versions in between.
     pub(super) fn note_what_has_worked(&mut self, deployment: &Deployment) {
         let has_worked = match deployment.status {
@@ -48,15 +55,15 @@ impl Tx<'_> {
             }
             _ => false,
         };
-        if !has_worked || !self.has_rule(Rule::ReleasesRememberSuccess) {
+        if !has_worked || !self.has_rule(Rule::RevisionsRememberSuccess) {
             return;
         }
         let versions = self.state.job_versions(&deployment.job_key());
         let mut up_to_it = versions.iter().skip_while(|job| !deployment.is_of(job));
-        let Some(release) = up_to_it.find(|job| !job.continues_release) else { return };
-        let becomes_stable = deployment.is_of(release) && deployment.status == DeploymentStatus::Successful;
-        if !(becomes_stable || release.stable || release.has_worked) {
-            self.put_version(Job { has_worked: true, ..(**release).clone() });
+        let Some(revision) = up_to_it.find(|job| !job.continues_revision) else { return };
+        let becomes_stable = deployment.is_of(revision) && deployment.status == DeploymentStatus::Successful;
+        if !(becomes_stable || revision.stable || revision.has_worked) {
+            self.put_version(Job { has_worked: true, ..(**revision).clone() });
         }
     }
 
@@ -96,7 +103,7 @@ impl Tx<'_> {
     }
 
     /// Stores the source of the current version. Without one, it gets that of the version before, if that is the same
-    /// release.
+    /// revision.
     pub(super) fn keep_submission(&mut self, key: &JobKey, given: Option<&JobSubmission>) {
         let Some(job) = self.state.job(key) else { return };
         let Some(submission) = given.or_else(|| self.inherited_submission(key, job)) else { return };
@@ -119,7 +126,7 @@ impl Tx<'_> {
         let version = job.version.checked_sub(1)?;
         let submission = self.state.job_submission(key, version)?;
         let describes_it = |before: &Arc<Job>| {
-            self.state.job_submission(key, job.version).is_none() && before.same_release(job)
+            self.state.job_submission(key, job.version).is_none() && before.same_revision(job)
         };
         let fits = !self.has_rule(Rule::VersionsBorrowNothing)
             || self.state.job_version(key, job.create_index, version).is_some_and(describes_it);

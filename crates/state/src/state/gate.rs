@@ -20,7 +20,7 @@ pub enum Gate {
     /// Other regions come first.
     Turn,
     Paused,
-    /// The version only changes the counts of a release that is rolled out, and its deployment has failed. What is
+    /// The version only changes the counts of a revision that is rolled out, and its deployment has failed. What is
     /// missing still starts when there is room.
     Short,
     Failed,
@@ -60,11 +60,13 @@ impl State {
     }
 
     /// True if all that can have gone wrong in a deployment is that a new count found no room. That says nothing against
-    /// the release, and mends itself.
+    /// the revision, and mends itself.
     pub fn only_lacked_room(&self, deployment: &Deployment) -> bool {
         let job =
             self.job_version(&deployment.job_key(), deployment.job_create_index, deployment.job_version);
-        job.is_some_and(|job| job.only_counts) && !deployment.has_unhealthy() && !deployment.keeps_surplus()
+        job.is_some_and(|job| self.revisions(job).changes_only_counts())
+            && !deployment.has_unhealthy()
+            && !deployment.keeps_surplus()
     }
 
     /// `deployment` is the [open one](State::open_deployment), or one that is about to be created.
@@ -78,9 +80,10 @@ impl State {
             _ if job.is_queued() => Gate::Queue,
             _ if job.kept_version().is_some() => Gate::Decision,
             _ if job.holds(group) => Gate::Dependency,
-            // With canaries it has tried to replace an older release, although none was stable.
+            // With canaries it has tried to replace an older revision, although none was stable.
             Some((DeploymentStatus::Failed, _))
-                if job.only_counts && !deployment.is_some_and(Deployment::keeps_surplus) =>
+                if self.revisions(job).changes_only_counts()
+                    && !deployment.is_some_and(Deployment::keeps_surplus) =>
             {
                 Gate::Short
             }

@@ -38,7 +38,7 @@ impl State {
             Some(DeploymentStatus::Failed) => Standing::Failed,
             Some(DeploymentStatus::Successful) => Standing::Complete,
             // The deployment has been collected.
-            None if version.is_some_and(|job| job.stable) => Standing::Complete,
+            None if version.is_some_and(|job| self.revisions(job).is_stable()) => Standing::Complete,
             None if version.is_none() => Standing::Absent,
             _ if !is_current && current.is_some_and(|job| !job.rollout_id.is_nil()) => Standing::Superseded,
             // What an operator did first counts, so that a start does not turn a stop into a failure.

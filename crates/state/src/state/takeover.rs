@@ -45,12 +45,12 @@ impl State {
         let has_grown = |group: &TaskGroup| {
             saved.stop || saved.group(&group.name).is_none_or(|before| before.count < group.count)
         };
-        let was_halted = !saved.only_counts
+        let was_halted = !self.revisions(saved).changes_only_counts()
             && self.open_deployment(saved).is_some_and(|deployment| {
                 matches!(deployment.status, DeploymentStatus::Failed | DeploymentStatus::Paused)
             });
         let mut at_risk = newer.task_groups.iter().filter(|group| was_halted || has_data(group)).peekable();
-        at_risk.peek().is_some() && (at_risk.any(has_grown) || !newer.same_release(saved))
+        at_risk.peek().is_some() && (at_risk.any(has_grown) || !newer.same_revision(saved))
     }
 
     /// False after a restore, until the nodes and the plugin have said where its volumes are.

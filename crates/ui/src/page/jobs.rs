@@ -91,7 +91,8 @@ fn select<'a>(cx: &Context<'a>) -> Result<Vec<Listed<'a>>, String> {
         }
         for row in rows {
             let listed = Listed { row, health: reads.then(|| row.health_in(cx.state)) };
-            if (row.parent_id.is_empty() || searched || listed.health.is_some_and(Health::needs_attention))
+            let stands_alone = row.parent_id.is_empty() || cx.state.is_orphan(&row.job);
+            if (stands_alone || searched || listed.health.is_some_and(Health::needs_attention))
                 && (!searched || row.searched.contains(&wanted))
                 && (!by_status || has_status(listed.word()) || has_status(row.status.as_str()))
                 && (!by_type || has_type(&row.kind) || has_type(row.scheduler.as_str()))

@@ -100,10 +100,9 @@ fn token(state: &State, secret_hash: &str) -> Result<Identity, Denial> {
 }
 
 pub(super) fn workload(alloc: &Allocation, task: &str) -> Arc<Workload> {
-    let job = if alloc.job.parent_id.is_empty() { &alloc.job_id } else { &alloc.job.parent_id };
     Arc::new(Workload {
         namespace: alloc.namespace.clone(),
-        job: job.clone(),
+        job: alloc.job.registered_id().to_owned(),
         group: alloc.task_group.clone(),
         task: task.to_owned(),
     })

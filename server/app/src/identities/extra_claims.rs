@@ -29,7 +29,7 @@ impl Identities<'_> {
         let known = [
             ("job.region", &job.region),
             ("job.namespace", &job.namespace),
-            ("job.id", if job.parent_id.is_empty() { &job.id } else { &job.parent_id }),
+            ("job.id", &job.registered_id().to_owned()),
             ("job.node_pool", &job.node_pool),
             ("group.name", &alloc.task_group),
             ("alloc.id", &alloc.id.text()),

@@ -97,7 +97,7 @@ impl Jobs<'_> {
             job_modify_index: old.job_modify_index,
             rollout: old.rollout_id,
             has_failed: has_failed(&before, old),
-            takes_turns: old.takes_turns() && !old.stable,
+            takes_turns: old.takes_turns() && !before.revisions(old).is_stable(),
             regions: old.multiregion.iter().flat_map(|block| block.names()).map(str::to_owned).collect(),
             ..checked
         })

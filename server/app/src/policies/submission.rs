@@ -69,7 +69,7 @@ impl<'a> Submission<'a> {
         for (new, old) in job.scaling_policies_mut().zip(old.scaling_policies()) {
             (new.id, new.create_index) = (old.id.clone(), old.create_index);
         }
-        job.same_release(old).then_some(old)
+        job.same_revision(old).then_some(old)
     }
 
     /// Converts the values whose names `is_wanted` accepts.

@@ -36,7 +36,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         let wanted = |job: &Job| {
             request.lists(namespace, &job.namespace)
                 && job.id.starts_with(&options.prefix)
-                && (children || job.parent_id.is_empty())
+                && (children || job.parent_id.is_empty() || state.is_orphan(job))
         };
         let jobs = state.seek_jobs_by_change(&seek::indexes(options));
         let token = |job: &Arc<Job>| Token::in_namespace(&job.namespace, &job.id).at(job.modify_index);

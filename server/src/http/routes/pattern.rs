@@ -10,13 +10,19 @@ impl Args {
         self.0.last().map_or("", |(_, value)| value)
     }
 
+    /// For the parameters of a path that was matched before it was decoded.
+    pub(super) fn decoded(mut self) -> Args {
+        self.0.iter_mut().for_each(|(_, value)| *value = api::query::percent_decode(value, false));
+        self
+    }
+
     /// The value of a path parameter, or "" if the pattern has none of that name.
     pub fn get(&self, name: &str) -> &str {
         self.0.iter().find(|(known, _)| *known == name).map_or("", |(_, value)| value)
     }
 }
 
-/// Matches a decoded path against a pattern and returns its parameters.
+/// Matches a path against a pattern and returns its parameters.
 pub fn fit(pattern: &'static str, path: &str) -> Option<Args> {
     let mut args = Args::default();
     let Some((before, after)) = pattern.split_once('*') else {

@@ -1,12 +1,14 @@
 //! Availability: updates and drains stop only a few healthy allocations more than they have made healthy.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use model::alloc::alloc_name;
 use model::{AllocId, Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobType, NodeId, Plan};
 use state::State;
 
 use super::{
-    Checker, Place, Version, allows, describe, is_canary, is_healthy, is_of, is_surplus, is_wanted,
+    Checker, Excuse, Place, Version, allows, describe, is_canary, is_healthy, is_of, is_surplus, is_wanted,
     on_every_node, place, runs, verdict, version,
 };
 use crate::machine::Machine;
@@ -29,6 +31,13 @@ impl Ledger {
     /// A version that has been deployed owes nothing. A later deployment of it starts anew.
     pub(super) fn settle(&mut self, job: &Job) {
         self.updated.remove(&version(job));
+    }
+
+    /// A node's inventory may show that a place whose allocation a drain has moved has another.
+    pub(super) fn learn_what_serves(&mut self, state: &State) {
+        for alloc in state.allocs().filter(|alloc| is_healthy(state, alloc) && !alloc.is_moving()) {
+            self.moved.remove(&place(alloc));
+        }
     }
 }
 
@@ -53,12 +62,11 @@ impl Checker {
             };
             verdict(alloc).is_none() && state.allocs_of_job(&job.key()).any(|other| is_better(other))
         };
-        healthy
-            && !yields()
-            && runs(state, alloc)
-            && !is_of(job, alloc)
-            && !(is_canary(alloc) || alloc.is_moving() || is_surplus(job, alloc))
-            && !excluded()
+        if !healthy || !runs(state, alloc) || is_of(job, alloc) || is_canary(alloc) || alloc.is_moving() {
+            return false;
+        }
+        !Excuse::LowerCount.covers(is_surplus(job, alloc) || yields())
+            && !Excuse::ExcludedNode.covers(excluded())
             && !self.restores.came_too_late(state, alloc)
             && (on_every_node(job) || !reconnected())
     }
@@ -92,7 +100,35 @@ impl Checker {
                 continue;
             }
             let before = self.availability.updated.get(&version(job)).into_iter().flatten();
-            let lacking: BTreeSet<&Place> = before.chain(&now).filter(lacks).collect();
+            let mut lacking: BTreeSet<&Place> = before.chain(&now).filter(lacks).collect();
+            let there = |at: &Place| {
+                let allocs =
+                    state.allocs_of_job(&key).filter(|alloc| place(alloc) == *at && !is_canary(alloc));
+                allocs.max_by_key(|alloc| alloc.create_index)
+            };
+            // Its allocation was taken away, and this plan finds it no other.
+            let has_no_node = |at: &Place| {
+                let is_taken = |last: &Allocation| {
+                    last.client_status != ClientStatus::Failed && (!runs(state, last) || last.is_moving())
+                };
+                let is_placed =
+                    |one: &model::plan::Placement| alloc_name(&job.id, &one.task_group, one.index) == at.0;
+                !on_every_node(job)
+                    && there(at).is_some_and(|last| is_taken(last))
+                    && !plan.placements.iter().any(is_placed)
+            };
+            if lacking.len() as i64 > update.max_parallel {
+                lacking.retain(|at| !Excuse::PlaceWithoutNode.covers(has_no_node(at)));
+            }
+            let works_on = |alloc: &Arc<Allocation>| {
+                alloc.task_group == group.name
+                    && runs(state, alloc)
+                    && !plan.stops.iter().any(|stop| stop.alloc_id == alloc.id)
+            };
+            let is_last = !on_every_node(job)
+                && update.max_parallel < group.count
+                && !state.allocs_of_job(&key).any(works_on)
+                && self.lacks_a_node(state, plan, group);
             let troubled =
                 self.availability.troubled.get(&version(job)).into_iter().flatten().any(|at| lacks(&at));
             let passed = self.deployments_of(job).any(|deployment| {
@@ -101,12 +137,44 @@ impl Checker {
             });
             if lacking.len() as i64 > update.max_parallel {
                 self.broken("Availability", "an update stops more than max_parallel", subject);
+            } else if is_last {
+                self.broken(
+                    "Availability",
+                    "an update stops the last copy while a place has no node",
+                    subject,
+                );
             } else if troubled && !job.stable {
                 self.broken("Availability", "an update goes on after a crash", subject);
-            } else if job.kind == JobType::Service && update.canary > 0 && !passed {
+            } else if job.kind == JobType::Service
+                && update.canary > 0
+                && !passed
+                && !Excuse::AutomaticRevert.covers(self.is_reverted_to(job))
+            {
                 self.broken("Availability", "an update stops one before the promotion", subject);
             }
         }
+    }
+
+    /// True if the group has fewer allocations than its count even after this plan.
+    fn lacks_a_node(&self, state: &State, plan: &Plan, group: &model::TaskGroup) -> bool {
+        let stays = |alloc: &&Arc<Allocation>| {
+            alloc.task_group == group.name
+                && alloc.desired_status == DesiredStatus::Run
+                && !plan.stops.iter().any(|stop| stop.alloc_id == alloc.id)
+        };
+        let placed = plan.placements.iter().filter(|placement| placement.task_group == group.name);
+        ((state.allocs_of_job(&plan.job).filter(stays).count() + placed.count()) as i64) < group.count
+    }
+
+    /// True if a failed deployment has brought this program back.
+    fn is_reverted_to(&self, job: &Job) -> bool {
+        let newest =
+            self.deployments.values().filter(|one| one.job_id == job.id && one.job_version < job.version);
+        let reverts = newest
+            .filter(|one| one.status_description.contains("- rolling back"))
+            .map(|one| one.job_version + 1)
+            .max();
+        reverts.is_some_and(|since| self.finality.are_counts(job, since))
     }
 
     /// Judges the drainer's choice by the state that it was made from.
@@ -122,11 +190,10 @@ impl Checker {
             let drain = state.node(alloc.node_id).and_then(|node| node.drain.as_ref());
             let forced = drain
                 .is_none_or(|drain| drain.deadline_ns < 0 || (1..=now_ns).contains(&drain.force_deadline_ns));
-            let Some(job) =
-                state.job(&alloc.job_key()).filter(|_| !forced && self.serves(state, alloc, machines))
-            else {
+            if !self.serves(state, alloc, machines) || Excuse::ForcedDrain.covers(forced) {
                 continue;
-            };
+            }
+            let Some(job) = state.job(&alloc.job_key()) else { continue };
             let Some(migrate) = job.group(&alloc.task_group).and_then(|group| group.migrate.as_ref()) else {
                 continue;
             };
@@ -154,8 +221,9 @@ impl Checker {
                     other.task_group == alloc.task_group
                         && other.index().is_some_and(|index| index >= count)
                         && job.kind == JobType::Service
-                        && !other.terminal()
-                        && other.serves()
+                        && is_wanted(other)
+                        && other.client_status == ClientStatus::Running
+                        && verdict(other) == Some(true)
                 })
                 .count();
             if lacking.len().saturating_sub(stand_ins) as i64 > migrate.max_parallel {
@@ -188,7 +256,10 @@ impl Checker {
         let stopped =
             before.filter(|before| is_wanted(before) && alloc.desired_status == DesiredStatus::Stop);
         // The old allocations that promoted canaries replace may be stopped after the success, which settles them too.
-        let is_settled = job.stable && state.open_deployment(job).is_none();
+        let is_settled = job.stable
+            && self.deployments_of(job).all(|deployment| {
+                !deployment.status.active() && deployment.status != DeploymentStatus::Failed
+            });
         if !is_settled && stopped.is_some_and(|before| self.only_an_update_stops(state, job, before)) {
             self.availability.updated.entry(version(job)).or_default().insert(place(alloc));
         }

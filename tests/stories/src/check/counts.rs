@@ -1,4 +1,4 @@
-//! CountIsNoRelease: a new count is not reverted, and a lower one takes away what is needed least, and not too early.
+//! CountIsNoRevision: a new count is not reverted, and a lower one takes away what is needed least, and not too early.
 
 use model::{Allocation, Deployment, FeatureLevel, Job, JobType, Plan, TaskGroup};
 use state::State;
@@ -40,13 +40,13 @@ impl Checker {
         }) {
             drop(deployments);
             self.broken(
-                "CountIsNoRelease",
+                "CountIsNoRevision",
                 "a lower count does not wait for the promotion",
                 describe(removed),
             );
         } else if allocs().any(|other| is_wanted(other) && stays_broken(other)) {
             drop(deployments);
-            self.broken("CountIsNoRelease", "a lower count removes a healthy one first", describe(removed));
+            self.broken("CountIsNoRevision", "a lower count removes a healthy one first", describe(removed));
         }
     }
 
@@ -56,14 +56,14 @@ impl Checker {
         let Some((failed, now)) = failed.zip(state.job(&key)) else { return };
         let is_reverted =
             deployment.status_description.contains("- rolling back") && now.job_modify_index == state.index();
-        if is_reverted && state.feature_level() >= FeatureLevel(5) && release(failed) == release(now) {
-            self.broken("CountIsNoRelease", "a new count is reverted", failed.id.clone());
+        if is_reverted && state.feature_level() >= FeatureLevel(5) && revision(failed) == revision(now) {
+            self.broken("CountIsNoRevision", "a new count is reverted", failed.id.clone());
         }
     }
 }
 
 /// All that the versions of a story can differ in, but the counts.
-fn release(job: &Job) -> impl PartialEq + use<'_> {
+pub(super) fn revision(job: &Job) -> impl PartialEq + use<'_> {
     let groups = job.task_groups.iter().map(|group| TaskGroup { count: 0, ..group.clone() });
     (groups.collect::<Vec<_>>(), job.priority, job.forced_ns, &job.depends_on, &job.multiregion)
 }

@@ -2,7 +2,7 @@
 
 use model::Allocation;
 
-use super::{Checker, PATIENCE_NS, describe, is_replaceable, on_every_node};
+use super::{Checker, Excuse, PATIENCE_NS, describe, is_replaceable, on_every_node};
 use crate::machine::Machine;
 use crate::process::Process;
 
@@ -32,11 +32,11 @@ impl Checker {
                 alive[at + 1..].iter().filter(|(_, other)| other.alloc.name == alloc.name)
             {
                 let apart = on_every_node(&alloc.job) && machine.id != other_machine.id;
-                let apart = apart || self.moves.surged.contains(&alloc.id);
+                let has_canary = self.canaries.contains(&alloc.id) || self.canaries.contains(&other.alloc.id);
                 if apart
+                    || Excuse::SurgeBesideIt.covers(self.moves.surged.contains(&alloc.id))
+                    || Excuse::CanaryBesideIt.covers(has_canary)
                     || self.restores.excuses(alloc, &other.alloc)
-                    || self.canaries.contains(&alloc.id)
-                    || self.canaries.contains(&other.alloc.id)
                 {
                     continue;
                 }
@@ -44,9 +44,12 @@ impl Checker {
                 let released =
                     self.given_up.contains_key(&alloc.id) || self.finality.abandoned.contains(&alloc.id);
                 let subject = || format!("{} and {}", describe(alloc), describe(&other.alloc));
-                if !away(machine) && !away(other_machine) {
+                if !Excuse::UnreachableNode.covers(away(machine) || away(other_machine)) {
                     self.broken("NoDoubles", "two processes have one name", subject());
-                } else if !is_replaceable(alloc) && !released && !self.follows_a_canary(&other.alloc) {
+                } else if !is_replaceable(alloc)
+                    && !Excuse::GivenUpByOperator.covers(released)
+                    && !Excuse::CanaryBesideIt.covers(self.follows_a_canary(&other.alloc))
+                {
                     self.broken("NoDoubles", "replace = false gets a second process", subject());
                 }
             }

@@ -8,7 +8,8 @@ use model::{
 };
 use state::State;
 
-use super::{Checker, Place, Version, describe, is_canary, is_of, is_wanted, place, version};
+use super::counts::revision;
+use super::{Checker, Excuse, Place, Version, describe, is_canary, is_of, is_wanted, place, version};
 
 #[derive(Default)]
 pub(super) struct Ledger {
@@ -19,12 +20,38 @@ pub(super) struct Ledger {
     pub(super) interrupted: BTreeMap<AllocId, bool>,
     /// The allocations that a plan stops for an update, by the state that it was made from.
     planned_updates: BTreeSet<AllocId>,
-    kinds: BTreeMap<String, JobType>,
+    /// The last version that was seen of each job.
+    jobs: BTreeMap<String, Job>,
+    /// The versions that differ only in counts from the one before them, or from a stable one.
+    counts: BTreeSet<Version>,
+    stable: BTreeMap<String, Job>,
     /// The batch work that is done.
     done: BTreeSet<(Version, Place)>,
     /// The jobs that have had allocations, and those of them that have been dead since an operator last touched them.
     started: BTreeSet<String>,
     finished: BTreeSet<String>,
+}
+
+impl Ledger {
+    /// True if all versions of a job after `since` differ only in counts from earlier ones.
+    pub(super) fn are_counts(&self, job: &Job, since: u64) -> bool {
+        (since + 1..=job.version)
+            .all(|number| self.counts.contains(&(job.id.clone(), job.create_index, number)))
+    }
+
+    /// Takes the history of a restored state as it is.
+    pub(super) fn learn_counts(&mut self, state: &State) {
+        for (key, job, _) in state.jobs() {
+            let versions = state.job_versions(key);
+            let is_count = |own: &Job| {
+                versions.iter().any(|other| other.version < own.version && revision(other) == revision(own))
+            };
+            self.counts.extend(versions.iter().filter(|own| is_count(own)).map(|own| version(own)));
+            self.jobs.insert(job.id.clone(), Job::clone(job));
+            self.stable
+                .extend(versions.iter().find(|job| job.stable).map(|job| (job.id.clone(), Job::clone(job))));
+        }
+    }
 }
 
 impl Checker {
@@ -60,7 +87,8 @@ impl Checker {
     pub(super) fn note_job(&mut self, key: &JobKey, job: Option<&Job>) {
         let (id, ledger) = (key.id(), &mut self.finality);
         let Some(job) = job else {
-            let endless = matches!(ledger.kinds.get(id), Some(JobType::Service | JobType::System));
+            let endless =
+                matches!(ledger.jobs.get(id).map(|job| &job.kind), Some(JobType::Service | JobType::System));
             if endless && !ledger.stopped.contains(id) {
                 self.broken(
                     "FailedStaysFailed",
@@ -70,7 +98,15 @@ impl Checker {
             }
             return;
         };
-        ledger.kinds.insert(id.to_owned(), job.kind.clone());
+        if ledger.jobs.get(id).is_none_or(|before| version(before) != version(job)) {
+            let before = ledger.jobs.insert(id.to_owned(), job.clone());
+            if before.iter().chain(ledger.stable.get(id)).any(|other| revision(other) == revision(job)) {
+                ledger.counts.insert(version(job));
+            }
+        }
+        if job.stable {
+            ledger.stable.insert(id.to_owned(), job.clone());
+        }
         if job.kind == JobType::Sysbatch && job.status == JobStatus::Dead && ledger.started.contains(id) {
             ledger.finished.insert(id.to_owned());
         }
@@ -108,12 +144,12 @@ impl Checker {
                     alloc.job_create_index == job.create_index && alloc.job_version < job.version
                 };
                 let previous = self.allocs.get(&alloc.previous_allocation);
-                // A count that has failed still fills its gaps, and its program is that of a release which works.
-                let fills = job.only_counts && has(DeploymentStatus::Failed);
+                // A count that has failed still fills its gaps, with the program of the version before it.
+                let fills = || has(DeploymentStatus::Failed) && self.finality.counts.contains(&version(job));
                 job.kind == JobType::Service
-                    && !fills
                     && is_of(job, alloc)
                     && previous.is_some_and(|previous| older(previous))
+                    && !Excuse::FailedCount.covers(fills())
             }
         };
         if replaces {

@@ -9,8 +9,8 @@ use state::State;
 
 use super::success::{is_complete, waits_for_promotion};
 use super::{
-    Checker, PATIENCE_NS, allocs_of, describe, in_contact, is_blocked, is_canary, is_replaceable, is_wanted,
-    runs, version,
+    Checker, Excuse, PATIENCE_NS, allocs_of, describe, in_contact, is_blocked, is_canary, is_replaceable,
+    is_wanted, runs, version,
 };
 use crate::job::HEALTHY_DEADLINE_NS;
 use crate::machine::Machine;
@@ -66,7 +66,15 @@ impl Checker {
             facts.push(("a node stays disconnected after the last lost_after", node.name.clone()));
         }
         let Some(drain) = &node.drain else { return };
-        if drain.deadline_ns < 0 || (1..=now_ns).contains(&drain.force_deadline_ns) {
+        let are_ending = || {
+            let mut left = state.allocs_of_node(node.id).filter(|alloc| alloc.occupies()).peekable();
+            let is_kept = |alloc: &Allocation| drain.ignore_system_jobs && alloc.job.kind == JobType::System;
+            node.status == NodeStatus::Ready
+                && left.peek().is_some()
+                && left.all(|alloc| !is_wanted(alloc) || is_kept(alloc))
+        };
+        let is_overdue = drain.deadline_ns < 0 || (1..=now_ns).contains(&drain.force_deadline_ns);
+        if is_overdue && !Excuse::TasksAreEnding.covers(are_ending()) {
             facts.push(("a drain outlasts its deadline", node.name.clone()));
         }
         for alloc in state
@@ -92,12 +100,15 @@ impl Checker {
             let has_failed = |alloc: &Allocation| {
                 (alloc.desired_status, alloc.client_status) == (DesiredStatus::Run, ClientStatus::Failed)
             };
+            let leaves_gap = |other: &Allocation| {
+                other.task_group == alloc.task_group && !is_canary(other) && has_failed(other)
+            };
             let lacks_surplus = (is_blocked(state, job)
-                || allocs_of(state, job.key()).any(|alloc| has_failed(alloc)))
+                || allocs_of(state, job.key()).any(|other| leaves_gap(other)))
                 && self.deployments_of(job).any(|deployment| {
                     deployment.task_groups.values().any(|group| group.desired_canaries > 0 && !group.promoted)
                 });
-            if whole && !may_wait && !surges && !lacks_surplus {
+            if whole && !Excuse::DrainLacksHealthy.covers(may_wait || surges || lacks_surplus) {
                 facts.push((STANDS, format!("{} v{} {running:?}", job.id, job.version)));
             }
         }
@@ -126,9 +137,11 @@ fn says_why_it_waits(state: &State, deployment: &Deployment) -> bool {
         };
         state.job(&key).is_some_and(|job| is_blocked(state, job) || no_node(job))
     };
-    waits_for_promotion(state, deployment)
-        || untimed && state.job(&key).is_some_and(|job| job.hold.is_some())
-        || untimed && (no_room() || state.allocs_of_job(&key).any(|alloc| stranded(alloc)))
+    Excuse::AwaitsPromotion.covers(waits_for_promotion(state, deployment))
+        || Excuse::AwaitsOtherJob.covers(untimed && state.job(&key).is_some_and(|job| job.hold.is_some()))
+        || Excuse::AwaitsFirstRoom.covers(untimed && no_room())
+        || Excuse::AwaitsKeptAllocation
+            .covers(untimed && state.allocs_of_job(&key).any(|alloc| stranded(alloc)))
 }
 
 fn of_deployment(state: &State, deployment: &Deployment, now_ns: i64, facts: &mut Facts) {

@@ -7,7 +7,7 @@ use model::{Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobK
 use state::{Event, State};
 
 use super::hangs::Facts;
-use super::{Checker, allocs_of, describe, is_healthy, is_of, on_every_node, verdict};
+use super::{Checker, allocs_of, describe, has_succeeded, is_healthy, is_of, on_every_node, verdict};
 
 #[derive(Default)]
 pub(super) struct Ledger {
@@ -111,7 +111,7 @@ fn is_surely_met(state: &State, dependency: &Dependency) -> bool {
     let is_well = |alloc: &Allocation| match dependency.condition {
         DependencyCondition::Complete => {
             alloc.desired_status == DesiredStatus::Run
-                && alloc.has_succeeded()
+                && has_succeeded(alloc)
                 && job.status == JobStatus::Dead
         }
         _ => is_healthy(state, alloc),
@@ -134,7 +134,7 @@ fn fills(state: &State, dependency: &Dependency, ready: impl Fn(&Allocation) -> 
         return false;
     };
     // Work may come to its own end before its node hears of a stop.
-    let counts = |alloc: &Allocation| alloc.desired_status == DesiredStatus::Run || alloc.has_succeeded();
+    let counts = |alloc: &Allocation| alloc.desired_status == DesiredStatus::Run || has_succeeded(alloc);
     let allocs = allocs_of(state, job.key()).filter(|alloc| is_of(job, alloc) && counts(alloc));
     let names: BTreeSet<_> =
         allocs.filter(|alloc| ready(alloc)).map(|alloc| (&alloc.task_group, &alloc.name)).collect();

@@ -1,19 +1,23 @@
 //! A batch job that has ended has one outcome, which `job wait` and `depends_on` both report.
 
+use std::collections::BTreeSet;
+
 use model::job::{Dependency, DependencyCondition};
 use model::{JobStatus, JobType};
 use scheduler::explain::{self, Progress};
-use state::{Rule, State, Work};
+use state::{Rule, State};
 
 use super::hangs::Facts;
+use super::{allocs_of, has_succeeded, is_of};
 
 pub(super) fn unreported(state: &State, facts: &mut Facts) {
     for (_, job, _) in state.jobs() {
         let is_batch = matches!(job.kind, JobType::Batch | JobType::Sysbatch);
         let is_over = || {
-            let work = state.batch_work(job);
-            let is_whole = job.task_groups.iter().map(|group| group.count).sum::<i64>() == work.len() as i64;
-            is_whole && !work.is_empty() && work.iter().all(|(_, work)| *work == Work::Done)
+            let done = allocs_of(state, job.key()).filter(|alloc| is_of(job, alloc) && has_succeeded(alloc));
+            let names: BTreeSet<_> = done.map(|alloc| &alloc.name).collect();
+            !names.is_empty()
+                && names.len() as i64 == job.task_groups.iter().map(|group| group.count).sum::<i64>()
         };
         if (&job.kind, job.status) == (&JobType::Batch, JobStatus::Pending)
             && job.hold.is_none()

@@ -7,7 +7,7 @@ use model::alloc::{Leaving, alloc_name};
 use model::{AllocId, Allocation, Job, JobType, NodeId, Plan};
 use state::State;
 
-use super::{Checker, Place, describe, is_canary, is_wanted, on_every_node, place, verdict};
+use super::{Checker, Excuse, Place, describe, is_canary, is_wanted, on_every_node, place, verdict};
 use crate::machine::Machine;
 
 const PROMISE: &str = "RestoreKeepsServing";
@@ -20,7 +20,7 @@ pub(super) struct Ledger {
     saved: BTreeMap<String, Arc<Job>>,
     /// The batch work that a node has reported as done, with the index of its version.
     done: BTreeSet<(Place, u64)>,
-    /// The allocations that have data and a newer release than the backup.
+    /// The allocations that have data and a newer revision than the backup.
     precious: BTreeSet<AllocId>,
     /// The allocations that the servers could not know of when they had to act.
     unseen: BTreeSet<AllocId>,
@@ -29,14 +29,12 @@ pub(super) struct Ledger {
 impl Ledger {
     /// True if the servers had to act before they knew of this allocation, or of another that has its name.
     pub(super) fn came_too_late(&self, state: &State, alloc: &Allocation) -> bool {
-        self.unseen
-            .iter()
-            .filter_map(|id| state.alloc(*id))
-            .any(|other| place(other) == place(alloc) && other.occupies())
+        let mut unseen = self.unseen.iter().filter_map(|id| state.alloc(*id));
+        Excuse::LateNode.covers(unseen.any(|other| place(other) == place(alloc) && other.occupies()))
     }
 
     pub(super) fn excuses(&self, one: &Allocation, other: &Allocation) -> bool {
-        self.unseen.contains(&one.id) || self.unseen.contains(&other.id)
+        Excuse::LateNode.covers(self.unseen.contains(&one.id) || self.unseen.contains(&other.id))
     }
 }
 
@@ -74,6 +72,8 @@ impl Checker {
         self.sick = state.allocs().filter(|alloc| alloc.restart().suspect).map(|alloc| alloc.id).collect();
         let healthy = state.allocs().filter(|alloc| verdict(alloc) == Some(true));
         self.availability.once_healthy.extend(healthy.map(|alloc| alloc.id));
+        self.finality.learn_counts(state);
+        self.availability.learn_what_serves(state);
         if let Err(why) = state.check_rows() {
             self.broken("Capacity", "an inventory makes the state unsound", why);
         }
@@ -153,7 +153,7 @@ impl Checker {
             let has_double = state
                 .allocs_of_job(&plan.job)
                 .any(|other| other.id != alloc.id && place(other) == place(alloc) && is_wanted(other));
-            // The operator may have begun to return to the backup's release before the restore.
+            // The operator may have begun to return to the backup's revision before the restore.
             let since = alloc.job.job_modify_index + 1..state.restored_index();
             let known =
                 self.allocs.values().map(|alloc| alloc.job.clone()).chain(state.job_versions(&plan.job));

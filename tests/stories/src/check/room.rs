@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::{Job, Node, Plan, TaskGroup, Trigger};
 use state::State;
 
-use super::{Checker, allocs_of, on_every_node};
+use super::{Checker, Excuse, allocs_of, on_every_node};
 
 impl Checker {
     pub(super) fn priority_comes_first(&mut self, state: &State, plan: &Plan) {
@@ -19,7 +19,10 @@ impl Checker {
                 continue;
             };
             let mut nodes = plan.placements.iter().filter_map(|placement| state.node(placement.node_id));
-            if nodes.any(|node| free_cpu(state, node) >= cpu(&job.task_groups[0])) {
+            if nodes.any(|node| free_cpu(state, node) >= cpu(&job.task_groups[0]))
+                && !Excuse::DoesNotFitQuota.covers(is_over_quota(state, job, 1))
+                && !Excuse::AwaitsInventories.covers(state.awaits_nodes())
+            {
                 let subject = format!("{} before {}", own.job_id, job.id);
                 self.broken("PriorityComesFirst", "a lower priority takes the room", subject);
             }
@@ -49,6 +52,7 @@ impl Checker {
             }
         } else if group.affinities.is_empty()
             && ready().all(|node| free_cpu(state, node) >= cpu(group) * group.count)
+            && !is_over_quota(state, job, group.count)
         {
             let target = group.spreads[0].spread_target.first().map(|target| &target.value);
             // With one target of 50 %, the other racks together are the other half.
@@ -71,9 +75,6 @@ impl Checker {
 
 /// True if the job has yet to start, waits for nothing but room, and may have it on any node.
 fn is_new_and_free(state: &State, job: &Job) -> bool {
-    if state.quota_of(&job.namespace).is_some() || !state.may_schedule(&job.key()) {
-        return false;
-    }
     let [group] = Vec::from_iter(&job.task_groups)[..] else { return false };
     !(job.stop || on_every_node(job))
         && (job.version == 0 && job.hold.is_none() && job.rollout_id.is_nil())
@@ -82,6 +83,17 @@ fn is_new_and_free(state: &State, job: &Job) -> bool {
         && state
             .deployments_of_job(&job.key())
             .all(|deployment| deployment.status == model::DeploymentStatus::Running)
+}
+
+/// True if the quota of the job's namespace does not allow this many more of its allocations.
+fn is_over_quota(state: &State, job: &Job, more: i64) -> bool {
+    let Some(limit) = state.quota_of(&job.namespace).and_then(|quota| quota.limits.get(model::quota::CPU))
+    else {
+        return false;
+    };
+    let used: i64 =
+        state.allocs().filter(|alloc| alloc.occupies()).map(|alloc| cpu(&alloc.job.task_groups[0])).sum();
+    used + more * cpu(&job.task_groups[0]) > *limit
 }
 
 fn cpu(group: &TaskGroup) -> i64 {

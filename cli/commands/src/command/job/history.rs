@@ -84,7 +84,7 @@ async fn run(args: &JobHistory, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// Who made a version. One from before feature level 5 knows only the token that registered its release.
+/// Who made a version. One from before feature level 5 knows only the token that registered its revision.
 fn author(job: &Job, origins: &[VersionOrigin]) -> Option<(&'static str, String)> {
     let Some(origin) = origins.iter().find(|origin| Some(origin.version) == job.version) else {
         return job

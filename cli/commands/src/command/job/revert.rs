@@ -26,7 +26,7 @@ const ARGUMENTS: &str = "This command takes one or two arguments: <job> [<versio
 pub(super) fn command() -> Command {
     Command::new("revert", "Revert to a prior version of the job", run)
         .usage("[options] <job> [<version|tag>]")
-        .note("Without a version or a tag, the job goes back one release and keeps its present counts.")
+        .note("Without a version or a tag, the job goes back one revision and keeps its present counts.")
         .example("web")
         .arity(Arity::between(1, 2, ARGUMENTS))
 }
@@ -40,7 +40,7 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
     let number = match version.first().map(|version| (version.parse::<u64>(), version)) {
         Some((Ok(number), _)) => number,
         Some((Err(_), tag)) => tagged(&client, &path, tag, &stub.id).await?,
-        // A server that knows no releases then refuses the request.
+        // A server that knows no revisions then refuses the request.
         None => current(&client, &path).await.unwrap_or(u64::MAX),
     };
     let (job_id, previous_release) = (stub.id.clone(), version.is_empty());

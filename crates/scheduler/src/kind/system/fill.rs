@@ -3,46 +3,46 @@
 use model::{JobStatus, JobType, Node};
 use state::Gate;
 
-use super::{SystemReconciler, nodes};
+use super::{Survey, nodes};
 use crate::reconcile::PlacementRequest;
+use crate::reconcile::place::{Course, Place, Role, Wait};
 use crate::reconcile::staying::Staying;
 
-impl<'a> SystemReconciler<'a> {
-    /// Returns a request for every empty slot. `changed` says that an update is under way.
-    pub(super) fn fill(&mut self, changed: bool, staying: &mut Staying<'a>) -> Vec<PlacementRequest> {
+impl<'a> Survey<'a> {
+    /// Adds a place for every empty slot. `changed` says that an update is under way.
+    pub(super) fn fill(&mut self, gate: Gate, changed: bool, staying: &mut Staying<'a>) {
         // Nomad's plan annotations count a system job's whole rollout as placed. It does so even for an unchanged job,
         // which users mistake for a change.
         let rolls = self.job.kind == JobType::System && changed;
-        let mut wanted = Vec::new();
         // Finished work does not follow the nodes, and neither does that of an older version while this one waits.
-        let has_begun = self.rollout.gate.has_begun();
+        let has_begun = gate.has_begun();
         if self.job.kind == JobType::Sysbatch && (!has_begun || self.job.status == JobStatus::Dead) {
-            return wanted;
+            return;
         }
         for node in nodes(self.input.state, self.job) {
             for index in 0..self.group.count.unsigned_abs() {
                 let held = self.held.contains(&(node.id, index));
                 self.changes.updates.place += u64::from(rolls || !held);
-                let request = (!held).then(|| self.request(node, index, changed, staying));
-                wanted.extend(request.filter(|request| request.older_version.is_some() || has_begun));
+                if !held {
+                    let place = self.place((node, index), gate, changed, staying);
+                    self.changes.add(place);
+                }
             }
         }
-        wanted
     }
 
     /// While the rollout waits, a node gets a canary that is missing, or else the version that the other nodes run.
-    fn request(
+    fn place(
         &mut self,
-        node: &Node,
-        index: u64,
+        (node, index): (&Node, u64),
+        gate: Gate,
         changed: bool,
         staying: &mut Staying<'a>,
-    ) -> PlacementRequest {
+    ) -> Place {
         let last = self.before.get(&(node.id, index)).copied();
         let previous = last.map(|alloc| alloc.id).unwrap_or_default();
         let mut wanted =
             PlacementRequest { index, previous, only: Some(node.id), ..PlacementRequest::default() };
-        let gate = self.rollout.gate;
         let waits = !gate.has_begun() || !gate.fills() && !self.input.rolled_out;
         // The node's constraints are checked when it is placed. Here they matter only to an update.
         let feasible = !(changed || waits) || staying.filter(self.group).node(node);
@@ -52,15 +52,7 @@ impl<'a> SystemReconciler<'a> {
             let keeps_new = wanted.canary || was_updated && gate != Gate::Failed;
             let before = last
                 .filter(|alloc| alloc.job_create_index == self.job.create_index && !alloc.is_of(self.job));
-            let stable = || {
-                let versions = self.input.state.job_versions(self.input.key);
-                versions
-                    .iter()
-                    .find(|job| {
-                        job.stable && job.group(&self.group.name).is_some_and(|group| !job.holds(group))
-                    })
-                    .map(|job| job.version)
-            };
+            let stable = || self.input.state.revisions(self.job).stable_with(&self.group.name);
             let older = self.incumbent.or(before).map(|alloc| alloc.job_version).or_else(stable);
             wanted.older_version = older.filter(|_| !keeps_new);
         }
@@ -72,9 +64,11 @@ impl<'a> SystemReconciler<'a> {
             // The count falls again if the node turns out not to be feasible.
             None => self.changes.total += 1,
         }
-        if wanted.older_version.is_none() && feasible && last.is_some() {
-            self.rollout.note_unproven(last);
-        }
-        wanted
+        let is_unproven = wanted.older_version.is_none() && feasible && last.is_some();
+        let course = match wanted.older_version.is_some() || gate.has_begun() {
+            true => Course::starts(wanted),
+            false => Course::Waits { why: Wait::Gate, until_ns: None },
+        };
+        Place { is_unproven, ..Place::new(index, Role::Counted, last, course) }
     }
 }

@@ -3,15 +3,17 @@
 use model::alloc::Leaving;
 use model::injected_faults::{self, Bug};
 use model::{Allocation, JobType, Node, Trigger};
+use state::Gate;
 
-use super::SystemReconciler;
+use super::{Survey, place_of};
 use crate::feasible::in_reach;
 use crate::reconcile::canaries::Difference;
-use crate::reconcile::presence::Presence;
+use crate::reconcile::place::{Course, NoAttempt, Place};
+use crate::reconcile::presence::{self, Presence};
 use crate::reconcile::rollout::reliance;
 use crate::reconcile::staying::Staying;
 
-impl<'a> SystemReconciler<'a> {
+impl<'a> Survey<'a> {
     pub(super) fn look_at(&mut self, alloc: &'a Allocation, staying: &mut Staying<'a>) {
         let slot = (alloc.node_id, alloc.index().unwrap_or(0));
         let presence = self.changes.follow_node(&self.input, alloc);
@@ -24,8 +26,10 @@ impl<'a> SystemReconciler<'a> {
             // A sysbatch job runs once per version, whether it succeeded or failed.
             let done = alloc.is_last_attempt() || alloc.awaits_rescheduling();
             if self.job.kind == JobType::Sysbatch && alloc.is_of(self.job) && done {
+                let has_failed = alloc.awaits_rescheduling();
+                let course = if has_failed { Course::GivenUp(NoAttempt::SystemJob) } else { Course::Done };
                 self.held.insert(slot);
-                self.changes.updates.ignore += 1;
+                self.leave(alloc, course, false);
             } else if self.before.get(&slot).is_none_or(|other| other.create_index < alloc.create_index) {
                 self.before.insert(slot, alloc);
             }
@@ -35,39 +39,43 @@ impl<'a> SystemReconciler<'a> {
         let purged = alloc.job_create_index != self.job.create_index;
         let is_surplus = slot.1 >= self.group.count.unsigned_abs();
         match node {
-            _ if is_surplus && self.keeps_surplus && !purged => {}
-            _ if is_surplus || purged || !self.held.insert(slot) => {
+            _ if is_surplus && !purged => self.surplus.push(alloc),
+            _ if purged || !self.held.insert(slot) => {
                 self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded)
             }
             None => {
-                self.changes.updates.ignore += 1;
                 // Its node has returned and will report on it in a moment, so the deployment is not complete without it.
                 let back = self.input.state.node(alloc.node_id).is_some_and(|node| node.ready());
-                self.changes.total += i64::from(back && (self.rollout.owns(alloc) || !alloc.is_of(self.job)));
-                if back && self.rollout.owns(alloc) {
-                    self.rollout.note_unproven(Some(alloc));
-                }
+                self.changes.total += i64::from(back && (self.outset.owns(alloc) || !alloc.is_of(self.job)));
+                self.leave(
+                    alloc,
+                    presence::wait_for_node(&self.input, alloc),
+                    back && self.outset.owns(alloc),
+                );
             }
             Some(node) if !alloc.is_of(self.job) => self.compare(alloc, node, staying),
             Some(node) if !in_reach(self.job, node) => {
                 self.changes.stop_needless(&self.input, alloc, Leaving::NotNeeded)
             }
             Some(_) => {
-                self.changes.updates.ignore += 1;
-                if self.rollout.owns(alloc) {
-                    self.count_own(alloc);
-                }
+                let is_unproven = self.outset.owns(alloc) && self.count_own(alloc);
+                self.leave(alloc, Course::Serves, is_unproven);
             }
         }
     }
 
-    fn count_own(&mut self, alloc: &Allocation) {
+    /// Adds the place of an allocation that the plan does not touch.
+    fn leave(&mut self, alloc: &Allocation, course: Course, is_unproven: bool) {
+        self.changes.updates.ignore += 1;
+        self.changes.add(Place { is_unproven, ..place_of(alloc, course) });
+    }
+
+    /// Counts an allocation of the deployment, and returns whether it has yet to become healthy.
+    fn count_own(&mut self, alloc: &Allocation) -> bool {
         self.changes.total += 1;
         self.updated += 1;
         self.canaries += i64::from(alloc.is_canary());
-        if !alloc.serves() {
-            self.rollout.note_unproven(Some(alloc));
-        }
+        !alloc.serves()
     }
 
     /// An evaluation replaces a system job's failed allocations, except those that stop a deployment. A blocked one does
@@ -78,23 +86,31 @@ impl<'a> SystemReconciler<'a> {
         for (slot, alloc) in failures.into_iter().filter(|(_, alloc)| alloc.awaits_rescheduling()) {
             let forced =
                 alloc.desired_transition.force_reschedule == Some(true) || alloc.stopped_by_operator();
-            let woke_it =
-                eval.triggered_by == Trigger::QueuedAllocs && alloc.modify_index > eval.create_index;
-            let updated = !alloc.is_of(self.job) && self.rollout.gate.advances();
-            if forced || !(self.rollout.owns(alloc) || woke_it && !updated) || !self.held.insert(slot) {
+            let is_unasked = eval.is_none_or(|eval| {
+                eval.triggered_by == Trigger::QueuedAllocs && alloc.modify_index > eval.create_index
+            });
+            let updated = !alloc.is_of(self.job) && self.outset.stored_gate.advances();
+            if forced || !(self.outset.owns(alloc) || is_unasked && !updated) || !self.held.insert(slot) {
                 continue;
             }
-            if self.rollout.owns(alloc) {
-                self.count_own(alloc);
-            } else if !alloc.is_of(self.job) {
-                self.changes.total += 1;
-            }
+            let is_own = self.outset.owns(alloc);
+            let is_unproven = is_own && self.count_own(alloc);
+            self.changes.total += i64::from(!is_own && !alloc.is_of(self.job));
+            let is_to_blame = is_own && self.outset.stored_gate == Gate::Failed;
+            let why = if is_to_blame { NoAttempt::DeploymentFailed } else { NoAttempt::SystemJob };
+            self.changes.add(Place { is_unproven, ..place_of(alloc, Course::GivenUp(why)) });
         }
     }
 
     fn compare(&mut self, alloc: &'a Allocation, node: &Node, staying: &mut Staying<'a>) {
-        let rank =
-            |alloc: &Allocation| (!alloc.is_canary(), alloc.job.stable, reliance(alloc), alloc.job_version);
+        let rank = |alloc: &Allocation| {
+            (
+                !alloc.is_canary(),
+                self.input.state.revisions(&alloc.job).is_stable(),
+                reliance(alloc),
+                alloc.job_version,
+            )
+        };
         if self.incumbent.is_none_or(|incumbent| rank(incumbent) < rank(alloc)) {
             self.incumbent = Some(alloc);
         }
@@ -106,23 +122,20 @@ impl<'a> SystemReconciler<'a> {
         }
         // An ineligible node takes no replacement, so its allocation waits for a later deployment.
         if !node.ready() {
-            self.changes.updates.ignore += 1;
-            return;
+            return self.leave(alloc, Course::Serves, false);
         }
         self.changes.total += 1;
         if matches!(staying.difference(self.group, alloc), Difference::Tasks)
             || !staying.filter(self.group).stays(alloc)
         {
             self.outdated.push(alloc);
-        } else if self.rollout.gate.is_halted() {
-            self.changes.updates.ignore += 1;
+        } else if self.outset.stored_gate.is_halted() {
+            self.leave(alloc, Course::Serves, false);
         } else {
             self.updated += 1;
             self.changes.in_place.push(alloc.id);
             self.changes.updates.in_place_update += 1;
-            if !alloc.serves() {
-                self.rollout.note_unproven(Some(alloc));
-            }
+            self.changes.add(Place { is_unproven: !alloc.serves(), ..place_of(alloc, Course::Serves) });
         }
     }
 }

@@ -1,188 +1,216 @@
-//! Decides whether one slot gets a new allocation for another reason than an update, and of which version.
+//! Decides the course of one place apart from an update: whether it gets a new allocation, and of which version.
 
 use model::alloc::Leaving;
 use model::injected_faults::{self, Bug};
 use model::plan::Rescheduled;
-use model::{Allocation, ClientStatus, JobType, Trigger};
+use model::{Allocation, ClientStatus, EvalStatus, JobType, Trigger};
 use state::Gate;
 
 use super::GroupReconciler;
 use crate::reconcile::in_place_update::needs_replacing;
+use crate::reconcile::place::{Course, NoAttempt, Place, Role, Wait};
 use crate::reconcile::reschedule::{self, BATCH_NS, RescheduleTime};
 use crate::reconcile::slot::Occupant;
-use crate::reconcile::{PlacementRequest, Urgency};
+use crate::reconcile::{PlacementRequest, Urgency, presence};
 
 /// How soon an update goes on after an allocation has migrated in its old version.
 const AFTER_MIGRATION_NS: i64 = 1_000_000_000;
 
+/// The place for which an allocation is sought.
+#[derive(Clone, Copy)]
+struct Vacancy {
+    index: u64,
+    gate: Gate,
+}
+
 impl<'a> GroupReconciler<'a> {
-    pub(super) fn tend(&mut self, index: u64, occupant: Occupant<'a>, canary: bool) {
-        let (last, wanted) = match occupant {
-            Occupant::Present(alloc) if alloc.is_moving() && !self.may_stay(alloc) => {
-                (Some(alloc), self.migrate(index, alloc))
+    /// Adds a place with its course.
+    pub(super) fn tend(&mut self, index: u64, occupant: Occupant<'a>, role: Role) {
+        // The surplus is replaced in its own version.
+        let gate =
+            if role == Role::Surplus { self.rollout.gate.max(Gate::Canaries) } else { self.rollout.gate };
+        let last = occupant.outlook().map(|(alloc, _)| alloc);
+        let mut place = Place::new(index, role, last, self.course(Vacancy { index, gate }, occupant, role));
+        let places_new = place.request().is_some_and(|wanted| wanted.older_version.is_none());
+        // An update in place must not free the place of a version that has just gone wrong.
+        let answers_for = |alloc: &Allocation| self.outset.owns(alloc) || self.in_place.contains(&alloc.id);
+        place.is_unproven =
+            places_new || last.is_some_and(|alloc| answers_for(alloc) && !self.is_proven(alloc));
+        let without_room = self.outset.input.without_room.get(&self.outset.group.name);
+        place.lacks_room = places_new
+            && role == Role::Counted
+            && without_room.is_some_and(|indexes| indexes.contains(&index));
+        let updates = &mut self.changes.updates;
+        match &mut place.course {
+            Course::Starts(wanted) if role == Role::Canary => {
+                updates.canary += 1;
+                (wanted.canary, wanted.urgency) = (true, Urgency::Canary);
             }
-            Occupant::Present(alloc) | Occupant::Awaited(alloc) => (Some(alloc), None),
-            Occupant::Away(alloc, since_ns) => (Some(alloc), self.stand_in(index, alloc, since_ns)),
-            Occupant::Failed(alloc) => (Some(alloc), self.reschedule(index, alloc)),
-            Occupant::Vacated(alloc) if self.is_interrupted(alloc) => {
-                (Some(alloc), self.reschedule(index, alloc))
+            Course::Starts(wanted) => updates.place += u64::from(wanted.urgency < Urgency::Update),
+            _ if matches!(occupant, Occupant::Empty) => {}
+            _ => updates.ignore += 1,
+        }
+        self.changes.add(place);
+    }
+
+    fn course(&mut self, at: Vacancy, occupant: Occupant<'a>, role: Role) -> Course {
+        let held = Course::Waits { why: Wait::Gate, until_ns: None };
+        match occupant {
+            Occupant::Present(alloc) if alloc.is_moving() && !self.may_stay(alloc) => self.migrate(at, alloc),
+            Occupant::Present(_) => Course::Serves,
+            Occupant::Awaited(alloc) => presence::wait_for_node(&self.outset.input, alloc),
+            Occupant::Away(alloc, since_ns) => self.stand_in(at, alloc, since_ns),
+            Occupant::Failed(alloc) => self.reschedule(at, alloc),
+            Occupant::Vacated(alloc) if self.is_interrupted(alloc) => self.reschedule(at, alloc),
+            Occupant::Vacated(alloc)
+                if injected_faults::is_active(Bug::VacancyForgotten)
+                    && alloc.terminal()
+                    && !at.gate.advances() =>
+            {
+                held
             }
             Occupant::Vacated(alloc) => {
-                let planted = injected_faults::is_active(Bug::VacancyForgotten)
-                    && alloc.terminal()
-                    && !self.rollout.gate.advances();
-                let mut wanted = self.successor(index, alloc);
+                let mut wanted = self.successor(at, alloc);
                 // Only the version that is kept after a restore is known to read the data that this one has left.
-                wanted.older_version = self.job.kept_version().or(wanted.older_version);
-                (Some(alloc), (!planted).then_some(wanted))
+                wanted.older_version = self.outset.job.kept_version().or(wanted.older_version);
+                Course::starts(wanted)
             }
-            Occupant::Empty => {
-                let first = PlacementRequest { index, ..PlacementRequest::default() };
-                (None, (canary || self.rollout.gate.fills()).then_some(first))
+            Occupant::Empty if role == Role::Canary || at.gate.fills() => {
+                Course::starts(PlacementRequest { index: at.index, ..PlacementRequest::default() })
             }
-            Occupant::Finished => (None, None),
-        };
-        let places_new = wanted.as_ref().is_some_and(|wanted| wanted.older_version.is_none());
-        // An update in place must not free the place of a version that has just gone wrong.
-        let answers_for = |alloc: &Allocation| self.rollout.owns(alloc) || self.in_place.contains(&alloc.id);
-        if places_new || last.is_some_and(|alloc| answers_for(alloc) && !self.is_proven(alloc)) {
-            self.rollout.note_unproven(last);
-        }
-        let updates = &mut self.changes.updates;
-        match wanted {
-            Some(wanted) if canary => {
-                updates.canary += 1;
-                self.changes.wanted.push(PlacementRequest { canary, urgency: Urgency::Canary, ..wanted });
-            }
-            Some(wanted) => {
-                updates.place += u64::from(wanted.urgency < Urgency::Update);
-                self.changes.wanted.push(wanted);
-            }
-            None if matches!(occupant, Occupant::Empty) => {}
-            None => updates.ignore += 1,
+            Occupant::Empty => held,
+            Occupant::Finished => Course::Done,
         }
     }
 
     /// True for a surge whose drain was cancelled, or whose move was planned for an earlier version. The drainer is
     /// about to give it up.
     fn may_stay(&self, alloc: &Allocation) -> bool {
-        let is_drained = self.input.state.is_on_draining_node(alloc);
-        let is_asked = alloc.asked_move().is_some_and(|asked| asked.job_version == self.job.version);
+        let is_drained = self.outset.input.state.is_on_draining_node(alloc);
+        let is_asked = alloc.asked_move().is_some_and(|asked| asked.job_version == self.outset.job.version);
         !alloc.desired_transition.should_migrate() && !is_asked && !is_drained
     }
 
     /// A new version of a batch job is new work, whatever became of the old.
     fn is_interrupted(&self, alloc: &Allocation) -> bool {
-        alloc.is_of(self.job) && alloc.leaving() == Some(Leaving::Interrupted)
+        alloc.is_of(self.outset.job) && alloc.leaving() == Some(Leaving::Interrupted)
     }
 
     fn is_proven(&self, alloc: &Allocation) -> bool {
-        alloc.serves() && self.input.state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable())
+        alloc.serves()
+            && self.outset.input.state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable())
     }
 
     /// A migration stops the allocation even if its replacement does not fit. It trades a running version only for one
     /// that has been seen to work, because no deployment limits how many migrate.
-    fn migrate(&mut self, index: u64, alloc: &Allocation) -> Option<PlacementRequest> {
+    fn migrate(&mut self, at: Vacancy, alloc: &Allocation) -> Course {
+        let (job, group) = (self.outset.job, self.outset.group);
         // A surging allocation is told to migrate only when its replacement is healthy.
         if let Some(why) = alloc.leaving() {
             self.changes.stop(alloc, why);
         }
         if self.is_interrupted(alloc) {
             self.changes.updates.stop += 1;
-            return self.reschedule(index, alloc);
+            return self.reschedule(at, alloc);
         }
         self.changes.updates.migrate += 1;
-        let mut wanted = PlacementRequest { urgency: Urgency::Migration, ..self.successor(index, alloc) };
+        let mut wanted = PlacementRequest { urgency: Urgency::Migration, ..self.successor(at, alloc) };
         wanted.prefer = alloc.asked_move().map(|asked| asked.to).or(wanted.prefer);
-        if self.rollout.max_parallel.is_some()
-            && !self.trusted
-            && needs_replacing(alloc, self.job, self.group)
-        {
+        if self.outset.max_parallel.is_some() && !self.trusted && needs_replacing(alloc, job, group) {
             wanted.older_version = self.version_of(alloc);
-            // The update may have waited for room for this very slot, and then nothing else would take it up again.
-            if self.rollout.gate.advances() {
-                let at_ns = self.input.now_ns.saturating_add(AFTER_MIGRATION_NS);
-                self.changes.look_again(alloc, at_ns, Trigger::DeploymentWatcher);
+            // The update may have waited for room for this very place, and then nothing else would take it up again.
+            if at.gate.advances() {
+                let at_ns = self.outset.input.now_ns.saturating_add(AFTER_MIGRATION_NS);
+                self.changes.look_again(alloc.id, at_ns, Trigger::DeploymentWatcher);
             }
         }
-        let is_over = self.job.kind == JobType::Batch && alloc.is_of(self.job) && alloc.is_cut_off_by_drain();
-        (!is_over).then_some(wanted)
+        let is_over = job.kind == JobType::Batch && alloc.is_of(job) && alloc.is_cut_off_by_drain();
+        if is_over { Course::Done } else { Course::starts(wanted) }
     }
 
     /// An unknown allocation gets a stand-in when it would be rescheduled, had it failed when its node was missed.
-    fn stand_in(&mut self, index: u64, alloc: &Allocation, since_ns: i64) -> Option<PlacementRequest> {
-        let delay_ns = match reschedule::decide(alloc, since_ns, self.input.now_ns) {
+    fn stand_in(&self, at: Vacancy, alloc: &Allocation, since_ns: i64) -> Course {
+        let now_ns = self.outset.input.now_ns;
+        let delay_ns = match reschedule::decide(alloc, since_ns, now_ns) {
             _ if injected_faults::is_active(Bug::DisconnectIgnoresReschedule) => 0,
-            RescheduleTime::Never => return None,
+            RescheduleTime::Never(_) => return presence::wait_for_node(&self.outset.input, alloc),
             RescheduleTime::Now(delay_ns) => delay_ns,
             RescheduleTime::At(at_ns, _) => {
-                self.changes.look_again(alloc, at_ns, Trigger::MaxDisconnectTimeout);
-                return None;
+                return Course::Waits { why: Wait::StandIn, until_ns: Some(at_ns) };
             }
         };
-        let rescheduled = Some(Rescheduled { time_ns: self.input.now_ns, delay_ns });
-        Some(PlacementRequest { rescheduled, ..self.successor(index, alloc) })
+        let rescheduled = Some(Rescheduled { time_ns: now_ns, delay_ns });
+        Course::starts(PlacementRequest { rescheduled, ..self.successor(at, alloc) })
     }
 
-    fn reschedule(&mut self, index: u64, alloc: &Allocation) -> Option<PlacementRequest> {
+    fn reschedule(&mut self, at: Vacancy, alloc: &Allocation) -> Course {
+        let input = self.outset.input;
         // A new version does not wait for the policy of the one that failed, and takes nothing healthy away here.
-        if !alloc.is_of(self.job) && self.rollout.gate.fills() {
-            return Some(self.update(index, alloc));
+        if !alloc.is_of(self.outset.job) && at.gate.fills() {
+            return Course::starts(self.update(at.index, alloc));
         }
         if alloc.stopped_by_operator() && !self.is_interrupted(alloc) {
-            return self.migrate(index, alloc);
+            return self.migrate(at, alloc);
         }
-        let eval = self.input.eval;
-        let is_its_turn = alloc.follow_up_eval == eval.id && eval.triggered_by == Trigger::AllocFailure;
-        let delay_ns = match reschedule::decide(alloc, reschedule::failed_at(alloc), self.input.now_ns) {
+        // One that was healthy when its deployment failed is not to blame.
+        let is_to_blame = at.gate == Gate::Failed && self.outset.owns(alloc) && alloc.verdict() != Some(true);
+        let delay_ns = match reschedule::decide(alloc, reschedule::failed_at(alloc), input.now_ns) {
             _ if alloc.desired_transition.force_reschedule == Some(true) => 0,
-            // One that was healthy when its deployment failed is not to blame.
-            _ if self.rollout.gate == Gate::Failed
-                && self.rollout.owns(alloc)
-                && alloc.verdict() != Some(true) =>
-            {
-                return None;
-            }
-            RescheduleTime::Never => return None,
+            _ if is_to_blame => return Course::GivenUp(NoAttempt::DeploymentFailed),
+            RescheduleTime::Never(why) => return Course::GivenUp(why),
             RescheduleTime::Now(delay_ns) => delay_ns,
-            // One evaluation serves all that are due within a few seconds.
-            RescheduleTime::At(at_ns, delay_ns)
-                if is_its_turn
-                    && (self.is_interrupted(alloc)
-                        || at_ns < eval.wait_until_ns.saturating_add(BATCH_NS)) =>
-            {
-                delay_ns
-            }
-            RescheduleTime::At(at_ns, _) => {
-                self.changes.look_again(alloc, at_ns, Trigger::AllocFailure);
-                self.changes.updates.reschedule_later += 1;
-                return None;
-            }
+            RescheduleTime::At(at_ns, delay_ns) => match self.end_of_delay(alloc, at_ns) {
+                None => delay_ns,
+                until_ns => {
+                    self.changes.updates.reschedule_later += 1;
+                    return Course::Waits { why: Wait::Delay, until_ns };
+                }
+            },
         };
         self.changes.updates.reschedule_now += 1;
-        let rescheduled = Some(Rescheduled { time_ns: self.input.now_ns, delay_ns });
-        let instead_of = alloc.awaits_rescheduling().then(|| self.input.stop_of(alloc, Leaving::Rescheduled));
-        Some(PlacementRequest { rescheduled, instead_of, ..self.successor(index, alloc) })
+        let rescheduled = Some(Rescheduled { time_ns: input.now_ns, delay_ns });
+        let instead_of = alloc.awaits_rescheduling().then(|| input.stop_of(alloc, Leaving::Rescheduled));
+        Course::starts(PlacementRequest { rescheduled, instead_of, ..self.successor(at, alloc) })
+    }
+
+    /// One evaluation serves all that are due within a few seconds, so a delay may end before `at_ns`. `None` if it ends
+    /// with this evaluation.
+    fn end_of_delay(&self, alloc: &Allocation, at_ns: i64) -> Option<i64> {
+        let input = self.outset.input;
+        let own = input.eval.filter(|eval| eval.id == alloc.follow_up_eval);
+        let timer = own.or_else(|| input.state.eval(alloc.follow_up_eval).map(|eval| &**eval));
+        let timer = timer.filter(|eval| {
+            eval.triggered_by == Trigger::AllocFailure
+                && (self.is_interrupted(alloc) || at_ns < eval.wait_until_ns.saturating_add(BATCH_NS))
+        });
+        match timer {
+            Some(_) if own.is_some() => None,
+            Some(eval) if eval.status == EvalStatus::Pending && eval.wait_until_ns > input.now_ns => {
+                Some(eval.wait_until_ns.min(at_ns))
+            }
+            _ => Some(at_ns),
+        }
     }
 
     /// An update, which stops `alloc` only if its replacement is placed.
     pub(super) fn update(&mut self, index: u64, alloc: &Allocation) -> PlacementRequest {
         self.changes.updates.destructive_update += 1;
-        let instead_of = Some(self.input.stop_of(alloc, Leaving::Update));
-        PlacementRequest { instead_of, urgency: Urgency::Update, ..self.successor(index, alloc) }
+        let instead_of = Some(self.outset.input.stop_of(alloc, Leaving::Update));
+        let at = Vacancy { index, gate: self.rollout.gate };
+        PlacementRequest { instead_of, urgency: Urgency::Update, ..self.successor(at, alloc) }
     }
 
     /// Unless the version may fill a gap, a successor has the version of its predecessor.
-    fn successor(&self, index: u64, alloc: &Allocation) -> PlacementRequest {
+    fn successor(&self, at: Vacancy, alloc: &Allocation) -> PlacementRequest {
         let failed_on = alloc.reschedule_events.iter().map(|event| event.previous_node);
         let failed = alloc.client_status == ClientStatus::Failed;
+        let disk = &self.outset.group.ephemeral_disk;
         PlacementRequest {
-            index,
+            index: at.index,
             previous: alloc.id,
-            older_version: self.version_of(alloc).filter(|_| !self.rollout.gate.fills()),
+            older_version: if at.gate.fills() { None } else { self.version_of(alloc) },
             avoid: failed.then_some(alloc.node_id).into_iter().chain(failed_on).collect(),
-            prefer: (self.group.ephemeral_disk.sticky || self.group.ephemeral_disk.migrate)
-                .then_some(alloc.node_id),
+            prefer: (disk.sticky || disk.migrate).then_some(alloc.node_id),
             urgency: Urgency::Replacement,
             ..PlacementRequest::default()
         }
@@ -190,6 +218,6 @@ impl<'a> GroupReconciler<'a> {
 
     /// The allocation's version, if that is an older one.
     fn version_of(&self, alloc: &Allocation) -> Option<u64> {
-        (!alloc.is_of(self.job)).then_some(alloc.job_version)
+        (!alloc.is_of(self.outset.job)).then_some(alloc.job_version)
     }
 }

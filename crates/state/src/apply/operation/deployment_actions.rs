@@ -35,6 +35,9 @@ impl Tx<'_> {
         let fits = match action {
             DeploymentAction::Fail => true,
             DeploymentAction::Unblock => deployment.status == DeploymentStatus::Blocked,
+            DeploymentAction::Promote { .. } if deployment.status == DeploymentStatus::Paused => {
+                !self.has_rule(Rule::PausesHoldPromotions)
+            }
             // Resuming such a deployment would let it run out of turn.
             _ => !matches!(deployment.status, DeploymentStatus::Pending | DeploymentStatus::Blocked),
         };

@@ -33,7 +33,11 @@ impl Tx<'_> {
                         && !found.alloc.is_canary();
                     own.id != deployment || was_promoted
                 }),
-                None => !deployment.is_nil() && self.state.deployment(deployment).is_none() && !wanted.stable,
+                None => {
+                    !deployment.is_nil()
+                        && self.state.deployment(deployment).is_none()
+                        && !self.state.revisions(wanted).is_stable()
+                }
             };
         if has_gone_on {
             self.want_again(&job, job.version + 1);
@@ -53,17 +57,17 @@ impl Tx<'_> {
             (version.job_modify_index + 1..restored_index).contains(&later.job_modify_index)
                 && later.origin.as_ref().is_none_or(|origin| origin.cause != Cause::Restore)
         };
-        // A new count says nothing about which release the operator wants.
+        // A new count says nothing about which revision the operator wants.
         let is_decided = || {
             wanted.job_modify_index > restored_index
-                && (wanted.stop || wanted.is_revert() || !wanted.same_release(saved))
+                && (wanted.stop || wanted.is_revert() || !wanted.same_revision(saved))
         };
         // If the node comes after its allocation was replaced, a hold would keep nothing.
         let replaces_it = |other: &Arc<Allocation>| {
             other.create_index > restored_index
                 && other.name == found.alloc.name
                 && other.job.kind == JobType::Service
-                && other.job.same_release(saved)
+                && other.job.same_revision(saved)
         };
         let is_too_late = || !self.state.awaits_nodes() && self.state.allocs_of_job(&key).any(replaces_it);
         let stays_stopped = wanted.stop && !found.goes_on();
@@ -75,8 +79,8 @@ impl Tx<'_> {
         {
             return;
         }
-        // A backup from the middle of a takeover may want a release that an operator has registered during it.
-        let is_its_own = wanted.job_modify_index <= restored_index && !wanted.same_release(saved);
+        // A backup from the middle of a takeover may want a revision that an operator has registered during it.
+        let is_its_own = wanted.job_modify_index <= restored_index && !wanted.same_revision(saved);
         let saved = if is_its_own { wanted } else { saved };
         let kept_version = self.state.needs_decision(version, saved).then_some(version.version);
         if kept_version != wanted.kept_version() {

@@ -123,11 +123,12 @@ impl Tx<'_> {
 
     /// Makes what the backup wants the newest version, as a revert does. The index of the restore marks such a version.
     pub(super) fn want_again(&mut self, wanted: &Job, version: u64) {
-        // An earlier inventory may have shown another release.
-        let is_revert = wanted.job_modify_index == self.state.restored_index && !wanted.continues_release;
+        // An earlier inventory may have shown another revision.
+        let is_revert =
+            wanted.job_modify_index == self.state.restored_index && self.state.revisions(wanted).is_new();
         let versions = self.state.job_versions(&wanted.key());
         let mut since = versions.iter().take_while(|later| later.version >= wanted.version);
-        let is_same_release = !is_revert && since.all(|later| later.same_release(wanted));
+        let is_same_revision = !is_revert && since.all(|later| later.same_revision(wanted));
         let again = Job {
             version,
             modify_index: self.index,
@@ -139,7 +140,7 @@ impl Tx<'_> {
             version_tag: None,
             ..wanted.clone()
         };
-        self.put_next_version(wanted, again, is_same_release);
+        self.put_next_version(wanted, again, is_same_revision);
     }
 }
 

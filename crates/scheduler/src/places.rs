@@ -1,0 +1,64 @@
+//! The places of a job for those that do not schedule: the drainer and the explanations. They read what the scheduler
+//! would decide, and so cannot disagree with it.
+
+use std::collections::BTreeMap;
+
+use model::{AllocId, Job};
+use state::State;
+
+pub use crate::reconcile::place::{Course, NoAttempt, Place, Role, Wait};
+use crate::reconcile::{ReconcileInput, reconcile};
+
+/// What becomes of each place of a job if nobody acts.
+pub struct Places {
+    groups: BTreeMap<String, Vec<Place>>,
+    /// Where in its group each allocation's place is.
+    of_alloc: BTreeMap<AllocId, usize>,
+}
+
+impl Places {
+    /// The places at this time, ns since 1970. A stopped job has none.
+    pub fn at(state: &State, job: &Job, now_ns: i64) -> Places {
+        let key = job.key();
+        let input = ReconcileInput {
+            state,
+            key: &key,
+            job: (!job.stop).then_some(job),
+            deployment: state.open_deployment(job),
+            rolled_out: state.revisions(job).is_rolled_out(),
+            eval: None,
+            now_ns,
+            without_room: &BTreeMap::new(),
+        };
+        let mut places = Places { groups: BTreeMap::new(), of_alloc: BTreeMap::new() };
+        for group in reconcile(&input) {
+            let filled = group.places.iter().enumerate().filter(|(_, place)| !place.alloc_id.is_nil());
+            places.of_alloc.extend(filled.map(|(at, place)| (place.alloc_id, at)));
+            places.groups.insert(group.name, group.places);
+        }
+        places
+    }
+
+    /// The places at the time of the job's last news. That needs no clock, so every server gives the same answer. A wait
+    /// ends with an evaluation, which is such news.
+    pub fn of(state: &State, job: &Job) -> Places {
+        let key = job.key();
+        let of_evals = state.evals_of_job(&key).map(|eval| eval.modify_time_ns);
+        let of_allocs = state.allocs_of_job(&key).map(|alloc| alloc.modify_time_ns);
+        Places::at(state, job, of_evals.chain(of_allocs).max().unwrap_or(job.submit_time_ns))
+    }
+
+    /// Each group's name with its places, sorted by the name.
+    pub fn groups(&self) -> impl Iterator<Item = (&str, &[Place])> {
+        self.groups.iter().map(|(name, places)| (name.as_str(), places.as_slice()))
+    }
+
+    pub fn of_group(&self, name: &str) -> &[Place] {
+        self.groups.get(name).map_or(&[], Vec::as_slice)
+    }
+
+    /// The place for which an allocation stands.
+    pub fn of_alloc(&self, alloc: &model::Allocation) -> Option<&Place> {
+        self.of_group(&alloc.task_group).get(*self.of_alloc.get(&alloc.id)?)
+    }
+}

@@ -1,0 +1,57 @@
+//! The cases in which the checker accepts what would otherwise break a promise. Each is an exception in the manual.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+/// Declares the excuses, each with its words in `docs/concepts/promises.md`.
+macro_rules! excuses {
+    ($($name:ident: $words:literal,)*) => {
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum Excuse { $($name,)* }
+
+        impl Excuse {
+            pub const ALL: &[Excuse] = &[$(Excuse::$name,)*];
+
+            /// The words in which the manual names this exception.
+            pub fn words(self) -> &'static str {
+                match self { $(Excuse::$name => $words,)* }
+            }
+        }
+    };
+}
+
+excuses! {
+    LowerCount: "to a lower count",
+    ExcludedNode: "to nodes that a system job's new constraint excludes",
+    ForcedDrain: "a drain's deadline or `-force`",
+    PlaceWithoutNode: "A place that finds no node does not count against `max_parallel`",
+    AutomaticRevert: "An automatic revert has no canaries",
+    LateNode: "hold for the nodes that report in time",
+    FailedCount: "the others start when there is room",
+    CanaryBesideIt: "A canary runs beside the allocation that it will replace",
+    SurgeBesideIt: "a moving allocation runs beside its replacement",
+    UnreachableNode: "A replacement does not wait for a node that cannot be reached",
+    GivenUpByOperator: "unless you stop the allocation or its job",
+    TasksAreEnding: "A drain is complete once the tasks that its deadline has stopped have ended",
+    DrainLacksHealthy: "while the group lacks healthy allocations",
+    AwaitsPromotion: "awaits your promotion",
+    AwaitsOtherJob: "A version that waits for another job",
+    AwaitsFirstRoom: "has not found room for its first allocation",
+    AwaitsKeptAllocation: "An `unknown` allocation with `replace = false`",
+    DoesNotFitQuota: "A job that does not fit holds up no other",
+    AwaitsInventories: "the servers ask the nodes what runs before they start or stop anything unasked",
+}
+
+static USES: [AtomicU64; Excuse::ALL.len()] = [const { AtomicU64::new(0) }; Excuse::ALL.len()];
+
+impl Excuse {
+    /// Counts a use if the excuse `holds`, and returns that. Ask only where the checker would otherwise object.
+    pub(super) fn covers(self, holds: bool) -> bool {
+        USES[self as usize].fetch_add(u64::from(holds), Ordering::Relaxed);
+        holds
+    }
+
+    /// How often this process has used it.
+    pub fn uses(self) -> u64 {
+        USES[self as usize].load(Ordering::Relaxed)
+    }
+}
