@@ -20,6 +20,9 @@ use plugin_config::Settings;
 const NAME: &str = "qemu";
 const EMULATOR: &str = "qemu-system-x86_64";
 const ARM_EMULATOR: &str = "qemu-system-aarch64";
+/// The emulators of which a node needs one. An ARM node seldom has that for x86-64.
+const OFFERED_WITH: &[&str] =
+    if cfg!(target_arch = "aarch64") { &[ARM_EMULATOR, EMULATOR] } else { &[EMULATOR] };
 /// The prefix of every emulator's name, so that this driver cannot replace `raw_exec` for arbitrary programs.
 const EMULATORS: &str = "qemu-system-";
 const OPTIONS: &[&str] = &[
@@ -143,10 +146,7 @@ impl Config {
 
 impl Qemu {
     pub fn new(settings: &Settings) -> Self {
-        Qemu {
-            settings: settings.clone(),
-            installed: InstalledProgram::new(&[EMULATOR, ARM_EMULATOR], "--version"),
-        }
+        Qemu { settings: settings.clone(), installed: InstalledProgram::new(OFFERED_WITH, "--version") }
     }
 
     /// Images must be in the task directory or an allowed path, so that a guest cannot read arbitrary host files.

@@ -10,7 +10,6 @@ use disk::host;
 use futures::future::{BoxFuture, FutureExt};
 use openraft::{Config, SnapshotPolicy};
 use parking_lot::Mutex;
-use sorting::Inserted;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use wal::{Opened, Wal, WalError, WalOptions};
@@ -253,8 +252,8 @@ fn open(options: &Options) -> Result<OnDisk, StartError> {
     }
 }
 
-/// Fails if seeds belong to another cluster than the data directory, and no other server of its own can be left. A
-/// stranger beside those is only logged, as it is later.
+/// Fails if the seeds show that the cluster of the data directory is no more. Any other stranger among them is only logged,
+/// as it is later.
 async fn check_cluster(inner: &Inner) -> Result<(), StartError> {
     let Some(mine) = inner.identity.cluster_id() else {
         return Ok(());
@@ -265,25 +264,24 @@ async fn check_cluster(inner: &Inner) -> Result<(), StartError> {
     // A seed that is slow to answer does not hold up the start. Its messages are refused later.
     let _ = tokio::time::timeout(CHECK_LIMIT, bootstrap::greet::round(inner)).await;
     let answers: Vec<_> = inner.known.all().into_iter().filter_map(|peer| peer.direct).collect();
-    let strangers: BTreeMap<_, _> = answers
+    let (own, strangers): (Vec<_>, Vec<_>) = answers
         .iter()
-        .filter_map(|answer| {
-            Some((&answer.greeting.me.rpc_addr, answer.cluster.as_ref().filter(|id| **id != mine)?))
-        })
-        .inserted();
-    let members = crate::leadership::members_of(&inner.core.metrics().borrow());
-    let may_return = |member: &crate::Member| {
-        member.name != inner.options.name && !strangers.contains_key(&member.rpc_addr)
-    };
-    let has_company = answers.iter().any(|answer| {
-        answer.cluster.as_ref() == Some(&mine) && answer.greeting.me.name != inner.options.name
-    }) || members.iter().any(may_return);
-    match strangers.first_key_value() {
-        Some((peer, theirs)) if !has_company => {
-            let (dir, peer, theirs) = (inner.options.data_dir.clone(), (*peer).clone(), (*theirs).clone());
+        .filter_map(|answer| Some((&answer.greeting.me, answer.cluster.as_ref()?)))
+        .filter(|(peer, _)| peer.rpc_addr != inner.options.rpc_advertise)
+        .partition(|(_, cluster)| **cluster == mine);
+    let mut members = crate::leadership::members_of(&inner.core.metrics().borrow());
+    members.retain(|member| member.name != inner.options.name);
+    let is_replaced = |member: &Member| strangers.iter().any(|(peer, _)| peer.rpc_addr == member.rpc_addr);
+    let is_alone = own.is_empty() && members.iter().all(is_replaced);
+    // A member keeps its id only through a recovery by `peers.json`, and that has left this server out.
+    let has_recovered = |peer: &Member| members.iter().any(|member| member.id == peer.id);
+    match strangers.iter().find(|(peer, _)| is_alone || has_recovered(peer)) {
+        Some((peer, theirs)) => {
+            let (dir, peer, theirs) =
+                (inner.options.data_dir.clone(), peer.rpc_addr.clone(), (*theirs).clone());
             Err(StartError::OtherCluster { dir, mine, peer, theirs })
         }
-        _ => Ok(()),
+        None => Ok(()),
     }
 }
 

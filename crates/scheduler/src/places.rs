@@ -9,7 +9,7 @@ use state::State;
 pub use crate::reconcile::place::{Course, NoAttempt, Place, Role, Wait};
 use crate::reconcile::{ReconcileInput, reconcile};
 
-/// What becomes of each place of a job if nobody acts.
+/// What becomes of each place of a job unless an operator acts.
 pub struct Places {
     groups: BTreeMap<String, Vec<Place>>,
     /// Where in its group each allocation's place is.

@@ -116,7 +116,7 @@ pub struct ReconcileInput<'a> {
     pub deployment: Option<&'a Deployment>,
     /// A deployment of this version has succeeded.
     pub rolled_out: bool,
-    /// `None` asks what happens if nobody has the job evaluated.
+    /// `None` asks what happens without a further evaluation.
     pub eval: Option<&'a Evaluation>,
     /// Now, ns since 1970.
     pub now_ns: i64,

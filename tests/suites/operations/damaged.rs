@@ -21,7 +21,14 @@ async fn a_flipped_byte_is_refused_wherever_it_is() {
     let file = dir.path().join("whole.snap");
     succeeds(&cluster, 0, &["operator", "snapshot", "save", &file.display().to_string()]);
     let whole = std::fs::read(&file).unwrap();
-    let before = cluster.get(0, "/v1/jobs").await.unwrap();
+    // The scheduler may still be changing the jobs' summaries.
+    let versions = async || {
+        let jobs = cluster.get(0, "/v1/jobs").await.unwrap();
+        let all = jobs.as_array().unwrap().iter();
+        all.map(|job| (job["ID"].clone(), job["JobModifyIndex"].clone())).collect::<Vec<_>>()
+    };
+    cluster.put(0, "/v1/jobs", &unplaceable("later")).await.unwrap();
+    let before = versions().await;
 
     let url = format!("{}/v1/operator/snapshot", cluster.address(0));
     let client = reqwest::Client::new();
@@ -44,6 +51,6 @@ async fn a_flipped_byte_is_refused_wherever_it_is() {
         let answer = client.put(&url).body(whole[..length].to_vec()).send().await.unwrap();
         assert_eq!(answer.status(), 400, "cut at {length}");
     }
-    assert_eq!(cluster.get(0, "/v1/jobs").await.unwrap(), before, "a refused backup changes nothing");
+    assert_eq!(versions().await, before, "a refused backup changes nothing");
     succeeds(&cluster, 0, &["operator", "snapshot", "restore", &file.display().to_string()]);
 }

@@ -10,7 +10,7 @@ pub(crate) enum Stage {
     Due,
     /// It has to wait for another job or another region. Until then, allocations are replaced in their old version.
     Waiting,
-    /// It is an automatic revert, which begins now. Its version has worked, and nobody is there to promote it.
+    /// It is an automatic revert, which begins now. Its version has worked, and no operator is there to promote it.
     Returning,
     /// It has a deployment, or has had a successful one.
     Begun,
