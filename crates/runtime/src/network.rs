@@ -13,6 +13,7 @@ pub use template::render;
 use ipnet::IpNet;
 use nix::net::if_::InterfaceFlags;
 use nix::sys::socket::SockaddrStorage;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// Beginnings of the names of bridges and links that lead to this machine's own containers and virtual machines.
@@ -36,6 +37,19 @@ pub fn is_local_device(name: &str) -> bool {
 /// Whether this machine has an interface of that name with an address.
 pub fn has_device(name: &str) -> bool {
     addresses().is_ok_and(|all| all.iter().any(|address| address.device == name))
+}
+
+/// The addresses of each interface that has some, by its name.
+///
+/// # Errors
+///
+/// Fails if the kernel does not list its interfaces.
+pub fn devices() -> Result<BTreeMap<String, Vec<IpNet>>, String> {
+    let mut devices = BTreeMap::<_, Vec<_>>::new();
+    for address in addresses()? {
+        devices.entry(address.device).or_default().push(address.net);
+    }
+    Ok(devices)
 }
 
 /// The address that other machines most likely reach, for a host without an IPv4 default route.

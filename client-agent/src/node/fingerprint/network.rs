@@ -2,11 +2,11 @@
 
 use std::net::IpAddr;
 
+use ipnet::IpNet;
 use model::node::{HostNetwork, NodeNetwork, NodeResources};
 use model::resources::ports::DEFAULT_HOST_NETWORK;
-use runtime::network::{default_device, is_local_device};
+use runtime::network::{default_device, devices, is_local_device};
 use sorting::SliceOrder;
-use sysinfo::{IpNetwork, Networks};
 
 use super::{Attributes, put};
 use crate::options::Options;
@@ -15,10 +15,8 @@ use crate::options::Options;
 const MBITS: i64 = 1000;
 
 pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resources: &mut NodeResources) {
-    let networks = Networks::new_with_refreshed_list();
-    let mut devices: Vec<(String, Vec<IpNetwork>)> =
-        networks.list().iter().map(|(name, data)| (name.clone(), data.ip_networks().to_vec())).collect();
-    devices.order_by(|a, b| a.0.cmp(&b.0));
+    let devices = devices().inspect_err(|why| tracing::warn!("{why}"));
+    let devices: Vec<_> = devices.into_iter().flatten().collect();
     let mut chosen = choose(options, devices.clone(), default_device().as_deref());
     if chosen.is_empty() {
         tracing::warn!("no network interface with an address: jobs that ask for ports cannot be placed here");
@@ -39,15 +37,15 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
 /// Labels addresses with their host network. Addresses of other devices are available only under that name.
 fn name_addresses(
     chosen: &mut Vec<NodeNetwork>,
-    devices: &[(String, Vec<IpNetwork>)],
+    devices: &[(String, Vec<IpNet>)],
     name: &str,
     wanted: &HostNetwork,
 ) {
     let of_device = |device: &String| wanted.interface.is_empty() || *device == wanted.interface;
     for (device, addresses) in devices.iter().filter(|(device, _)| of_device(device)) {
-        let mine = |address: &&IpNetwork| usable(address) && within(address.addr, &wanted.cidr);
+        let mine = |address: &&IpNet| usable(address) && within(address.addr(), &wanted.cidr);
         for address in addresses.iter().filter(mine) {
-            let ip = address.addr.to_string();
+            let ip = address.addr().to_string();
             if let Some(known) = chosen.iter_mut().find(|network| network.ip == ip) {
                 known.aliases.push(name.to_owned());
             } else {
@@ -59,31 +57,15 @@ fn name_addresses(
 
 /// True if the address is in a CIDR range such as `10.0.0.0/8`. An empty range matches all.
 fn within(address: IpAddr, range: &str) -> bool {
-    let Some((base, length)) = range.split_once('/') else {
-        return range.is_empty();
-    };
-    let (Ok(base), Ok(length)) = (base.parse::<IpAddr>(), length.parse::<u32>()) else {
-        return false;
-    };
-    match (base, address) {
-        (IpAddr::V4(base), IpAddr::V4(address)) => {
-            let different = base.to_bits() ^ address.to_bits();
-            length == 0 || different.leading_zeros() >= length
-        }
-        (IpAddr::V6(base), IpAddr::V6(address)) => {
-            let different = base.to_bits() ^ address.to_bits();
-            length == 0 || different.leading_zeros() >= length
-        }
-        _ => false,
-    }
+    range.is_empty() || range.parse::<IpNet>().is_ok_and(|range| range.contains(&address))
 }
 
-fn network(device: &str, address: &IpNetwork, alias: &str) -> NodeNetwork {
+fn network(device: &str, address: &IpNet, alias: &str) -> NodeNetwork {
     NodeNetwork {
         mode: "host".to_owned(),
         device: device.to_owned(),
-        cidr: format!("{}/{}", address.addr, address.prefix),
-        ip: address.addr.to_string(),
+        cidr: address.to_string(),
+        ip: address.addr().to_string(),
         mbits: MBITS,
         aliases: vec![alias.to_owned()],
     }
@@ -91,10 +73,10 @@ fn network(device: &str, address: &IpNetwork, alias: &str) -> NodeNetwork {
 
 fn choose(
     options: &Options,
-    mut devices: Vec<(String, Vec<IpNetwork>)>,
+    mut devices: Vec<(String, Vec<IpNet>)>,
     default_device: Option<&str>,
 ) -> Vec<NodeNetwork> {
-    let loopback = |addresses: &[IpNetwork]| addresses.iter().any(|address| address.addr.is_loopback());
+    let loopback = |addresses: &[IpNet]| addresses.iter().any(|address| address.addr().is_loopback());
     let wanted = options.network_interface.as_deref().filter(|name| !name.is_empty());
     match wanted {
         Some(name) => devices.retain(|(device, _)| device == name),
@@ -113,17 +95,17 @@ fn choose(
     addresses.retain(usable);
     addresses.order_by_key(|address| {
         (
-            address.addr.is_ipv6() != options.prefers_ipv6,
-            address.addr.is_loopback() && !options.dev,
-            address.addr,
+            address.addr().is_ipv6() != options.prefers_ipv6,
+            address.addr().is_loopback() && !options.dev,
+            address.addr(),
         )
     });
     addresses.iter().map(|address| network(&device, address, DEFAULT_HOST_NETWORK)).collect()
 }
 
 /// Link-local addresses mean nothing on another host.
-fn usable(address: &IpNetwork) -> bool {
-    match address.addr {
+fn usable(address: &IpNet) -> bool {
+    match address.addr() {
         IpAddr::V4(v4) => !v4.is_link_local() && !v4.is_unspecified(),
         IpAddr::V6(v6) => !v6.is_unicast_link_local() && !v6.is_unspecified(),
     }
@@ -133,8 +115,8 @@ fn usable(address: &IpNetwork) -> bool {
 mod tests {
     use super::*;
 
-    fn address(text: &str) -> IpNetwork {
-        IpNetwork { addr: text.parse().unwrap(), prefix: 24 }
+    fn address(text: &str) -> IpNet {
+        IpNet::new(text.parse().unwrap(), 24).unwrap()
     }
 
     fn ips(options: &Options, default: Option<&str>) -> Vec<String> {
@@ -163,7 +145,7 @@ mod tests {
     fn host_networks_name_addresses() {
         let devices = vec![("lo".to_owned(), vec![address("127.0.0.1"), address("10.213.0.1")])];
         let mut chosen = choose(&Options { dev: true, ..Options::default() }, devices.clone(), None);
-        let mut add = |name: &str, cidr: &str, devices: &[(String, Vec<IpNetwork>)]| {
+        let mut add = |name: &str, cidr: &str, devices: &[(String, Vec<IpNet>)]| {
             let wanted = HostNetwork { cidr: cidr.into(), ..HostNetwork::default() };
             name_addresses(&mut chosen, devices, name, &wanted);
         };
