@@ -1,5 +1,6 @@
 //! The `exec` driver: runs an unprivileged command with its own root directory, namespaces and cgroups.
 
+mod chroot;
 pub mod plugin_config;
 
 use std::collections::BTreeMap;
@@ -103,11 +104,20 @@ impl Isolation {
 
 /// Says whether tasks can be isolated on this machine.
 pub(super) fn info(name: &str, now_ns: i64) -> DriverInfo {
-    if nix::unistd::geteuid().is_root() {
-        return healthy_info(name, now_ns);
+    let detected = nix::unistd::geteuid().is_root();
+    let why = match detected {
+        false => "Driver must run as root",
+        true if chroot::holds_the_agent() => {
+            "The agent runs in a chroot, where it cannot isolate tasks; run it on the machine or in a container"
+        }
+        true => return healthy_info(name, now_ns),
+    };
+    DriverInfo {
+        detected,
+        health_description: why.to_owned(),
+        update_time_ns: now_ns,
+        ..DriverInfo::default()
     }
-    let why = "Driver must run as root".to_owned();
-    DriverInfo { health_description: why, update_time_ns: now_ns, ..DriverInfo::default() }
 }
 
 pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<(Launch, Isolation), ConfigError> {
