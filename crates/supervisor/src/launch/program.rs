@@ -17,8 +17,8 @@ use nix::unistd::execve;
 use crate::processor;
 use crate::wire::Launch;
 
-/// Enough of a file to tell what kind of program it is.
-const HEADER_BYTES: u64 = 64;
+/// Enough of a file to tell what kind of program it is. The kernel reads as much of a line with `#!`.
+const HEADER_BYTES: u64 = 256;
 /// How programs for other systems begin.
 const OTHER_SYSTEMS: [(&[u8], &str); 3] =
     [(b"\xcf\xfa\xed\xfe", "macOS"), (b"\xca\xfe\xba\xbe", "macOS"), (b"MZ\x90\0", "Windows")];
@@ -68,6 +68,9 @@ fn cause(refusal: Errno, header: &[u8]) -> Option<String> {
     if let Some((_, system)) = OTHER_SYSTEMS.iter().find(|(magic, _)| header.starts_with(magic)) {
         return Some(format!("it is a program for {system}, and this node has Linux"));
     }
+    if let Some(line) = header.strip_prefix(b"#!") {
+        return (refusal == Errno::ENOENT).then(|| missing_interpreter(line));
+    }
     let cause = match processor::mismatch(processor::of_program(header)?) {
         Some(mismatch) => format!("it {mismatch}"),
         None if refusal == Errno::ENOENT => {
@@ -78,6 +81,16 @@ fn cause(refusal: Errno, header: &[u8]) -> Option<String> {
         None => "the kernel does not take it as a program; the file may be damaged".to_owned(),
     };
     Some(cause)
+}
+
+/// `line` is what follows a script's `#!`.
+fn missing_interpreter(line: &[u8]) -> String {
+    let line = String::from_utf8_lossy(line);
+    let name = line.trim_start_matches([' ', '\t']).split([' ', '\t', '\n']).next().unwrap_or_default();
+    match name.ends_with('\r') {
+        true => format!("its first line names {name:?}, because the script has the line ends of Windows"),
+        false => format!("its first line names {name:?}, which the task cannot find or run"),
+    }
 }
 
 #[cfg(test)]
@@ -94,5 +107,7 @@ mod tests {
         assert!(cause(Errno::ENOEXEC, b"\xcf\xfa\xed\xfe\x0c").unwrap().contains("macOS"));
         assert_eq!(cause(Errno::ENOEXEC, b"echo ran\n"), None);
         assert_eq!(cause(Errno::ENOENT, b""), None);
+        assert!(cause(Errno::ENOENT, b"#! /bin/bash -e\necho").unwrap().contains(r#""/bin/bash", which"#));
+        assert!(cause(Errno::ENOENT, b"#!/bin/sh\r\necho").unwrap().contains("line ends of Windows"));
     }
 }
