@@ -25,11 +25,7 @@ compare-nodes *arguments:
     deploy/quick-build
     python3 -B tests/compare/nodes.py {{arguments}}
 
-# The shipped build. It takes twice as long as a release build.
-dist *arguments:
-    deploy/dist {{arguments}}
-
-# The Debian package and the tarball of a release, in target/package.
+# The packages and the tarball of a release, in target/package.
 package *arguments:
     deploy/package {{arguments}}
 
@@ -43,5 +39,6 @@ image:
 
 # The benchmark suite; `--nomad PATH` compares. docs/internals/benchmarks.md has the options.
 bench *arguments:
-    deploy/dist -p drover -p bench
-    target/dist/bench suite --bin target/dist/drover {{arguments}}
+    cargo build --release
+    cargo build --release -p bench
+    target/release/bench suite --bin target/release/drover {{arguments}}
