@@ -45,6 +45,7 @@ const BY_PATH: &[&str] = &[
     "crates/drivers/src/docker/log_copy/gap.rs",
     "crates/drivers/src/docker/registry_auth.rs",
     "crates/drivers/src/docker/seccomp.rs",
+    "crates/drivers/src/exec/chroot.rs",
     "crates/drivers/src/exec_process.rs",
     "crates/drivers/src/installed.rs",
     "crates/drivers/src/raw_exec.rs",
