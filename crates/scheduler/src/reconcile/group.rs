@@ -15,7 +15,7 @@ use state::Gate;
 use super::GroupChanges;
 use super::canaries::{Difference, Outlook};
 use super::place::{Course, Place, Role};
-use super::rollout::{Outset, Rollout, reliance};
+use super::rollout::{Outset, Rollout};
 use super::slot::Occupant;
 use super::staying::Staying;
 use sort::Entry;
@@ -97,7 +97,7 @@ impl<'a> GroupReconciler<'a> {
             }
         }
         self.changes.updates.in_place_update = self.changes.in_place.len() as u64;
-        outdated.order_by_key(|(_, alloc)| reliance(alloc));
+        outdated.order_by_key(|(index, _)| counted[*index as usize].occupant.reliance());
         outdated
     }
 
@@ -144,20 +144,17 @@ impl<'a> GroupReconciler<'a> {
             return 0;
         }
         let places = &self.changes.places;
-        let usual = self.rollout.room(places, |_| true);
-        if !places.iter().any(|place| place.lacks_room) {
-            return usual;
+        let room = self.rollout.room(places, |place| !place.lacks_room);
+        let may_stop_all = self.outset.max_parallel.is_none_or(|most| most >= occupants.len());
+        if may_stop_all || !places.iter().any(|place| place.lacks_room) {
+            return room;
         }
-        let is_relied_on = |occupant: &Occupant<'_>| matches!(occupant, Occupant::Present(alloc) if !alloc.is_moving() && reliance(alloc) > 0);
-        let (mut working, mut updated) = (0, 0);
-        for (index, _) in outdated {
-            working += usize::from(is_relied_on(&occupants[*index as usize]));
-        }
-        for place in places.iter().filter(|place| place.role == Role::Counted && !place.is_unproven) {
-            updated += usize::from(is_relied_on(&occupants[place.index as usize]));
-        }
-        let spare = outdated.len() - usize::from(working > 0 && updated == 0);
-        let room = self.rollout.room(places, |place| !place.lacks_room).min(spare).max(usual);
+        let works = |index: u64| occupants[index as usize].reliance() > 0;
+        let has_other = places
+            .iter()
+            .any(|place| place.role == Role::Counted && !place.is_unproven && works(place.index));
+        let keeps_one = !has_other && outdated.last().is_some_and(|(index, _)| works(*index));
+        let room = room.min(outdated.len() - usize::from(keeps_one));
         self.changes.awaits_room = room == 0;
         room
     }

@@ -29,6 +29,14 @@ pub(super) enum Occupant<'a> {
 }
 
 impl<'a> Occupant<'a> {
+    /// How much the service relies on it; 0 unless it is known to work and is not about to move.
+    pub(super) fn reliance(self) -> u8 {
+        match self {
+            Occupant::Present(alloc) if !alloc.is_moving() => reliance(alloc),
+            _ => 0,
+        }
+    }
+
     pub(super) fn outlook(self) -> Option<(&'a Allocation, Outlook)> {
         Some(match self {
             Occupant::Present(own) | Occupant::Awaited(own) if own.desired_transition.should_migrate() => {
