@@ -87,6 +87,29 @@ impl<'a> Server<'a> {
         Ok(())
     }
 
+    /// Nodes that are down return one by one, while the log takes none of the leader's orders.
+    pub(crate) fn hear_lost_nodes_again(&mut self, count: usize) -> Played {
+        let ids: Vec<_> = (1..=count).map(|number| NodeId(Uuid::from_u128(number as u128))).collect();
+        for &node_id in &ids {
+            let seed = self.seed();
+            let node = Box::new(Node { id: node_id, ..Node::default() });
+            let status = model::NodeStatus::Down;
+            self.apply("register", Command::RegisterNode { node, seed });
+            self.apply(
+                "lose",
+                Command::SetNodeStatus { tenure: 1, node_id, status, event: Default::default(), seed },
+            );
+        }
+        let orders: usize = self.meter.stage("take orders", || {
+            let one_pass = |id: &NodeId| {
+                self.leader.on_heard(*id, NOW);
+                self.leader.take_orders(&self.cluster.state, NOW).len()
+            };
+            ids.iter().map(one_pass).sum()
+        });
+        if orders == count { Ok(()) } else { Err(format!("{orders} orders for {count} nodes")) }
+    }
+
     /// Registers the volumes that the job names and the cluster lacks.
     pub(crate) fn provide_volumes(&mut self, job: &Job) -> Played {
         for claim in job.task_groups.iter().flat_map(|group| group.csi_claims(0)) {

@@ -57,6 +57,7 @@ pub(crate) fn all() -> Vec<Subject> {
         subject("acl-policy", None, acl_policy),
         subject("sentinel-policy", None, sentinel_policy),
         subject("device-file", None, device_file),
+        Subject { base: json!({ "nodes": ["#"] }), ..subject("outage", None, outage) },
         Subject { base: json!({ "copied": ["#"], "searched": ["#"] }), ..subject(PLANTED, None, planted) },
     ]
 }
@@ -138,6 +139,11 @@ fn device_file(input: &str, meter: &mut Meter) -> Played {
     // With a comment, the same text is only YAML.
     meter.stage("read as YAML", || client_agent::devices_in(&format!("# YAML\n{input}")))?;
     job::live(&mut Server::new(meter, devices), job::plain(json!({ "Devices": [{ "Name": "gpu" }] })))
+}
+
+fn outage(input: &str, meter: &mut Meter) -> Played {
+    let count = parsed(input)["nodes"].as_array().map_or(0, Vec::len);
+    Server::new(meter, Vec::new()).hear_lost_nodes_again(count)
 }
 
 fn planted(input: &str, meter: &mut Meter) -> Played {

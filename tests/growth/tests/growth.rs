@@ -16,6 +16,12 @@ fn what_once_grew_too_fast_grows_with_its_input() {
 }
 
 #[test]
+fn a_pass_of_the_leader_does_not_walk_the_orders_under_way() {
+    let (passed, text) = growth(&["outage .nodes", "--size=3000"]);
+    assert!(passed && text.contains(" 0 refused"), "{text}");
+}
+
+#[test]
 fn the_cases_of_a_seed_grow_with_their_input() {
     let others = ["csi-volume *", "host-volume *", "acl-policy *", "sentinel-policy *", "device-file *"];
     for subjects in [&["service *", "batch *", "system *"], others.as_slice()] {
