@@ -15,8 +15,10 @@ mod outcomes;
 mod restarts;
 mod restores;
 mod room;
+mod stops;
 mod success;
 mod turn;
+mod updates;
 mod waits;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -96,7 +98,7 @@ impl Checker {
     }
 
     pub(crate) fn broken(&mut self, promise: &'static str, rule: &'static str, subject: String) {
-        if !self.volumes_only || WITH_VOLUMES.contains(&promise) {
+        if !Excuse::FailingPlugin.covers(self.volumes_only && !WITH_VOLUMES.contains(&promise)) {
             self.breach.get_or_insert(Breach { promise, rule, subject });
         }
     }
@@ -116,7 +118,7 @@ impl Checker {
     /// Judges a plan by the state that it was made from. What the nodes report meanwhile is not its fault.
     pub(crate) fn before_plan(&mut self, state: &State, plan: &Plan) {
         self.plan_spares_what_runs(state, plan);
-        self.note_plan(state, plan);
+        self.stopped_work_stays_stopped(state, plan);
         self.update_stops_few(state, plan);
         self.lower_count_is_careful(state, plan);
         self.priority_comes_first(state, plan);
@@ -132,7 +134,8 @@ impl Checker {
         machines: &[Machine],
         now_ns: i64,
     ) {
-        self.note_holds(state, events);
+        self.note_reverts(state, events);
+        self.note_holds(state);
         for event in events {
             match event {
                 Event::Alloc { alloc, .. } => {
@@ -155,7 +158,6 @@ impl Checker {
                     if success::waits_for_promotion(state, deployment) {
                         self.were_promotable.insert(deployment.job_id.clone());
                     }
-                    self.count_is_not_reverted(state, deployment);
                     self.claims_are_true(state, before.as_deref(), deployment, now_ns);
                 }
                 Event::Job { key, job } => self.note_job(key, Some(job)),
@@ -249,6 +251,14 @@ fn has_succeeded(alloc: &Allocation) -> bool {
         task.state == model::TaskRunState::Dead && !task.failed && task.events.is_empty()
     };
     tasks().next().is_some() && tasks().all(is_through)
+}
+
+fn has_failed(alloc: &Allocation) -> bool {
+    (alloc.desired_status, alloc.client_status) == (DesiredStatus::Run, ClientStatus::Failed)
+}
+
+fn is_forced(drain: &model::DrainStrategy, now_ns: i64) -> bool {
+    drain.deadline_ns < 0 || (1..=now_ns).contains(&drain.force_deadline_ns)
 }
 
 fn is_blocked(state: &State, job: &Job) -> bool {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::{EvalStatus, Job, JobType};
 
-use crate::check::Breach;
+use crate::check::{Breach, Excuse};
 use crate::process::Process;
 use crate::world::World;
 
@@ -155,7 +155,7 @@ impl World {
         let deploying = self.checker.deploying(&self.state).next().cloned();
         match deploying {
             Some(job) => self.checker.broken("NothingHangs", "a deployment never ends", job),
-            None if self.has_periodic_backlog() => {}
+            None if Excuse::NoRoom.covers(self.has_periodic_backlog()) => {}
             None => self.checker.broken("NoChurn", "good versions never come to rest", String::new()),
         }
         self.checker.verdict().map(|()| false)

@@ -1,15 +1,13 @@
-//! Availability: updates and drains stop only a few healthy allocations more than they have made healthy.
+//! Availability: keeps the account of the places that updates and drains have taken, and judges the drainer.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use model::alloc::alloc_name;
-use model::{AllocId, Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobType, NodeId, Plan};
+use model::{AllocId, Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobType, NodeId};
 use state::State;
 
 use super::{
-    Checker, Excuse, Place, Version, allows, describe, is_canary, is_healthy, is_of, is_surplus, is_wanted,
-    on_every_node, place, runs, verdict, version,
+    Checker, Excuse, Place, Version, describe, is_canary, is_forced, is_healthy, is_of, is_surplus,
+    is_wanted, place, runs, verdict, version,
 };
 use crate::machine::Machine;
 
@@ -17,10 +15,12 @@ use crate::machine::Machine;
 pub(super) struct Ledger {
     /// An update in place takes an allocation's verdict away, but the allocation serves on.
     pub(super) once_healthy: BTreeSet<AllocId>,
+    /// The allocations that a plan stops for an update, by the state that it was made from, with their places.
+    pub(super) planned_updates: BTreeMap<AllocId, Place>,
     /// The places whose healthy allocation each version has stopped.
-    updated: BTreeMap<Version, BTreeSet<Place>>,
+    pub(super) updated: BTreeMap<Version, BTreeSet<Place>>,
     /// The places where an allocation of the version has crashed or was unhealthy, and none has been healthy since.
-    troubled: BTreeMap<Version, BTreeSet<Place>>,
+    pub(super) troubled: BTreeMap<Version, BTreeSet<Place>>,
     /// The places whose healthy allocation a drain has moved, and where none has answered since.
     moved: BTreeMap<Place, (Version, NodeId)>,
     /// The jobs of which a drain has ever moved a healthy allocation.
@@ -36,147 +36,12 @@ impl Ledger {
     /// A node's inventory may show that a place whose allocation a drain has moved has another.
     pub(super) fn learn_what_serves(&mut self, state: &State) {
         for alloc in state.allocs().filter(|alloc| is_healthy(state, alloc) && !alloc.is_moving()) {
-            self.moved.remove(&place(alloc));
+            Excuse::LateNode.covers(self.moved.remove(&place(alloc)).is_some());
         }
     }
 }
 
 impl Checker {
-    /// True if the allocation is healthy, and only an update can be the reason to stop it.
-    pub(super) fn only_an_update_stops(&self, state: &State, job: &Job, alloc: &Allocation) -> bool {
-        let healthy = self.availability.once_healthy.contains(&alloc.id) && verdict(alloc) != Some(false);
-        let excluded = || {
-            let group = job.group(&alloc.task_group).zip(state.node(alloc.node_id));
-            on_every_node(job) && group.is_some_and(|(group, node)| !allows(group, node))
-        };
-        let reconnected = || {
-            let namesakes =
-                self.allocs.values().filter(|other| other.name == alloc.name && other.id != alloc.id);
-            let mut rivals = namesakes.filter(|other| other.occupies() && !is_canary(other));
-            rivals.any(|other| !other.status_changes.is_empty() || !alloc.status_changes.is_empty())
-        };
-        // A lower count takes one that is being judged again before a healthy one, whatever their names.
-        let yields = || {
-            let is_better = |other: &Allocation| {
-                other.task_group == alloc.task_group && is_surplus(job, other) && is_healthy(state, other)
-            };
-            verdict(alloc).is_none() && state.allocs_of_job(&job.key()).any(|other| is_better(other))
-        };
-        if !healthy || !runs(state, alloc) || is_of(job, alloc) || is_canary(alloc) || alloc.is_moving() {
-            return false;
-        }
-        !Excuse::LowerCount.covers(is_surplus(job, alloc) || yields())
-            && !Excuse::ExcludedNode.covers(excluded())
-            && !self.restores.came_too_late(state, alloc)
-            && (on_every_node(job) || !reconnected())
-    }
-
-    pub(super) fn update_stops_few(&mut self, state: &State, plan: &Plan) {
-        let Some(job) = state.job(&plan.job).filter(|_| !plan.stops.is_empty()) else { return };
-        for group in &job.task_groups {
-            let Some(update) = group.update.as_ref().filter(|update| update.max_parallel > 0) else {
-                continue;
-            };
-            let stops = plan.stops.iter().filter_map(|stop| state.alloc(stop.alloc_id));
-            let stops = stops.filter(|alloc| alloc.task_group == group.name);
-            let stops: Vec<_> = stops.filter(|alloc| self.only_an_update_stops(state, job, alloc)).collect();
-            let Some(subject) = stops.first().map(|alloc| describe(alloc)) else { continue };
-            let (prefix, key) = (format!("{}.{}[", job.id, group.name), job.key());
-            let lacks = |at: &&Place| {
-                let mut there =
-                    state.allocs_of_job(&key).filter(|alloc| alloc.name == at.0 && place(alloc) == **at);
-                let serves_on =
-                    |alloc: &Allocation| !is_of(job, alloc) && !is_canary(alloc) && runs(state, alloc);
-                at.0.starts_with(&prefix)
-                    && (at.1.is_nil() || state.node(at.1).is_some_and(|node| node.ready()))
-                    && !there.any(|alloc| {
-                        let stays = !plan.stops.iter().any(|stop| stop.alloc_id == alloc.id);
-                        stays && (is_of(job, alloc) && is_healthy(state, alloc) || serves_on(alloc))
-                    })
-            };
-            let now: BTreeSet<Place> = stops.iter().map(|alloc| place(alloc)).collect();
-            // An allocation that makes way for its promoted canary takes nothing away.
-            if !now.iter().any(|at| lacks(&at)) {
-                continue;
-            }
-            let before = self.availability.updated.get(&version(job)).into_iter().flatten();
-            let mut lacking: BTreeSet<&Place> = before.chain(&now).filter(lacks).collect();
-            let there = |at: &Place| {
-                let allocs =
-                    state.allocs_of_job(&key).filter(|alloc| place(alloc) == *at && !is_canary(alloc));
-                allocs.max_by_key(|alloc| alloc.create_index)
-            };
-            // Its allocation was taken away, and this plan finds it no other.
-            let has_no_node = |at: &Place| {
-                let is_taken = |last: &Allocation| {
-                    last.client_status != ClientStatus::Failed && (!runs(state, last) || last.is_moving())
-                };
-                let is_placed =
-                    |one: &model::plan::Placement| alloc_name(&job.id, &one.task_group, one.index) == at.0;
-                !on_every_node(job)
-                    && there(at).is_some_and(|last| is_taken(last))
-                    && !plan.placements.iter().any(is_placed)
-            };
-            if lacking.len() as i64 > update.max_parallel {
-                lacking.retain(|at| !Excuse::PlaceWithoutNode.covers(has_no_node(at)));
-            }
-            let works_on = |alloc: &Arc<Allocation>| {
-                alloc.task_group == group.name
-                    && runs(state, alloc)
-                    && !plan.stops.iter().any(|stop| stop.alloc_id == alloc.id)
-            };
-            let is_last = !on_every_node(job)
-                && update.max_parallel < group.count
-                && !state.allocs_of_job(&key).any(works_on)
-                && self.lacks_a_node(state, plan, group);
-            let troubled =
-                self.availability.troubled.get(&version(job)).into_iter().flatten().any(|at| lacks(&at));
-            let passed = self.deployments_of(job).any(|deployment| {
-                deployment.status == DeploymentStatus::Successful
-                    || deployment.task_groups.values().any(|group| group.promoted)
-            });
-            if lacking.len() as i64 > update.max_parallel {
-                self.broken("Availability", "an update stops more than max_parallel", subject);
-            } else if is_last {
-                self.broken(
-                    "Availability",
-                    "an update stops the last copy while a place has no node",
-                    subject,
-                );
-            } else if troubled && !job.stable {
-                self.broken("Availability", "an update goes on after a crash", subject);
-            } else if job.kind == JobType::Service
-                && update.canary > 0
-                && !passed
-                && !Excuse::AutomaticRevert.covers(self.is_reverted_to(job))
-            {
-                self.broken("Availability", "an update stops one before the promotion", subject);
-            }
-        }
-    }
-
-    /// True if the group has fewer allocations than its count even after this plan.
-    fn lacks_a_node(&self, state: &State, plan: &Plan, group: &model::TaskGroup) -> bool {
-        let stays = |alloc: &&Arc<Allocation>| {
-            alloc.task_group == group.name
-                && alloc.desired_status == DesiredStatus::Run
-                && !plan.stops.iter().any(|stop| stop.alloc_id == alloc.id)
-        };
-        let placed = plan.placements.iter().filter(|placement| placement.task_group == group.name);
-        ((state.allocs_of_job(&plan.job).filter(stays).count() + placed.count()) as i64) < group.count
-    }
-
-    /// True if a failed deployment has brought this program back.
-    fn is_reverted_to(&self, job: &Job) -> bool {
-        let newest =
-            self.deployments.values().filter(|one| one.job_id == job.id && one.job_version < job.version);
-        let reverts = newest
-            .filter(|one| one.status_description.contains("- rolling back"))
-            .map(|one| one.job_version + 1)
-            .max();
-        reverts.is_some_and(|since| self.finality.are_counts(job, since))
-    }
-
     /// Judges the drainer's choice by the state that it was made from.
     pub(crate) fn before_drain(
         &mut self,
@@ -188,8 +53,7 @@ impl Checker {
         let mut chosen = BTreeSet::new();
         for alloc in allocs.iter().filter_map(|id| state.alloc(*id)) {
             let drain = state.node(alloc.node_id).and_then(|node| node.drain.as_ref());
-            let forced = drain
-                .is_none_or(|drain| drain.deadline_ns < 0 || (1..=now_ns).contains(&drain.force_deadline_ns));
+            let forced = drain.is_none_or(|drain| is_forced(drain, now_ns));
             if !self.serves(state, alloc, machines) || Excuse::ForcedDrain.covers(forced) {
                 continue;
             }
@@ -198,7 +62,7 @@ impl Checker {
                 continue;
             };
             // Its name has a second allocation, which serves on.
-            if self.restores.came_too_late(state, alloc) {
+            if Excuse::LateNode.covers(self.restores.came_too_late(state, alloc)) {
                 continue;
             }
             chosen.insert(place(alloc));
@@ -226,7 +90,8 @@ impl Checker {
                         && verdict(other) == Some(true)
                 })
                 .count();
-            if lacking.len().saturating_sub(stand_ins) as i64 > migrate.max_parallel {
+            let excess = lacking.len() as i64 - migrate.max_parallel;
+            if excess > 0 && !Excuse::LowerCount.covers(excess <= stand_ins as i64) {
                 self.broken("Availability", "a drain stops more than max_parallel", describe(alloc));
             }
         }
@@ -260,8 +125,9 @@ impl Checker {
             && self.deployments_of(job).all(|deployment| {
                 !deployment.status.active() && deployment.status != DeploymentStatus::Failed
             });
-        if !is_settled && stopped.is_some_and(|before| self.only_an_update_stops(state, job, before)) {
-            self.availability.updated.entry(version(job)).or_default().insert(place(alloc));
+        if !is_settled && stopped.is_some_and(|before| self.serves_outdated(state, job, before)) {
+            let taken = self.availability.planned_updates.get(&alloc.id).cloned();
+            self.availability.updated.entry(version(job)).or_default().extend(taken);
         }
         let marked = Allocation::is_moving;
         let draining = state.node(alloc.node_id).is_some_and(|node| node.drain.is_some());

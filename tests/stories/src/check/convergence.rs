@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::alloc::Leaving;
 use model::{Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobType, Node, TaskGroup};
 use state::State;
 
 use super::{
-    Checker, Version, allocs_of, allows, describe, is_blocked, is_canary, is_of, is_replaceable, is_surplus,
-    is_wanted, on_every_node, version,
+    Checker, Excuse, Version, allocs_of, allows, describe, has_failed, is_blocked, is_canary, is_of,
+    is_replaceable, is_surplus, is_wanted, on_every_node, version,
 };
 use crate::machine::Machine;
 
@@ -30,14 +31,17 @@ impl Checker {
     ) {
         let Some(job) = state.job(&alloc.job_key()) else { return };
         let moves = before.is_none_or(|before| is_wanted(before) != is_wanted(alloc));
-        if moves && self.convergence.at_rest && !self.convergence.crowded.contains(&job.id) {
+        if moves
+            && self.convergence.at_rest
+            && !Excuse::NoRoom.covers(self.convergence.crowded.contains(&job.id))
+        {
             self.broken("NoChurn", "a settled job moves", describe(alloc));
         }
         if job.kind != JobType::Service || !moves || is_canary(alloc) {
             return;
         }
         // A late plan of a version with a lower count has stopped it.
-        let is_needless = alloc.desired_description.contains("not needed");
+        let is_needless = alloc.leaving() == Some(Leaving::NotNeeded);
         let taken_away = alloc.client_status == ClientStatus::Lost
             || alloc.desired_status == DesiredStatus::Evict
             || alloc.desired_transition.migrate == Some(true) && !is_needless;
@@ -47,13 +51,15 @@ impl Checker {
             // plan may be applied just after the promotion.
             let has_canaries =
                 |group: &TaskGroup| group.update.as_ref().is_some_and(|update| update.canary > 0);
-            let waits = job.takes_turns()
+            let waits = job.multiregion.is_some()
                 || job.kept_version().is_some()
                 || !job.depends_on.is_empty() && job.task_groups.iter().any(has_canaries)
                 || self.deployments_of(job).any(|deployment| {
                     deployment.task_groups.values().any(|group| group.desired_canaries > 0)
                 });
-            if is_surplus(job, alloc) && (!waits || alloc.previous_allocation.is_nil()) {
+            if is_surplus(job, alloc)
+                && !Excuse::SurplusAwaitsPromotion.covers(waits && !alloc.previous_allocation.is_nil())
+            {
                 self.broken("Convergence", "an allocation gets an index beyond the count", describe(alloc));
             }
         } else if taken_away && !is_surplus(job, alloc) && alloc.next_allocation.is_nil() {
@@ -63,25 +69,25 @@ impl Checker {
 
     /// The nodes are back, and no deployment runs by itself. `quiet` says that nothing changes any more.
     pub(crate) fn after_healing(&mut self, state: &State, machines: &[Machine], quiet: bool) {
-        for (key, job, _) in state.jobs().filter(|(_, job, _)| quiet && !is_blocked(state, job)) {
+        for (key, job, _) in
+            state.jobs().filter(|(_, job, _)| quiet && !Excuse::NoRoom.covers(is_blocked(state, job)))
+        {
             let allocs = || state.allocs_of_job(key).filter(|alloc| !is_canary(alloc));
-            let failed = |alloc: &Allocation| {
-                alloc.desired_status == DesiredStatus::Run && alloc.client_status == ClientStatus::Failed
-            };
             let has_extra =
-                allocs().any(|alloc| (is_wanted(alloc) || failed(alloc)) && is_surplus(job, alloc));
-            let mut owed = self.convergence.owed.iter().filter(|(_, of)| **of == version(job) && !has_extra);
+                allocs().any(|alloc| (is_wanted(alloc) || has_failed(alloc)) && is_surplus(job, alloc));
+            let mut owed = self.convergence.owed.iter().filter(|(_, of)| **of == version(job));
             if let Some((name, _)) = owed.find(|(name, _)| {
-                !allocs().any(|alloc| alloc.name == **name && (is_wanted(alloc) || failed(alloc)))
-            }) {
+                !allocs().any(|alloc| alloc.name == **name && (is_wanted(alloc) || has_failed(alloc)))
+            }) && !Excuse::NameBeyondCount.covers(has_extra)
+            {
                 self.broken("Convergence", "an allocation that was taken away never returns", name.clone());
             }
             let deployed =
                 self.deployments_of(job).all(|deployment| deployment.status == DeploymentStatus::Successful);
             let troubled =
-                allocs().any(|alloc| failed(alloc) || alloc.client_status == ClientStatus::Unknown);
+                allocs().any(|alloc| has_failed(alloc) || alloc.client_status == ClientStatus::Unknown);
             let surges = allocs().any(|alloc| alloc.surges() && is_wanted(alloc));
-            if deployed && !troubled && !surges && job.hold.is_none() {
+            if !Excuse::NotAtRest.covers(!deployed || troubled || surges || job.hold.is_some()) {
                 self.runs_what_it_asks_for(state, job, machines);
             }
         }
@@ -95,7 +101,7 @@ impl Checker {
                 eval.job_modify_index == job.job_modify_index
                     && eval.failed_tg_allocs.values().any(|metric| metric.nodes_exhausted > 0)
             });
-            if on_every_node(job) && (refused || is_blocked(state, job)) {
+            if Excuse::NoRoom.covers(on_every_node(job) && (refused || is_blocked(state, job))) {
                 self.convergence.crowded.insert(job.id.clone());
             } else if self
                 .deployments_of(job)
@@ -161,9 +167,9 @@ fn amiss(
                     .is_some_and(|disconnect| disconnect.stop_on_client_after.is_some())
         };
         let unseen = running.iter().any(|(_, alloc)| awaited(alloc) && !alloc.status_changes.is_empty());
-        unseen
-            || values.len() == running.len()
+        values.len() == running.len()
             || !group.constraints.iter().any(|constraint| constraint.operand == operand)
+            || Excuse::PurgedNode.covers(unseen)
     };
     if running.iter().any(|(node, _)| !allows(group, node)) {
         Some("an allocation runs on an excluded node")

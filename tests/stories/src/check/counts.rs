@@ -1,9 +1,11 @@
 //! CountIsNoRevision: a new count is not reverted, and a lower one takes away what is needed least, and not too early.
 
-use model::{Allocation, Deployment, FeatureLevel, Job, JobType, Plan, TaskGroup};
-use state::State;
+use std::sync::Arc;
 
-use super::{Checker, describe, is_canary, is_healthy, is_of, is_surplus, is_wanted, runs, verdict};
+use model::{Allocation, Deployment, DeploymentStatus, FeatureLevel, Job, JobType, Plan, TaskGroup};
+use state::{Event, State};
+
+use super::{Checker, describe, is_canary, is_healthy, is_of, is_surplus, is_wanted, runs, verdict, version};
 
 impl Checker {
     pub(super) fn lower_count_is_careful(&mut self, state: &State, plan: &Plan) {
@@ -50,14 +52,26 @@ impl Checker {
         }
     }
 
-    pub(super) fn count_is_not_reverted(&mut self, state: &State, deployment: &Deployment) {
-        let key = deployment.job_key();
-        let failed = state.job_version(&key, deployment.job_create_index, deployment.job_version);
-        let Some((failed, now)) = failed.zip(state.job(&key)) else { return };
-        let is_reverted =
-            deployment.status_description.contains("- rolling back") && now.job_modify_index == state.index();
-        if is_reverted && state.feature_level() >= FeatureLevel(5) && revision(failed) == revision(now) {
-            self.broken("CountIsNoRevision", "a new count is reverted", failed.id.clone());
+    /// An automatic revert shows as a command that fails a deployment and gives its job a new version.
+    pub(super) fn note_reverts(&mut self, state: &State, events: &[Event]) {
+        for event in events {
+            let Event::Deployment(deployment) = event else { continue };
+            let key = deployment.job_key();
+            let Some(now) = state.job(&key) else { continue };
+            let has_failed = |own: &Arc<Deployment>| own.status == DeploymentStatus::Failed;
+            let fails_now =
+                has_failed(deployment) && !self.deployments.get(&deployment.id).is_some_and(has_failed);
+            if !fails_now || now.job_modify_index != state.index() {
+                continue;
+            }
+            self.finality.reverts.insert(version(now));
+            self.holds.reverted.insert(now.id.clone());
+            let failed = state.job_version(&key, deployment.job_create_index, deployment.job_version);
+            if state.feature_level() >= FeatureLevel(5)
+                && failed.is_some_and(|failed| revision(failed) == revision(now))
+            {
+                self.broken("CountIsNoRevision", "a new count is reverted", now.id.clone());
+            }
         }
     }
 }

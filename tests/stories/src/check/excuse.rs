@@ -21,6 +21,25 @@ macro_rules! excuses {
 
 excuses! {
     LowerCount: "to a lower count",
+    NoLimit: "to `max_parallel = 0`",
+    TwoLimits: "An update and a drain or a rebalancing at the same time each have their own limit",
+    Reconnection: "to the choice between two allocations after a disconnect",
+    StableVersion: "unless its version has been deployed successfully before",
+    PromotedBefore: "Canaries that were promoted before still take their places",
+    OperatorRepeatsWork: "unless you stop its allocation or force a new attempt",
+    EndedWhileReplaced: "Work that ends just while the servers replace its allocation",
+    LaterDeployment: "A later deployment of the same version answers only for the allocations that it replaces",
+    SupersededSystemJob: "until a newer version is submitted",
+    NoRoom: "or a blocked evaluation says why it cannot",
+    NotAtRest: "A job may differ from that while",
+    PurgedNode: "cannot count an allocation on a node that you have purged",
+    NameBeyondCount: "may remain in a group of three",
+    SurplusAwaitsPromotion: "Until then the old allocations are replaced as usual",
+    RevertDoesNotWait: "Replacements and reverts never wait",
+    FailingPlugin: "A failing plugin holds up the allocations that need it",
+    QueueAfterRestore: "a queue may lose its order or exceed its limit",
+    SecondOfItsName: "Of two allocations with one name, one is stopped",
+    DecidedBefore: "or had begun to replace it before",
     ExcludedNode: "to nodes that a system job's new constraint excludes",
     ForcedDrain: "a drain's deadline or `-force`",
     PlaceWithoutNode: "A place that finds no node does not count against `max_parallel`",
@@ -45,7 +64,7 @@ static USES: [AtomicU64; Excuse::ALL.len()] = [const { AtomicU64::new(0) }; Excu
 
 impl Excuse {
     /// Counts a use if the excuse `holds`, and returns that. Ask only where the checker would otherwise object.
-    pub(super) fn covers(self, holds: bool) -> bool {
+    pub(crate) fn covers(self, holds: bool) -> bool {
         USES[self as usize].fetch_add(u64::from(holds), Ordering::Relaxed);
         holds
     }

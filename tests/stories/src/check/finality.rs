@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::JobKey;
+use model::job::Cause;
 use model::{
     AllocId, Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobStatus, JobType, Plan,
 };
@@ -18,8 +19,8 @@ pub(super) struct Ledger {
     pub(super) abandoned: BTreeSet<AllocId>,
     /// Whether an operator's last stop of each of these has left a replacement to the `reschedule` block.
     pub(super) interrupted: BTreeMap<AllocId, bool>,
-    /// The allocations that a plan stops for an update, by the state that it was made from.
-    planned_updates: BTreeSet<AllocId>,
+    /// The versions that a failed deployment has made.
+    pub(super) reverts: BTreeSet<Version>,
     /// The last version that was seen of each job.
     jobs: BTreeMap<String, Job>,
     /// The versions that differ only in counts from the one before them, or from a stable one.
@@ -33,10 +34,11 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
-    /// True if all versions of a job after `since` differ only in counts from earlier ones.
-    pub(super) fn are_counts(&self, job: &Job, since: u64) -> bool {
-        (since + 1..=job.version)
-            .all(|number| self.counts.contains(&(job.id.clone(), job.create_index, number)))
+    /// True if a failed deployment has brought this program back, and only counts have changed since.
+    pub(super) fn is_reverted_to(&self, job: &Job) -> bool {
+        let mut earlier = (0..=job.version).rev().map(|number| (job.id.clone(), job.create_index, number));
+        let first = earlier.find(|own| self.reverts.contains(own) || !self.counts.contains(own));
+        first.is_some_and(|own| self.reverts.contains(&own))
     }
 
     /// Takes the history of a restored state as it is.
@@ -47,6 +49,9 @@ impl Ledger {
                 versions.iter().any(|other| other.version < own.version && revision(other) == revision(own))
             };
             self.counts.extend(versions.iter().filter(|own| is_count(own)).map(|own| version(own)));
+            let is_revert =
+                |own: &Job| own.origin.as_ref().is_some_and(|origin| origin.cause == Cause::AutoRevert);
+            self.reverts.extend(versions.iter().filter(|own| is_revert(own)).map(|own| version(own)));
             self.jobs.insert(job.id.clone(), Job::clone(job));
             self.stable
                 .extend(versions.iter().find(|job| job.stable).map(|job| (job.id.clone(), Job::clone(job))));
@@ -62,13 +67,8 @@ impl Checker {
         self.finality.started.remove(job);
     }
 
-    pub(super) fn note_plan(&mut self, state: &State, plan: &Plan) {
+    pub(super) fn stopped_work_stays_stopped(&mut self, state: &State, plan: &Plan) {
         let Some(job) = state.job(&plan.job) else { return };
-        for alloc in plan.stops.iter().filter_map(|stop| state.alloc(stop.alloc_id)) {
-            if self.only_an_update_stops(state, job, alloc) {
-                self.finality.planned_updates.insert(alloc.id);
-            }
-        }
         let policy = job.task_groups[0].reschedule_policy.as_ref();
         let runs_once = job.kind == JobType::Batch
             && policy.is_some_and(|policy| !policy.unlimited && policy.attempts == 0);
@@ -130,14 +130,14 @@ impl Checker {
             Some(before) => {
                 is_wanted(before)
                     && alloc.desired_status == DesiredStatus::Stop
-                    && self.finality.planned_updates.contains(&alloc.id)
-                    && self.only_an_update_stops(state, job, before)
-                    && !self.allocs.values().any(|other| {
+                    && self.availability.planned_updates.contains_key(&alloc.id)
+                    && self.serves_outdated(state, job, before)
+                    && !Excuse::PromotedBefore.covers(self.allocs.values().any(|other| {
                         other.name == alloc.name
                             && self.canaries.contains(&other.id)
                             && !is_canary(other)
                             && is_of(job, other)
-                    })
+                    }))
             }
             None => {
                 let older = |alloc: &Allocation| {
@@ -167,7 +167,10 @@ impl Checker {
                 previous.modify_index == alloc.create_index
                     && (previous.desired_status != DesiredStatus::Run || !previous.status_changes.is_empty())
             });
-            if ledger.done.contains(&work) && !forced && !raced {
+            if ledger.done.contains(&work)
+                && !Excuse::OperatorRepeatsWork.covers(forced)
+                && !Excuse::EndedWhileReplaced.covers(raced)
+            {
                 self.broken("FailedStaysFailed", "finished work runs again", describe(alloc));
             } else if ledger.finished.contains(&alloc.job_id) && alloc.previous_allocation.is_nil() {
                 self.broken("FailedStaysFailed", "a dead job runs on a further node", describe(alloc));

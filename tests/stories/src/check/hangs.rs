@@ -9,8 +9,8 @@ use state::State;
 
 use super::success::{is_complete, waits_for_promotion};
 use super::{
-    Checker, Excuse, PATIENCE_NS, allocs_of, describe, in_contact, is_blocked, is_canary, is_replaceable,
-    is_wanted, runs, version,
+    Checker, Excuse, PATIENCE_NS, allocs_of, describe, has_failed, in_contact, is_blocked, is_canary,
+    is_forced, is_replaceable, is_wanted, runs, version,
 };
 use crate::job::HEALTHY_DEADLINE_NS;
 use crate::machine::Machine;
@@ -73,8 +73,7 @@ impl Checker {
                 && left.peek().is_some()
                 && left.all(|alloc| !is_wanted(alloc) || is_kept(alloc))
         };
-        let is_overdue = drain.deadline_ns < 0 || (1..=now_ns).contains(&drain.force_deadline_ns);
-        if is_overdue && !Excuse::TasksAreEnding.covers(are_ending()) {
+        if is_forced(drain, now_ns) && !Excuse::TasksAreEnding.covers(are_ending()) {
             facts.push(("a drain outlasts its deadline", node.name.clone()));
         }
         for alloc in state
@@ -97,9 +96,6 @@ impl Checker {
             // A surge waits for room, and for a healthy replacement.
             let surges = allocs_of(state, job.key()).any(|alloc| alloc.surges() && is_wanted(alloc));
             // The group is larger than its count until the promotion, and the drain waits for all of it.
-            let has_failed = |alloc: &Allocation| {
-                (alloc.desired_status, alloc.client_status) == (DesiredStatus::Run, ClientStatus::Failed)
-            };
             let leaves_gap = |other: &Allocation| {
                 other.task_group == alloc.task_group && !is_canary(other) && has_failed(other)
             };

@@ -2,39 +2,36 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::job::{Dependency, DependencyCondition};
+use model::job::{Cause, Dependency, DependencyCondition};
 use model::{Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobKey, JobStatus, JobType};
-use state::{Event, State};
+use state::State;
 
 use super::hangs::Facts;
-use super::{Checker, allocs_of, describe, has_succeeded, is_healthy, is_of, on_every_node, verdict};
+use super::{Checker, Excuse, allocs_of, describe, has_succeeded, is_healthy, is_of, on_every_node, verdict};
 
 #[derive(Default)]
 pub(super) struct Ledger {
     /// For each job, the dependencies of its last registration that have not been met since.
     unmet: BTreeMap<String, Vec<Dependency>>,
-    has_queues: bool,
+    /// The jobs whose last version of a new program is a revert.
+    pub(super) reverted: BTreeSet<String>,
+    pub(super) has_queues: bool,
 }
 
 impl Checker {
     pub(crate) fn after_registration(&mut self, state: &State, job: &Job) {
-        self.holds.has_queues |= job.max_running().is_some() && state.takeover().is_none();
-        let unmet =
-            job.dependencies().filter(|dependency| !job.is_revert() && !may_count_as_met(state, dependency));
+        self.holds.has_queues |= job.max_running().is_some();
+        let unmet = job.dependencies().filter(|dependency| !may_count_as_met(state, dependency));
         self.holds.unmet.insert(job.id.clone(), unmet.cloned().collect());
+        self.holds.reverted.remove(&job.id);
+        if job.origin.as_ref().is_some_and(|origin| origin.cause == Cause::Revert) {
+            self.holds.reverted.insert(job.id.clone());
+        }
     }
 
-    pub(super) fn note_holds(&mut self, state: &State, events: &[Event]) {
+    pub(super) fn note_holds(&mut self, state: &State) {
         for unmet in self.holds.unmet.values_mut() {
             unmet.retain(|dependency| !may_count_as_met(state, dependency));
-        }
-        for event in events {
-            // An automatic revert does not wait.
-            if let Event::Deployment(own) = event
-                && own.status_description.contains("rolling back")
-            {
-                self.holds.unmet.remove(&own.job_id);
-            }
         }
         for (_, parent, _) in
             state.jobs().filter(|(_, job, _)| self.holds.has_queues && job.awaits_dispatch())
@@ -51,6 +48,9 @@ impl Checker {
                 }
                 _ => continue,
             };
+            if Excuse::QueueAfterRestore.covers(state.takeover().is_some()) {
+                continue;
+            }
             self.breach.get_or_insert(super::Breach {
                 promise: "QueueKeepsOrder",
                 rule,
@@ -76,6 +76,7 @@ impl Checker {
         if is_of(job, alloc)
             && before.is_none_or(|before| !is_of(job, before))
             && own.any(|dependency| unmet.contains(dependency))
+            && !Excuse::RevertDoesNotWait.covers(self.holds.reverted.contains(&job.id))
         {
             self.broken("DependenciesComeFirst", "a version starts before its dependency", describe(alloc));
         }

@@ -6,7 +6,7 @@ use model::{AllocId, Allocation, ClientStatus, DeploymentStatus};
 use state::{MoveSteps, State};
 
 use super::hangs::Facts;
-use super::{Checker, allocs_of, describe, is_canary, is_healthy, is_wanted, runs, verdict};
+use super::{Checker, Excuse, allocs_of, describe, is_canary, is_healthy, is_wanted, runs, verdict};
 use crate::machine::Machine;
 
 #[derive(Default)]
@@ -38,19 +38,19 @@ impl Checker {
         let Some(node) = state.node(alloc.node_id).filter(|_| !self.given_up.contains_key(&alloc.id)) else {
             return;
         };
-        let is_forced =
-            node.drain.as_ref().map_or(!self.moves.asked.contains(&alloc.id), |drain| drain.forced(now_ns));
+        let is_forced = node
+            .drain
+            .as_ref()
+            .map_or(!self.moves.asked.contains(&alloc.id), |drain| super::is_forced(drain, now_ns));
         // A forced drain ends in the command that marks its allocations.
         let is_forced = is_forced || node.drain.is_none() && node.modify_index == alloc.modify_index;
         let group = state.job(&alloc.job_key()).and_then(|job| job.group(&alloc.task_group));
         if node.last_drain.is_none() && !self.moves.asked.contains(&alloc.id) {
             self.broken("RebalanceSettles", "an allocation moves unasked", describe(alloc));
-        } else if group.is_some_and(|group| group.asks_for_surge())
-            && !(alloc.surges()
-                || is_forced
-                || is_canary(before)
-                || before.asked_move().is_none() && node.drain.is_none())
+        } else if group.is_some_and(|group| group.migrate.as_ref().is_some_and(|migrate| migrate.surge))
+            && !(alloc.surges() || is_canary(before) || before.asked_move().is_none() && node.drain.is_none())
             && is_healthy(state, before)
+            && !Excuse::ForcedDrain.covers(is_forced)
         {
             self.broken("SurgeKeepsServing", "a healthy allocation moves without a surge", describe(alloc));
         }
@@ -87,7 +87,7 @@ impl Checker {
             let most = group.migrate.as_ref().map_or(1, |migrate| migrate.max_parallel);
             let is_deployed =
                 self.deployments_of(job).all(|deployment| deployment.status == DeploymentStatus::Successful);
-            if is_deployed && group.count - names.len() as i64 > most {
+            if group.count - names.len() as i64 > most && !Excuse::TwoLimits.covers(!is_deployed) {
                 self.broken("Availability", "a rebalancing moves more than max_parallel", describe(alloc));
             }
         }

@@ -56,7 +56,7 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
             is_open
                 && (takes_part(other)
                     || other.next_allocation.is_nil()
-                        && (other.restart().suspect || other.awaits_rescheduling()))
+                        && (other.restart().suspect || super::has_failed(other)))
         };
         if !group_of(state, alloc).any(holds_up) {
             let subject = format!("{} {:?}", describe(alloc), alloc.restart());

@@ -30,7 +30,7 @@ impl Ledger {
     /// True if the servers had to act before they knew of this allocation, or of another that has its name.
     pub(super) fn came_too_late(&self, state: &State, alloc: &Allocation) -> bool {
         let mut unseen = self.unseen.iter().filter_map(|id| state.alloc(*id));
-        Excuse::LateNode.covers(unseen.any(|other| place(other) == place(alloc) && other.occupies()))
+        unseen.any(|other| place(other) == place(alloc) && other.occupies())
     }
 
     pub(super) fn excuses(&self, one: &Allocation, other: &Allocation) -> bool {
@@ -39,14 +39,14 @@ impl Ledger {
 }
 
 impl Checker {
-    /// The servers have forgotten what was decided since the backup, so the checker forgets that too. Queues are not
-    /// judged any more: work that a dead node has done runs again, beside the children that came after it.
+    /// The servers have forgotten what was decided since the backup, so the checker forgets that too.
     pub(crate) fn after_restore(&mut self, state: &State, backup: &State, machines: &[Machine]) {
         let old = std::mem::take(self);
         (self.breach, self.volumes_only) = (old.breach, old.volumes_only);
         (self.canaries, self.moves) = (old.canaries, old.moves);
         (self.finality.stopped, self.finality.abandoned) = (old.finality.stopped, old.finality.abandoned);
         self.finality.abandoned.extend(old.given_up.into_keys());
+        self.holds.has_queues = old.holds.has_queues;
         self.availability.drained_jobs = old.availability.drained_jobs;
         self.restores.saved = backup.jobs().map(|(_, job, _)| (job.id.clone(), job.clone())).collect();
         // A job that the backup lacks is stopped as by a purge, which gives up allocations that cannot be reached.
@@ -161,7 +161,10 @@ impl Checker {
                 since.contains(&version.job_modify_index)
                     && version.task_groups[0].tasks == job.task_groups[0].tasks
             });
-            if self.restores.precious.contains(&alloc.id) && !has_double && !was_given_up {
+            if self.restores.precious.contains(&alloc.id)
+                && !Excuse::SecondOfItsName.covers(has_double)
+                && !Excuse::DecidedBefore.covers(was_given_up)
+            {
                 self.broken(PROMISE, "a newer version with data is replaced unasked", describe(alloc));
             }
         }

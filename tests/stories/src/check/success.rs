@@ -7,7 +7,8 @@ use model::{Deployment, DeploymentStatus, Job, TaskGroup};
 use state::State;
 
 use super::{
-    Checker, PATIENCE_NS, Place, allocs_of, allows, is_canary, is_healthy, is_of, on_every_node, place,
+    Checker, Excuse, PATIENCE_NS, Place, allocs_of, allows, is_canary, is_healthy, is_of, on_every_node,
+    place,
 };
 
 impl Checker {
@@ -49,16 +50,19 @@ impl Checker {
         if is_done(now) {
             self.availability.settle(job);
         }
-        // A later deployment of a system job's version only updates the nodes that were away.
-        let current = state.job(&job.key()).is_some_and(|stored| version_of(stored) == version_of(job));
-        if before.status == now.status
-            || self.deployments_of(job).count() > 1
-            || !current && on_every_node(job)
-        {
+        if before.status == now.status {
             return;
         }
+        let current = state.job(&job.key()).is_some_and(|stored| version_of(stored) == version_of(job));
+        let is_later = self.deployments_of(job).count() > 1;
         // Without `update`, a deployment watches no group and only takes its turn.
-        if is_done(now) && !is_done(before) && !now.task_groups.is_empty() && !is_complete(state, job) {
+        if is_done(now)
+            && !is_done(before)
+            && !now.task_groups.is_empty()
+            && !is_complete(state, job)
+            && !Excuse::LaterDeployment.covers(is_later)
+            && !Excuse::SupersededSystemJob.covers(!current && on_every_node(job))
+        {
             self.broken("SuccessIsTrue", "a deployment succeeds with too few healthy", subject());
         }
         let complete_since = self.lasting.get(&(super::hangs::COMPLETE, job.id.clone()));
