@@ -102,6 +102,11 @@ pub enum Rule {
     LossesKeepTheirHistory,
     /// The canaries of a paused deployment cannot be promoted. Before, that stopped old allocations in spite of the pause.
     PausesHoldPromotions,
+    /// A node that reports late after a restore learns that its mount is being released. Before, it kept the mount, and
+    /// the release never ended.
+    LateMountsAreReleased,
+    /// A rise of the level computes the status of pending jobs by the new rules. Before, that waited for their next change.
+    StatusesFollowTheLevel,
     /// After a restore, a waiting allocation is not released before its node has said whether it has begun. Before, the
     /// release made the backup's row look newer than what the node knew.
     InventoriesComeFirst,
@@ -153,7 +158,11 @@ impl Rule {
             | RootKeysRotate
             | NodesLimitTheirWork
             | NetworkAddressesAreStored => FeatureLevel::RELEASE_0_3,
-            LossesKeepTheirHistory | PausesHoldPromotions | InventoriesComeFirst => FeatureLevel::RELEASE_0_4,
+            LossesKeepTheirHistory
+            | LateMountsAreReleased
+            | StatusesFollowTheLevel
+            | PausesHoldPromotions
+            | InventoriesComeFirst => FeatureLevel::RELEASE_0_4,
         }
     }
 }

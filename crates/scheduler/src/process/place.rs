@@ -65,10 +65,7 @@ impl<'a> PlanBuilder<'a> {
             self.state.allocs_of_job(&self.plan.job).filter(|alloc| !alloc.terminal() && !alloc.is_of(job));
         let updated: BTreeSet<&str> = older.map(|alloc| &*alloc.task_group).inserted();
         let is_empty = |request: &&PlacementRequest| {
-            !request.canary
-                && request.only.is_none()
-                && request.older_version.is_none()
-                && self.replaced(request).is_none()
+            !request.canary && request.only.is_none() && self.replaced(request).is_none()
         };
         let mut missing: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
         for group in changes.iter().filter(|group| updated.contains(group.name.as_str())) {

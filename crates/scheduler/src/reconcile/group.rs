@@ -131,6 +131,7 @@ impl<'a> GroupReconciler<'a> {
             self.tend(index, occupants[index as usize], Role::Counted);
         }
         for (index, alloc) in outdated {
+            self.keep_stand_in_timer(occupants[index as usize]);
             let course = Course::starts(self.update(index, alloc));
             self.changes
                 .add(Place { is_unproven: true, ..Place::new(index, Role::Counted, Some(alloc), course) });

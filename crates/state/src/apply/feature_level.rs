@@ -1,7 +1,7 @@
 //! Raises the feature level. It never falls, because rows of the higher level may exist.
 
 use model::node::version;
-use model::{FeatureLevel, Trigger};
+use model::{FeatureLevel, JobStatus, Trigger};
 
 use super::Tx;
 use super::node_evals::is_active;
@@ -16,6 +16,13 @@ impl Tx<'_> {
         if level > self.state.feature_level {
             self.state.feature_level = level;
             self.adapt_rows();
+            if self.has_rule(Rule::StatusesFollowTheLevel) {
+                let pending = self
+                    .state
+                    .jobs()
+                    .filter(|(_, job, _)| job.status == JobStatus::Pending && job.hold.is_none());
+                self.touched.extend(pending.map(|(key, ..)| key.clone()));
+            }
         }
         Outcome::Done
     }

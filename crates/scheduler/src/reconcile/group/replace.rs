@@ -37,7 +37,7 @@ impl<'a> GroupReconciler<'a> {
         place.is_unproven =
             places_new || last.is_some_and(|alloc| answers_for(alloc) && !self.is_proven(alloc));
         let without_room = self.outset.input.without_room.get(&self.outset.group.name);
-        place.lacks_room = places_new
+        place.lacks_room = place.request().is_some()
             && role == Role::Counted
             && without_room.is_some_and(|indexes| indexes.contains(&index));
         let updates = &mut self.changes.updates;
@@ -128,6 +128,18 @@ impl<'a> GroupReconciler<'a> {
         if is_over { Course::Done } else { Course::starts(wanted) }
     }
 
+    /// Readers of the table do not know which places lack room, so they take this one to wait for its stand-in. If its
+    /// update finds no room either, that wait still has to end with an evaluation.
+    pub(super) fn keep_stand_in_timer(&mut self, occupant: Occupant<'a>) {
+        let input = self.outset.input;
+        if let Occupant::Away(alloc, since_ns) = occupant
+            && !input.without_room.is_empty()
+            && let RescheduleTime::At(at_ns, _) = reschedule::decide(alloc, since_ns, input.now_ns)
+        {
+            self.changes.look_again(alloc.id, at_ns, Trigger::MaxDisconnectTimeout);
+        }
+    }
+
     /// An unknown allocation gets a stand-in when it would be rescheduled, had it failed when its node was missed.
     fn stand_in(&self, at: Vacancy, alloc: &Allocation, since_ns: i64) -> Course {
         let now_ns = self.outset.input.now_ns;
@@ -173,8 +185,8 @@ impl<'a> GroupReconciler<'a> {
         Course::starts(PlacementRequest { rescheduled, instead_of, ..self.successor(at, alloc) })
     }
 
-    /// One evaluation serves all that are due within a few seconds, so a delay may end before `at_ns`. `None` if it ends
-    /// with this evaluation.
+    /// One evaluation serves all that are due within a few seconds, so a delay may end before `at_ns`. `None` once that
+    /// evaluation is due, even if it finds no room.
     fn end_of_delay(&self, alloc: &Allocation, at_ns: i64) -> Option<i64> {
         let input = self.outset.input;
         let own = input.eval.filter(|eval| eval.id == alloc.follow_up_eval);
@@ -184,10 +196,8 @@ impl<'a> GroupReconciler<'a> {
                 && (self.is_interrupted(alloc) || at_ns < eval.wait_until_ns.saturating_add(BATCH_NS))
         });
         match timer {
-            Some(_) if own.is_some() => None,
-            Some(eval) if eval.status == EvalStatus::Pending && eval.wait_until_ns > input.now_ns => {
-                Some(eval.wait_until_ns.min(at_ns))
-            }
+            Some(eval) if own.is_some() || eval.wait_until_ns <= input.now_ns => None,
+            Some(eval) if eval.status == EvalStatus::Pending => Some(eval.wait_until_ns.min(at_ns)),
             _ => Some(at_ns),
         }
     }

@@ -9,7 +9,7 @@ use model::{Allocation, ClientStatus, Node};
 use sorting::Inserted;
 
 use crate::apply::Tx;
-use crate::{Answer, Event, Table};
+use crate::{Answer, Event, Rule, Table};
 
 impl Tx<'_> {
     /// Has each attachment confirmed again before the next mount. Returns the plugins that attach volumes.
@@ -41,6 +41,15 @@ impl Tx<'_> {
                     node.id,
                     Some(Attachment { releasing: true, ..own }),
                 );
+            }
+            // The servers have begun to release what they took for unused. The node knows it only by its own number.
+            Some(own)
+                if own.releasing
+                    && own.create_index > mounted.attachment
+                    && self.has_rule(Rule::LateMountsAreReleased) =>
+            {
+                let renumbered = Attachment { create_index: mounted.attachment, ..own };
+                return self.set_attachment(&mounted.volume, node.id, Some(renumbered));
             }
             Some(own) if own.create_index >= mounted.attachment => return,
             _ => {}
