@@ -45,6 +45,7 @@ excuses! {
     PlaceWithoutNode: "A place that finds no node does not count against `max_parallel`",
     AutomaticRevert: "An automatic revert has no canaries",
     LateNode: "hold for the nodes that report in time",
+    LateSinceEarlierRestore: "A node that has missed one restore is also late for a backup from before its return",
     FailedCount: "the others start when there is room",
     CanaryBesideIt: "A canary runs beside the allocation that it will replace",
     SurgeBesideIt: "a moving allocation runs beside its replacement",

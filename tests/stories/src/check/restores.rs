@@ -24,6 +24,8 @@ pub(super) struct Ledger {
     precious: BTreeSet<AllocId>,
     /// The allocations that the servers could not know of when they had to act.
     unseen: BTreeSet<AllocId>,
+    /// The nodes that had missed the wait of an earlier restore, and had not reported when the backup was saved.
+    still_late: BTreeSet<NodeId>,
 }
 
 impl Ledger {
@@ -49,6 +51,10 @@ impl Checker {
         self.holds.has_queues = old.holds.has_queues;
         self.availability.drained_jobs = old.availability.drained_jobs;
         self.restores.saved = backup.jobs().map(|(_, job, _)| (job.id.clone(), job.clone())).collect();
+        if backup.takeover().is_some() && !backup.awaits_nodes() {
+            self.restores.still_late =
+                backup.nodes().filter(|node| node.owes_inventory).map(|node| node.id).collect();
+        }
         // A job that the backup lacks is stopped as by a purge, which gives up allocations that cannot be reached.
         let all =
             machines.iter().flat_map(|machine| machine.processes.values()).map(|process| &process.alloc);
@@ -91,7 +97,9 @@ impl Checker {
     }
 
     pub(crate) fn after_inventory(&mut self, state: &State, machine: &Machine) {
-        if !state.awaits_nodes() {
+        if !state.awaits_nodes()
+            || Excuse::LateSinceEarlierRestore.covers(self.restores.still_late.contains(&machine.id))
+        {
             return self.restores.unseen.extend(machine.processes.keys());
         }
         for process in machine.processes.values().chain(machine.ended.values()) {
