@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use model::JobType;
 use model::node::DrainStrategy;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -54,8 +53,7 @@ async fn until_drained(context: &AllocContext, ignores_system_jobs: bool) -> boo
 
 fn runs_any(context: &AllocContext, ignores_system_jobs: bool) -> bool {
     context.registry.all().into_iter().any(|(_, listing)| {
-        let stays = ignores_system_jobs
-            && matches!(listing.alloc.borrow().job.kind, JobType::System | JobType::Sysbatch);
+        let stays = ignores_system_jobs && listing.alloc.borrow().job.kind.runs_on_every_node();
         !stays && !listing.update.borrow().client_status.terminal()
     })
 }

@@ -43,7 +43,7 @@ pub(crate) enum Verdict {
 /// True when a task starts again even after success. A sidecar does in every type of job.
 pub(crate) fn restarts_on_success(job_type: &JobType, role: &TaskRole) -> bool {
     match role.hook {
-        Hook::Main => !matches!(job_type, JobType::Batch | JobType::Sysbatch),
+        Hook::Main => !job_type.runs_to_completion(),
         Hook::Prestart | Hook::Poststart | Hook::Poststop => role.sidecar,
     }
 }

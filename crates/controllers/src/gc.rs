@@ -40,7 +40,7 @@ pub const COLLECT_MAX: usize = 4_096;
 pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collect {
     let old = |time_ns, index, keep_ns| ages.reached(time_ns, index, keep_ns);
     let old_alloc = |alloc: &Allocation| {
-        let batch = matches!(alloc.job.kind, JobType::Batch | JobType::Sysbatch);
+        let batch = alloc.job.kind.runs_to_completion();
         let keep_ns = if batch { thresholds.batch_eval_ns } else { thresholds.eval_ns };
         !alloc.occupies() && old(alloc.modify_time_ns, alloc.modify_index, keep_ns)
     };

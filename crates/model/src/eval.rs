@@ -143,7 +143,7 @@ impl Evaluation {
 
     /// True if the evaluation waits for capacity on one specific node, as those of system jobs do.
     pub fn waits_for_node(&self) -> bool {
-        matches!(self.kind, JobType::System | JobType::Sysbatch) && !self.node_id.is_nil()
+        self.kind.runs_on_every_node() && !self.node_id.is_nil()
     }
 }
 

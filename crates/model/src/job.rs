@@ -95,6 +95,16 @@ pub enum JobType {
 }
 
 impl JobType {
+    /// True for `batch` and `sysbatch`, whose tasks are done once they have succeeded.
+    pub fn runs_to_completion(&self) -> bool {
+        matches!(self, JobType::Batch | JobType::Sysbatch)
+    }
+
+    /// True for `system` and `sysbatch`, which get an allocation on each node that fits.
+    pub fn runs_on_every_node(&self) -> bool {
+        matches!(self, JobType::System | JobType::Sysbatch)
+    }
+
     /// The name in the API.
     pub fn as_str(&self) -> &str {
         match self {

@@ -13,7 +13,7 @@ use model::eval::DesiredUpdates;
 use model::id::{AllocId, DeploymentId};
 use model::injected_faults::{self, Bug};
 use model::plan::{InPlaceUpdate, Plan};
-use model::{EvalStatus, Evaluation, Job, JobType, Trigger};
+use model::{EvalStatus, Evaluation, Job, Trigger};
 use sorting::Inserted;
 use state::State;
 
@@ -174,7 +174,7 @@ impl<'a> PlanBuilder<'a> {
             .inserted();
         self.plan.marks.retain(|mark| !lost.contains(&mark.alloc_id));
         // As in Nomad, annotations omit system job groups without changes.
-        let system = matches!(self.eval.kind, JobType::System | JobType::Sysbatch);
+        let system = self.eval.kind.runs_on_every_node();
         let shown = changes.iter().filter(|group| !system || group.updates != DesiredUpdates::default());
         self.eval.plan_annotations =
             Some(shown.map(|group| (group.name.clone(), group.updates.clone())).inserted());

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use model::{
-    AllocId, AllocUpdate, Allocation, ClientStatus, DeploymentId, DesiredStatus, Job, JobType, Node, NodeId,
+    AllocId, AllocUpdate, Allocation, ClientStatus, DeploymentId, DesiredStatus, Job, Node, NodeId,
     TaskEvent, TaskRunState, TaskState,
 };
 use proto::desired::Desired;
@@ -100,7 +100,7 @@ impl Memory {
     }
 
     pub(super) fn job(&mut self, job: &Job) {
-        if matches!(job.kind, JobType::Batch | JobType::Sysbatch) {
+        if job.kind.runs_to_completion() {
             self.batch_jobs.insert((job.id.clone(), job.create_index, job.version));
         }
     }

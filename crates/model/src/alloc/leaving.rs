@@ -88,7 +88,7 @@ impl Allocation {
 
     /// True if its agent's report shows batch work that has ended without being stopped.
     pub fn reports_finished_work(&self) -> bool {
-        if self.occupies() || !matches!(self.job.kind, JobType::Batch | JobType::Sysbatch) {
+        if self.occupies() || !self.job.kind.runs_to_completion() {
             return false;
         }
         if self.desired_status != DesiredStatus::Run {

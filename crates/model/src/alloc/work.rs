@@ -3,7 +3,7 @@
 use super::leaving::has_ended_by_itself;
 use super::{Allocation, ClientStatus, DesiredStatus, Leaving};
 use crate::id::NodeId;
-use crate::job::{JobType, Task, TaskGroup};
+use crate::job::{Task, TaskGroup};
 
 /// Nomad's client description of an allocation that its time limit has ended. Its client status is `complete`.
 pub const OUT_OF_TIME: &str = "allocation exceeded max_run_duration";
@@ -13,7 +13,7 @@ pub type Place<'a> = (Option<NodeId>, &'a str);
 
 impl Allocation {
     pub fn place(&self) -> Place<'_> {
-        let everywhere = matches!(self.job.kind, JobType::System | JobType::Sysbatch);
+        let everywhere = self.job.kind.runs_on_every_node();
         (everywhere.then_some(self.node_id), &self.name)
     }
 

@@ -101,7 +101,7 @@ impl Job {
 
     /// Validates the fields of periodic and parameterized jobs and their children.
     fn validate_launching(&self, faults: &mut Faults) {
-        let batch = matches!(self.kind, JobType::Batch | JobType::Sysbatch);
+        let batch = self.kind.runs_to_completion();
         if self.periodic.is_some() && !batch {
             faults.add("Periodic can only be used with \"batch\" or \"sysbatch\" scheduler");
         }
@@ -206,7 +206,7 @@ impl TaskGroup {
             faults.add("Missing tasks for task group");
         }
         if let Some(duration) = self.max_run_duration {
-            if !matches!(kind, JobType::Batch | JobType::Sysbatch) {
+            if !kind.runs_to_completion() {
                 faults.add(format!("Job type \"{kind}\" does not allow max_run_duration"));
             } else if duration.0 <= 0 {
                 faults.add("MaxRunDuration must be greater than zero");
@@ -218,7 +218,7 @@ impl TaskGroup {
         constraint::collect(&self.constraints, Place::Wide, &mut faults);
         self.validate_policies(kind, &mut faults);
         self.validate_tasks(&mut faults);
-        self.validate_volumes(matches!(kind, JobType::System | JobType::Sysbatch), &mut faults);
+        self.validate_volumes(kind.runs_on_every_node(), &mut faults);
         self.validate_networks(&mut faults);
         service::of_group(self, &mut faults);
         let scaling = self.scaling.as_ref().map(|scaling| scaling.faults_for(self));
@@ -253,7 +253,7 @@ impl TaskGroup {
             affinity_and_spread::spreads(&self.spreads, faults);
         }
         match &self.reschedule_policy {
-            Some(_) if matches!(kind, JobType::System | JobType::Sysbatch) => {
+            Some(_) if kind.runs_on_every_node() => {
                 faults.add("System or sysbatch jobs should not have a reschedule policy");
             }
             Some(policy) => policy.collect(faults),

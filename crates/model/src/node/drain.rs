@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::eval::named;
-use crate::job::{Job, JobType};
+use crate::job::Job;
 
 named!(
     DrainStatus {
@@ -39,7 +39,7 @@ impl DrainStrategy {
 
     /// True for jobs whose allocations may stay.
     pub fn ignores(&self, job: &Job) -> bool {
-        self.ignore_system_jobs && matches!(job.kind, JobType::System | JobType::Sysbatch)
+        self.ignore_system_jobs && job.kind.runs_on_every_node()
     }
 }
 

@@ -4,13 +4,13 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Allocation, ClientStatus, DesiredStatus, Job, JobType, TaskRunState, TaskState};
+use model::{Allocation, ClientStatus, DesiredStatus, Job, TaskRunState, TaskState};
 use sorting::SliceOrder;
 use state::State;
 
 /// True for a job that has allocations on every feasible node.
 pub fn runs_everywhere(job: &Job) -> bool {
-    matches!(job.kind, JobType::System | JobType::Sysbatch)
+    job.kind.runs_on_every_node()
 }
 
 /// True for an allocation that has failed, or whose node does not answer.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use model::id::AllocId;
 use model::injected_faults::{self, Bug};
-use model::{Allocation, JobType, Plan};
+use model::{Allocation, Plan};
 use sorting::Inserted;
 
 use super::Tx;
@@ -34,7 +34,7 @@ impl Tx<'_> {
         if stopping.0.is_empty() || injected_faults::is_active(Bug::SuccessorStartsAtOnce) {
             return;
         }
-        let everywhere = matches!(alloc.job.kind, JobType::System | JobType::Sysbatch);
+        let everywhere = alloc.job.kind.runs_on_every_node();
         let renamed =
             self.state.alloc(alloc.previous_allocation).filter(|previous| previous.name != alloc.name);
         let renamed = renamed.filter(|alloc| alloc.is_stopping());

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use model::id::{AllocId, JobKey, NodeId, Seed};
 use model::node::VolumeClaim;
 use model::plan::{Placement, Plan};
-use model::{Allocation, JobStatus, JobType, Node};
+use model::{Allocation, JobStatus, Node};
 
 use super::Tx;
 use super::node_evals::is_active;
@@ -36,7 +36,7 @@ impl Tx<'_> {
 
     /// Records a new allocation's sticky volume claims on its node. System jobs need none, because they never move.
     pub(super) fn claim_volumes(&mut self, alloc: &Allocation, sticky: impl Iterator<Item = String>) {
-        for volume in sticky.filter(|_| !matches!(alloc.job.kind, JobType::System | JobType::Sysbatch)) {
+        for volume in sticky.filter(|_| !alloc.job.kind.runs_on_every_node()) {
             let mut claim = VolumeClaim {
                 namespace: alloc.namespace.clone(),
                 job_id: alloc.job_id.clone(),

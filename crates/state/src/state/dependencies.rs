@@ -78,7 +78,7 @@ impl State {
         Some(match () {
             () if job.stop => Unmet::Stopped,
             () if job.launches_children() => Unmet::Launcher,
-            () if to_end && !matches!(job.kind, JobType::Batch | JobType::Sysbatch) => Unmet::Endless,
+            () if to_end && !job.kind.runs_to_completion() => Unmet::Endless,
             () if job.task_groups.iter().all(|group| group.count == 0) => Unmet::Empty,
             () if job.hold.is_some() => Unmet::Held,
             () if to_end && !is_dead || deployment.is_some_and(DeploymentStatus::active) => Unmet::UnderWay,
@@ -93,9 +93,9 @@ impl State {
 
     /// True if every place of the job's present version is healthy or has succeeded, and there is at least one.
     fn is_whole(&self, job: &Job) -> bool {
-        let everywhere = matches!(job.kind, JobType::System | JobType::Sysbatch);
+        let everywhere = job.kind.runs_on_every_node();
         let mut ready: BTreeMap<&str, BTreeSet<Place<'_>>> = BTreeMap::new();
-        let ends = matches!(job.kind, JobType::Batch | JobType::Sysbatch);
+        let ends = job.kind.runs_to_completion();
         if ends && self.has_rule(crate::Rule::DependenciesSeeAllWork) {
             for (alloc, work) in self.batch_work(job) {
                 if work != Work::Done && (alloc.terminal() || !self.is_ready(alloc)) {
@@ -123,7 +123,7 @@ impl State {
 
     fn is_ready(&self, alloc: &Allocation) -> bool {
         if alloc.client_status != ClientStatus::Running {
-            let ends = matches!(alloc.job.kind, JobType::Batch | JobType::Sysbatch);
+            let ends = alloc.job.kind.runs_to_completion();
             return ends && alloc.client_status == ClientStatus::Complete && alloc.next_allocation.is_nil();
         }
         // Outside of deployments, only services get a verdict, and only from agents of this level.

@@ -13,7 +13,7 @@ impl State {
         else {
             return false;
         };
-        if matches!(job.kind, JobType::Batch | JobType::Sysbatch) {
+        if job.kind.runs_to_completion() {
             // It records work that must not run again.
             let planted =
                 injected_faults::is_active(Bug::FinishedWorkCollected) && job.status == JobStatus::Dead;
@@ -54,7 +54,7 @@ impl State {
     /// True if the job may go with all that it has. A service or system job is wanted until an operator stops it.
     pub fn is_finished(&self, job: &Job) -> bool {
         let planted = injected_faults::is_active(Bug::WantedServiceCollected);
-        let ends = job.stop || matches!(job.kind, JobType::Batch | JobType::Sysbatch) || planted;
+        let ends = job.stop || job.kind.runs_to_completion() || planted;
         if !ends || job.status != JobStatus::Dead {
             return false;
         }

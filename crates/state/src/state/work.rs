@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::alloc::Leaving;
-use model::{Allocation, Evaluation, Job, JobStatus, JobType, Trigger};
+use model::{Allocation, Evaluation, Job, JobStatus, Trigger};
 
 use super::State;
 use crate::Rule;
@@ -23,7 +23,7 @@ impl State {
     /// The work of each place that the job's present version has had an allocation for, with the allocation that shows
     /// it. Empty unless the job is a batch or sysbatch job.
     pub fn batch_work(&self, job: &Job) -> Vec<(&Allocation, Work)> {
-        if !matches!(job.kind, JobType::Batch | JobType::Sysbatch) {
+        if !job.kind.runs_to_completion() {
             return Vec::new();
         }
         let rank = |alloc: &Allocation| (alloc.has_succeeded(), !alloc.terminal(), alloc.create_index);
@@ -57,7 +57,7 @@ impl State {
             };
             !self.allocs_of_job(&key).any(|alloc| alloc.occupies() || reschedules && may_be_replaced(alloc))
         };
-        matches!(job.kind, JobType::Batch | JobType::Sysbatch)
+        job.kind.runs_to_completion()
             && self.has_rule(Rule::FinishedWorkAwaitsNoTimer)
             && open().all(|eval| {
                 is_for(eval, Trigger::AllocFailure) || is_for(eval, Trigger::MaxDisconnectTimeout)

@@ -10,7 +10,7 @@ use imbl::{OrdMap, OrdSet};
 use litemap::LiteMap;
 use model::id::{DeploymentId, EvalId, JobKey};
 use model::job::{JobSubmission, ScalingEvents};
-use model::{Allocation, ByGroup, ClientStatus, Deployment, Evaluation, Job, JobStatus, JobType};
+use model::{Allocation, ByGroup, ClientStatus, Deployment, Evaluation, Job, JobStatus};
 use serde::{Deserialize, Serialize};
 
 use super::by_creation::Created;
@@ -364,7 +364,7 @@ impl Jobs {
 
 /// True for a job that has to be evaluated when a node becomes ready.
 pub(crate) fn follows_nodes(job: &Job) -> bool {
-    matches!(job.kind, JobType::System | JobType::Sysbatch) && !job.is_queued()
+    job.kind.runs_on_every_node() && !job.is_queued()
 }
 
 /// Updates a record's list of evaluation or deployment ids.

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use api::whatif::{Move, Unplaced, WhatIf};
-use model::JobType;
 use model::id::AllocId;
 use sorting::SliceOrder;
 use state::State;
@@ -15,7 +14,7 @@ impl Simulation<'_> {
         let mut moves: BTreeMap<AllocId, Move> = BTreeMap::new();
         for (id, why) in &self.stopped {
             let Some(alloc) = before.alloc(*id) else { continue };
-            let is_cut_off = matches!(alloc.job.kind, JobType::Batch | JobType::Sysbatch)
+            let is_cut_off = alloc.job.kind.runs_to_completion()
                 && self.state.alloc(*id).is_some_and(|after| after.is_cut_off_by_drain());
             let why = if is_cut_off { "batch work is not moved; the drain's deadline ends it" } else { why };
             moves.insert(*id, Move { from: alloc.node_id.text(), why: why.to_owned(), ..move_of(alloc) });

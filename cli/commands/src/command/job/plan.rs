@@ -12,6 +12,7 @@ use crate::output::{self, Color, Paint, shell};
 use crate::view;
 use api::evaluations::Metric;
 use api::plan::PlanResponse;
+use model::JobType;
 use serde_json::{Value, json};
 use sorting::Inserted;
 use std::collections::BTreeMap;
@@ -107,7 +108,7 @@ async fn plan(
 }
 
 fn print_plan(console: Console, args: &JobPlan, job: &Value, answer: &PlanResponse) {
-    let system = matches!(job_file::field(job, "Type"), Some("system" | "sysbatch"));
+    let system = job_file::field(job, "Type").is_some_and(|kind| JobType::from(kind).runs_on_every_node());
     let paint = console.paint();
     if let Some(diff) = answer.diff.as_ref().filter(|_| args.diff.unwrap_or(true)) {
         console.line(format!("{}\n", view::diff::job(diff, args.verbose, paint)));

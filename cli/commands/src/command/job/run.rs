@@ -12,6 +12,7 @@ use crate::http::{ApiClient, HttpError};
 use crate::{monitor, view};
 use api::job::Job;
 use api::jobs::RegisterResponse;
+use model::JobType;
 use model::job::{IndexConflict, JobSubmission};
 use serde_json::{Value, json};
 
@@ -118,7 +119,7 @@ fn check_attach(args: &JobRun, job: &Value) -> Result<(), Refusal> {
     let kind = job_file::field(job, "Type").unwrap_or("service");
     let refusals = [
         (args.detach, Refusal::Detached),
-        (!matches!(kind, "batch" | "sysbatch"), Refusal::NeverEnds(kind.to_owned())),
+        (!JobType::from(kind).runs_to_completion(), Refusal::NeverEnds(kind.to_owned())),
         (job_file::has(job, "Periodic"), Refusal::Periodic),
         (job_file::has(job, "ParameterizedJob"), Refusal::Parameterized),
         (!multiregion::regions(job).is_empty(), Refusal::Multiregion),

@@ -2,7 +2,7 @@
 
 use super::Faults;
 use crate::job::limits::{DEPENDENCIES_MAX, NAME_MAX};
-use crate::job::{Dependency, DependencyCondition, Job, JobType};
+use crate::job::{Dependency, DependencyCondition, Job};
 
 impl Job {
     pub(super) fn validate_pacing(&self, faults: &mut Faults) {
@@ -25,7 +25,7 @@ impl Job {
             }
             _ => {}
         }
-        let is_batch = matches!(self.kind, JobType::Batch | JobType::Sysbatch);
+        let is_batch = self.kind.runs_to_completion();
         if is_batch && self.task_groups.iter().any(|group| group.has_rolling_templates()) {
             faults.add("change_mode = \"rolling\" can only be used in service and system jobs");
         }

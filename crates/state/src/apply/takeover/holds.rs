@@ -18,8 +18,7 @@ impl Tx<'_> {
             (!hold.groups.is_empty()).then_some(hold)
         });
         // An operator has cancelled this work, so it must not begin again.
-        job.stop |= matches!(job.kind, JobType::Batch | JobType::Sysbatch)
-            && found.alloc.leaving() == Some(Leaving::JobStopped);
+        job.stop |= job.kind.runs_to_completion() && found.alloc.leaving() == Some(Leaving::JobStopped);
         if job.hold != wanted.hold || job.stop != wanted.stop {
             self.put_job(job.clone());
         }

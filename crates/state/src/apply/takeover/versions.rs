@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::id::RolloutId;
 use model::job::{Cause, Origin};
 use model::takeover::Found;
-use model::{Job, JobKey, JobStatus, JobType};
+use model::{Job, JobKey, JobStatus};
 
 use crate::RowKey;
 use crate::apply::Tx;
@@ -44,7 +44,7 @@ impl Tx<'_> {
             version_tag: None,
             ..theirs.clone()
         };
-        let is_work = matches!(job.kind, JobType::Batch | JobType::Sysbatch);
+        let is_work = job.kind.runs_to_completion();
         let launches = |parent: &_| self.state.job(parent).is_some_and(|parent| parent.launches_children());
         if let Some(parent) =
             job.parent_key().filter(launches).filter(|_| self.state.job(&job.key()).is_none())
