@@ -2,6 +2,7 @@
 
 use api::client::CheckStatus;
 use api::job::{Job, TaskGroup};
+use model::job::{HealthCheck, ServiceProvider};
 use std::collections::BTreeMap;
 
 use super::cluster::{items, text};
@@ -26,7 +27,7 @@ pub(super) fn evidence(cluster: &str, job: &Job, group: &TaskGroup) -> Evidence 
     let checked = Vec::from_iter(services.filter(|service| !service.checks.is_empty()));
     if checked.is_empty() {
         Evidence::Needless
-    } else if cluster != "Nomad" || checked.iter().all(|service| service.provider.as_str() == "nomad") {
+    } else if cluster != "Nomad" || checked.iter().all(|service| service.provider == ServiceProvider::Nomad) {
         Evidence::List
     } else if text(&job.kind) == "service" && is_judged_by_checks(job, group) {
         Evidence::Verdict
@@ -39,7 +40,10 @@ pub(super) fn evidence(cluster: &str, job: &Job, group: &TaskGroup) -> Evidence 
 pub(super) fn is_judged_by_checks(job: &Job, group: &TaskGroup) -> bool {
     text(&job.kind) == "system"
         || (text(&job.kind) == "service"
-            && group.migrate.as_ref().is_some_and(|migrate| text(&migrate.health_check) == "checks"))
+            && group
+                .migrate
+                .as_ref()
+                .is_some_and(|migrate| migrate.health_check == Some(HealthCheck::Checks)))
 }
 
 /// True if a node's list has checks and all pass. It is empty before they are set up.

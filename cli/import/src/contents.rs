@@ -5,7 +5,7 @@
 
 use api::job::Job;
 use model::Task;
-use model::job::Template;
+use model::job::{PropagationMode, Template};
 
 /// The beginnings of the attributes that Nomad's nodes may have and Drover's never do.
 const ATTRIBUTES: [&str; 7] = [
@@ -37,7 +37,9 @@ pub(super) fn of_job(job: &Job) -> Vec<String> {
             format!("task {:?}: artifact: {why}; serve the files over HTTP, git or S3", task.name)
         }));
         let is_isolated = matches!(task.driver.as_str(), "exec" | "java") && task.csi_plugin_config.is_none();
-        if is_isolated && task.volume_mounts.iter().any(|mount| mount.propagation_mode == "bidirectional") {
+        if is_isolated
+            && task.volume_mounts.iter().any(|mount| mount.propagation_mode == PropagationMode::Bidirectional)
+        {
             found.push(format!(
                 "task {:?}: bidirectional propagation is not supported for its driver; use host-to-task, or a container",
                 task.name

@@ -5,7 +5,7 @@ use api::job::{Job, Task, TaskGroup};
 use api::jobs::{JobStub, JobVersions, RegisterResponse};
 use api::plan::PlanResponse;
 use commands::http::Whole;
-use model::job::VolumeRequest;
+use model::job::{VolumeKind, VolumeRequest};
 use serde_json::{Value, json};
 
 use super::cluster::{Cluster, decode, items, text};
@@ -216,7 +216,7 @@ pub(super) fn exclusive(job: &Job) -> Option<&'static str> {
     let is_shared = |volume: &VolumeRequest| match volume.access_mode.as_str() {
         mode if SHARED_MODES.contains(&mode) => true,
         // A CSI volume for a single node is attached to one machine, also for readers.
-        mode if volume.kind == "csi" => mode.starts_with("multi-node") && volume.read_only,
+        mode if volume.kind == VolumeKind::Csi => mode.starts_with("multi-node") && volume.read_only,
         mode => volume.read_only || mode == "single-node-reader-only",
     };
     volumes(job).any(|volume| !is_shared(volume)).then_some("a single-writer volume")

@@ -66,7 +66,9 @@ pub(super) async fn of_trial(
 fn without_coming_volumes(places: &Places, name: &Name, shown: &Job, job: &mut Value) -> Vec<String> {
     let comes = |asked: &VolumeRequest| {
         places.coming.iter().any(|(kind, volume)| {
-            asked.kind == *kind && volume.namespace == name.namespace && volumes::names(asked, &volume.key)
+            asked.kind.as_str() == *kind
+                && volume.namespace == name.namespace
+                && volumes::names(asked, &volume.key)
         })
     };
     let mut notes = Vec::new();

@@ -4,7 +4,7 @@
 use api::csi::{Plugin, Volume};
 use api::job::Job;
 use api::jobs::JobStub;
-use model::job::VolumeRequest;
+use model::job::{VolumeKind, VolumeRequest};
 
 use super::cluster::Cluster;
 use super::kind::Kind;
@@ -18,7 +18,7 @@ pub(super) const ATTACHED: &str = "a volume that its plugin attaches";
 /// The job's CSI volumes as the cluster shows them.
 pub(super) async fn of_job(cluster: &Cluster, name: &Name, job: &Job) -> Result<Vec<Volume>, Error> {
     let mut volumes = Vec::new();
-    for asked in job::volumes(job).filter(|volume| volume.kind == "csi") {
+    for asked in job::volumes(job).filter(|volume| volume.kind == VolumeKind::Csi) {
         let query =
             [("namespace", name.namespace.as_str()), ("type", "csi"), ("prefix", asked.source.as_str())];
         for stub in cluster
@@ -74,7 +74,8 @@ pub(super) async fn other_user(
         let other: Job =
             cluster.find(&format!("/v1/job/{}", path_segment(id)), &name.query()).await?.unwrap_or_default();
         let is_used = |volume: &&Volume| {
-            job::volumes(&other).any(|asked| asked.kind == "csi" && names(asked, volume.id.as_str()))
+            job::volumes(&other)
+                .any(|asked| asked.kind == VolumeKind::Csi && names(asked, volume.id.as_str()))
         };
         if let Some(volume) = attached.iter().find(is_used) {
             return told(id, volume);

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::job::OnUpdate;
 use model::service_registration::CheckState;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -76,10 +77,10 @@ impl Results {
         let held = self.held.lock();
         let mut since = 0;
         for check in held.values() {
-            match (check.spec.check.on_update.as_str(), check.status) {
-                ("ignore", _) => continue,
+            match (&check.spec.check.on_update, check.status) {
+                (OnUpdate::Ignore, _) => continue,
                 _ if check.awaits_consul => return CheckHealth::NotPassing,
-                (_, Status::Success) | ("ignore_warnings", Status::Warning) => {}
+                (_, Status::Success) | (OnUpdate::IgnoreWarnings, Status::Warning) => {}
                 _ => return CheckHealth::NotPassing,
             }
             since = since.max(check.since_ns);
@@ -90,7 +91,8 @@ impl Results {
     /// True if every check that counts has passed a probe that began at this time or later.
     pub(crate) fn passed_after(&self, time_ns: i64) -> bool {
         let held = self.held.lock();
-        held.values().all(|check| check.spec.check.on_update == "ignore" || check.passed_at_ns >= time_ns)
+        held.values()
+            .all(|check| check.spec.check.on_update == OnUpdate::Ignore || check.passed_at_ns >= time_ns)
     }
 
     /// Fills in a check's state. One that does not run stays critical.
@@ -130,7 +132,7 @@ fn shown(id: &str, held: &Held) -> Value {
     let spec = &held.spec;
     let mut value = json!({
         "ID": id,
-        "Mode": if spec.check.on_update == "ignore" { "readiness" } else { "healthiness" },
+        "Mode": if spec.check.on_update == OnUpdate::Ignore { "readiness" } else { "healthiness" },
         "Status": held.status.as_str(),
         "Output": held.output,
         "Timestamp": held.looked_at_ns / 1_000_000_000,

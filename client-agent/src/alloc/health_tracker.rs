@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::Allocation;
-use model::job::UpdateStrategy;
+use model::job::{HealthCheck, UpdateStrategy};
 
 use super::deployment_health::{self, Verdict};
 use super::record::AllocRecord;
@@ -53,7 +53,7 @@ impl HealthTracker {
                 decided.map_or((None, 0), |status| (status.healthy, status.timestamp_ns));
             record.set_health(HealthRow { healthy, decided_at_ns, ..fresh }).await;
         } else if known.healthy.is_some_and(|healthy| healthy || known.judged_again)
-            && update.health_check != "manual"
+            && update.health_check != HealthCheck::Manual
             && tasks.states().values().any(|task| task.last_restart_ns > known.decided_at_ns)
         {
             // The servers take the new verdict only while a deployment is active. Jobs that depend on this one wait
@@ -64,13 +64,13 @@ impl HealthTracker {
         if health.healthy.is_some() {
             return None;
         }
-        let checks = match update.health_check.as_str() {
-            "manual" => return None,
+        let checks = match &update.health_check {
+            HealthCheck::Manual => return None,
             // The checks of a task that is about to end have stopped.
             _ if tasks.roles().iter().any(|role| tasks.standing(&role.name) == Standing::Leaving) => {
                 CheckHealth::NotPassing
             }
-            "task_states" => CheckHealth::PassingSince(0),
+            HealthCheck::TaskStates => CheckHealth::PassingSince(0),
             _ => self.checks.health(),
         };
         let since_ns = health.since_ns;

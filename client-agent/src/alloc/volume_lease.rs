@@ -8,8 +8,7 @@ use std::collections::BTreeMap;
 use std::future;
 use std::sync::Arc;
 
-use model::csi::WAITING_EVENT;
-use model::{Allocation, TaskEvent, TaskRunState, TaskState};
+use model::{Allocation, EventKind, TaskEvent, TaskRunState, TaskState};
 use tokio::sync::watch;
 use workdir::AllocDir;
 
@@ -141,7 +140,7 @@ impl Lease {
     }
 
     fn event_for(&self, state: &TaskState) -> Option<TaskEvent> {
-        let last = state.events.last().filter(|last| last.kind == WAITING_EVENT);
+        let last = state.events.last().filter(|last| last.kind == EventKind::WaitingForVolume);
         let is_held_up = self.ended || state.state == TaskRunState::Pending;
         let waiting = |volume, trouble| {
             let event = event::waiting_for_volume(now_ns(), volume, trouble);

@@ -1,15 +1,11 @@
 //! Task events in Nomad's words. Pure; times come in as arguments.
 
-use model::ByName;
 use model::csi::{self, Trouble};
+use model::{ByName, EventKind};
 use model::{TaskEvent, go_duration};
 use supervisor::ExitResult;
 
-pub(crate) const TASK_SETUP: &str = "Task Setup";
-pub(crate) const KILLING: &str = "Killing";
-pub(crate) const PLUGIN_HEALTHY: &str = "Plugin became healthy";
-
-pub(crate) fn event(kind: &str, now_ns: i64, display: String) -> TaskEvent {
+pub(crate) fn event(kind: EventKind, now_ns: i64, display: String) -> TaskEvent {
     TaskEvent::new(kind, now_ns, display)
 }
 
@@ -19,24 +15,24 @@ fn detail(mut event: TaskEvent, key: &str, value: impl Into<String>) -> TaskEven
 }
 
 pub(crate) fn received(now_ns: i64) -> TaskEvent {
-    event("Received", now_ns, "Task received by client".into())
+    event(EventKind::Received, now_ns, "Task received by client".into())
 }
 
 pub(crate) fn task_setup(now_ns: i64, message: &str) -> TaskEvent {
-    let mut event = detail(event(TASK_SETUP, now_ns, message.into()), "message", message);
+    let mut event = detail(event(EventKind::TaskSetup, now_ns, message.into()), "message", message);
     event.message = message.to_owned();
     event
 }
 
 /// A key of the job file does nothing.
 pub(crate) fn unused_key(now_ns: i64, message: &str) -> TaskEvent {
-    let mut event = detail(event("Unused Key", now_ns, message.into()), "message", message);
+    let mut event = detail(event(EventKind::UnusedKey, now_ns, message.into()), "message", message);
     event.message = message.to_owned();
     event
 }
 
 pub(crate) fn started(now_ns: i64) -> TaskEvent {
-    event("Started", now_ns, "Task started by client".into())
+    event(EventKind::Started, now_ns, "Task started by client".into())
 }
 
 pub(crate) fn terminated(now_ns: i64, exit: &ExitResult) -> TaskEvent {
@@ -47,7 +43,7 @@ pub(crate) fn terminated(now_ns: i64, exit: &ExitResult) -> TaskEvent {
     if !exit.message.is_empty() {
         parts.push(format!("Exit Message: {:?}", exit.message));
     }
-    let mut event = event("Terminated", now_ns, parts.join(", "));
+    let mut event = event(EventKind::Terminated, now_ns, parts.join(", "));
     event.exit_code = exit.exit_code;
     event.signal = exit.signal;
     event.details = ByName::from([
@@ -65,12 +61,12 @@ pub(crate) fn restarting(now_ns: i64, reason: &str, delay_ns: i64) -> TaskEvent 
     let pause = format!("Task restarting in {}", go_duration::format(delay_ns));
     let plain = reason.is_empty() || reason == super::restart::WITHIN_POLICY;
     let display = if plain { pause } else { format!("{reason} - {pause}") };
-    let event = detail(event("Restarting", now_ns, display), "restart_reason", reason);
+    let event = detail(event(EventKind::Restarting, now_ns, display), "restart_reason", reason);
     detail(event, "start_delay", delay_ns.to_string())
 }
 
 pub(crate) fn not_restarting(now_ns: i64, reason: &str) -> TaskEvent {
-    let mut event = detail(event("Not Restarting", now_ns, reason.into()), "restart_reason", reason);
+    let mut event = detail(event(EventKind::NotRestarting, now_ns, reason.into()), "restart_reason", reason);
     event.fails_task = true;
     detail(event, "fails_task", "true")
 }
@@ -78,121 +74,123 @@ pub(crate) fn not_restarting(now_ns: i64, reason: &str) -> TaskEvent {
 pub(crate) fn killing(now_ns: i64, timeout_ns: i64) -> TaskEvent {
     let timeout = go_duration::format(timeout_ns);
     let display = format!("Sent interrupt. Waiting {timeout} before force killing");
-    detail(event(KILLING, now_ns, display), "kill_timeout", timeout)
+    detail(event(EventKind::Killing, now_ns, display), "kill_timeout", timeout)
 }
 
 /// The event for a `shutdown_delay` that starts or is skipped on request.
 pub(crate) fn shutdown_delay(now_ns: i64, delay_ns: i64, skipped: bool) -> TaskEvent {
     let (kind, doing) = match skipped {
-        false => ("Waiting for shutdown delay", "Waiting for"),
-        true => ("Skipping shutdown delay", "Skipping"),
+        false => (EventKind::WaitingForShutdownDelay, "Waiting for"),
+        true => (EventKind::SkippingShutdownDelay, "Skipping"),
     };
     let delay = go_duration::format(delay_ns);
     event(kind, now_ns, format!("{doing} shutdown_delay of {delay} before killing the task."))
 }
 
 pub(crate) fn scheduled(now_ns: i64, paused: bool) -> TaskEvent {
-    let kind = if paused { "Pausing" } else { "Running" };
-    event(kind, now_ns, format!("{kind} due to schedule"))
+    let kind = if paused { EventKind::Pausing } else { EventKind::Running };
+    let display = format!("{kind} due to schedule");
+    event(kind, now_ns, display)
 }
 
 pub(crate) fn killed(now_ns: i64) -> TaskEvent {
-    event("Killed", now_ns, "Task successfully killed".into())
+    event(EventKind::Killed, now_ns, "Task successfully killed".into())
 }
 
 pub(crate) fn sibling_failed(now_ns: i64, sibling: &str) -> TaskEvent {
     let display = format!("Task's sibling {sibling:?} failed");
-    detail(event("Sibling Task Failed", now_ns, display), "failed_sibling", sibling)
+    detail(event(EventKind::SiblingTaskFailed, now_ns, display), "failed_sibling", sibling)
 }
 
 pub(crate) fn leader_dead(now_ns: i64) -> TaskEvent {
-    event("Leader Task Dead", now_ns, "Leader Task in Group dead".into())
+    event(EventKind::LeaderTaskDead, now_ns, "Leader Task in Group dead".into())
 }
 
 pub(crate) fn main_dead(now_ns: i64) -> TaskEvent {
-    event("Main Tasks Dead", now_ns, "Main tasks in the group died".into())
+    event(EventKind::MainTasksDead, now_ns, "Main tasks in the group died".into())
 }
 
 pub(crate) fn downloading_artifacts(now_ns: i64) -> TaskEvent {
-    event("Downloading Artifacts", now_ns, "Client is downloading artifacts".into())
+    event(EventKind::DownloadingArtifacts, now_ns, "Client is downloading artifacts".into())
 }
 
 pub(crate) fn artifact_failed(now_ns: i64, error: &str) -> TaskEvent {
-    detail(event("Failed Artifact Download", now_ns, error.into()), "download_error", error)
+    detail(event(EventKind::FailedArtifactDownload, now_ns, error.into()), "download_error", error)
 }
 
 /// A step before the start failed; the error begins with the step's name.
 pub(crate) fn hook_failed(now_ns: i64, error: &str) -> TaskEvent {
-    event("Task hook failed", now_ns, error.into())
+    event(EventKind::TaskHookFailed, now_ns, error.into())
 }
 
 pub(crate) fn driver_failure(now_ns: i64, error: &str) -> TaskEvent {
-    detail(event("Driver Failure", now_ns, error.into()), "driver_error", error)
+    detail(event(EventKind::DriverFailure, now_ns, error.into()), "driver_error", error)
 }
 
 pub(crate) fn failed_validation(now_ns: i64, error: &str) -> TaskEvent {
-    let mut event = detail(event("Failed Validation", now_ns, error.into()), "validation_error", error);
+    let mut event =
+        detail(event(EventKind::FailedValidation, now_ns, error.into()), "validation_error", error);
     event.fails_task = true;
     detail(event, "fails_task", "true")
 }
 
 pub(crate) fn setup_failure(now_ns: i64, error: &str) -> TaskEvent {
-    let mut event = detail(event("Setup Failure", now_ns, error.into()), "setup_error", error);
+    let mut event = detail(event(EventKind::SetupFailure, now_ns, error.into()), "setup_error", error);
     event.fails_task = true;
     detail(event, "fails_task", "true")
 }
 
 /// A signal requested by an operator. As in Nomad, the event does not name the signal.
 pub(crate) fn signaling(now_ns: i64) -> TaskEvent {
-    event("Signaling", now_ns, "Task being sent a signal".into())
+    event(EventKind::Signaling, now_ns, "Task being sent a signal".into())
 }
 
 /// A signal that the agent sends by itself, and why.
 pub(crate) fn signaling_because(now_ns: i64, why: &str) -> TaskEvent {
-    event("Signaling", now_ns, why.into())
+    event(EventKind::Signaling, now_ns, why.into())
 }
 
 /// The task made its allocation unhealthy.
 pub(crate) fn alloc_unhealthy(now_ns: i64, why: &str) -> TaskEvent {
-    let mut event = detail(event("Alloc Unhealthy", now_ns, why.into()), "message", why);
+    let mut event = detail(event(EventKind::AllocUnhealthy, now_ns, why.into()), "message", why);
     event.message = why.to_owned();
     event
 }
 
 pub(crate) fn restart_signaled(now_ns: i64, reason: &str) -> TaskEvent {
-    detail(event("Restart Signaled", now_ns, reason.into()), "restart_reason", reason)
+    detail(event(EventKind::RestartSignaled, now_ns, reason.into()), "restart_reason", reason)
 }
 
 /// A message about disk migration or disk usage.
 pub(crate) fn disk(now_ns: i64, message: &str) -> TaskEvent {
-    let mut event = detail(event("Ephemeral Disk", now_ns, message.into()), "message", message);
+    let mut event = detail(event(EventKind::EphemeralDisk, now_ns, message.into()), "message", message);
     event.message = message.to_owned();
     event
 }
 
 pub(crate) fn waiting_for_volume(now_ns: i64, volume: &str, trouble: &Trouble) -> TaskEvent {
     let mut event =
-        detail(event(csi::WAITING_EVENT, now_ns, trouble.about(volume)), csi::VOLUME_DETAIL, volume);
+        detail(event(EventKind::WaitingForVolume, now_ns, trouble.about(volume)), csi::VOLUME_DETAIL, volume);
     event.message = trouble.about(volume);
     event
 }
 
 /// News of a CSI volume for which the task does not wait.
 pub(crate) fn volume(now_ns: i64, message: &str) -> TaskEvent {
-    event("Volume", now_ns, message.into())
+    event(EventKind::Volume, now_ns, message.into())
 }
 
 pub(crate) fn plugin_healthy(now_ns: i64, id: &str) -> TaskEvent {
-    event(PLUGIN_HEALTHY, now_ns, format!("plugin: {id}"))
+    event(EventKind::PluginBecameHealthy, now_ns, format!("plugin: {id}"))
 }
 
 pub(crate) fn plugin_unhealthy(now_ns: i64, why: &str) -> TaskEvent {
-    event("Plugin became unhealthy", now_ns, format!("Error: {why}"))
+    event(EventKind::PluginBecameUnhealthy, now_ns, format!("Error: {why}"))
 }
 
 pub(crate) fn waiting_for_unmounts(now_ns: i64) -> TaskEvent {
     event(
-        "Waiting for Unmounts",
+        EventKind::WaitingForUnmounts,
         now_ns,
         "The plugin first unmounts the volumes of stopping allocations".into(),
     )
@@ -200,10 +198,14 @@ pub(crate) fn waiting_for_unmounts(now_ns: i64) -> TaskEvent {
 
 /// A task starts without the token that its identity should have got from Consul.
 pub(crate) fn no_consul_token(now_ns: i64, why: &str) -> TaskEvent {
-    event("Consul Login Failed", now_ns, format!("Starting as a task without an identity for Consul: {why}"))
+    event(
+        EventKind::ConsulLoginFailed,
+        now_ns,
+        format!("Starting as a task without an identity for Consul: {why}"),
+    )
 }
 
 /// A restart gets no answer from the servers, Vault or Consul.
 pub(crate) fn source_away(now_ns: i64, message: String) -> TaskEvent {
-    event("Source Unavailable", now_ns, message)
+    event(EventKind::SourceUnavailable, now_ns, message)
 }

@@ -1,6 +1,6 @@
 //! A task's place in the lifecycle of its group.
 
-use model::job::Task;
+use model::job::{LifecycleHook, Task};
 
 /// When a task runs relative to the main tasks, the earliest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,13 +22,12 @@ pub(crate) struct TaskRole {
 
 impl TaskRole {
     pub(crate) fn of(task: &Task) -> Self {
-        let hook = task.lifecycle.as_ref().map_or("", |lifecycle| lifecycle.hook.as_str());
         TaskRole {
             name: task.name.clone(),
-            hook: match hook {
-                "prestart" => Hook::Prestart,
-                "poststart" => Hook::Poststart,
-                "poststop" => Hook::Poststop,
+            hook: match task.lifecycle.as_ref().map(|lifecycle| &lifecycle.hook) {
+                Some(LifecycleHook::Prestart) => Hook::Prestart,
+                Some(LifecycleHook::Poststart) => Hook::Poststart,
+                Some(LifecycleHook::Poststop) => Hook::Poststop,
                 _ => Hook::Main,
             },
             sidecar: task.lifecycle.as_ref().is_some_and(|lifecycle| lifecycle.sidecar),

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use drivers::network::AllocNetwork;
 use drivers::{Root, TaskAddress};
-use model::job::{Service, ServiceCheck, ServiceProvider, Task};
+use model::job::{AddressMode, Service, ServiceCheck, ServiceProvider, Task};
 use model::service_registration::{CheckState, Details, registration_id};
 use model::wire::Dict;
 use model::{Allocation, Node, ServiceRegistration};
@@ -109,7 +109,7 @@ impl Site<'_> {
     fn register(&self, service: &Service, written_name: &str, active: &mut ActiveServices) {
         let (name, label, given) =
             (service.name.clone(), service.port_label.clone(), service.address.clone());
-        let mode = if given.is_empty() { &service.address_mode } else { "host" };
+        let mode = if given.is_empty() { &service.address_mode } else { &AddressMode::Host };
         let (address, port) = self.addresses.of_service(&label, mode);
         let canary = self.alloc.deployment_status.is_some_and(|status| status.canary);
         let tags =
@@ -167,14 +167,15 @@ impl Site<'_> {
         let own_label = check.port_label.clone();
         let label = if own_label.is_empty() { label } else { &own_label };
         let (mut address, port) = self.addresses.of_check(label, &check.address_mode);
-        if check.address_mode.is_empty() && !service.address.is_empty() {
+        if check.address_mode == AddressMode::Unset && !service.address.is_empty() {
             address.clone_from(&service.address);
         }
         let task = [&check.task_name, &service.task_name].into_iter().find(|task| !task.is_empty());
         let task = task.map_or(self.task, String::as_str).to_owned();
         check.check_restart = check.check_restart.or_else(|| service.check_restart.clone());
         // Include the probe's parameters, to distinguish unnamed checks.
-        let asks = [&check.name, &check.kind, label, &check.path, &check.grpc_service, &check.command];
+        let asks: [&str; 6] =
+            [&check.name, check.kind.as_str(), label, &check.path, &check.grpc_service, &check.command];
         let named = format!("{}\0{}\0{name}\0{asks:?}\0{:?}", self.alloc.id, self.of, check.args);
         let digest = Sha256::digest(named.as_bytes());
         let id = hex::encode(&digest[..16]);

@@ -3,7 +3,7 @@
 //! They are reported in a task event and not in the job's warnings, because those are the same as Nomad's.
 
 use drivers::TaskNetwork;
-use model::job::{NetworkAsk, ServiceProvider, UpdateStrategy, WorkloadIdentity};
+use model::job::{ChangeMode, NetworkAsk, ServiceProvider, UpdateStrategy, WorkloadIdentity};
 use model::{JobType, Task, TaskGroup};
 
 use super::config::TaskSite;
@@ -55,7 +55,7 @@ fn of_consul(group: &TaskGroup, task: &Task) -> Vec<Key> {
         (any_identity(|identity| identity.file), "service.identity.file", unseen),
         (any_identity(|identity| !identity.filepath.is_empty()), "service.identity.filepath", unseen),
         (
-            any_identity(|identity| matches!(identity.change_mode.as_str(), "restart" | "signal")),
+            any_identity(|identity| matches!(identity.change_mode, ChangeMode::Restart | ChangeMode::Signal)),
             "service.identity.change_mode",
             unseen,
         ),

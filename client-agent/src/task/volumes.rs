@@ -1,8 +1,8 @@
 //! The volumes of a group as mounts of one task.
 
 use model::Allocation;
-use model::csi::{self, VolumeKey};
-use model::job::{Task, VolumeMount};
+use model::csi::VolumeKey;
+use model::job::{Task, VolumeKind, VolumeMount};
 use supervisor::Mount;
 
 use super::interpolate::Variables;
@@ -21,13 +21,13 @@ pub(crate) fn mounts(
         let name = &asked.volume;
         let request = group.volumes.get(name).ok_or_else(|| format!("the group has no volume {name:?}"))?;
         let id = request.source_of(alloc.index().unwrap_or(0));
-        let (source, only_readable) = match request.kind.as_str() {
-            "" | "host" => {
+        let (source, only_readable) = match &request.kind {
+            VolumeKind::Unset | VolumeKind::Host => {
                 let volume = variables.node.host_volumes.get(&id);
                 let volume = volume.ok_or_else(|| format!("this node has no host volume {id:?}"))?;
                 (volume.path.clone().into(), volume.read_only)
             }
-            csi::KIND => {
+            VolumeKind::Csi => {
                 let path =
                     published.path(&VolumeKey::new(&alloc.namespace, &id), alloc.id, request.read_only);
                 (path.ok_or_else(|| format!("the volume {id:?} is not mounted"))?, false)
@@ -36,10 +36,10 @@ pub(crate) fn mounts(
         };
         Ok(Mount {
             source,
-            from_plugin: request.kind == csi::KIND,
+            from_plugin: request.kind == VolumeKind::Csi,
             target: asked.destination.clone(),
             read_only: asked.read_only || request.read_only || only_readable,
-            propagation: asked.propagation_mode.clone(),
+            propagation: asked.propagation_mode.to_string(),
         })
     };
     task.volume_mounts.iter().map(mount).collect()

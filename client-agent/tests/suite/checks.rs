@@ -5,9 +5,9 @@ mod peers;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::ClientStatus;
 use model::job::{CheckRestart, Service, ServiceCheck};
 use model::wire::{List, Ns};
+use model::{ClientStatus, EventKind};
 use serde_json::Value;
 
 use crate::agent::Home;
@@ -123,7 +123,7 @@ async fn a_failing_script_restarts_its_task() {
         server.task(id, "main").filter(|state| state.restarts == 1).map(|state| state.events)
     });
     let events = events.await;
-    let told = events.iter().any(|event| event.kind == "Restart Signaled");
+    let told = events.iter().any(|event| event.kind == EventKind::RestartSignaled);
     assert!(told, "{events:?}");
     agent.shutdown().await;
 }

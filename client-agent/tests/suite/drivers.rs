@@ -24,7 +24,7 @@ mod streams;
 
 use futures::StreamExt;
 use model::job::{Dns, NetworkAsk};
-use model::{AllocId, ClientStatus, Task, TaskEvent};
+use model::{AllocId, ClientStatus, EventKind, Task, TaskEvent};
 use require::require;
 use serde_json::{Value, json};
 
@@ -90,7 +90,12 @@ async fn until_says(home: &Home, id: AllocId, stream: &str, text: &str) {
 /// The exit codes in the task's events.
 fn exits(server: &FakeServer, id: AllocId) -> Vec<i64> {
     let state = server.task(id, "t").unwrap_or_default();
-    state.events.iter().filter(|event| event.kind == "Terminated").map(|event| event.exit_code).collect()
+    state
+        .events
+        .iter()
+        .filter(|event| event.kind == EventKind::Terminated)
+        .map(|event| event.exit_code)
+        .collect()
 }
 
 /// The messages of the task's events that contain a text.
@@ -120,7 +125,7 @@ async fn lives(kit: TestDriver) {
     let id = kit.place(&server, "absent", task("t", kit.driver, absent(kit))).await;
     server.until(id, ClientStatus::Failed).await;
     let events = server.task(id, "t").unwrap().events;
-    assert!(events.iter().any(|event| event.kind == "Driver Failure"), "{events:?}");
+    assert!(events.iter().any(|event| event.kind == EventKind::DriverFailure), "{events:?}");
     ids.push(id);
 
     let script = "trap 'exit 5' USR1; echo ready; while :; do sleep 0.05; done";

@@ -1,7 +1,7 @@
 //! Log files through the agent's HTTP paths, over its session and directly; signals and restarts.
 
 use futures::StreamExt;
-use model::ClientStatus;
+use model::{ClientStatus, EventKind};
 
 use crate::agent::Home;
 use crate::eventually;
@@ -88,9 +88,9 @@ async fn a_restart_by_request_keeps_the_restart_budget() {
     let target = format!("/v1/client/allocation/{id}/restart");
     assert_eq!(agent.http("PUT", &target, br#"{"TaskName":"main"}"#).await.status, 200);
     let state = eventually("it runs again", || {
-        server
-            .task(id, "main")
-            .filter(|state| state.restarts == 1 && state.events.last().is_some_and(|e| e.kind == "Started"))
+        server.task(id, "main").filter(|state| {
+            state.restarts == 1 && state.events.last().is_some_and(|e| e.kind == EventKind::Started)
+        })
     })
     .await;
     let shown: Vec<&str> = state.events.iter().map(|event| event.display_message.as_str()).collect();

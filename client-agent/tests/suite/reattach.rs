@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use model::{AllocId, ClientStatus, TaskRunState};
+use model::{AllocId, ClientStatus, EventKind, TaskRunState};
 use runtime::Mint;
 
 use crate::agent::{AgentProcess, Home, linger, processes};
@@ -63,7 +63,8 @@ impl Short {
         let update = server.until(self.id, expected).await;
         let wanted = if self.again && failed { 2 } else { 1 };
         assert_eq!(starts(home, self.id).len(), wanted, "starts of {}, exit code {}", self.id, self.code);
-        let events = update.task_states["t"].events.iter().filter(|event| event.kind == "Terminated");
+        let events =
+            update.task_states["t"].events.iter().filter(|event| event.kind == EventKind::Terminated);
         let codes: Vec<i64> = events.map(|event| event.exit_code).collect();
         assert_eq!(codes, vec![self.code; wanted]);
     }
@@ -190,7 +191,8 @@ async fn a_killed_supervisor_leaves_nothing_running() {
     nix::sys::signal::kill(nix::unistd::Pid::from_raw(supervisor), nix::sys::signal::Signal::SIGKILL)
         .unwrap();
     let update = server.until(id, ClientStatus::Failed).await;
-    let event = update.task_states["t"].events.iter().find(|event| event.kind == "Terminated").unwrap();
+    let event =
+        update.task_states["t"].events.iter().find(|event| event.kind == EventKind::Terminated).unwrap();
     assert!(event.display_message.contains("supervisor was lost"), "{event:?}");
     eventually("the task ends too", || (!alive(pid)).then_some(())).await;
     agent.shutdown().await;

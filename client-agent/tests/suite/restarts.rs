@@ -60,7 +60,7 @@ async fn a_task_and_its_service_are_back_after_the_delay() {
     server.http(1, "PUT", &format!("/v1/client/allocation/{id}/restart"), "{}").await;
     let is_back = |state: &model::TaskState| state.restarts == 1 && state.state == TaskRunState::Running;
     let events = eventually("the second start", || server.task(id, "t").filter(is_back)).await.events;
-    let time_ns = |kind: &str| events.iter().find(|event| event.kind == kind).unwrap().time_ns;
+    let time_ns = |kind: &str| events.iter().find(|event| event.kind.as_str() == kind).unwrap().time_ns;
     assert!(time_ns("Terminated") - time_ns("Restart Signaled") >= SECOND_NS / 5);
     assert_eq!(services(&server, id), ["own []"]);
     agent.shutdown().await;

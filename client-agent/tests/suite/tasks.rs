@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::job::{JobType, TaskLifecycle, UpdateStrategy};
-use model::{ClientStatus, DeploymentId, TaskRunState};
+use model::{ClientStatus, DeploymentId, EventKind, TaskRunState};
 use require::require;
 use serde_json::json;
 
@@ -26,7 +26,7 @@ async fn exceeding_ephemeral_disk_adds_an_event() {
     job.task_groups[0].ephemeral_disk.size_mb = 1;
     let id = server.place(&std::sync::Arc::new(job)).await;
     let event = eventually("the task is told", || {
-        server.task(id, "main")?.events.into_iter().find(|event| event.kind == "Ephemeral Disk")
+        server.task(id, "main")?.events.into_iter().find(|event| event.kind == EventKind::EphemeralDisk)
     })
     .await;
     assert!(event.display_message.ends_with("more than its ephemeral_disk.size of 1 MB"), "{event:?}");
@@ -70,7 +70,7 @@ async fn max_run_duration_stops_a_batch_group() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let mut tidy = shell("tidy", "exit 0");
-    tidy.lifecycle = Some(TaskLifecycle { hook: "poststop".to_owned(), sidecar: false });
+    tidy.lifecycle = Some(TaskLifecycle { hook: "poststop".into(), sidecar: false });
     let job = batch("long", vec![shell("t", "sleep 600"), tidy]);
     let mut job = (*job).clone();
     job.task_groups[0].max_run_duration = Some(model::wire::Ns(300_000_000));

@@ -1,7 +1,7 @@
 //! A key that does nothing is named in an event, and does not keep its task from running.
 
-use model::ClientStatus;
 use model::job::Consul;
+use model::{ClientStatus, EventKind};
 
 use crate::agent::Home;
 use crate::fake_server::FakeServer;
@@ -17,7 +17,7 @@ async fn an_unused_key_is_named_at_the_first_start_only() {
     let id = server.place(&batch("unused", vec![task])).await;
     server.until(id, ClientStatus::Complete).await;
     let state = server.task(id, "t").unwrap();
-    let named = state.events.iter().filter(|event| event.kind == "Unused Key");
+    let named = state.events.iter().filter(|event| event.kind == EventKind::UnusedKey);
     let messages: Vec<&str> = named.map(|event| event.display_message.as_str()).collect();
     assert_eq!(messages, ["consul.namespace has no effect: Consul's namespaces are not supported"]);
     assert_eq!(state.restarts, 1);

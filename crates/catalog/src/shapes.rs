@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use model::Node;
+use model::job::CheckKind;
 use model::service_registration::{CheckState, Health};
 use serde_json::{Map, Value, json};
 
@@ -70,7 +71,8 @@ pub(crate) fn checks(Instance { service, node }: Instance<'_>) -> impl Iterator<
     service.checks().iter().map(move |CheckState { id, name, kind, notes, health, output, .. }| {
         json!({
             "Node": node.name, "CheckID": format!("_nomad-check-{id}"), "Name": name, "Status": health.as_str(),
-            "Notes": notes, "Output": output, "Type": if kind == "script" { "ttl" } else { kind }, "Definition": {},
+            "Notes": notes, "Output": output,
+            "Type": if *kind == CheckKind::Script { "ttl" } else { kind.as_str() }, "Definition": {},
             "ServiceID": service.id, "ServiceName": service.service_name, "ServiceTags": service.tags,
             "CreateIndex": service.create_index, "ModifyIndex": service.changed_index(),
         })

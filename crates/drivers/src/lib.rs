@@ -43,7 +43,7 @@ use futures::future::BoxFuture;
 use model::job::LogConfig;
 use model::node::DriverInfo;
 use model::resources::{AllocatedPort, TaskResources};
-use model::{AllocId, NodeId, TaskEvent};
+use model::{AllocId, EventKind, NodeId, TaskEvent};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::sync::mpsc;
@@ -169,7 +169,7 @@ pub type Progress = mpsc::UnboundedSender<TaskEvent>;
 
 /// Shows a message among the task's events.
 fn report(progress: &Progress, message: &str) {
-    let mut event = TaskEvent::new("Driver", clock::now_ns(), message.to_owned());
+    let mut event = TaskEvent::new(EventKind::Driver, clock::now_ns(), message.to_owned());
     event.details.insert("driver_message".to_owned(), message.to_owned());
     // If the receiver is gone, the preparation is being cancelled.
     let _ = progress.send(event);

@@ -2,6 +2,7 @@
 
 mod desired;
 mod empty;
+mod event_kind;
 mod leaving;
 mod pacing;
 mod standing;
@@ -14,6 +15,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 pub use desired::DesiredAlloc;
+pub use event_kind::EventKind;
 pub use leaving::Leaving;
 pub use pacing::{AskedMove, Pacing, Restart, RestartReport};
 pub use task_event::{EventFacts, TaskEvent};

@@ -15,16 +15,11 @@ pub use plugin::{ControllerInfo, NodeInfo, PluginInfo, Topology};
 pub use update::Replaced;
 pub use volume::{Secrets, TopologyRequest, Volume, VolumeKey};
 
-/// The `type` of a group's volume that a plugin provides.
-pub const KIND: &str = "csi";
-
 /// What answers show in place of mount flags.
 pub const REDACTED: &str = "[REDACTED]";
 
-/// The type of the task event that says why a volume is not mounted or not unmounted yet. Its message is the text of a
-/// [`Trouble`], and its detail [`VOLUME_DETAIL`] has the volume's id.
-pub const WAITING_EVENT: &str = "Waiting for Volume";
-/// See [`WAITING_EVENT`].
+/// The detail of a [`crate::EventKind::WaitingForVolume`] that has the volume's id. The event's message is the text of a
+/// [`Trouble`].
 pub const VOLUME_DETAIL: &str = "volume";
 
 /// What is said about a volume that is marked for deletion.

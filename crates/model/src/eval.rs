@@ -21,6 +21,16 @@ macro_rules! named {
                 match self { $($name::$variant => $text),+ }
             }
         }
+
+        impl $crate::Named for $name {
+            fn from_name(name: &str) -> Option<Self> {
+                match name { $($text => Some($name::$variant),)+ _ => None }
+            }
+
+            fn name(self) -> &'static str {
+                self.as_str()
+            }
+        }
     };
 }
 pub(crate) use named;

@@ -59,7 +59,10 @@ pub use group::{
 pub use groups::Groups;
 pub use identity::{Consul, Secret, VAULT_IDENTITY, Vault, WorkloadIdentity};
 pub use index_conflict::IndexConflict;
-pub use keyword::{ChangeMode, DelayFunction, DependencyCondition, SecretProvider, ServiceProvider};
+pub use keyword::{
+    AddressMode, ChangeMode, CheckKind, DelayFunction, DependencyCondition, HealthCheck, LifecycleHook,
+    OnUpdate, PayloadRule, PropagationMode, SecretProvider, ServiceProvider, VolumeKind,
+};
 pub use multiregion::Multiregion;
 pub use network::{Cni, Dns};
 pub use origin::{Cause, Origin};
@@ -144,6 +147,16 @@ pub enum JobStatus {
     Running,
     /// Stopped, or all its work has ended.
     Dead,
+}
+
+impl crate::Named for JobStatus {
+    fn from_name(name: &str) -> Option<Self> {
+        [Self::Pending, Self::Running, Self::Dead].into_iter().find(|status| status.as_str() == name)
+    }
+
+    fn name(self) -> &'static str {
+        self.as_str()
+    }
 }
 
 impl JobStatus {

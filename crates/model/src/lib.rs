@@ -17,6 +17,7 @@ pub mod go_duration;
 pub mod id;
 pub mod injected_faults;
 pub mod job;
+mod keyword;
 pub mod metric;
 pub mod name_rules;
 pub mod namespace;
@@ -28,6 +29,7 @@ pub mod plan;
 pub mod quota;
 mod rare;
 pub mod region;
+mod reported;
 pub mod resources;
 pub mod root_key;
 pub mod sentinel;
@@ -37,7 +39,8 @@ pub mod variable;
 pub mod wire;
 
 pub use alloc::{
-    AllocUpdate, Allocation, ClientStatus, DesiredStatus, EventFacts, TaskEvent, TaskRunState, TaskState,
+    AllocUpdate, Allocation, ClientStatus, DesiredStatus, EventFacts, EventKind, TaskEvent, TaskRunState,
+    TaskState,
 };
 pub use by_name::ByName;
 pub use deployment::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment};
@@ -53,6 +56,7 @@ pub use operator::{AutopilotConfiguration, SchedulerConfiguration};
 pub use plan::{Plan, PlanResult};
 pub use quota::Quota;
 pub use rare::Rare;
+pub use reported::{Named, Reported};
 pub use resources::AllocatedResources;
 pub use root_key::RootKey;
 pub use service_registration::ServiceRegistration;

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::job::{Task, TaskGroup};
+use crate::job::{LifecycleHook, Task, TaskGroup};
 use crate::{ByName, Rare};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
@@ -54,10 +54,10 @@ pub enum Span {
 impl Span {
     fn of_task(task: &Task) -> Self {
         let Some(lifecycle) = &task.lifecycle else { return Span::Main };
-        match (lifecycle.hook.as_str(), lifecycle.sidecar) {
-            ("prestart", false) => Span::Before,
-            ("prestart", true) => Span::BeforeAndMain,
-            ("poststop", _) => Span::After,
+        match (&lifecycle.hook, lifecycle.sidecar) {
+            (LifecycleHook::Prestart, false) => Span::Before,
+            (LifecycleHook::Prestart, true) => Span::BeforeAndMain,
+            (LifecycleHook::Poststop, _) => Span::After,
             _ => Span::Main,
         }
     }

@@ -7,6 +7,7 @@ mod site;
 use std::sync::Arc;
 
 use model::alloc::AskedMove;
+use model::job::VolumeKind;
 use model::{AllocId, Allocation, DeploymentStatus, Job, JobType, NodeId, TaskGroup};
 use state::State;
 
@@ -87,7 +88,7 @@ fn obstacle(state: &State, job: &Job, group: &TaskGroup) -> Option<&'static str>
     let has_data = group
         .volumes
         .values()
-        .any(|volume| volume.kind == model::csi::KIND || !volume.read_only || volume.per_alloc);
+        .any(|volume| volume.kind == VolumeKind::Csi || !volume.read_only || volume.per_alloc);
     let surges = group.asks_for_surge() && group.surge_warning().is_none();
     Some(match () {
         () if has_data => "it has a volume that is writable or of a CSI plugin",

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use api::job_actions::DispatchRequest;
 use model::id::{EvalId, JobKey};
-use model::job::Cause;
 use model::job::warnings::warnings_text;
+use model::job::{Cause, PayloadRule};
 use model::{Job, Trigger};
 use sorting::Inserted;
 use state::{Command, JobOperation, Outcome, Refusal};
@@ -141,11 +141,11 @@ fn launched(id: String, index: u64, outcome: Outcome) -> Result<ChildJob, ApiErr
 fn check_dispatch(parent: &Job, request: &DispatchRequest) -> Result<(), String> {
     let Some(config) = &parent.parameterized_job else { return Ok(()) };
     let size = request.payload.len();
-    match config.payload.as_str() {
-        "required" if size == 0 => {
+    match &config.payload {
+        PayloadRule::Required if size == 0 => {
             return Err("Payload is not provided but required by parameterized job".to_owned());
         }
-        "forbidden" if size > 0 => {
+        PayloadRule::Forbidden if size > 0 => {
             return Err("Payload provided but forbidden by parameterized job".to_owned());
         }
         _ if size > PAYLOAD_MAX => {

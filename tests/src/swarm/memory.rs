@@ -43,7 +43,7 @@ fn job_of(alloc: &Allocation) -> (String, u64, u64) {
 
 fn events_of_start(time_ns: i64) -> Vec<TaskEvent> {
     static EVENTS: LazyLock<[TaskEvent; 3]> = LazyLock::new(|| {
-        let event = |kind: &str, text: &str| TaskEvent::new(kind, 0, text.into());
+        let event = |kind: &str, text: &str| TaskEvent::new(kind.into(), 0, text.into());
         let text = "Building Task Directory";
         let mut setup = event("Task Setup", text);
         setup.message = text.into();

@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use model::service_registration::{CheckState, Details, Health};
 use model::{
-    AllocUpdate, Allocation, ClientStatus, DeploymentId, DesiredStatus, JobType, ServiceRegistration,
-    TaskEvent, TaskRunState, TaskState,
+    AllocUpdate, Allocation, ClientStatus, DeploymentId, DesiredStatus, EventKind, JobType,
+    ServiceRegistration, TaskEvent, TaskRunState, TaskState,
 };
 
 use crate::SECOND_NS;
@@ -114,7 +114,7 @@ impl Process {
             Phase::Running(_) => self.phase = Phase::Stopping(end_ns),
             _ => return,
         }
-        self.task.events.push(TaskEvent::new("Killing", 0, String::new()));
+        self.task.events.push(TaskEvent::new(EventKind::Killing, 0, String::new()));
     }
 
     pub(crate) fn crash(&mut self, now_ns: i64) {

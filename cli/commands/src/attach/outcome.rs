@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::allocations::{AllocStub, TaskState};
+use model::EventKind;
 use sorting::{Inserted, SliceOrder};
 
 use super::run::{Run, Stage};
@@ -10,7 +11,8 @@ use crate::console::Failure;
 use crate::output;
 
 /// The events with which a group ends one of its own tasks. The task is not to blame for its exit code then.
-const ENDED_BY_ITS_GROUP: [&str; 3] = ["Leader Task Dead", "Main Tasks Dead", "Sibling Task Failed"];
+const ENDED_BY_ITS_GROUP: [EventKind; 3] =
+    [EventKind::LeaderTaskDead, EventKind::MainTasksDead, EventKind::SiblingTaskFailed];
 
 /// Unless the work is done, fails with the status of the task that failed first. An allocation that was replaced does
 /// not count.
@@ -60,12 +62,12 @@ pub(super) fn of(run: &Run, id: &str, verbose: bool) -> Result<(), Failure> {
 /// What has gone wrong in an allocation. Failures sort before stops, and each by time.
 fn faults(alloc: &AllocStub, id: &str) -> Vec<((bool, i64), Failure)> {
     let of_task = |(name, task): (&String, &TaskState)| {
-        let has = |kind: &str| task.events.iter().any(|event| event.kind == kind);
-        let stopped = has("Killing") && !ENDED_BY_ITS_GROUP.into_iter().any(has);
+        let has = |kind: EventKind| task.events.iter().any(|event| event.kind == kind);
+        let stopped = has(EventKind::Killing) && !ENDED_BY_ITS_GROUP.into_iter().any(has);
         let what = if task.failed { "has failed" } else { stopped.then_some("was stopped")? };
-        let exit = task.events.iter().rfind(|event| event.kind == "Terminated");
+        let exit = task.events.iter().rfind(|event| event.kind == EventKind::Terminated);
         // The last event of a task that did not start only says that it is not restarted.
-        let why = exit.or_else(|| task.events.iter().rfind(|event| event.kind != "Not Restarting"));
+        let why = exit.or_else(|| task.events.iter().rfind(|event| event.kind != EventKind::NotRestarting));
         let why = why.map(|event| format!(": {}", event.display_message)).unwrap_or_default();
         let code = exit.map_or(0, |exit| if exit.signal > 0 { 128 + exit.signal } else { exit.exit_code });
         let failure = Failure {
@@ -95,8 +97,7 @@ mod tests {
 
     /// A task that has ended at this time, after the events `before`.
     fn task(failed: bool, before: &[&str], exit_code: i64, time: i64) -> TaskState {
-        let event =
-            |kind: &&str| TaskEvent { kind: (*kind).to_owned(), exit_code, time, ..Default::default() };
+        let event = |kind: &&str| TaskEvent { kind: (*kind).into(), exit_code, time, ..Default::default() };
         TaskState {
             failed,
             events: before.iter().chain(&["Terminated"]).map(event).collect(),

@@ -121,7 +121,7 @@ pub fn short(alloc: &Allocation, verbose: bool, now_ns: i64) -> String {
         rows.push([
             name.clone(),
             state.state.clone(),
-            last.map(|event| event.kind.clone()).unwrap_or_default(),
+            last.map(|event| event.kind.to_string()).unwrap_or_default(),
             output::absolute(last.map_or(0, |event| event.time)),
             task::lifecycle(alloc, name).unwrap_or_else(|| "main".to_owned()),
         ]);

@@ -5,6 +5,7 @@ mod http;
 pub(super) mod script;
 mod tls;
 
+use model::job::CheckKind;
 use tokio::net::TcpStream;
 
 use super::status::Status;
@@ -34,11 +35,11 @@ impl ProbeResult {
 }
 
 pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> ProbeResult {
-    let answer = match spec.check.kind.to_lowercase().as_str() {
-        "tcp" => connect(spec).await.map(|_| ProbeResult::success("nomad: tcp ok")),
-        "http" => http::ask(spec).await.map_err(|error| format!("nomad: {error}")),
-        "grpc" => grpc::ask(spec).await,
-        "script" => script::ask(spec, tasks).await,
+    let answer = match spec.check.kind.ignoring_case() {
+        CheckKind::Tcp => connect(spec).await.map(|_| ProbeResult::success("nomad: tcp ok")),
+        CheckKind::Http => http::ask(spec).await.map_err(|error| format!("nomad: {error}")),
+        CheckKind::Grpc => grpc::ask(spec).await,
+        CheckKind::Script => script::ask(spec, tasks).await,
         kind => Err(format!("checks of type {kind:?} are not supported")),
     };
     answer.unwrap_or_else(ProbeResult::failure)

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     fn shortened(tasks: usize, event_chars: usize, tag_bytes: usize) -> AllocUpdate {
-        let events = vec![TaskEvent::new("Killing", 1, "€".repeat(event_chars)); 10];
+        let events = vec![TaskEvent::new(model::EventKind::Killing, 1, "€".repeat(event_chars)); 10];
         let task = TaskState { failed: true, events, ..TaskState::default() };
         let mut update = AllocUpdate {
             task_states: (0..tasks).map(|number| (number.to_string(), task.clone())).collect(),

@@ -1,5 +1,6 @@
 //! The body with which a service and its checks are registered in Consul. Pure.
 
+use model::job::CheckKind;
 use model::service_registration::{CheckState, Health};
 use model::{NodeId, ServiceRegistration};
 use serde_json::{Value, json};
@@ -107,10 +108,10 @@ pub(super) fn check_id(prefix: &str, id: &str) -> String {
 fn check(prefix: &str, spec: &CheckSpec) -> Value {
     let (check, authority) = (&spec.check, spec.authority());
     let duration = |ns: i64| json!(format!("{}ms", ns / 1_000_000));
-    let mut body = match check.kind.to_lowercase().as_str() {
-        "script" => json!({"TTL": duration(check.interval.0.saturating_add(SCRIPT_MARGIN_NS))}),
-        "tcp" => json!({"TCP": authority}),
-        "grpc" => {
+    let mut body = match check.kind.ignoring_case() {
+        CheckKind::Script => json!({"TTL": duration(check.interval.0.saturating_add(SCRIPT_MARGIN_NS))}),
+        CheckKind::Tcp => json!({"TCP": authority}),
+        CheckKind::Grpc => {
             json!({"GRPC": format!("{authority}/{}", check.grpc_service), "GRPCUseTLS": check.grpc_use_tls})
         }
         _ => {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::NodeId;
+use model::job::CheckKind;
 use model::service_registration::Health;
 use runtime::Backoff;
 use serde_json::{Value, json};
@@ -162,7 +163,7 @@ impl Registrar {
         let former_prefix = former.map(|(_, prefix)| prefix);
         let (in_force, mut waits) = (is_there.then_some(entry.prefix).or(former_prefix), false);
         for check in entry.service.checks() {
-            if let Some(prefix) = in_force.filter(|_| check.kind == "script" && !check.unprobed) {
+            if let Some(prefix) = in_force.filter(|_| check.kind == CheckKind::Script && !check.unprobed) {
                 let id = check_id(prefix, &check.id);
                 let result = json!({"Status": check.health.as_str(), "Output": check.output});
                 let sent = put(&api, &format!("agent/check/update/{id}"), &result, &id).await;

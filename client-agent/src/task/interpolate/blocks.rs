@@ -27,7 +27,7 @@ impl Variables<'_> {
         let header = check.header.0.iter().map(|(name, values)| (self.text(name), self.list(values)));
         ServiceCheck {
             name: self.text(&check.name),
-            kind: self.text(&check.kind),
+            kind: self.text(check.kind.as_str()).as_str().into(),
             path: self.text(&check.path),
             method: self.text(&check.method),
             body: self.text(&check.body),
@@ -45,7 +45,7 @@ impl Variables<'_> {
         VolumeMount {
             volume: self.text(&mount.volume),
             destination: self.text(&mount.destination),
-            propagation_mode: self.text(&mount.propagation_mode),
+            propagation_mode: self.text(mount.propagation_mode.as_str()).as_str().into(),
             ..mount.clone()
         }
     }

@@ -4,8 +4,8 @@ use std::future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::AllocId;
 use model::csi::Trouble;
+use model::{AllocId, EventKind};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::task::AbortOnDropHandle;
@@ -59,7 +59,7 @@ impl TaskRunner {
         // A restart would not mend its storage, and would break the mounts that its process serves.
         let mut own_events =
             self.row.state.events.iter().filter(|event| event.time_ns >= self.row.state.started_at_ns);
-        let was_healthy = own_events.any(|event| event.kind == event::PLUGIN_HEALTHY);
+        let was_healthy = own_events.any(|event| event.kind == EventKind::PluginBecameHealthy);
         let deadline = Instant::now().checked_add(plugin.health_timeout).filter(|_| !was_healthy);
         let (sender, changes) = mpsc::channel(1);
         let _probing = runtime::task::spawn_owned("plugin-health", probe(plugin, sender));

@@ -3,6 +3,7 @@
 use std::pin::pin;
 use std::sync::Arc;
 
+use model::EventKind;
 use tokio::sync::mpsc;
 use tracing::{Instrument, info_span};
 
@@ -13,7 +14,7 @@ use crate::node::store::task_row::{Phase, TaskRow};
 use crate::task::hook::{HookFailure, Preparation};
 use crate::task::templates::Templates;
 use crate::task::vault_token::Token;
-use crate::task::{api, event, schedule};
+use crate::task::{api, schedule};
 
 impl TaskRunner {
     /// Runs the hooks and records the intent to start. Returns early if the task is killed.
@@ -37,7 +38,7 @@ impl TaskRunner {
             tokio::select! {
                 biased;
                 Some(event) = steps.recv() => {
-                    let later = event.kind != event::TASK_SETUP;
+                    let later = event.kind != EventKind::TaskSetup;
                     self.row.state.push(self.redaction().event(event));
                     // The first step is quick: its event reaches the disk with the intent.
                     if later {
@@ -64,7 +65,7 @@ impl TaskRunner {
             }
             Err(mut failure) => {
                 *failure.event = self.redaction().event(*failure.event);
-                let (event, error) = (&failure.event.kind, &failure.event.display_message);
+                let (event, error) = (failure.event.kind.as_str(), &failure.event.display_message);
                 log!(warn, self, event, error, "task not started");
                 self.not_started(failure).await
             }

@@ -2,6 +2,7 @@
 
 use drivers::TaskAddress;
 use drivers::network::AllocNetwork;
+use model::job::AddressMode;
 use model::resources::AllocatedPort;
 use model::{Allocation, Node};
 
@@ -32,21 +33,24 @@ impl<'a> Addresses<'a> {
     }
 
     /// `label` is a port's label or a number. By default the driver decides.
-    pub(super) fn of_service(&self, label: &str, mode: &str) -> (String, i64) {
-        let advertised = matches!(mode, "" | "auto") && self.driver.is_some_and(|driver| driver.advertise);
-        self.of_check(label, if advertised { "driver" } else { mode })
+    pub(super) fn of_service(&self, label: &str, mode: &AddressMode) -> (String, i64) {
+        let advertised = matches!(mode, AddressMode::Unset | AddressMode::Auto)
+            && self.driver.is_some_and(|driver| driver.advertise);
+        self.of_check(label, if advertised { &AddressMode::Driver } else { mode })
     }
 
     /// By default a check goes to the node's address.
-    pub(super) fn of_check(&self, label: &str, mode: &str) -> (String, i64) {
+    pub(super) fn of_check(&self, label: &str, mode: &AddressMode) -> (String, i64) {
         let port = self.ports.iter().find(|port| port.label == label);
         let outside = port.map_or_else(|| label.parse().unwrap_or(0), |port| i64::from(port.value));
         let inside = port.map(|port| port.to).filter(|to| *to > 0).unwrap_or(outside);
         match (mode, self.driver) {
-            ("driver", Some(driver)) => {
+            (AddressMode::Driver, Some(driver)) => {
                 (driver.ip.clone(), driver.ports.get(label).copied().unwrap_or(inside))
             }
-            ("driver" | "alloc", _) if !self.alloc_ip.is_empty() => (self.alloc_ip.to_owned(), inside),
+            (AddressMode::Driver | AddressMode::Alloc, _) if !self.alloc_ip.is_empty() => {
+                (self.alloc_ip.to_owned(), inside)
+            }
             // On the host network, every mode gives the node's address.
             _ => (port.map_or(self.node_ip, |port| &port.host_ip).to_owned(), outside),
         }
@@ -85,10 +89,10 @@ mod tests {
         ];
         for (alloc_ip, driver, mode, label, expected) in cases {
             let addresses = Addresses { node_ip: "node", alloc_ip, driver, ports: ports.clone() };
-            let (ip, port) = addresses.of_service(label, mode);
+            let (ip, port) = addresses.of_service(label, &mode.into());
             assert_eq!(format!("{ip}:{port}"), expected, "{mode} {label}");
         }
         let addresses = Addresses { node_ip: "node", alloc_ip: "", driver: Some(&routed), ports };
-        assert_eq!(addresses.of_check("http", ""), ("public".to_owned(), 20_001));
+        assert_eq!(addresses.of_check("http", &AddressMode::Unset), ("public".to_owned(), 20_001));
     }
 }

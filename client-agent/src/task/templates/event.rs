@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::TaskEvent;
+use model::{EventKind, TaskEvent};
 
 use crate::task::event::{event, hook_failed};
 
@@ -25,12 +25,16 @@ pub(super) fn missing(now_ns: i64, names: &BTreeSet<String>) -> TaskEvent {
         0 => String::new(),
         more => format!(", and {more} more"),
     };
-    event("Template", now_ns, format!("Missing: {}{more}", shown.join(", ")))
+    event(EventKind::Template, now_ns, format!("Missing: {}{more}", shown.join(", ")))
 }
 
 /// A rolling template has changed.
 pub(crate) fn awaits_turn(now_ns: i64) -> TaskEvent {
-    event("Template", now_ns, "Template re-rendered; the task waits for its turn to restart".to_owned())
+    event(
+        EventKind::Template,
+        now_ns,
+        "Template re-rendered; the task waits for its turn to restart".to_owned(),
+    )
 }
 
 /// The allocation's turn in a rolling restart is over. The error says why it is unhealthy.
@@ -39,12 +43,12 @@ pub(crate) fn turn_over(now_ns: i64, verdict: &Result<(), String>) -> TaskEvent 
         Ok(()) => "The allocation is healthy after its rolling restart".to_owned(),
         Err(why) => format!("The allocation is unhealthy after its rolling restart: {why}"),
     };
-    event("Template", now_ns, text)
+    event(EventKind::Template, now_ns, text)
 }
 
 /// The task ends because of its templates.
 pub(crate) fn killing(now_ns: i64, why: &str) -> TaskEvent {
-    let mut event = event("Killing", now_ns, why.to_owned());
+    let mut event = event(EventKind::Killing, now_ns, why.to_owned());
     event.fails_task = true;
     event.details.insert("fails_task".to_owned(), "true".to_owned());
     event
@@ -62,7 +66,7 @@ pub(crate) fn script(
         Ok(0) => {
             let text =
                 format!("Template successfully ran script {command} with arguments: [{args}]. Exit code: 0");
-            event("Task hook message", now_ns, text)
+            event(EventKind::TaskHookMessage, now_ns, text)
         }
         Ok(code) => {
             let script = format!("Template ran script {command} with arguments [{args}] on change");

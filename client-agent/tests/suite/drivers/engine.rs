@@ -5,7 +5,7 @@ use std::process::{Child, Command, Stdio};
 
 use client_agent::{ClientAgent, DockerSettings, Options, start};
 use model::job::NetworkAsk;
-use model::{ClientStatus, Task, TaskRunState};
+use model::{ClientStatus, EventKind, Task, TaskRunState};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use require::require;
@@ -151,8 +151,9 @@ async fn live_restored_containers_are_reattached() {
     eventually("a line while the engine is away", || !shared.join("held").exists()).await;
     // The stop takes effect when the engine is back.
     server.stop(ending);
-    let killing =
-        || server.task(ending, "t")?.events.iter().any(|event| event.kind == "Killing").then_some(());
+    let killing = || {
+        server.task(ending, "t")?.events.iter().any(|event| event.kind == EventKind::Killing).then_some(())
+    };
     eventually("the agent has been told to end it", killing).await;
     let before = [lasting, talking].map(lines);
     engine.resume().await;
@@ -191,7 +192,7 @@ async fn containers_that_die_with_the_engine_restart() {
     let again =
         || server.task(id, "t").filter(|task| task.restarts == 1 && task.state == TaskRunState::Running);
     let events = eventually("it runs again", again).await.events;
-    let told = events.iter().find(|event| event.kind == "Terminated").unwrap();
+    let told = events.iter().find(|event| event.kind == EventKind::Terminated).unwrap();
     assert!(told.display_message.contains("live-restore"), "{told:?}");
     server.change(|inner| inner.allocs.clear());
     agent.shutdown().await;

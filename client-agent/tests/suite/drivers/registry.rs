@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::thread;
 
-use model::{AllocId, ClientStatus};
+use model::{AllocId, ClientStatus, EventKind};
 use serde_json::json;
 
 use super::remains::Remains;
@@ -84,7 +84,10 @@ impl Registry {
 /// The start failure in the task's events.
 fn failure(server: &FakeServer, id: AllocId) -> Option<String> {
     let events = server.task(id, "t")?.events;
-    events.into_iter().find(|event| event.kind == "Driver Failure").map(|event| event.display_message.clone())
+    events
+        .into_iter()
+        .find(|event| event.kind == EventKind::DriverFailure)
+        .map(|event| event.display_message.clone())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::EventKind;
 use sorting::Inserted;
 
 use crate::shape::shape;
@@ -73,7 +74,7 @@ shape! {
         /// When it happened, in nanoseconds since 1970.
         "Time" time: i64,
         /// The kind of event, such as `Received`, `Started`, `Terminated`, `Restarting` or `Killed`.
-        "Type" kind: String,
+        "Type" kind: EventKind,
         /// Why the task is invalid.
         "ValidationError" validation_error: String,
         /// Why Vault gave no token.

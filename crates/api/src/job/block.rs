@@ -1,7 +1,7 @@
 //! Small blocks that jobs, groups and tasks share.
 
 use model::job::{
-    DelayFunction, MigrateStrategy, ReschedulePolicy, RestartMode, RestartPolicy, UpdateStrategy,
+    DelayFunction, HealthCheck, MigrateStrategy, ReschedulePolicy, RestartMode, RestartPolicy, UpdateStrategy,
 };
 
 use crate::shape::shape;
@@ -19,7 +19,7 @@ shape! {
         "Canary" canary: Option<i64>,
         /// What makes an allocation healthy: `checks` (its tasks run and its checks pass), `task_states` (its tasks
         /// run) or `manual` (a call of the API).
-        "HealthCheck" health_check: Option<String>,
+        "HealthCheck" health_check: Option<HealthCheck>,
         /// An allocation that is not healthy after this time counts as unhealthy. It must be longer than
         /// `MinHealthyTime`, and shorter than a `ProgressDeadline` that is not 0.
         "HealthyDeadline" healthy_deadline: Option<Ns>,
@@ -36,7 +36,7 @@ shape! {
     /// How the allocations of a service leave a node that is drained.
     Migrate as "MigrateStrategy" {
         /// What makes a replacement healthy: `checks` or `task_states`.
-        "HealthCheck" health_check: Option<String>,
+        "HealthCheck" health_check: Option<HealthCheck>,
         /// A replacement that is not healthy after this time counts as unhealthy.
         "HealthyDeadline" healthy_deadline: Option<Ns>,
         /// How many allocations of the group move at a time.
@@ -85,7 +85,7 @@ impl Update {
         times.into_iter().all(zero)
             && [self.canary, self.max_parallel].into_iter().all(|count| count.is_none_or(|count| count == 0))
             && ![self.auto_promote, self.auto_revert].contains(&Some(true))
-            && self.health_check.as_deref().is_none_or(str::is_empty)
+            && self.health_check.as_ref().is_none_or(|check| *check == HealthCheck::Unset)
     }
 
     /// Takes each field from the group, else from the job, else from the defaults.

@@ -1,8 +1,8 @@
 //! Checks a job against `model::job::limits`. This comes before its defaults are filled in, because they copy names
 //! and other texts into every block below.
 
-use model::job::Service;
 use model::job::limits::{GROUPS_MAX, NAME_MAX, OF_GROUP_MAX, OF_JOB_MAX};
+use model::job::{HealthCheck, Service};
 
 use super::block::{Migrate, Reschedule, Update};
 use super::group::Network;
@@ -46,7 +46,7 @@ fn check_group(group: &TaskGroup) -> Result<(), String> {
         text("a service's name", Some(&service.name))?;
         text("a service's port", Some(&service.port_label))?;
         text("a service's task", Some(&service.task_name))?;
-        text("a service's on_update", Some(&service.on_update))
+        text("a service's on_update", Some(service.on_update.as_str()))
     })
 }
 
@@ -55,8 +55,11 @@ fn policies(
     migrate: Option<&Migrate>,
     reschedule: Option<&Reschedule>,
 ) -> Result<(), String> {
-    text("a health_check", update.and_then(|update| update.health_check.as_deref()))?;
-    text("a health_check", migrate.and_then(|migrate| migrate.health_check.as_deref()))?;
+    text("a health_check", update.and_then(|update| update.health_check.as_ref().map(HealthCheck::as_str)))?;
+    text(
+        "a health_check",
+        migrate.and_then(|migrate| migrate.health_check.as_ref().map(HealthCheck::as_str)),
+    )?;
     text("a delay_function", reschedule.and_then(|policy| policy.delay_function.as_deref()))
 }
 

@@ -2,9 +2,9 @@
 
 use model::job::defaults::DEFAULT_KILL_TIMEOUT_NS;
 use model::job::{
-    Action, Affinity, Artifact, Constraint, Consul, CsiPluginConfig, DispatchPayload, LogConfig, Numa,
-    RequestedDevice, Resources, RestartPolicy, ScalingPolicy, Schedule, Secret, Service, TaskLifecycle,
-    Template, Vault, VolumeMount, WorkloadIdentity,
+    Action, Affinity, Artifact, Constraint, Consul, CsiPluginConfig, DispatchPayload, LifecycleHook,
+    LogConfig, Numa, RequestedDevice, Resources, RestartPolicy, ScalingPolicy, Schedule, Secret, Service,
+    TaskLifecycle, Template, Vault, VolumeMount, WorkloadIdentity,
 };
 use model::wire::{Dict, Free, List};
 
@@ -84,7 +84,7 @@ shape! {
     /// When a task runs, relative to the main tasks of its group.
     Lifecycle as "TaskLifecycle" {
         /// `prestart` starts before the main tasks, `poststart` once they run, and `poststop` after they have ended.
-        "Hook" hook: String,
+        "Hook" hook: LifecycleHook,
         /// If true, the task runs for as long as the main tasks. Otherwise it runs once. A `poststop` task cannot be a
         /// sidecar.
         "Sidecar" sidecar: bool,

@@ -1,7 +1,7 @@
 //! Whether a running allocation is healthy, for a drain.
 
 use model::injected_faults::{self, Bug};
-use model::job::MigrateStrategy;
+use model::job::{HealthCheck, MigrateStrategy};
 use model::service_registration::Health;
 use model::{Allocation, FeatureLevel};
 use state::State;
@@ -33,7 +33,7 @@ pub(super) fn health(
     {
         return alloc.verdict();
     }
-    let passing = migrate.health_check != "checks"
+    let passing = migrate.health_check != HealthCheck::Checks
         || state.services_of_alloc(alloc.id).all(|service| service.health() == Health::Passing);
     if passing { ran_enough.then_some(true) } else { overdue.then_some(false) }
 }
@@ -43,7 +43,7 @@ fn is_being_judged(state: &State, alloc: &Allocation, overdue: bool) -> bool {
         return alloc
             .group()
             .and_then(|group| group.update.as_ref())
-            .is_some_and(|update| update.health_check != "manual");
+            .is_some_and(|update| update.health_check != HealthCheck::Manual);
     }
     // A verdict that is overdue was given before the level rose, and dropped.
     let level = state.node(alloc.node_id).map(|node| node.feature_level().min(state.feature_level()));

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Allocation, ClientStatus, DesiredStatus, DesiredTransition, TaskState};
+use crate::EventKind;
 use crate::job::{JobType, TaskGroup};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -133,5 +134,6 @@ impl Allocation {
 }
 
 pub(super) fn has_ended_by_itself(task: &TaskState) -> bool {
-    task.successful() && !task.events.iter().any(|event| ["Killing", "Killed"].contains(&&*event.kind))
+    task.successful()
+        && !task.events.iter().any(|event| matches!(event.kind, EventKind::Killing | EventKind::Killed))
 }

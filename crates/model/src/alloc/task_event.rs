@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::ByName;
+use crate::{ByName, EventKind};
 
 /// How many different events a thread remembers.
 const REMEMBERED: usize = 256;
@@ -34,8 +34,7 @@ pub struct TaskEvent {
 /// All of a [`TaskEvent`] but its time.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct EventFacts {
-    /// Nomad's event type, for example `Started`.
-    pub kind: String,
+    pub kind: EventKind,
     /// Empty if the type needs no explanation.
     pub message: String,
     /// The text that the CLI shows.
@@ -51,9 +50,9 @@ pub struct EventFacts {
 }
 
 impl TaskEvent {
-    /// An event of Nomad's type `kind`, with the text that the CLI shows.
-    pub fn new(kind: &str, time_ns: i64, display_message: String) -> Self {
-        let facts = EventFacts { kind: kind.to_owned(), display_message, ..EventFacts::default() };
+    /// An event with the text that the CLI shows.
+    pub fn new(kind: EventKind, time_ns: i64, display_message: String) -> Self {
+        let facts = EventFacts { kind, display_message, ..EventFacts::default() };
         TaskEvent { time_ns, facts: Arc::new(facts) }
     }
 }
@@ -92,7 +91,8 @@ struct Stored<'a> {
 impl Stored<'_> {
     fn has(&self, facts: &EventFacts) -> bool {
         let EventFacts { kind, message, display_message, details, fails_task, exit_code, signal } = facts;
-        [&self.kind, &self.message, &self.display_message] == [kind, message, display_message]
+        self.kind == kind.as_str()
+            && [&self.message, &self.display_message] == [message, display_message]
             && (&self.details, &self.fails_task, &self.exit_code, &self.signal)
                 == (details, fails_task, exit_code, signal)
     }
@@ -100,7 +100,8 @@ impl Stored<'_> {
     fn into_facts(self) -> Arc<EventFacts> {
         let Stored { kind, time_ns: _, message, display_message, details, fails_task, exit_code, signal } =
             self;
-        let [kind, message, display_message] = [kind, message, display_message].map(Cow::into_owned);
+        let kind = EventKind::from(&*kind);
+        let [message, display_message] = [message, display_message].map(Cow::into_owned);
         Arc::new(EventFacts { kind, message, display_message, details, fails_task, exit_code, signal })
     }
 }
@@ -109,7 +110,7 @@ impl Serialize for TaskEvent {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let EventFacts { fails_task, exit_code, signal, .. } = *self.facts;
         let [kind, message, display_message] =
-            [&self.kind, &self.message, &self.display_message].map(Cow::from);
+            [self.kind.as_str(), self.message.as_str(), self.display_message.as_str()].map(Cow::from);
         let (time_ns, details) = (self.time_ns, self.details.clone());
         Stored { kind, time_ns, message, display_message, details, fails_task, exit_code, signal }
             .serialize(serializer)

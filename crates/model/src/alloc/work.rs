@@ -3,7 +3,7 @@
 use super::leaving::has_ended_by_itself;
 use super::{Allocation, ClientStatus, DesiredStatus, Leaving};
 use crate::id::NodeId;
-use crate::job::{Task, TaskGroup};
+use crate::job::{LifecycleHook, Task, TaskGroup};
 
 /// Nomad's client description of an allocation that its time limit has ended. Its client status is `complete`.
 pub const OUT_OF_TIME: &str = "allocation exceeded max_run_duration";
@@ -31,10 +31,11 @@ impl Allocation {
                     .is_some_and(|state| state.has_begun() && has_ended_by_itself(state))
             };
             let tasks = || group.tasks.iter();
-            let with_hook =
-                |hook| tasks().filter(move |task| task.lifecycle.as_ref().map(|own| &*own.hook) == hook);
+            let with_hook = |hook: Option<LifecycleHook>| {
+                tasks().filter(move |task| task.lifecycle.as_ref().map(|own| &own.hook) == hook.as_ref())
+            };
             (tasks().any(|task| task.leader && has_run(task)) || with_hook(None).all(has_run))
-                && with_hook(Some("poststop")).all(has_run)
+                && with_hook(Some(LifecycleHook::Poststop)).all(has_run)
         };
         &*self.client_description == OUT_OF_TIME && !self.group().is_some_and(is_through)
     }

@@ -1,7 +1,7 @@
 //! An allocation's claim on a volume. Claims are derived from allocations and never stored.
 
 use super::{Access, VolumeKey};
-use crate::job::VolumeRequest;
+use crate::job::{VolumeKind, VolumeRequest};
 use crate::node::volume::VolumeCapability;
 use crate::{Allocation, Job, TaskGroup};
 
@@ -84,7 +84,7 @@ impl Claim<'_> {
 impl TaskGroup {
     /// The claims of the allocation with that index.
     pub fn csi_claims(&self, index: u64) -> impl Iterator<Item = Claim<'_>> {
-        let requests = self.volumes.iter().filter(|(_, request)| request.kind == super::KIND);
+        let requests = self.volumes.iter().filter(|(_, request)| request.kind == VolumeKind::Csi);
         requests.map(move |(name, request)| Claim { source: request.source_of(index), name, request })
     }
 

@@ -6,6 +6,7 @@ use super::{
     DelayFunction, EphemeralDisk, JobType, LogConfig, MigrateStrategy, ReschedulePolicy, Resources,
     RestartMode, RestartPolicy, UpdateStrategy,
 };
+use crate::job::HealthCheck;
 
 pub const SECOND_NS: i64 = 1_000_000_000;
 const MINUTE_NS: i64 = 60 * SECOND_NS;
@@ -70,7 +71,7 @@ impl UpdateStrategy {
         UpdateStrategy {
             stagger_ns: 30 * SECOND_NS,
             max_parallel: 1,
-            health_check: "checks".into(),
+            health_check: HealthCheck::Checks,
             min_healthy_time_ns: 10 * SECOND_NS,
             healthy_deadline_ns: 5 * MINUTE_NS,
             progress_deadline_ns: 10 * MINUTE_NS,
@@ -93,7 +94,7 @@ impl MigrateStrategy {
     pub fn default_service() -> Self {
         MigrateStrategy {
             max_parallel: 1,
-            health_check: "checks".into(),
+            health_check: HealthCheck::Checks,
             min_healthy_time_ns: 10 * SECOND_NS,
             healthy_deadline_ns: 5 * MINUTE_NS,
             surge: false,

@@ -7,6 +7,7 @@ use super::{
     Affinity, Artifact, ChangeMode, CheckRestart, DependencyCondition, Job, Service, ServiceCheck,
     ServiceProvider, Spread, Task, TaskGroup, Template, Vault, WorkloadIdentity,
 };
+use crate::job::{AddressMode, OnUpdate, PayloadRule, PropagationMode};
 use crate::wire::Ns;
 
 /// The default weight of an affinity or spread.
@@ -33,7 +34,7 @@ impl Job {
             fill(periodic.time_zone.get_or_insert_default(), DEFAULT_TIME_ZONE);
         }
         if let Some(parameterized) = &mut self.parameterized_job {
-            fill(&mut parameterized.payload, "optional");
+            parameterized.payload.fill(PayloadRule::Optional);
         }
         let of_groups = self.task_groups.iter_mut().flat_map(|group| &mut group.depends_on);
         for dependency in self.depends_on.iter_mut().chain(of_groups) {
@@ -111,7 +112,7 @@ impl Task {
             fill(&mut consul.cluster, DEFAULT_CLUSTER);
         }
         for mount in &mut self.volume_mounts {
-            fill(&mut mount.propagation_mode, "private");
+            mount.propagation_mode.fill(PropagationMode::Private);
         }
         for device in &mut self.resources.devices {
             device.count.get_or_insert(1);
@@ -153,8 +154,8 @@ impl Service {
             let most = (NAME_MAX + 1).saturating_sub(self.name.len()).div_ceil(growth.max(1));
             self.name = self.name.replacen(&word, value, if growth == 0 { usize::MAX } else { most });
         }
-        fill(&mut self.address_mode, "auto");
-        fill(&mut self.on_update, "require_healthy");
+        self.address_mode.fill(AddressMode::Auto);
+        self.on_update.fill(OnUpdate::RequireHealthy);
         if self.provider == ServiceProvider::Unset {
             self.provider = ServiceProvider::Consul;
         }
@@ -179,7 +180,7 @@ impl Service {
         }
         let own = self.check_restart.take();
         for check in &mut self.checks {
-            fill(&mut check.on_update, &self.on_update);
+            check.on_update.fill(self.on_update.clone());
             fill(&mut check.task_name, &self.task_name);
             check.fill_blocks(&self.name, own.as_ref());
         }

@@ -8,6 +8,7 @@ use super::{
     Affinity, Cni, Constraint, Consul, DelayFunction, Dependency, Disconnect, Dns, ScalingPolicy, Service,
     Spread, Task, UpdateStrategy, VolumeRequest,
 };
+use crate::job::HealthCheck;
 use crate::wire::{List, Map, Ns};
 
 /// Tasks that share a node, a directory and a network.
@@ -100,7 +101,7 @@ pub struct EphemeralDisk {
 pub struct MigrateStrategy {
     pub max_parallel: i64,
     /// `checks` or `task_states`.
-    pub health_check: String,
+    pub health_check: HealthCheck,
     /// See [`UpdateStrategy::min_healthy_time_ns`].
     pub min_healthy_time_ns: i64,
     /// See [`UpdateStrategy::healthy_deadline_ns`].

@@ -1,75 +1,9 @@
-//! Fields of a job that hold one of a few words. JSON and the codec both have the word itself.
+//! Fields of a job that hold one of a few words.
 //!
 //! Decoding accepts any word. Validation reports a wrong one together with the job's other faults, and a stored job
 //! may have one where validation does not look, such as in a `reschedule` block without attempts.
 
-use std::fmt;
-
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-use crate::openapi_schema::{Described, SchemaRegistry};
-
-macro_rules! keywords {
-    ($($(#[$doc:meta])* $name:ident { $($(#[$about:meta])* $variant:ident = $word:literal,)+ })+) => {$(
-        $(#[$doc])*
-        #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-        pub enum $name {
-            /// The empty text.
-            #[default]
-            Unset,
-            $($(#[$about])* $variant,)+
-            /// Any other text. Only `From` makes this variant, so that it never holds a known word.
-            Unknown(String),
-        }
-
-        impl $name {
-            /// The word in job files and in the API.
-            pub fn as_str(&self) -> &str {
-                match self {
-                    Self::Unset => "",
-                    $(Self::$variant => $word,)+
-                    Self::Unknown(word) => word,
-                }
-            }
-        }
-
-        impl From<&str> for $name {
-            fn from(word: &str) -> Self {
-                match word {
-                    "" => Self::Unset,
-                    $($word => Self::$variant,)+
-                    other => Self::Unknown(other.to_owned()),
-                }
-            }
-        }
-
-        impl fmt::Display for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(self.as_str())
-            }
-        }
-
-        impl Serialize for $name {
-            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                serializer.serialize_str(self.as_str())
-            }
-        }
-
-        impl<'de> Deserialize<'de> for $name {
-            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                String::deserialize(deserializer).map(|word| word.as_str().into())
-            }
-        }
-
-        impl Described for $name {
-            fn schema(registry: &mut SchemaRegistry) -> serde_json::Value {
-                String::schema(registry)
-            }
-        }
-    )+};
-}
-
-keywords! {
+crate::keywords! {
     /// How the delay before a replacement grows with each further failure.
     DelayFunction {
         Constant = "constant",
@@ -106,5 +40,65 @@ keywords! {
         Nomad = "nomad",
         /// A key-value secret.
         Vault = "vault",
+    }
+    /// When a task runs that is not a main task.
+    LifecycleHook {
+        Prestart = "prestart",
+        Poststart = "poststart",
+        Poststop = "poststop",
+    }
+    /// Whose address a service or a check uses. Validation refuses `alloc_ipv6`, which only Nomad has.
+    AddressMode {
+        Auto = "auto",
+        Host = "host",
+        Driver = "driver",
+        Alloc = "alloc",
+        AllocIpv6 = "alloc_ipv6",
+    }
+    /// How a check asks. A job may write it with capitals; see [`CheckKind::ignoring_case`].
+    CheckKind {
+        Grpc = "grpc",
+        Tcp = "tcp",
+        Http = "http",
+        Script = "script",
+    }
+    /// What a check's result means for a deployment.
+    OnUpdate {
+        RequireHealthy = "require_healthy",
+        IgnoreWarnings = "ignore_warnings",
+        Ignore = "ignore",
+    }
+    /// What shows that an allocation is healthy. Only an `update` block may have `manual`.
+    HealthCheck {
+        Checks = "checks",
+        TaskStates = "task_states",
+        Manual = "manual",
+    }
+    /// Who provides a group's volume.
+    VolumeKind {
+        Host = "host",
+        Csi = "csi",
+    }
+    /// Which way the mounts below a task's volume are passed on.
+    PropagationMode {
+        Private = "private",
+        HostToTask = "host-to-task",
+        Bidirectional = "bidirectional",
+    }
+    /// Whether the dispatch of a job comes with a payload.
+    PayloadRule {
+        Optional = "optional",
+        Required = "required",
+        Forbidden = "forbidden",
+    }
+}
+
+impl CheckKind {
+    /// The kind that is meant. The job keeps the word as it was written, such as `HTTP`.
+    pub fn ignoring_case(&self) -> CheckKind {
+        match self {
+            CheckKind::Unknown(word) => word.to_lowercase().as_str().into(),
+            known => known.clone(),
+        }
     }
 }

@@ -10,6 +10,7 @@ use super::connect::SidecarTask;
 use super::{
     Constraint, LogConfig, NetworkAsk, PortAsk, Resources, Task, TaskGroup, TaskLifecycle, WorkloadIdentity,
 };
+use crate::job::LifecycleHook;
 use crate::job::defaults::{DEFAULT_KILL_TIMEOUT_NS, DEFAULT_PORT_NETWORK, SECOND_NS};
 use crate::wire::{Free, Ns};
 
@@ -102,7 +103,7 @@ impl Present {
 
 fn sidecar(service: &str, changes: Option<SidecarTask>, group: &TaskGroup) -> Task {
     let mut task = Task {
-        lifecycle: Some(TaskLifecycle { hook: "prestart".into(), sidecar: true }),
+        lifecycle: Some(TaskLifecycle { hook: LifecycleHook::Prestart, sidecar: true }),
         ..envoy(PROXY, service, "${meta.connect.sidecar_image}", group)
     };
     if let Some(changes) = changes {

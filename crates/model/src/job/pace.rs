@@ -1,6 +1,7 @@
 //! What a group says about moving and restarting its allocations.
 
 use super::{ChangeMode, TaskGroup};
+use crate::job::VolumeKind;
 
 impl TaskGroup {
     pub fn asks_for_surge(&self) -> bool {
@@ -12,7 +13,7 @@ impl TaskGroup {
         if let Some(claim) = self.csi_claims(0).find(|claim| !claim.goes_with(claim, false)) {
             return Some(format!("volume \"{}\" is for a single writer or a single node", claim.name));
         }
-        let mut volumes = self.volumes.iter().filter(|(_, volume)| volume.kind != crate::csi::KIND);
+        let mut volumes = self.volumes.iter().filter(|(_, volume)| volume.kind != VolumeKind::Csi);
         let is_bound = |mode: &str| mode == "single-node-single-writer";
         if let Some((name, _)) = volumes.find(|(_, volume)| volume.sticky || is_bound(&volume.access_mode)) {
             return Some(format!("volume \"{name}\" is sticky or for a single writer"));

@@ -3,6 +3,7 @@
 use super::Job;
 use crate::cron::{Cron, Zone};
 use crate::id::RolloutId;
+use crate::job::PayloadRule;
 use crate::wire::{List, wire};
 
 wire! {
@@ -31,7 +32,7 @@ wire! {
         /// Keys of metadata that a dispatch must set.
         "MetaRequired" meta_required: List<String>,
         /// Whether a dispatch has a payload: `optional`, `required` or `forbidden`.
-        "Payload" payload: String,
+        "Payload" payload: PayloadRule,
     }
 }
 

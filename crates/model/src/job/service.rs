@@ -1,6 +1,7 @@
 //! Services that a group or task registers.
 
 use super::{Connect, ServiceProvider, WorkloadIdentity};
+use crate::job::{AddressMode, CheckKind, OnUpdate};
 use crate::wire::{Dict, List, Map, Ns, wire};
 
 wire! {
@@ -10,7 +11,7 @@ wire! {
         "Address" address: String,
         /// Whose address is registered: `host` (the node's), `alloc` (that of the group's network), `driver` (the
         /// container's) or `auto`.
-        "AddressMode" address_mode: String,
+        "AddressMode" address_mode: AddressMode,
         /// Replaces `Meta` while the allocation is a canary.
         "CanaryMeta" canary_meta: Dict,
         /// Replaces `Tags` while the allocation is a canary.
@@ -36,7 +37,7 @@ wire! {
         /// The namespace of the registration. The servers set it.
         "Namespace" namespace: String,
         /// How the checks count in a deployment: `require_healthy`, `ignore_warnings` or `ignore`.
-        "OnUpdate" on_update: String,
+        "OnUpdate" on_update: OnUpdate,
         /// The label of the port to register, or a number.
         "PortLabel" port_label: String,
         /// `nomad` or `consul`. Drover keeps both kinds in its own catalog, and also registers the second with Consul
@@ -54,7 +55,7 @@ wire! {
     /// A test that the node repeats to learn whether an instance of a service is healthy.
     ServiceCheck {
         /// Whose address is checked: `host` or empty (the node's), `alloc` or `driver`.
-        "AddressMode" address_mode: String,
+        "AddressMode" address_mode: AddressMode,
         /// Has no effect.
         "Advertise" advertise: String,
         /// The arguments of a `script` check.
@@ -89,7 +90,7 @@ wire! {
         "Notes" notes: String,
         /// How this check counts in a deployment: `require_healthy`, `ignore_warnings` or `ignore`. The default is that
         /// of the service.
-        "OnUpdate" on_update: String,
+        "OnUpdate" on_update: OnUpdate,
         /// The path that an `http` check asks for.
         "Path" path: String,
         /// The label of the port to check. Without one, it is the service's.
@@ -107,7 +108,7 @@ wire! {
         /// How long one run may take. A check must set it, to at least a second.
         "Timeout" timeout: Ns,
         /// `http` or `tcp`. With the provider `consul` also `grpc` or `script`.
-        "Type" kind: String,
+        "Type" kind: CheckKind,
     }
     /// When failing checks restart a task.
     CheckRestart {

@@ -9,6 +9,7 @@ use super::{
     RequestedDevice, RestartPolicy, ScalingPolicy, Schedule, Secret, Service, Template, Vault, VolumeMount,
     WorkloadIdentity,
 };
+use crate::job::LifecycleHook;
 use crate::wire::{Free, List};
 
 /// One unit of work of a group.
@@ -67,7 +68,7 @@ pub struct Task {
 #[serde(default)]
 pub struct TaskLifecycle {
     /// `prestart`, `poststart` or `poststop`.
-    pub hook: String,
+    pub hook: LifecycleHook,
     /// Keep running alongside the main tasks.
     pub sidecar: bool,
 }

@@ -1,5 +1,7 @@
 //! The update block: how a new version replaces an old one.
 
+use crate::job::HealthCheck;
+
 use serde::{Deserialize, Serialize};
 
 /// A group's update strategy. Only the first two fields apply at job level.
@@ -11,7 +13,7 @@ pub struct UpdateStrategy {
     /// How many allocations are replaced at a time; 0 replaces all without a deployment.
     pub max_parallel: i64,
     /// `checks`, `task_states` or `manual`.
-    pub health_check: String,
+    pub health_check: HealthCheck,
     /// How long an allocation must pass its health check before it counts as healthy.
     pub min_healthy_time_ns: i64,
     /// Time after its start by which an allocation must be healthy.

@@ -19,6 +19,7 @@ use std::collections::BTreeSet;
 
 use super::limits::CANARIES_MAX;
 use super::{Job, JobType, Task, TaskGroup};
+use crate::job::LifecycleHook;
 use constraint::Place;
 pub use faults::Faults;
 use sorting::Inserted;
@@ -118,7 +119,7 @@ impl Job {
             }
             let payload = &parameterized.payload;
             let mut inner = Faults::default();
-            if !["optional", "required", "forbidden"].contains(&payload.as_str()) {
+            if !payload.is_known() {
                 inner.add(format!("Unknown payload requirement: \"{payload}\""));
             }
             let optional: BTreeSet<_> = parameterized.meta_optional.iter().inserted();
@@ -277,8 +278,9 @@ impl TaskGroup {
 
     fn validate_tasks(&self, faults: &mut Faults) {
         // Nomad also accepts a group that has a poststart task instead of a main task.
-        let lasting =
-            |task: &Task| task.lifecycle.as_ref().is_none_or(|lifecycle| lifecycle.hook == "poststart");
+        let lasting = |task: &Task| {
+            task.lifecycle.as_ref().is_none_or(|lifecycle| lifecycle.hook == LifecycleHook::Poststart)
+        };
         if !self.tasks.is_empty() && !self.tasks.iter().any(lasting) {
             faults.add(format!("Task group {} must have at least one main task", self.name));
         }

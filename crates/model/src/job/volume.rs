@@ -1,5 +1,6 @@
 //! Volume requests and volume mounts.
 
+use crate::job::{PropagationMode, VolumeKind};
 use crate::wire::{List, Ns, wire};
 
 wire! {
@@ -22,7 +23,7 @@ wire! {
         /// If true, the successors of an allocation get the same dynamic volume.
         "Sticky" sticky: bool,
         /// `host` or `csi`.
-        "Type" kind: String,
+        "Type" kind: VolumeKind,
     }
     /// How a CSI volume is mounted.
     MountOptions {
@@ -37,7 +38,7 @@ wire! {
         "Destination" destination: String,
         /// Whether later mounts below the volume are shared: `private`, `host-to-task` or `bidirectional`. The
         /// drivers `exec` and `java` refuse the last, except for CSI plugins.
-        "PropagationMode" propagation_mode: String,
+        "PropagationMode" propagation_mode: PropagationMode,
         /// If true, the task cannot write to the volume.
         "ReadOnly" read_only: bool,
         /// Has no effect.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Node;
-use crate::job::{Constraint, VolumeRequest};
+use crate::job::{Constraint, VolumeKind, VolumeRequest};
 use crate::wire::{Dict, List, wire};
 use crate::{AllocId, Allocation, NodeId, TaskGroup, codec};
 
@@ -163,7 +163,7 @@ pub fn plugin_attribute(plugin: &str) -> String {
 impl TaskGroup {
     /// The host volumes of the allocation with that index, each with its name on the node.
     pub fn host_volumes(&self, index: u64) -> impl Iterator<Item = (String, &VolumeRequest)> {
-        let requests = self.volumes.values().filter(|request| request.kind == "host");
+        let requests = self.volumes.values().filter(|request| request.kind == VolumeKind::Host);
         requests.map(move |request| (request.source_of(index), request))
     }
 }

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::job::CheckKind;
+
 /// Ordered from worst to best.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Default)]
 pub enum Health {
@@ -28,8 +30,7 @@ impl Health {
 pub struct CheckState {
     pub id: String,
     pub name: String,
-    /// `http`, `tcp`, `grpc` or `script`.
-    pub kind: String,
+    pub kind: CheckKind,
     pub notes: String,
     pub health: Health,
     /// The start of the probe's output when the state last changed.

@@ -1,7 +1,8 @@
 //! Keywords are stored as their text.
 
 use model::codec::{decode, encode};
-use model::job::ChangeMode;
+use model::job::{ChangeMode, CheckKind};
+use model::{EventKind, TaskEvent};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -22,4 +23,25 @@ fn a_keyword_is_stored_and_shown_as_its_text() {
         assert_eq!(serde_json::to_string(&typed).unwrap(), json);
         assert_eq!(serde_json::from_str::<Block<ChangeMode>>(&json).unwrap(), typed);
     }
+}
+
+#[test]
+fn an_event_of_any_kind_opens_and_keeps_its_word() {
+    #[derive(Serialize)]
+    struct Earlier<'a> {
+        kind: &'a str,
+    }
+    for (word, kind) in [("Task Setup", EventKind::TaskSetup), ("Later", EventKind::Unknown("Later".into()))]
+    {
+        let event: TaskEvent = decode(&encode(&Earlier { kind: word })).unwrap();
+        assert_eq!(event.kind, kind);
+        assert_eq!(decode::<TaskEvent>(&encode(&event)).unwrap().kind.as_str(), word);
+    }
+}
+
+#[test]
+fn a_kind_of_check_keeps_its_capitals() {
+    let kind = CheckKind::from("HTTP");
+    assert_eq!(kind.ignoring_case(), CheckKind::Http);
+    assert_eq!(format!("{kind} {kind:?}"), r#"HTTP "HTTP""#);
 }

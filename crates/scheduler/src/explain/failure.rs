@@ -2,16 +2,13 @@
 
 use std::cell::OnceCell;
 
-use model::{AllocId, Allocation, ClientStatus, Job, TaskEvent, TaskState};
+use model::{AllocId, Allocation, ClientStatus, EventKind, Job, TaskEvent, TaskState};
 use state::State;
 
 use super::current::{awaits_restart, is_broken, is_restarting, troubled};
 use super::next_attempt::NextAttempt;
 use super::wording::{counted, quoted};
 use crate::places::Places;
-
-const TERMINATED: &str = "Terminated";
-const NOT_RESTARTING: &str = "Not Restarting";
 
 /// An allocation that has failed, is out of reach, or has a task that waits for its restart.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -63,7 +60,7 @@ impl Failure {
             job_version: alloc.job_version,
             node_name: node.clone(),
             task: blamed.map(|(task, _)| task.clone()).unwrap_or_default(),
-            exit_code: event.filter(|event| event.kind == TERMINATED).map(|event| event.exit_code),
+            exit_code: event.filter(|event| event.kind == EventKind::Terminated).map(|event| event.exit_code),
             restarts: blamed.map_or(0, |(_, task)| task.restarts),
             cause,
             next: NextAttempt::of(state, alloc, blamed.map(|(_, task)| task), |job| {
@@ -88,9 +85,10 @@ pub fn failures<'a>(state: &'a State, job: &Job) -> impl Iterator<Item = Failure
 fn telling_event(task: &TaskState) -> Option<&TaskEvent> {
     let last = |tells: fn(&TaskEvent) -> bool| task.events.iter().rfind(|event| tells(event));
     // A task that the agent has killed for a reason also gets an exit code, which says less.
-    let fatal = last(|event| event.fails_task && event.kind != NOT_RESTARTING).filter(|_| task.failed);
+    let fatal =
+        last(|event| event.fails_task && event.kind != EventKind::NotRestarting).filter(|_| task.failed);
     fatal
-        .or_else(|| last(|event| event.kind == TERMINATED || event.kind.to_lowercase().contains("fail")))
+        .or_else(|| last(|event| event.kind == EventKind::Terminated || event.kind.names_failure()))
         .or(task.events.last())
 }
 

@@ -1,6 +1,6 @@
 //! Says when a failing allocation is tried again, or why it is not.
 
-use model::{Allocation, ClientStatus, DeploymentStatus, Job, TaskState};
+use model::{Allocation, ClientStatus, DeploymentStatus, EventKind, Job, TaskState};
 use state::State;
 
 use super::current::{is_broken, runs_everywhere};
@@ -102,6 +102,6 @@ impl NextAttempt {
 
 /// The time that the task's last `Restarting` event has announced.
 fn restart_ns(task: &TaskState) -> Option<i64> {
-    let event = task.events.iter().rfind(|event| event.kind == "Restarting")?;
+    let event = task.events.iter().rfind(|event| event.kind == EventKind::Restarting)?;
     Some(event.time_ns.saturating_add(event.details.get("start_delay")?.parse().ok()?))
 }

@@ -1,5 +1,6 @@
 //! Says which volumes groups and allocations are waiting for.
 
+use model::job::VolumeKind;
 use model::{Allocation, Job};
 use state::State;
 
@@ -21,7 +22,7 @@ pub fn volume_waits<'a>(state: &State, allocs: impl Iterator<Item = &'a Allocati
 /// A sentence with the names of a group's host volumes, if they rule out its last node. Nomad's words leave them out.
 pub fn missing_host_volumes(job: &Job, group: &GroupExplanation) -> Option<String> {
     group.rules.iter().find(|rule| rule.left == 0).filter(|rule| rule.rule == MISSING_HOST_VOLUMES)?;
-    let own = job.group(&group.name)?.volumes.values().filter(|volume| volume.kind == "host");
+    let own = job.group(&group.name)?.volumes.values().filter(|volume| volume.kind == VolumeKind::Host);
     let names: Vec<_> = own.map(|volume| format!("{:?}", volume.source)).collect();
     Some(format!("The group's host volumes are: {}.", names.join(", ")))
 }

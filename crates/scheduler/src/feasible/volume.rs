@@ -1,7 +1,7 @@
 //! Checks that a node offers a group's host volumes, and that it can reach CSI volumes at all.
 
 use model::csi::Volume;
-use model::job::VolumeRequest;
+use model::job::{VolumeKind, VolumeRequest};
 use model::{Node, TaskGroup};
 
 /// The filter reason for a missing or incompatible host volume.
@@ -9,7 +9,7 @@ pub const MISSING_HOST_VOLUMES: &str = "missing compatible host volumes";
 
 /// The reason against a node.
 pub fn reason_against(namespace: &str, group: &TaskGroup, node: &Node) -> Option<String> {
-    let mut own = group.volumes.values().filter(|volume| volume.kind == "host");
+    let mut own = group.volumes.values().filter(|volume| volume.kind == VolumeKind::Host);
     own.any(|volume| !offered(namespace, volume, node)).then(|| MISSING_HOST_VOLUMES.to_owned())
 }
 

@@ -159,7 +159,7 @@ fn task_table(cx: &Context, alloc: &Allocation) -> Markup {
         .column("Status", |task| mark(task_state(alloc, &task.name)))
         .text("Driver", |task| &task.driver)
         .minor()
-        .text("Lifecycle", |task| task.lifecycle.as_ref().map_or("main", |lifecycle| &lifecycle.hook))
+        .text("Lifecycle", |task| task.lifecycle.as_ref().map_or("main", |lifecycle| lifecycle.hook.as_str()))
         .minor()
         .number("Restarts", |task| alloc.task_states.get(&task.name).map_or(0, |state| state.restarts as i64))
         .short()
@@ -175,7 +175,7 @@ fn events(cx: &Context, alloc: &Allocation, task: Option<&str>) -> Markup {
         .time("Time", |(_, event)| event.time_ns)
         .text("Task", |(name, _)| name)
         .minor()
-        .text("Type", |(_, event)| &event.kind)
+        .text("Type", |(_, event)| event.kind.as_str())
         .text("Description", |(_, event)| &event.display_message)
         .render(cx)
 }

@@ -3,6 +3,7 @@
 use acl::Capability::DispatchJob;
 use maud::html;
 use model::Job;
+use model::job::PayloadRule;
 
 use crate::part::form;
 use crate::part::text::command_in;
@@ -20,7 +21,7 @@ pub(crate) fn page(cx: &Context, job: &Job) -> Result<Page, Interrupt> {
                 (form::input(cx, &format!("{key} ({need})"), &format!("meta-{key}"), default))
             }
         }
-        @if parameters.payload != "forbidden" { (form::text_area(cx, "Payload", "payload", "", 6)) }
+        @if parameters.payload != PayloadRule::Forbidden { (form::text_area(cx, "Payload", "payload", "", 6)) }
         div.actions {
             button.primary title=(command_in(&job.namespace, "job dispatch", &[&job.id]).line(cx)) { "Dispatch" }
         }

@@ -3,6 +3,7 @@
 use acl::Capability::{self, *};
 use acl::{Right, Scope};
 use model::Job;
+use model::job::{PropagationMode, VolumeKind};
 
 use super::{Caller, Source, require};
 use crate::Access;
@@ -36,7 +37,7 @@ impl Caller {
         for group in &job.task_groups {
             for volume in group.volumes.values() {
                 let mount = |how| Right::Named(Scope::HostVolume, &volume.source, how);
-                if volume.kind == "csi" {
+                if volume.kind == VolumeKind::Csi {
                     self.require(Right::In(&job.namespace, &[CsiMountVolume]))?;
                     self.require(Right::Cluster(Scope::Plugin, Read))?;
                 } else if !self.rights.has(mount(MountReadwrite)) {
@@ -48,8 +49,10 @@ impl Caller {
                     self.require(Right::In(&job.namespace, &[CsiRegisterPlugin]))?;
                 }
                 // Mounts that propagate to the host change the volume, even a read-only one.
-                let shared =
-                    task.volume_mounts.iter().filter(|mount| mount.propagation_mode == "bidirectional");
+                let shared = task
+                    .volume_mounts
+                    .iter()
+                    .filter(|mount| mount.propagation_mode == PropagationMode::Bidirectional);
                 for volume in shared.filter_map(|mount| group.volumes.get(&mount.volume)) {
                     self.require(Right::Named(Scope::HostVolume, &volume.source, MountReadwrite))?;
                 }

@@ -4,6 +4,7 @@ use crate::output;
 use crate::view::bytes;
 use api::allocations::{Allocation, TaskState};
 use api::job::TaskGroup;
+use model::job::VolumeKind;
 
 /// Events shown for a task.
 const EVENTS_MAX: usize = 25;
@@ -49,7 +50,7 @@ fn csi_volumes(alloc: &Allocation, name: &str) -> Option<String> {
     let task = group.tasks.as_ref()?.iter().find(|task| task.name.as_deref() == Some(name))?;
     let mut rows = vec![["ID", "Read Only"].map(str::to_owned)];
     for mount in &task.volume_mounts {
-        let volume = group.volumes.get(&mount.volume).filter(|volume| volume.kind == model::csi::KIND);
+        let volume = group.volumes.get(&mount.volume).filter(|volume| volume.kind == VolumeKind::Csi);
         rows.extend(
             volume.map(|volume| [mount.volume.clone(), (mount.read_only || volume.read_only).to_string()]),
         );
@@ -93,7 +94,7 @@ fn events(state: &TaskState) -> String {
     let mut rows = vec![["Time", "Type", "Description"].map(str::to_owned)];
     for event in state.events.iter().rev().take(EVENTS_MAX) {
         let text = if event.display_message.is_empty() { &event.message } else { &event.display_message };
-        rows.push([output::absolute(event.time), event.kind.clone(), text.clone()]);
+        rows.push([output::absolute(event.time), event.kind.to_string(), text.clone()]);
     }
     format!("Task Events:\n{block}\n\nRecent Events:\n{}", output::list(&rows))
 }

@@ -8,7 +8,7 @@ const S: i64 = 1_000_000_000;
 const NOW: i64 = 1_795_224_051 * S;
 
 fn event(kind: &str, text: &str) -> TaskEvent {
-    TaskEvent { kind: kind.to_owned(), display_message: text.to_owned(), ..TaskEvent::default() }
+    TaskEvent { kind: kind.into(), display_message: text.to_owned(), ..TaskEvent::default() }
 }
 
 fn alloc() -> Allocation {

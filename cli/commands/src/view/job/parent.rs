@@ -4,6 +4,7 @@ use crate::console::Console;
 use crate::output;
 use api::job::Job;
 use api::jobs::{JobStub, JobSummary};
+use model::job::PayloadRule;
 use sorting::SliceOrder;
 
 /// The next periodic launch, if any, as absolute and relative time.
@@ -36,7 +37,7 @@ pub fn sections(
     };
     let mut parts = Vec::new();
     if let Some(asked) = &job.parameterized_job {
-        let payload = if asked.payload.is_empty() { "optional" } else { &asked.payload };
+        let payload = if asked.payload == PayloadRule::Unset { "optional" } else { asked.payload.as_str() };
         let names = |names: &[String]| names.join(", ");
         let mut pairs = vec![
             ("Payload", payload.to_owned()),

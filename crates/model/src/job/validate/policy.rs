@@ -5,15 +5,14 @@ use crate::cron::{Cron, Zone};
 use crate::go_duration::format as go;
 use crate::job::defaults::SECOND_NS;
 use crate::job::{
-    DelayFunction, Disconnect, MigrateStrategy, PeriodicConfig, ReschedulePolicy, RestartMode, RestartPolicy,
-    ScalingPolicy, TaskGroup, UpdateStrategy,
+    DelayFunction, Disconnect, HealthCheck, MigrateStrategy, PeriodicConfig, ReschedulePolicy, RestartMode,
+    RestartPolicy, ScalingPolicy, TaskGroup, UpdateStrategy,
 };
 
 const MINIMUM_INTERVAL_NS: i64 = 15_000_000_000;
 /// Upper bound on the attempts that are simulated. No interval fits more.
 const SIMULATED_ATTEMPTS_MAX: i64 = 100_000;
 const MINIMUM_NS: i64 = 5 * SECOND_NS;
-const HEALTH_CHECKS: [&str; 3] = ["checks", "task_states", "manual"];
 
 impl RestartPolicy {
     pub(super) fn collect(&self, faults: &mut Faults) {
@@ -150,7 +149,7 @@ impl ReschedulePolicy {
 
 impl UpdateStrategy {
     pub(super) fn collect(&self, faults: &mut Faults) {
-        if !HEALTH_CHECKS.contains(&self.health_check.as_str()) {
+        if !self.health_check.is_known() {
             faults.add(format!("Invalid health check given: \"{}\"", self.health_check));
         }
         if self.max_parallel < 0 {
@@ -194,9 +193,9 @@ impl MigrateStrategy {
         if self.max_parallel < 0 {
             faults.add(format!("MaxParallel must be >= 0 but found {}", self.max_parallel));
         }
-        match self.health_check.as_str() {
-            "checks" | "task_states" => {}
-            "" => faults.add("Missing HealthCheck"),
+        match &self.health_check {
+            HealthCheck::Checks | HealthCheck::TaskStates => {}
+            HealthCheck::Unset => faults.add("Missing HealthCheck"),
             check => faults.add(format!("Invalid HealthCheck: \"{check}\"")),
         }
         let (least, deadline) = (self.min_healthy_time_ns, self.healthy_deadline_ns);

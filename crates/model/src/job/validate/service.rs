@@ -8,7 +8,9 @@ use super::Faults;
 use crate::go_duration::format as go;
 use crate::job::defaults::SECOND_NS;
 use crate::job::implied_constraints::services;
-use crate::job::{CheckRestart, Service, ServiceCheck, ServiceProvider, TaskGroup, limits};
+use crate::job::{
+    AddressMode, CheckKind, CheckRestart, OnUpdate, Service, ServiceCheck, ServiceProvider, TaskGroup, limits,
+};
 
 /// Maximum length of a service name.
 const NAME_MAX: usize = 63;
@@ -16,7 +18,6 @@ const NAME_MAX: usize = 63;
 const NO_ALLOC_IPV6: &str =
     "address_mode \"alloc_ipv6\" is not supported: Drover knows no IPv6 address of a group's network";
 const NOTES_MAX: usize = 255;
-const ON_UPDATE: [&str; 3] = ["require_healthy", "ignore_warnings", "ignore"];
 const METHODS: [&str; 9] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "CONNECT", "OPTIONS", "TRACE"];
 
 /// Validates a group's services and their checks.
@@ -33,7 +34,7 @@ pub(super) fn of_group(group: &TaskGroup, faults: &mut Faults) {
         let own = service.faults();
         if !own.is_empty() {
             inner.add(format!("Service[{number}] {} validation failed: {own}", service.name));
-        } else if service.address_mode == "driver" {
+        } else if service.address_mode == AddressMode::Driver {
             inner.add(format!(
                 "service \"{}\" cannot use address_mode=\"driver\", only services defined in a \"task\" block can use \
                  this mode",
@@ -63,7 +64,7 @@ pub(super) fn of_group(group: &TaskGroup, faults: &mut Faults) {
     }
     let mut inner = Faults::default();
     for service in &group.services {
-        let scripts = service.checks.iter().filter(|check| check.kind.eq_ignore_ascii_case("script"));
+        let scripts = service.checks.iter().filter(|check| check.kind.ignoring_case() == CheckKind::Script);
         for check in scripts.filter(|check| check.task_name.is_empty() && service.task_name.is_empty()) {
             inner.add(format!(
                 "Service [{}]->{} or Check {} must specify task parameter",
@@ -96,18 +97,18 @@ impl Service {
                 self.name
             ));
         }
-        if self.address_mode == "alloc_ipv6" {
+        if self.address_mode == AddressMode::AllocIpv6 {
             faults.add(format!("Service {NO_ALLOC_IPV6}; use \"auto\", \"host\", \"driver\" or \"alloc\""));
-        } else if !["auto", "host", "driver", "alloc"].contains(&self.address_mode.as_str()) {
+        } else if !self.address_mode.is_known() {
             faults.add(format!(
                 "Service address_mode must be \"auto\", \"host\", or \"driver\"; not \"{}\"",
                 self.address_mode
             ));
         }
-        if !self.address.is_empty() && self.address_mode != "auto" {
+        if !self.address.is_empty() && self.address_mode != AddressMode::Auto {
             faults.add("Service address_mode must be \"auto\" if address is set");
         }
-        if !ON_UPDATE.contains(&self.on_update.as_str()) {
+        if !self.on_update.is_known() {
             faults.add(format!(
                 "Service on_update must be \"require_healthy\", \"ignore_warnings\", or \"ignore\"; not \"{}\"",
                 self.on_update
@@ -148,7 +149,7 @@ impl Service {
 
 impl ServiceCheck {
     pub(super) fn needs_port(&self) -> bool {
-        ["grpc", "http", "tcp"].contains(&self.kind.to_lowercase().as_str())
+        matches!(self.kind.ignoring_case(), CheckKind::Grpc | CheckKind::Http | CheckKind::Tcp)
     }
 
     /// The check's first validation error.
@@ -161,19 +162,22 @@ impl ServiceCheck {
     }
 
     fn fault_of_kind(&self, native: bool) -> Option<String> {
-        let kind = self.kind.to_lowercase();
-        let known: &[&str] = if native { &["tcp", "http"] } else { &["grpc", "tcp", "http", "script"] };
-        if !known.contains(&kind.as_str()) {
-            let known = known.join(", ");
-            return Some(format!(
-                "invalid check type (\"{}\"), must be one of {known}",
-                self.kind.to_lowercase()
-            ));
+        let kind = self.kind.ignoring_case();
+        let known: &[CheckKind] = if native {
+            &[CheckKind::Tcp, CheckKind::Http]
+        } else {
+            &[CheckKind::Grpc, CheckKind::Tcp, CheckKind::Http, CheckKind::Script]
+        };
+        if !known.contains(&kind) {
+            let known = Vec::from_iter(known.iter().map(CheckKind::as_str)).join(", ");
+            return Some(format!("invalid check type (\"{kind}\"), must be one of {known}"));
         }
-        match kind.as_str() {
-            "http" if self.path.is_empty() => Some("http type must have http path".to_owned()),
-            "http" if self.path.contains("://") => Some("http type must have relative http path".to_owned()),
-            "script" if self.command.is_empty() => {
+        match kind {
+            CheckKind::Http if self.path.is_empty() => Some("http type must have http path".to_owned()),
+            CheckKind::Http if self.path.contains("://") => {
+                Some("http type must have relative http path".to_owned())
+            }
+            CheckKind::Script if self.command.is_empty() => {
                 Some("script type must have a valid script path".to_owned())
             }
             _ => None,
@@ -187,14 +191,14 @@ impl ServiceCheck {
                 "ignore_warnings on check_restart only supported for Consul service checks".to_owned(),
             );
         }
-        if self.kind == "http"
+        if self.kind == CheckKind::Http
             && !self.method.is_empty()
             && !METHODS.contains(&self.method.to_uppercase().as_str())
         {
             return Some(format!("method type \"{}\" not supported in Nomad http check", self.method));
         }
         let consuls = [
-            ("on_update may only be set to ignore_warnings", self.on_update == "ignore_warnings"),
+            ("on_update may only be set to ignore_warnings", self.on_update == OnUpdate::IgnoreWarnings),
             ("success_before_passing may only be set", self.success_before_passing != 0),
             ("failures_before_critical may only be set", self.failures_before_critical != 0),
             ("failures_before_warning may only be set", self.failures_before_warning != 0),
@@ -224,16 +228,16 @@ impl ServiceCheck {
                 self.initial_status
             ));
         }
-        match self.address_mode.as_str() {
-            "" | "host" | "alloc" => {}
-            "driver" if !native => {}
-            "driver" => {
+        match &self.address_mode {
+            AddressMode::Unset | AddressMode::Host | AddressMode::Alloc => {}
+            AddressMode::Driver if !native => {}
+            AddressMode::Driver => {
                 return Some("address_mode = driver may only be set for Consul service checks".to_owned());
             }
-            "alloc_ipv6" => return Some(format!("{NO_ALLOC_IPV6}; use \"host\" or \"alloc\"")),
+            AddressMode::AllocIpv6 => return Some(format!("{NO_ALLOC_IPV6}; use \"host\" or \"alloc\"")),
             mode => return Some(format!("invalid address_mode \"{mode}\"")),
         }
-        if !ON_UPDATE.contains(&self.on_update.as_str()) {
+        if !self.on_update.is_known() {
             return Some(format!(
                 "on_update must be \"require_healthy\", \"ignore_warnings\", or \"ignore\"; got \"{}\"",
                 self.on_update
@@ -242,7 +246,7 @@ impl ServiceCheck {
         if self.expose && native {
             return Some("expose may only be set for Consul service checks".to_owned());
         }
-        if self.expose && !["http", "grpc"].contains(&self.kind.to_lowercase().as_str()) {
+        if self.expose && !matches!(self.kind.ignoring_case(), CheckKind::Http | CheckKind::Grpc) {
             return Some("expose may only be set on HTTP or gRPC checks".to_owned());
         }
         (!native && self.notes.chars().count() > NOTES_MAX)
@@ -251,8 +255,8 @@ impl ServiceCheck {
 }
 
 impl CheckRestart {
-    fn fault(&self, on_update: &str) -> Option<String> {
-        if on_update == "ignore" {
+    fn fault(&self, on_update: &OnUpdate) -> Option<String> {
+        if *on_update == OnUpdate::Ignore {
             return Some("on_update value \"ignore\" is not compatible with check_restart".to_owned());
         }
         let mut faults = Faults::default();

@@ -7,7 +7,7 @@ use sorting::Inserted;
 use super::constraint::{self, Place};
 use super::{Faults, affinity_and_spread};
 use crate::go_duration::format as go;
-use crate::job::{EphemeralDisk, JobType, LogConfig, Task, TaskGroup, UpdateStrategy};
+use crate::job::{EphemeralDisk, JobType, LifecycleHook, LogConfig, Task, TaskGroup, UpdateStrategy};
 
 /// What the tasks of a group may refer to.
 pub(super) struct GroupNames<'a> {
@@ -62,12 +62,12 @@ impl Task {
         nested(super::task_service::faults(self, &names.ports), &mut faults);
         self.validate_kind(&names.connect_services, &mut faults);
         if let Some(lifecycle) = &self.lifecycle {
-            match lifecycle.hook.as_str() {
-                "poststop" if lifecycle.sidecar => faults.add(
+            match &lifecycle.hook {
+                LifecycleHook::Poststop if lifecycle.sidecar => faults.add(
                     "Lifecycle validation failed: a poststop task cannot be a sidecar: nothing is left that it could run beside",
                 ),
-                "prestart" | "poststart" | "poststop" => {}
-                "" => faults.add("Lifecycle validation failed: no lifecycle hook provided"),
+                LifecycleHook::Prestart | LifecycleHook::Poststart | LifecycleHook::Poststop => {}
+                LifecycleHook::Unset => faults.add("Lifecycle validation failed: no lifecycle hook provided"),
                 hook => faults.add(format!("Lifecycle validation failed: invalid hook: {hook}")),
             }
         }

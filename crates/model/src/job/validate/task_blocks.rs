@@ -6,8 +6,8 @@ use super::Faults;
 use crate::go_duration::format as go;
 use crate::job::identity::DEFAULT_IDENTITY;
 use crate::job::{
-    Action, ChangeMode, Secret, SecretProvider, Task, TaskGroup, Template, VolumeMount, VolumeRequest,
-    WorkloadIdentity,
+    Action, ChangeMode, PropagationMode, Secret, SecretProvider, Task, TaskGroup, Template, VolumeKind,
+    VolumeMount, VolumeRequest, WorkloadIdentity,
 };
 
 const NAME_MAX: usize = 128;
@@ -159,7 +159,7 @@ impl VolumeMount {
             faults.add("volume mount references an empty volume");
         }
         let mode = &self.propagation_mode;
-        if !["", "private", "host-to-task", "bidirectional"].contains(&mode.as_str()) {
+        if matches!(mode, PropagationMode::Unknown(_)) {
             faults.add(format!("volume mount has an invalid propagation mode: \"{mode}\""));
         }
         let label = &self.selinux_label;
@@ -258,8 +258,8 @@ impl VolumeRequest {
         if self.per_alloc && canaries {
             faults.add("volume cannot be per_alloc when canaries are in use");
         }
-        match self.kind.as_str() {
-            "host" => {
+        match &self.kind {
+            VolumeKind::Host => {
                 let mode = self.access_mode.as_str();
                 if !mode.is_empty() && !HOST_ACCESS.contains(&mode) {
                     faults.add(format!("host volumes cannot be mounted with {mode} access mode"));
@@ -268,7 +268,7 @@ impl VolumeRequest {
                     faults.add("host volumes cannot have mount options");
                 }
             }
-            "csi" => {
+            VolumeKind::Csi => {
                 if self.attachment_mode.is_empty() {
                     faults.add("CSI volumes must have an attachment mode");
                 }

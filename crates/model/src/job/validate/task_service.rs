@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use gotext::quote;
 
 use super::Faults;
-use crate::job::{Service, Task};
+use crate::job::{AddressMode, Service, Task};
 
 pub(super) fn faults(task: &Task, group_ports: &BTreeSet<&str>) -> Faults {
     let mut faults = Faults::default();
@@ -17,7 +17,7 @@ pub(super) fn faults(task: &Task, group_ports: &BTreeSet<&str>) -> Faults {
             faults.add(format!("service[{number}] {name} validation failed: {own}"));
         }
         let only_groups = "only services defined in a \"group\" block can";
-        if service.address_mode == "alloc" {
+        if service.address_mode == AddressMode::Alloc {
             faults.add(format!(
                 "service {name} cannot use address_mode=\"alloc\", {only_groups} use this mode"
             ));
@@ -50,7 +50,7 @@ pub(super) fn faults(task: &Task, group_ports: &BTreeSet<&str>) -> Faults {
 fn port_labels<'a>(service: &'a Service, faults: &mut Faults) -> Vec<&'a str> {
     let numeric = |port: &str| port.parse::<u16>().is_ok();
     let (mut labels, mut seen) = (Vec::new(), BTreeSet::new());
-    if service.address_mode != "driver" || !numeric(&service.port_label) {
+    if service.address_mode != AddressMode::Driver || !numeric(&service.port_label) {
         labels.push(service.port_label.as_str());
     }
     for check in &service.checks {
@@ -62,7 +62,7 @@ fn port_labels<'a>(service: &'a Service, faults: &mut Faults) -> Vec<&'a str> {
             _ if !check.needs_port() => {}
             "" => faults.add(format!("check {name} is missing a port")),
             label if !numeric(label) => labels.push(label),
-            _ if check.address_mode == "driver" => {}
+            _ if check.address_mode == AddressMode::Driver => {}
             port => faults.add(format!(
                 "check {name} cannot use a numeric port {port} without setting address_mode=\"driver\""
             )),

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::Allocation;
 use model::csi::grant::{Grant, Granted, Mount, NodeVolumes, Verdict};
-use model::csi::{Attachment, Claim, Trouble, VOLUME_DETAIL, Volume, VolumeKey, WAITING_EVENT};
+use model::csi::{Attachment, Claim, Trouble, VOLUME_DETAIL, Volume, VolumeKey};
 use model::id::{AllocId, NodeId};
+use model::{Allocation, EventKind};
 
 use super::steps::is_refused;
 use crate::State;
@@ -63,7 +63,8 @@ impl State {
         }
         let mut events = alloc.task_states.iter().filter_map(|(_, task)| task.events.last());
         let event = events.find(|event| {
-            event.kind == WAITING_EVENT && event.details.get(VOLUME_DETAIL) == Some(&claim.source)
+            event.kind == EventKind::WaitingForVolume
+                && event.details.get(VOLUME_DETAIL) == Some(&claim.source)
         })?;
         Some(event.display_message.clone())
     }

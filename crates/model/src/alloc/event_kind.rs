@@ -1,0 +1,61 @@
+//! The kinds of task events.
+
+crate::keywords! {
+    /// What has happened to a task. The word is the event's `Type` in the API.
+    EventKind {
+        AllocUnhealthy = "Alloc Unhealthy",
+        ConsulLoginFailed = "Consul Login Failed",
+        DownloadingArtifacts = "Downloading Artifacts",
+        Driver = "Driver",
+        DriverFailure = "Driver Failure",
+        EphemeralDisk = "Ephemeral Disk",
+        FailedArtifactDownload = "Failed Artifact Download",
+        FailedValidation = "Failed Validation",
+        Killed = "Killed",
+        Killing = "Killing",
+        LeaderTaskDead = "Leader Task Dead",
+        MainTasksDead = "Main Tasks Dead",
+        NotRestarting = "Not Restarting",
+        Pausing = "Pausing",
+        PluginBecameHealthy = "Plugin became healthy",
+        PluginBecameUnhealthy = "Plugin became unhealthy",
+        Received = "Received",
+        RestartSignaled = "Restart Signaled",
+        Restarting = "Restarting",
+        Running = "Running",
+        SetupFailure = "Setup Failure",
+        SiblingTaskFailed = "Sibling Task Failed",
+        Signaling = "Signaling",
+        SkippingShutdownDelay = "Skipping shutdown delay",
+        SourceUnavailable = "Source Unavailable",
+        Started = "Started",
+        TaskHookFailed = "Task hook failed",
+        TaskHookMessage = "Task hook message",
+        TaskSetup = "Task Setup",
+        Template = "Template",
+        Terminated = "Terminated",
+        UnusedKey = "Unused Key",
+        Volume = "Volume",
+        WaitingForShutdownDelay = "Waiting for shutdown delay",
+        WaitingForUnmounts = "Waiting for Unmounts",
+        WaitingForVolume = "Waiting for Volume",
+    }
+}
+
+impl EventKind {
+    /// True if the event says that something has failed, whether or not the task fails with it.
+    pub fn names_failure(&self) -> bool {
+        match self {
+            Self::ConsulLoginFailed
+            | Self::DriverFailure
+            | Self::FailedArtifactDownload
+            | Self::FailedValidation
+            | Self::SetupFailure
+            | Self::SiblingTaskFailed
+            | Self::TaskHookFailed => true,
+            // An agent of another release may report kinds that this one lacks.
+            Self::Unknown(word) => word.to_lowercase().contains("fail"),
+            _ => false,
+        }
+    }
+}
