@@ -12,6 +12,7 @@ use crate::output::{self, monitor_line};
 use crate::{reasons, view};
 use api::allocations::AllocStub;
 use api::evaluations::Evaluation;
+use model::{ClientStatus, DesiredStatus, EvalStatus, Reported};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -44,7 +45,7 @@ pub async fn evaluation(
         break eval;
     };
     let failed = eval.failed_tg_allocs.as_ref().is_some_and(|groups| !groups.is_empty());
-    if eval.status != "complete" && !failed {
+    if eval.status != EvalStatus::Complete && !failed {
         return Ok(1);
     }
     // A deployment continues when capacity becomes available.
@@ -63,9 +64,9 @@ struct Watch {
     verbose: bool,
     triggered: bool,
     deployment: String,
-    status: String,
+    status: Reported<EvalStatus>,
     /// Client status of each allocation.
-    allocs: BTreeMap<String, String>,
+    allocs: BTreeMap<String, Reported<ClientStatus>>,
 }
 
 impl Watch {
@@ -75,7 +76,7 @@ impl Watch {
             verbose,
             triggered: false,
             deployment: String::new(),
-            status: "pending".to_owned(),
+            status: EvalStatus::Pending.into(),
             allocs: BTreeMap::new(),
         }
     }
@@ -103,7 +104,10 @@ impl Watch {
             for line in self.changes(&eval, &allocs) {
                 self.say(false, &line);
             }
-            if matches!(eval.status.as_str(), "complete" | "failed" | "canceled") {
+            if matches!(
+                eval.status.known(),
+                Some(EvalStatus::Complete | EvalStatus::Failed | EvalStatus::Canceled)
+            ) {
                 return Ok(eval);
             }
             tokio::time::sleep(PAUSE).await;
@@ -143,7 +147,7 @@ impl Watch {
             None => {
                 let what = if alloc.create_index < eval.create_index {
                     "modified"
-                } else if alloc.desired_status == "run" {
+                } else if alloc.desired_status == DesiredStatus::Run {
                     "created"
                 } else {
                     return None;
@@ -207,7 +211,7 @@ mod tests {
         Evaluation {
             id: "1ca5fbc3-0000-0000-0000-000000000000".to_owned(),
             job_id: "r".to_owned(),
-            status: status.to_owned(),
+            status: status.into(),
             deployment_id: deployment.to_owned(),
             create_index: 5,
             ..Evaluation::default()
@@ -219,8 +223,8 @@ mod tests {
             id: "509d2c14-0000-0000-0000-000000000000".to_owned(),
             node_id: "3b2df682-0000-0000-0000-000000000000".to_owned(),
             task_group: "g".to_owned(),
-            desired_status: "run".to_owned(),
-            client_status: status.to_owned(),
+            desired_status: "run".into(),
+            client_status: status.into(),
             client_description: "Tasks are running".to_owned(),
             create_index,
             ..AllocStub::default()

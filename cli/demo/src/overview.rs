@@ -13,6 +13,7 @@ use api::jobs::JobStub;
 use api::nodes::NodeStub;
 use commands::http::ApiClient;
 use commands::output;
+use model::{ClientStatus, DeploymentStatus, JobStatus, NodeStatus};
 use serde::de::DeserializeOwned;
 use sorting::SliceOrder;
 use std::collections::BTreeMap;
@@ -99,27 +100,28 @@ impl Overview {
     }
 
     fn node_is_ready(&self, name: &str) -> bool {
-        self.nodes.iter().any(|node| node.name == *name && node.status == "ready")
+        self.nodes.iter().any(|node| node.name == *name && node.status == NodeStatus::Ready)
     }
 
     /// Whether the service is deployed and the batch job is complete.
     pub(super) fn is_done(&self) -> bool {
-        let count = |job: &str, status: &str| {
+        let count = |job: &str, status: ClientStatus| {
             self.allocs.iter().filter(|alloc| alloc.job_id == job && alloc.client_status == status).count()
         };
         let deployed = self.deployment.as_ref().is_some_and(|deployment| {
             let healthy = |group: &api::deployments::GroupDeployment| {
                 group.healthy_allocs >= group.desired_total && group.desired_total > 0
             };
-            deployment.status == "successful"
-                || (deployment.status == "running" && deployment.task_groups.values().all(healthy))
+            deployment.status == DeploymentStatus::Successful
+                || (deployment.status == DeploymentStatus::Running
+                    && deployment.task_groups.values().all(healthy))
         });
         // The lists are fetched in sequence, so an allocation may appear finished before its job does.
-        let ended = self.jobs.iter().any(|job| job.id == jobs::BATCH && job.status == "dead");
+        let ended = self.jobs.iter().any(|job| job.id == jobs::BATCH && job.status == JobStatus::Dead);
         deployed
             && ended
-            && count(jobs::SERVICE, "running") == jobs::SERVICE_COUNT
-            && count(jobs::BATCH, "complete") == 1
+            && count(jobs::SERVICE, ClientStatus::Running) == jobs::SERVICE_COUNT
+            && count(jobs::BATCH, ClientStatus::Complete) == 1
     }
 
     /// Name of the server that says it leads.
@@ -195,7 +197,9 @@ impl Overview {
             let running = self
                 .allocs
                 .iter()
-                .filter(|alloc| alloc.node_id == id && !id.is_empty() && alloc.client_status == "running")
+                .filter(|alloc| {
+                    alloc.node_id == id && !id.is_empty() && alloc.client_status == ClientStatus::Running
+                })
                 .count();
             rows.push(row([
                 name,
@@ -218,7 +222,7 @@ impl Overview {
             rows.push(row([
                 &job.id,
                 &job.kind,
-                &job.status,
+                job.status.as_str(),
                 &sum(|group| group.running),
                 &sum(|group| group.complete),
                 &sum(|group| group.failed),
@@ -235,8 +239,8 @@ impl Overview {
                 output::id(&alloc.id, false),
                 &alloc.name,
                 &alloc.node_name,
-                &alloc.desired_status,
-                &alloc.client_status,
+                alloc.desired_status.as_str(),
+                alloc.client_status.as_str(),
             ]));
         }
         rows

@@ -6,6 +6,7 @@ use api::explain::JobExplanation;
 use api::services::ServiceRegistration;
 use commands::console::Failure;
 use commands::http::ApiClient;
+use model::DeploymentStatus;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -62,7 +63,8 @@ async fn run(client: &ApiClient) -> Result<(Vec<String>, Requests), Failure> {
 
 async fn is_deployed(client: &ApiClient, version: u64) -> Result<bool, Failure> {
     let latest: Option<Deployment> = get(client, &format!("/v1/job/{SERVICE}/deployment")).await?;
-    Ok(latest.is_some_and(|latest| latest.job_version == version && latest.status == "successful"))
+    Ok(latest
+        .is_some_and(|latest| latest.job_version == version && latest.status == DeploymentStatus::Successful))
 }
 
 /// Sends a request to each registered instance and counts the answers. One is enough for a load balancer, which tries

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use api::job::Job;
 use api::nodes::NodeStub;
 use futures::StreamExt;
+use model::NodeStatus;
 use sorting::Inserted;
 use tokio_util::sync::CancellationToken;
 
@@ -92,8 +93,11 @@ impl Import<'_> {
     async fn target(&self) -> Result<Target, Error> {
         let (acls, drover) = (self.clusters.acls().await?, &self.clusters.drover);
         let mut nodes = Nodes::new();
-        for node in
-            drover.list::<NodeStub>("/v1/nodes", &[]).await?.iter().filter(|node| node.status == "ready")
+        for node in drover
+            .list::<NodeStub>("/v1/nodes", &[])
+            .await?
+            .iter()
+            .filter(|node| node.status == NodeStatus::Ready)
         {
             nodes.entry(node.name.clone()).or_default().push(node.id.clone());
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use api::allocations::AllocStub;
 use api::job::Job;
 use api::jobs::RegisterResponse;
+use model::{ClientStatus, DesiredStatus};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -64,9 +65,9 @@ impl Handover<'_> {
             let placed: u64 = updates.map(|group| group.place).sum();
             let allocs: Vec<AllocStub> =
                 self.from.list(&self.name.job_path("/allocations"), &self.name.query()).await?;
-            let runs = allocs
-                .iter()
-                .filter(|alloc| alloc.client_status == "running" && alloc.desired_status == "run");
+            let runs = allocs.iter().filter(|alloc| {
+                alloc.client_status == ClientStatus::Running && alloc.desired_status == DesiredStatus::Run
+            });
             let runs = runs.count() as u64;
             if placed < runs {
                 return Err(Error::Unfit(format!(

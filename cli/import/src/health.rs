@@ -10,6 +10,7 @@ use api::evaluations::Evaluation;
 use api::job::{Job, TaskGroup};
 use api::jobs::RegisterResponse;
 use model::wire::Map;
+use model::{ClientStatus, DeploymentStatus, DesiredStatus, EvalStatus, TaskRunState};
 
 use super::checks::{self, Evidence};
 use super::cluster::{Cluster, text};
@@ -75,7 +76,7 @@ impl<'a> Health<'a> {
         if !self.eval_id.is_empty() {
             let eval: Evaluation = cluster.get(&format!("/v1/evaluation/{}", self.eval_id), &query).await?;
             match obstacles::of_plan(&eval.failed_tg_allocs) {
-                _ if eval.status == "pending" => {
+                _ if eval.status == EvalStatus::Pending => {
                     return Ok(Some("the scheduler has not placed it".to_owned()));
                 }
                 unplaced if unplaced.is_empty() => self.eval_id.clear(),
@@ -92,11 +93,13 @@ impl<'a> Health<'a> {
         let is_own = Some(deployment.job_version) == job.version
             && Some(deployment.job_create_index) == job.create_index;
         self.hidden = None;
-        self.is_deployed = is_own && deployment.status == "successful";
-        match deployment.status.as_str() {
+        self.is_deployed = is_own && deployment.status == DeploymentStatus::Successful;
+        match deployment.status.known() {
             // Allocations may have failed since their deployment succeeded.
-            status if !is_own || status == "successful" => self.of_allocations(&job, &allocs).await,
-            "failed" | "cancelled" => {
+            status if !is_own || status == Some(DeploymentStatus::Successful) => {
+                self.of_allocations(&job, &allocs).await
+            }
+            Some(DeploymentStatus::Failed | DeploymentStatus::Cancelled) => {
                 Err(Error::Unfit(format!("its deployment has ended: {}", deployment.status_description)))
             }
             _ => Ok(Some(format!("its deployment is not done: {}", deployment.status_description))),
@@ -105,7 +108,7 @@ impl<'a> Health<'a> {
 
     async fn of_allocations(&mut self, job: &Job, allocs: &[AllocStub]) -> Result<Pending, Error> {
         let mut by_group: HashMap<&str, Vec<&AllocStub>> = HashMap::new();
-        for alloc in allocs.iter().filter(|alloc| alloc.desired_status == "run") {
+        for alloc in allocs.iter().filter(|alloc| alloc.desired_status == DesiredStatus::Run) {
             by_group.entry(alloc.task_group.as_str()).or_default().push(alloc);
         }
         let mut pending = None;
@@ -136,15 +139,16 @@ impl<'a> Health<'a> {
         let is_deployed = self.is_deployed && job::has_deployments(group);
         let verdict_counts =
             is_deployed || evidence == Evidence::Needless || checks::is_judged_by_checks(job, group);
-        match alloc.client_status.as_str() {
-            "complete" => return Ok(job::is_batch(job)),
-            "running" if verdict_counts && verdict(alloc) == Some(true) => return Ok(true),
-            "running" if evidence != Evidence::Verdict => {}
+        match alloc.client_status.known() {
+            Some(ClientStatus::Complete) => return Ok(job::is_batch(job)),
+            Some(ClientStatus::Running) if verdict_counts && verdict(alloc) == Some(true) => return Ok(true),
+            Some(ClientStatus::Running) if evidence != Evidence::Verdict => {}
             _ => return Ok(false),
         }
         let restarts = states(alloc).map(|(_, state)| state.restarts).sum();
         // A task that waits for its restart is pending, and so is a poststop task that has never run.
-        let is_restarting = states(alloc).any(|(_, state)| state.state == "pending" && state.restarts > 0);
+        let is_restarting =
+            states(alloc).any(|(_, state)| state.state == TaskRunState::Pending && state.restarts > 0);
         let seen = self.running.entry(id.to_owned()).or_insert((Instant::now(), restarts));
         if seen.1 != restarts || is_restarting {
             *seen = (Instant::now(), restarts);
@@ -171,8 +175,8 @@ impl<'a> Health<'a> {
 
 /// Why an allocation has failed, if it has.
 fn failure(alloc: &AllocStub) -> Option<String> {
-    let verdict = match alloc.client_status.as_str() {
-        "failed" => "has failed",
+    let verdict = match alloc.client_status.known() {
+        Some(ClientStatus::Failed) => "has failed",
         _ if verdict(alloc) == Some(false) => "is unhealthy",
         _ => return None,
     };

@@ -6,6 +6,7 @@ use api::jobs::{JobStub, JobVersions, RegisterResponse};
 use api::plan::PlanResponse;
 use commands::http::Whole;
 use model::job::{VolumeKind, VolumeRequest};
+use model::{ClientStatus, DesiredStatus};
 use serde_json::{Value, json};
 
 use super::cluster::{Cluster, decode, items, text};
@@ -145,8 +146,9 @@ pub(super) async fn mixed_versions(
 ) -> Result<Option<String>, Error> {
     let version = job.version.unwrap_or(0);
     let allocs: Vec<AllocStub> = cluster.list(&name.job_path("/allocations"), &name.query()).await?;
-    let mut running =
-        allocs.iter().filter(|alloc| alloc.client_status == "running" && alloc.desired_status == "run");
+    let mut running = allocs.iter().filter(|alloc| {
+        alloc.client_status == ClientStatus::Running && alloc.desired_status == DesiredStatus::Run
+    });
     Ok(running.find(|alloc| alloc.job_version != version).map(|alloc| {
         format!(
             "its version on {} is {1}, but version {2} still runs; finish, promote or revert its deployment first, or \
@@ -180,7 +182,7 @@ pub(super) fn outline(stub: &JobStub) -> Job {
         parameterized_job: stub.parameterized_job.then(Default::default),
         parent_id: Some(stub.parent_id.clone()),
         periodic: stub.periodic.then(Default::default),
-        status: Some(stub.status.clone()),
+        status: Some(stub.status.to_string()),
         ..Job::default()
     }
 }

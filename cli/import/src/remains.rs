@@ -6,6 +6,7 @@ use api::allocations::AllocStub;
 use api::csi::Volume;
 use api::job::Job;
 use api::jobs::JobStub;
+use model::{ClientStatus, JobStatus};
 
 use super::cluster::Cluster;
 use super::health::Pending;
@@ -25,14 +26,18 @@ pub(super) async fn remains(cluster: &Cluster, name: &Name, job: &Job) -> Result
         let prefix = format!("{}/", name.key);
         let jobs: Vec<JobStub> =
             cluster.list("/v1/jobs", &[("namespace", &name.namespace), ("prefix", &prefix)]).await?;
-        let live = jobs.iter().filter(|child| child.parent_id == name.key && child.status != "dead");
+        let live = jobs.iter().filter(|child| child.parent_id == name.key && child.status != JobStatus::Dead);
         if let Some(pending) = not_ended(live.count(), "children") {
             return Ok(Some(pending));
         }
     }
     let allocs: Vec<AllocStub> = cluster.list(&name.job_path("/allocations"), &name.query()).await?;
-    let live =
-        allocs.iter().filter(|alloc| !matches!(alloc.client_status.as_str(), "complete" | "failed" | "lost"));
+    let live = allocs.iter().filter(|alloc| {
+        !matches!(
+            alloc.client_status.known(),
+            Some(ClientStatus::Complete | ClientStatus::Failed | ClientStatus::Lost)
+        )
+    });
     match not_ended(live.count(), "allocations") {
         None => claimed(cluster, name, job, &allocs).await,
         pending => Ok(pending),

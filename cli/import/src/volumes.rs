@@ -4,6 +4,7 @@
 use api::csi::{Plugin, Volume};
 use api::job::Job;
 use api::jobs::JobStub;
+use model::JobStatus;
 use model::job::{VolumeKind, VolumeRequest};
 
 use super::cluster::Cluster;
@@ -69,7 +70,7 @@ pub(super) async fn other_user(
     }
     let stubs: Vec<JobStub> =
         if attached.is_empty() { Vec::new() } else { cluster.list("/v1/jobs", &name.query()).await? };
-    let live = stubs.iter().filter(|stub| !stub.stop && stub.status != "dead");
+    let live = stubs.iter().filter(|stub| !stub.stop && stub.status != JobStatus::Dead);
     for id in live.map(|stub| stub.id.as_str()).filter(|id| !is_own(name, id)) {
         let other: Job =
             cluster.find(&format!("/v1/job/{}", path_segment(id)), &name.query()).await?.unwrap_or_default();

@@ -9,7 +9,7 @@ use bytes::{Buf, Bytes};
 use http::StatusCode;
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use model::{AllocId, Allocation};
+use model::{AllocId, Allocation, ClientStatus, Reported};
 use serde::Deserialize;
 use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
@@ -44,7 +44,7 @@ enum Failure {
 #[derive(Deserialize)]
 struct Predecessor {
     #[serde(rename = "ClientStatus")]
-    client_status: String,
+    client_status: Reported<ClientStatus>,
     #[serde(rename = "NodeName")]
     node_name: String,
     #[serde(rename = "PreviousAllocation", default)]
@@ -74,8 +74,8 @@ pub(super) async fn fetch(
     loop {
         let found = until_ended(context, alloc, previous).await?;
         let node = &found.node_name;
-        let fetched = match found.client_status.as_str() {
-            "lost" | "unknown" => {
+        let fetched = match found.client_status.known() {
+            Some(ClientStatus::Lost | ClientStatus::Unknown) => {
                 Err(format!("node {node} is gone, and the disk of the previous allocation with it"))
             }
             _ => fetch_from(context, alloc, (previous, node), root).await,
@@ -115,8 +115,13 @@ async fn until_ended(context: &AllocContext, alloc: &Allocation, id: AllocId) ->
         let target = format!("/v1/allocation/{id}?namespace={namespace}&index={index}&wait=30s");
         let why = match query_predecessor(context, &target).await {
             Ok(None) => return Err("the servers do not know the previous allocation any more".to_owned()),
-            Ok(Some((found, next))) => match found.client_status.as_str() {
-                "complete" | "failed" | "lost" | "unknown" => return Ok(found),
+            Ok(Some((found, next))) => match found.client_status.known() {
+                Some(
+                    ClientStatus::Complete
+                    | ClientStatus::Failed
+                    | ClientStatus::Lost
+                    | ClientStatus::Unknown,
+                ) => return Ok(found),
                 _ => {
                     (index, silences) = (next, 0);
                     continue;

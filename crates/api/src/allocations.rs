@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use model::job::Dns;
 use model::job::defaults::DEFAULT_PORT_NETWORK;
+use model::{ClientStatus, DesiredStatus, Reported};
 use serde_json::{Value, json};
 use sorting::Inserted;
 
@@ -23,12 +24,12 @@ shape! {
         /// What is reserved for the allocation, if the request has `resources=true`.
         "AllocatedResources" allocated_resources: Option<Allocated> = empty,
         "ClientDescription" client_description: String,
-        "ClientStatus" client_status: String,
+        "ClientStatus" client_status: Reported<ClientStatus>,
         "CreateIndex" create_index: u64,
         "CreateTime" create_time: i64,
         "DeploymentStatus" deployment_status: Option<Health>,
         "DesiredDescription" desired_description: String,
-        "DesiredStatus" desired_status: String,
+        "DesiredStatus" desired_status: Reported<DesiredStatus>,
         "DesiredTransition" desired_transition: Transition,
         "EvalID" eval_id: String,
         "FollowupEvalID" followup_eval_id: String,
@@ -112,7 +113,7 @@ shape! {
         /// The reason for `ClientStatus`, in words.
         "ClientDescription" client_description: String = empty,
         /// What the allocation does: `pending`, `running`, `complete`, `failed`, `lost` or `unknown`.
-        "ClientStatus" client_status: String = empty,
+        "ClientStatus" client_status: Reported<ClientStatus> = empty,
         "CreateIndex" create_index: u64 = empty,
         "CreateTime" create_time: i64 = empty,
         /// The deployment that the allocation belongs to, if any.
@@ -122,7 +123,7 @@ shape! {
         /// The reason for `DesiredStatus`, in words.
         "DesiredDescription" desired_description: String = empty,
         /// What the servers want: `run`, `stop` or `evict`.
-        "DesiredStatus" desired_status: String = empty,
+        "DesiredStatus" desired_status: Reported<DesiredStatus> = empty,
         /// What the scheduler has been asked to do with the allocation.
         "DesiredTransition" desired_transition: Option<Transition> = empty,
         /// The evaluation that placed or last updated the allocation.
@@ -265,10 +266,10 @@ impl From<&model::Allocation> for AllocStub {
             job_type: alloc.job.kind.to_string(),
             job_version: alloc.job_version,
             task_group: alloc.task_group.clone(),
-            desired_status: alloc.desired_status.as_str().to_owned(),
+            desired_status: alloc.desired_status.into(),
             desired_description: alloc.desired_description.clone(),
             desired_transition: Transition::from(&alloc.desired_transition),
-            client_status: alloc.client_status.as_str().to_owned(),
+            client_status: alloc.client_status.into(),
             client_description: alloc.status_description().to_owned(),
             task_states: task_states(alloc),
             deployment_status: health(alloc),
@@ -323,11 +324,11 @@ impl Allocation {
             shared_resources: Some(legacy::shared(alloc)),
             task_resources: legacy::by_task(alloc),
             network_status: (!alloc.task_states.is_empty()).then(|| network_status(alloc)),
-            desired_status: alloc.desired_status.as_str().to_owned(),
+            desired_status: alloc.desired_status.into(),
             desired_description: alloc.desired_description.clone(),
             desired_transition: Some(Transition::from(&alloc.desired_transition))
                 .filter(|transition| *transition != Transition::default()),
-            client_status: alloc.client_status.as_str().to_owned(),
+            client_status: alloc.client_status.into(),
             client_description: alloc.status_description().to_owned(),
             task_states: task_states(alloc),
             deployment_id: alloc.deployment_id.text(),

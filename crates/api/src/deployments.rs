@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::{DeploymentStatus, Reported};
 use sorting::Inserted;
 
 use crate::shape::shape;
@@ -31,7 +32,7 @@ shape! {
         "Namespace" namespace: String,
         /// `running`, `paused`, `successful`, `failed` or `cancelled`. That of a multiregion job is `pending` before
         /// its turn, and `blocked` while it is complete and other regions are not.
-        "Status" status: String,
+        "Status" status: Reported<DeploymentStatus>,
         "StatusDescription" status_description: String,
         /// The progress by the name of the group.
         "TaskGroups" task_groups: BTreeMap<String, GroupDeployment>,
@@ -76,7 +77,7 @@ impl From<&model::Deployment> for Deployment {
             job_create_index: deployment.job_create_index,
             is_multiregion: !deployment.rollout_id.is_nil(),
             task_groups: groups.inserted(),
-            status: deployment.status.as_str().to_owned(),
+            status: deployment.status.into(),
             status_description: deployment.status_description.clone(),
             eval_priority: deployment.eval_priority,
             create_index: deployment.create_index,

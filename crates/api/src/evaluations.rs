@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use model::eval::DesiredUpdates;
 use model::job::{Numa, RequestedDevice};
+use model::{EvalStatus, Reported};
 use serde_json::Value;
 use sorting::Inserted;
 
@@ -57,7 +58,7 @@ shape! {
         "SnapshotIndex" snapshot_index: u64,
         /// `pending`, `blocked`, `complete`, `failed` or `canceled`. A complete evaluation may still have
         /// `FailedTGAllocs`.
-        "Status" status: String,
+        "Status" status: Reported<EvalStatus>,
         "StatusDescription" status_description: String,
         /// The cause, such as `job-register`, `job-deregister`, `node-update`, `alloc-failure` or `deployment-watcher`.
         "TriggeredBy" triggered_by: String,
@@ -83,7 +84,7 @@ shape! {
         "NodeID" node_id: String,
         "PreviousEval" previous_eval: String,
         "Priority" priority: i64,
-        "Status" status: String,
+        "Status" status: Reported<EvalStatus>,
         "StatusDescription" status_description: String,
         "TriggeredBy" triggered_by: String,
         "Type" kind: String,
@@ -205,7 +206,7 @@ impl From<&model::Evaluation> for Evaluation {
             node_id: eval.node_id.text(),
             node_modify_index: eval.node_modify_index,
             deployment_id: eval.deployment_id.text(),
-            status: eval.status.as_str().to_owned(),
+            status: eval.status.into(),
             status_description: eval.status_description.clone(),
             wait_until: crate::time::rfc3339_or_null(eval.wait_until_ns),
             next_eval: eval.next_eval.text(),

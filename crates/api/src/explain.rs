@@ -2,11 +2,23 @@
 
 use std::collections::BTreeMap;
 
+use model::{JobStatus, Reported};
+
 use crate::evaluations::{Metric, Score, Updates};
 use crate::shape::shape;
 
 /// The rule, and the key of `ConstraintFiltered`, under which nodes without a task's driver are counted.
 pub const MISSING_DRIVERS: &str = "missing drivers";
+
+model::keywords! {
+    /// How a wait will end.
+    Outlook {
+        Note = "note",
+        Passing = "passing",
+        Attention = "attention",
+        Stopped = "stopped",
+    }
+}
 
 shape! {
     /// Why a job's allocations are where they are, and what the job waits for.
@@ -24,7 +36,7 @@ shape! {
         "Notices" notices: Vec<Notice>,
         /// True if the job has its allocations and waits for nothing. Older servers leave it out.
         "Settled" settled: Option<bool>,
-        "Status" status: String,
+        "Status" status: Reported<JobStatus>,
         "Version" version: u64,
         /// What the job, its deployment, its moves and its restarts wait for, in words.
         "Waits" waits: Vec<String>,
@@ -34,7 +46,7 @@ shape! {
         /// What it is about, such as `dependency`, `queue`, `deployment`, `move` or `restart`. More kinds may come.
         "Kind" kind: String,
         /// `note` is no wait, `passing` ends by itself, `attention` ends when a user acts, and `stopped` has gone wrong.
-        "Outlook" outlook: String,
+        "Outlook" outlook: Outlook,
         /// Whole sentences.
         "Text" text: String,
     }
@@ -153,7 +165,7 @@ shape! {
 impl JobExplanation {
     /// True if a batch job has ended, has had work, and all of that has succeeded.
     pub fn has_done_its_work(&self) -> bool {
-        self.status == "dead"
+        self.status == JobStatus::Dead
             && self.groups.iter().any(|group| group.wanted > 0)
             && self.groups.iter().all(GroupExplanation::is_reached)
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::job::{JobSubmission, Multiregion};
+use model::{JobStatus, Reported};
 
 use crate::diff::JobDiff;
 use crate::job::Job;
@@ -86,7 +87,7 @@ shape! {
         /// The priority of the job.
         "Priority" priority: i64,
         "QueuePosition" queue_position: Option<u64> = empty,
-        "Status" status: String,
+        "Status" status: Reported<JobStatus>,
         "StatusDescription" status_description: String,
         "Stop" stop: bool,
         "SubmitTime" submit_time: i64,
@@ -176,7 +177,7 @@ impl JobStub {
             priority: job.priority,
             queue_position: None,
             stop: job.stop,
-            status: job.reported_status().as_str().to_owned(),
+            status: job.reported_status().into(),
             status_description: job.status_description.clone(),
             parent_id: job.parent_id.clone(),
             periodic: job.periodic.is_some(),

@@ -4,6 +4,7 @@ pub mod resources;
 
 use std::collections::BTreeMap;
 
+use model::{NodeStatus, Reported};
 use serde_json::{Value, json};
 use sorting::Inserted;
 
@@ -34,7 +35,7 @@ shape! {
         /// With `resources=true`, what the node keeps from allocations.
         "ReservedResources" reserved_resources: Option<ReservedResources> = empty,
         "SchedulingEligibility" scheduling_eligibility: String,
-        "Status" status: String,
+        "Status" status: Reported<NodeStatus>,
         "StatusDescription" status_description: String,
         /// The version that the node's agent reports.
         "Version" version: String,
@@ -115,7 +116,7 @@ shape! {
         /// Always empty.
         "SecretID" secret_id: String,
         /// `initializing`, `ready`, `down` or `disconnected`.
-        "Status" status: String,
+        "Status" status: Reported<NodeStatus>,
         "StatusDescription" status_description: String,
         /// When the status last changed, in seconds since 1970.
         "StatusUpdatedAt" status_updated_at: i64,
@@ -172,7 +173,7 @@ impl From<&model::Node> for NodeStub {
             drain: node.drain.is_some(),
             last_drain: node.last_drain.as_ref().map(LastDrain::from),
             scheduling_eligibility: node.eligibility.as_str().to_owned(),
-            status: node.status.as_str().to_owned(),
+            status: node.status.into(),
             status_description: [&node.status_description[..], &node.trouble].concat(),
             drivers: drivers(node),
             host_volumes: host_volumes(node),
@@ -250,7 +251,7 @@ impl From<&model::Node> for Node {
             node_pool: node.node_pool.clone(),
             computed_class: node.computed_class.clone(),
             scheduling_eligibility: node.eligibility.as_str().to_owned(),
-            status: node.status.as_str().to_owned(),
+            status: node.status.into(),
             status_description: [&node.status_description[..], &node.trouble].concat(),
             status_updated_at: node.status_updated_at,
             events: node.events.iter().map(event).collect(),

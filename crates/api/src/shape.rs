@@ -73,6 +73,12 @@ impl Blank for String {
     }
 }
 
+impl<T: model::Named> Blank for model::Reported<T> {
+    fn blank(&self) -> bool {
+        self.as_str().is_empty()
+    }
+}
+
 impl Blank for bool {
     fn blank(&self) -> bool {
         !*self

@@ -101,7 +101,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ),
     ("commands", &["api", "config", "gotext", "jobspec", "model", "runtime", "template", "transport"]),
     ("import", &["api", "artifact", "client-agent", "commands", "config", "model", "template"]),
-    ("demo", &["api", "client-agent", "commands", "config", "runtime"]),
+    ("demo", &["api", "client-agent", "commands", "config", "model", "runtime"]),
     (
         "drover",
         &[

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::allocations::{AllocStub, TaskState};
-use model::EventKind;
+use model::{ClientStatus, EventKind};
 use sorting::{Inserted, SliceOrder};
 
 use super::run::{Run, Stage};
@@ -78,10 +78,10 @@ fn faults(alloc: &AllocStub, id: &str) -> Vec<((bool, i64), Failure)> {
     };
     let tasks = || alloc.task_states.iter().flatten();
     let mut faults: Vec<_> = tasks().filter_map(of_task).collect();
-    if alloc.client_status != "complete" || tasks().next().is_none() {
-        let what = match alloc.client_status.as_str() {
-            "complete" => "was stopped before it started",
-            "lost" => "is lost",
+    if alloc.client_status != ClientStatus::Complete || tasks().next().is_none() {
+        let what = match alloc.client_status.known() {
+            Some(ClientStatus::Complete) => "was stopped before it started",
+            Some(ClientStatus::Lost) => "is lost",
             _ => "has failed",
         };
         faults.push(((true, i64::MAX), Failure::new(format!("Allocation {id:?} {what}"))));
@@ -110,7 +110,7 @@ mod tests {
             id: create_index.to_string(),
             name: name.to_owned(),
             create_index,
-            client_status: status.to_owned(),
+            client_status: status.into(),
             task_states: Some(
                 tasks.into_iter().enumerate().map(|(at, task)| (at.to_string(), task)).collect(),
             ),

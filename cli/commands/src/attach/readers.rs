@@ -8,6 +8,7 @@ use api::allocations::AllocStub;
 use futures::future::LocalBoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
+use model::TaskRunState;
 use sorting::SliceOrder;
 
 use super::log::{self, Source};
@@ -51,7 +52,7 @@ impl<'a> Readers<'a> {
                     self.unread.push((started, Rc::clone(&source)));
                     source
                 });
-                if state.state == "dead" || has_ended(alloc) {
+                if state.state == TaskRunState::Dead || has_ended(alloc) {
                     source.ended.set(true);
                 }
             }

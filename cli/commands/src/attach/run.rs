@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use api::allocations::AllocStub;
-use api::explain::{GroupExplanation, JobExplanation};
+use api::explain::{GroupExplanation, JobExplanation, Outlook};
 use api::job::Job;
+use model::{ClientStatus, JobStatus};
 
 use crate::http::{ApiClient, HttpError, path_segment};
 
@@ -63,7 +64,10 @@ pub(super) struct Run {
 }
 
 pub(super) fn has_ended(alloc: &AllocStub) -> bool {
-    matches!(alloc.client_status.as_str(), "complete" | "failed" | "lost")
+    matches!(
+        alloc.client_status.known(),
+        Some(ClientStatus::Complete | ClientStatus::Failed | ClientStatus::Lost)
+    )
 }
 
 impl Run {
@@ -93,7 +97,7 @@ impl Run {
         for alloc in earlier.values_mut().filter(|alloc| !has_ended(alloc)) {
             self.missed_the_end = true;
             // Its output is not waited for.
-            "lost".clone_into(&mut alloc.client_status);
+            alloc.client_status = ClientStatus::Lost.into();
         }
         self.allocs.append(&mut earlier);
         self.missed_the_end |= sight.job.is_none() && self.allocs.is_empty();
@@ -102,13 +106,15 @@ impl Run {
             self.stage = Stage::Superseded;
             return Vec::new();
         };
-        self.stage = match job.status.as_str() {
+        self.stage = match job.status.known() {
             _ if job.has_done_its_work() => Stage::Done,
-            "dead" => Stage::Undone,
+            Some(JobStatus::Dead) => Stage::Undone,
             _ => Stage::Alive,
         };
-        self.dependency_has_failed =
-            job.notices.iter().any(|notice| notice.kind == "dependency" && notice.outlook == "stopped");
+        self.dependency_has_failed = job
+            .notices
+            .iter()
+            .any(|notice| notice.kind == "dependency" && notice.outlook == Outlook::Stopped);
         self.wanted = job.groups.iter().map(|group| group.wanted).sum();
         self.halted.clone_from(&job.halted);
         let held = job.groups.iter().filter(|group| self.stage == Stage::Alive && is_held(group));

@@ -6,6 +6,7 @@ use crate::session::terminal;
 use crate::{output, reasons, view};
 use api::allocations::AllocStub;
 use api::deployments::Deployment;
+use model::DeploymentStatus;
 use model::deployment::Rollback;
 use std::time::Duration;
 
@@ -24,7 +25,7 @@ const ROLLBACK_POLLS: usize = 10;
 pub async fn watch(client: &ApiClient, console: Console, id: &str, verbose: bool) -> Result<bool, Failure> {
     let client = &client.patient(true);
     let ended = until_ended(client, console, id, verbose).await?;
-    if ended.status == "failed"
+    if ended.status == DeploymentStatus::Failed
         && let Some(Rollback::To(_)) = Rollback::of_description(&ended.status_description)
         && let Some(next) = roll_back(client, &ended).await?
     {
@@ -33,7 +34,7 @@ pub async fn watch(client: &ApiClient, console: Console, id: &str, verbose: bool
         skipped.iter().for_each(|text| console.line(text));
         until_ended(client, console, &next, verbose).await?;
     }
-    Ok(ended.status == "successful")
+    Ok(ended.status == DeploymentStatus::Successful)
 }
 
 /// Waits briefly for the rollback deployment. `None` if the earlier version needs no deployment.
@@ -80,9 +81,17 @@ async fn until_ended(
                 view::alloc::list(&allocs, true, now_ns)
             ));
         }
-        let ended = matches!(deployment.status.as_str(), "successful" | "failed" | "cancelled" | "blocked");
+        let ended = matches!(
+            deployment.status.known(),
+            Some(
+                DeploymentStatus::Successful
+                    | DeploymentStatus::Failed
+                    | DeploymentStatus::Cancelled
+                    | DeploymentStatus::Blocked
+            )
+        );
         polls += 1;
-        if deployment.status == "failed" || (!ended && polls % POLLS_PER_EXPLANATION == 0) {
+        if deployment.status == DeploymentStatus::Failed || (!ended && polls % POLLS_PER_EXPLANATION == 0) {
             let own = client.in_namespace(&deployment.namespace);
             let failures = reasons::failures(&own, &deployment.job_id, deployment.job_version).await;
             let lines = failures.iter().take(FAILURES_MAX).map(|one| view::explain::failure(one, verbose));
@@ -141,9 +150,9 @@ impl Screen {
         now_ns: i64,
         (height, width): (u16, u16),
     ) -> String {
-        let title = match deployment.status.as_str() {
-            "successful" => format!("✓ Deployment {:?} successful", short(deployment)),
-            status if ended => format!("! Deployment {:?} {status}", short(deployment)),
+        let title = match deployment.status.known() {
+            Some(DeploymentStatus::Successful) => format!("✓ Deployment {:?} successful", short(deployment)),
+            _ if ended => format!("! Deployment {:?} {}", short(deployment), deployment.status),
             _ => {
                 self.turn = (self.turn + 1) % SPINNER.len();
                 format!("{} Deployment {:?} in progress...", SPINNER[self.turn], short(deployment))
@@ -199,12 +208,12 @@ mod tests {
         let mut screen = Screen::new(Console::plain());
         let mut deployment = Deployment {
             id: "6c9aa227-0000-0000-0000-000000000000".to_owned(),
-            status: "running".to_owned(),
+            status: "running".into(),
             ..Deployment::default()
         };
         let first = screen.render_frame(&deployment, "a\nb", false, 0, (24, 80));
         assert_eq!(first, "  ⠙ Deployment \"6c9aa227\" in progress...\n\n  N/A\n  a\n  b\n");
-        deployment.status = "successful".to_owned();
+        deployment.status = "successful".into();
         let last = screen.render_frame(&deployment, "c", true, 0, (24, 80));
         assert_eq!(last, "\u{1b}[5A\u{1b}[J  ✓ Deployment \"6c9aa227\" successful\n\n  N/A\n  c\n");
     }

@@ -7,6 +7,7 @@ use crate::view::bytes;
 use api::allocations::AllocStub;
 use api::jobs::JobStub;
 use api::nodes::NodeStub;
+use model::{ClientStatus, NodeStatus};
 use sorting::SliceOrder;
 use std::collections::BTreeMap;
 
@@ -53,7 +54,7 @@ pub(super) async fn fetch(client: &ApiClient) -> Result<Overview, Failure> {
 impl Overview {
     /// The lines above the tables.
     pub(super) fn head(&self) -> Vec<String> {
-        let ready = self.nodes.iter().filter(|node| node.status == "ready").count();
+        let ready = self.nodes.iter().filter(|node| node.status == NodeStatus::Ready).count();
         let leader = if self.leader.is_empty() { "none" } else { &self.leader };
         let mut lines = vec![
             format!(
@@ -89,8 +90,11 @@ impl Overview {
             let mut running = 0;
             let (mut cpu, mut memory) = (0, 0);
             for alloc in self.allocs.iter().filter(|alloc| alloc.node_id == node.id) {
-                running += usize::from(alloc.client_status == "running");
-                let live = matches!(alloc.client_status.as_str(), "running" | "pending");
+                running += usize::from(alloc.client_status == ClientStatus::Running);
+                let live = matches!(
+                    alloc.client_status.known(),
+                    Some(ClientStatus::Running | ClientStatus::Pending)
+                );
                 for task in
                     alloc.allocated_resources.iter().filter(|_| live).flat_map(|all| all.tasks.values())
                 {
@@ -108,7 +112,7 @@ impl Overview {
                 output::id(&node.id, verbose),
                 &node.node_pool,
                 &node.datacenter,
-                &node.status,
+                node.status.as_str(),
                 eligibility,
                 &running.to_string(),
                 &format!("{cpu}/{all_cpu} MHz"),
@@ -136,7 +140,7 @@ impl Overview {
             let groups = job.job_summary.summary.values();
             let sum =
                 |of: fn(&api::jobs::GroupSummary) -> i64| groups.clone().map(of).sum::<i64>().to_string();
-            let status = if job.stop { format!("{} (stopped)", job.status) } else { job.status.clone() };
+            let status = if job.stop { format!("{} (stopped)", job.status) } else { job.status.to_string() };
             rows.push(row([
                 &job.id,
                 &job.namespace,
@@ -163,8 +167,8 @@ impl Overview {
                 &alloc.namespace,
                 &alloc.node_name,
                 &alloc.job_version.to_string(),
-                &alloc.desired_status,
-                &alloc.client_status,
+                alloc.desired_status.as_str(),
+                alloc.client_status.as_str(),
                 &output::difference(alloc.modify_time, self.now_ns),
             ]));
         }

@@ -118,10 +118,10 @@ mod tests {
         let alloc = |number: usize| AllocStub {
             id: format!("{number:08}-0000-0000-0000-000000000000"),
             name: format!("web.g[{number}]"),
-            client_status: "running".to_owned(),
+            client_status: "running".into(),
             ..AllocStub::default()
         };
-        let job = JobStub { id: "web".to_owned(), status: "running".to_owned(), ..JobStub::default() };
+        let job = JobStub { id: "web".to_owned(), status: "running".into(), ..JobStub::default() };
         Overview { jobs: vec![job], allocs: (0..40).map(alloc).collect(), ..Overview::default() }
     }
 

@@ -45,8 +45,8 @@ pub fn list(allocs: &[AllocStub], verbose: bool, now_ns: i64) -> String {
         row.extend([
             alloc.task_group.clone(),
             alloc.job_version.to_string(),
-            alloc.desired_status.clone(),
-            alloc.client_status.clone(),
+            alloc.desired_status.to_string(),
+            alloc.client_status.to_string(),
             output::timestamp(alloc.create_time, now_ns, verbose),
             output::timestamp(alloc.modify_time, now_ns, verbose),
         ]);
@@ -68,9 +68,9 @@ pub fn block(alloc: &Allocation, verbose: bool, now_ns: i64) -> String {
         ("Node Name", alloc.node_name.clone()),
         ("Job ID", alloc.job_id.clone()),
         ("Job Version", version.to_string()),
-        ("Client Status", alloc.client_status.clone()),
+        ("Client Status", alloc.client_status.to_string()),
         ("Client Description", alloc.client_description.clone()),
-        ("Desired Status", alloc.desired_status.clone()),
+        ("Desired Status", alloc.desired_status.to_string()),
         ("Desired Description", alloc.desired_description.clone()),
         ("Created", time(alloc.create_time)),
         ("Modified", time(alloc.modify_time)),
@@ -120,7 +120,7 @@ pub fn short(alloc: &Allocation, verbose: bool, now_ns: i64) -> String {
         let last = state.events.last();
         rows.push([
             name.clone(),
-            state.state.clone(),
+            state.state.to_string(),
             last.map(|event| event.kind.to_string()).unwrap_or_default(),
             output::absolute(last.map_or(0, |event| event.time)),
             task::lifecycle(alloc, name).unwrap_or_else(|| "main".to_owned()),

@@ -26,7 +26,7 @@ pub fn list(deployments: &[Deployment], verbose: bool) -> String {
             output::id(&deployment.id, verbose).to_owned(),
             deployment.job_id.clone(),
             deployment.job_version.to_string(),
-            deployment.status.clone(),
+            deployment.status.to_string(),
             deployment.status_description.clone(),
         ]);
     }
@@ -39,7 +39,7 @@ pub fn basics(deployment: &Deployment, verbose: bool) -> String {
         ("ID", output::id(&deployment.id, verbose)),
         ("Job ID", &deployment.job_id),
         ("Job Version", &deployment.job_version.to_string()),
-        ("Status", &deployment.status),
+        ("Status", deployment.status.as_str()),
         ("Description", &deployment.status_description),
     ])
 }
@@ -53,7 +53,7 @@ pub fn details(console: Console, deployment: &Deployment, regions: &[InRegion], 
 pub fn latest(console: Console, deployment: &Deployment, regions: &[InRegion], verbose: bool) -> String {
     let block = output::key_values(&[
         ("ID", output::id(&deployment.id, verbose)),
-        ("Status", &deployment.status),
+        ("Status", deployment.status.as_str()),
         ("Description", &deployment.status_description),
     ]);
     with_groups(console, with_regions(console, block, regions, verbose), deployment)
@@ -65,7 +65,7 @@ fn with_regions(console: Console, block: String, regions: &[InRegion], verbose: 
     }
     let mut rows = vec![["Region", "ID", "Status"].map(str::to_owned)];
     rows.extend(regions.iter().map(|InRegion { region, deployment }| match deployment {
-        Ok(Some(own)) => [region.clone(), output::id(&own.id, verbose).to_owned(), own.status.clone()],
+        Ok(Some(own)) => [region.clone(), output::id(&own.id, verbose).to_owned(), own.status.to_string()],
         Ok(None) => [region.clone(), String::new(), String::new()],
         Err(error) => [format!("{region} (error)"), String::new(), error.to_string()],
     }));
@@ -129,7 +129,7 @@ mod tests {
             id: "54330498-a15d-fa72-8d81-0be4e2d01dfa".to_owned(),
             job_id: "dep".to_owned(),
             job_version: 1,
-            status: "running".to_owned(),
+            status: "running".into(),
             status_description: "Deployment is running but requires manual promotion".to_owned(),
             task_groups: groups.iter().map(|(name, group)| ((*name).to_owned(), group.clone())).collect(),
             ..Deployment::default()

@@ -3,6 +3,7 @@
 use crate::output;
 use api::allocations::AllocStub;
 use api::evaluations::Evaluation;
+use model::EvalStatus;
 use sorting::SliceOrder;
 
 /// The table of a job's evaluations, the newest first.
@@ -16,7 +17,7 @@ pub fn list(evals: &[Evaluation], verbose: bool) -> String {
             output::id(&eval.id, verbose).to_owned(),
             eval.priority.to_string(),
             eval.triggered_by.clone(),
-            eval.status.clone(),
+            eval.status.to_string(),
             failures(eval),
         ]);
     }
@@ -36,7 +37,7 @@ pub fn table(evals: &[Evaluation], verbose: bool) -> String {
             eval.job_id.clone(),
             eval.namespace.clone(),
             output::id(&eval.node_id, verbose).to_owned(),
-            eval.status.clone(),
+            eval.status.to_string(),
             failures(eval),
         ]);
     }
@@ -54,7 +55,7 @@ pub fn related(eval: &Evaluation, verbose: bool) -> Option<String> {
             related.priority.to_string(),
             related.triggered_by.clone(),
             output::id(&related.node_id, verbose).to_owned(),
-            related.status.clone(),
+            related.status.to_string(),
             related.status_description.clone(),
         ]);
     }
@@ -84,14 +85,14 @@ pub fn failed_placements(eval: &Evaluation, verbose: bool) -> Option<String> {
 /// The block of one evaluation.
 pub fn block(eval: &Evaluation, verbose: bool, now_ns: i64) -> String {
     let description =
-        if eval.status_description.is_empty() { &eval.status } else { &eval.status_description };
+        if eval.status_description.is_empty() { eval.status.as_str() } else { &eval.status_description };
     let time = |ns: i64| output::timestamp(ns, now_ns, verbose);
     let mut pairs = vec![
         ("ID", output::id(&eval.id, verbose).to_owned()),
         ("Create Time", time(eval.create_time)),
         ("Modify Time", time(eval.modify_time)),
-        ("Status", eval.status.clone()),
-        ("Status Description", description.clone()),
+        ("Status", eval.status.to_string()),
+        ("Status Description", description.to_owned()),
         ("Type", eval.kind.clone()),
         ("TriggeredBy", eval.triggered_by.clone()),
     ];
@@ -157,8 +158,8 @@ pub fn placed(allocs: &[AllocStub], verbose: bool, now_ns: i64) -> Option<String
             output::id(&alloc.node_id, verbose).to_owned(),
             alloc.task_group.clone(),
             alloc.job_version.to_string(),
-            alloc.desired_status.clone(),
-            alloc.client_status.clone(),
+            alloc.desired_status.to_string(),
+            alloc.client_status.to_string(),
             output::difference(alloc.create_time, now_ns),
             output::difference(alloc.modify_time, now_ns),
         ]
@@ -167,7 +168,7 @@ pub fn placed(allocs: &[AllocStub], verbose: bool, now_ns: i64) -> Option<String
 }
 
 fn failures(eval: &Evaluation) -> String {
-    if eval.status == "blocked" {
+    if eval.status == EvalStatus::Blocked {
         return "N/A - In Progress".to_owned();
     }
     let failed = eval.failed_tg_allocs.as_ref().is_some_and(|groups| !groups.is_empty());
@@ -184,7 +185,7 @@ mod tests {
             id: id.to_owned(),
             priority: 50,
             triggered_by: triggered_by.to_owned(),
-            status: status.to_owned(),
+            status: status.into(),
             create_index,
             ..Evaluation::default()
         };

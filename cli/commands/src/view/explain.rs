@@ -11,7 +11,7 @@ pub fn job(job: &JobExplanation, verbose: bool) -> String {
     let head = output::key_values(&[
         ("ID", job.id.clone()),
         ("Namespace", job.namespace.clone()),
-        ("Status", job.status.clone()),
+        ("Status", job.status.to_string()),
         ("Version", job.version.to_string()),
     ]);
     let groups = job.groups.iter().map(|entry| group(entry, verbose));
@@ -169,7 +169,7 @@ mod tests {
         let explanation = JobExplanation {
             id: text("web"),
             namespace: text("default"),
-            status: text("running"),
+            status: "running".into(),
             version: 3,
             groups: vec![GroupExplanation {
                 name: text("g"),

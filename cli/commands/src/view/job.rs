@@ -12,6 +12,7 @@ use api::deployments::Deployment;
 use api::evaluations::Evaluation;
 use api::job::Job;
 use api::jobs::{JobStub, JobSummary};
+use model::EvalStatus;
 
 /// Maximum number of groups whose placement failures are shown. `eval status` shows all.
 const FAILED_GROUPS_MAX: usize = 5;
@@ -31,7 +32,7 @@ pub fn list(jobs: &[JobStub], all_namespaces: bool) -> String {
         }
         row.push(kind(job));
         row.push(job.priority.to_string());
-        row.push(status(&job.status, job.stop));
+        row.push(status(job.status.as_str(), job.stop));
         row.push(output::absolute(job.submit_time));
         rows.push(row);
     }
@@ -170,7 +171,7 @@ fn counts(summary: &JobSummary) -> String {
 
 /// The newest evaluation with placement failures, if an evaluation is still blocked.
 fn failed_placement(evals: &[Evaluation]) -> Option<&Evaluation> {
-    if !evals.iter().any(|eval| eval.status == "blocked") {
+    if !evals.iter().any(|eval| eval.status == EvalStatus::Blocked) {
         return None;
     }
     evals

@@ -4,6 +4,7 @@ use super::bytes;
 use crate::output;
 use api::allocations::Allocation;
 use api::nodes::{Node, NodeStub};
+use model::ClientStatus;
 use model::node::{CONSUL_ADDRESS_ATTRIBUTE, CONSUL_FOUND_ATTRIBUTE, services_go_to};
 use sorting::SliceOrder;
 use std::collections::BTreeMap;
@@ -51,7 +52,7 @@ pub fn rows(nodes: &[NodeStub], columns: Columns) -> Vec<Vec<String>> {
         if columns.verbose {
             row.extend([node.address.clone(), node.version.clone()]);
         }
-        row.extend([node.drain.to_string(), node.scheduling_eligibility.clone(), node.status.clone()]);
+        row.extend([node.drain.to_string(), node.scheduling_eligibility.clone(), node.status.to_string()]);
         if let Some(running) = &columns.running {
             row.push(running.get(&node.id).copied().unwrap_or(0).to_string());
         }
@@ -81,7 +82,7 @@ pub fn block(node: &Node, csi_volumes: &[String], short: bool) -> String {
         ("DC", node.datacenter.clone()),
         ("Drain", node.drain.to_string()),
         ("Eligibility", node.scheduling_eligibility.clone()),
-        ("Status", node.status.clone()),
+        ("Status", node.status.to_string()),
         ("CSI Controllers", names(&node.csi_controller_plugins)),
         ("CSI Drivers", names(&node.csi_node_plugins)),
         ("Host Volumes", volumes.join(",")),
@@ -128,7 +129,9 @@ pub fn events(node: &Node) -> String {
 /// The table of the node's devices with the allocations that hold them; `None` if it has no device.
 pub fn devices(node: &Node, allocs: &[Allocation], verbose: bool) -> Option<String> {
     let mut holders = BTreeMap::new();
-    for alloc in allocs.iter().filter(|alloc| matches!(alloc.client_status.as_str(), "pending" | "running")) {
+    for alloc in allocs.iter().filter(|alloc| {
+        matches!(alloc.client_status.known(), Some(ClientStatus::Pending | ClientStatus::Running))
+    }) {
         for group in alloc.allocated_resources.tasks.values().flat_map(|task| task.devices.iter().flatten()) {
             let name = [&group.vendor, &group.kind, &group.name].map(String::as_str);
             holders.extend(group.device_ids.iter().map(|id| ((name, id), output::id(&alloc.id, verbose))));
@@ -158,9 +161,12 @@ pub fn allocated(node: &Node, allocs: &[Allocation]) -> String {
     let (has, kept) = (&node.node_resources, &node.reserved_resources);
     let (mut cpu, mut memory, mut disk) = (0, 0, 0);
     let positive = |value: i64| u64::try_from(value).unwrap_or(0);
-    for alloc in
-        allocs.iter().filter(|alloc| !matches!(alloc.client_status.as_str(), "complete" | "failed" | "lost"))
-    {
+    for alloc in allocs.iter().filter(|alloc| {
+        !matches!(
+            alloc.client_status.known(),
+            Some(ClientStatus::Complete | ClientStatus::Failed | ClientStatus::Lost)
+        )
+    }) {
         for task in alloc.allocated_resources.tasks.values() {
             cpu += positive(task.cpu.cpu_shares);
             memory += positive(task.memory.memory_mb);
@@ -204,7 +210,7 @@ mod tests {
             datacenter: "dc1".to_owned(),
             name: "n1".to_owned(),
             scheduling_eligibility: "eligible".to_owned(),
-            status: "ready".to_owned(),
+            status: "ready".into(),
             ..NodeStub::default()
         };
         let columns = Columns { running: Some(BTreeMap::new()), ..Columns::default() };

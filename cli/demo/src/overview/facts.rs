@@ -1,5 +1,7 @@
 //! Puts into sentences what the user's experiments change.
 
+use model::ClientStatus;
+
 use super::Overview;
 use crate::cluster::SERVERS;
 use crate::jobs::SERVICE;
@@ -26,8 +28,10 @@ impl Overview {
             facts
                 .insert(format!("node {}", node.name), format!("The node {} is {}.", node.name, node.status));
         }
-        let running =
-            self.allocs.iter().filter(|alloc| alloc.job_id == SERVICE && alloc.client_status == "running");
+        let running = self
+            .allocs
+            .iter()
+            .filter(|alloc| alloc.job_id == SERVICE && alloc.client_status == ClientStatus::Running);
         let nodes: Vec<&str> = running.map(|alloc| alloc.node_name.as_str()).collect();
         if !nodes.is_empty() {
             let count = nodes.len();

@@ -14,7 +14,7 @@ fn overview() -> Overview {
     let node = |name: &str| NodeStub {
         id: format!("{name}-0-0"),
         name: name.to_owned(),
-        status: "ready".to_owned(),
+        status: "ready".into(),
         ..NodeStub::default()
     };
     Overview {
@@ -28,7 +28,7 @@ fn overview() -> Overview {
 fn alloc(job: &str, status: &str) -> AllocStub {
     AllocStub {
         job_id: job.to_owned(),
-        client_status: status.to_owned(),
+        client_status: status.into(),
         node_id: "n1-0-0".to_owned(),
         ..AllocStub::default()
     }
@@ -41,9 +41,9 @@ fn jobs_are_registered_through_a_follower_once_the_cluster_is_ready() {
     // The second client agent does not run, so the first one is needed.
     assert_eq!((overview.leader_to_spare(), overview.client_to_spare()), (Some(7), None));
     assert_eq!(overview.follower().map(|(name, _)| name).as_deref(), Some("s1"));
-    overview.nodes[1].status = "down".to_owned();
+    overview.nodes[1].status = "down".into();
     assert!(!overview.is_ready());
-    overview.nodes[1].status = "ready".to_owned();
+    overview.nodes[1].status = "ready".into();
     overview.servers[1].leads = false;
     assert!(!overview.is_ready());
 }
@@ -53,7 +53,7 @@ fn all_is_done_when_the_service_is_deployed_and_the_batch_job_complete() {
     let mut overview = overview();
     let group = GroupDeployment { desired_total: 2, healthy_allocs: 1, ..GroupDeployment::default() };
     overview.deployment = Some(Deployment {
-        status: "running".to_owned(),
+        status: "running".into(),
         task_groups: BTreeMap::from([("counters".to_owned(), group)]),
         ..Deployment::default()
     });
@@ -64,11 +64,11 @@ fn all_is_done_when_the_service_is_deployed_and_the_batch_job_complete() {
     ];
     assert!(!overview.is_done());
     if let Some(deployment) = &mut overview.deployment {
-        deployment.status = "successful".to_owned();
+        deployment.status = "successful".into();
     }
     // The allocation is complete, but the job is not dead yet.
     assert!(!overview.is_done());
-    let (id, status) = (jobs::BATCH.to_owned(), "dead".to_owned());
+    let (id, status) = (jobs::BATCH.to_owned(), "dead".into());
     overview.jobs = vec![JobStub { id, status, ..JobStub::default() }];
     assert!(overview.is_done());
     overview.allocs.pop();
@@ -89,7 +89,7 @@ fn stopped_agents_are_listed() {
 fn experiments_are_told_in_sentences() {
     let mut overview = overview();
     overview.allocs = vec![AllocStub { node_name: "n1".to_owned(), ..alloc(jobs::SERVICE, "running") }; 2];
-    overview.nodes[1].status = "down".to_owned();
+    overview.nodes[1].status = "down".into();
     let said = |overview: &Overview| Vec::from_iter(overview.facts().into_values()).join(" ");
     assert_eq!(
         said(&overview),

@@ -6,7 +6,7 @@ use api::jobs::JobStub;
 use commands::http::{Whole, path_segment};
 use futures::StreamExt;
 use model::job::Template;
-use model::{Task, TaskGroup};
+use model::{ClientStatus, Task, TaskGroup};
 
 use super::verdict::{Finding, Verdict};
 use super::{AT_ONCE, failed};
@@ -80,8 +80,9 @@ async fn source(
     let unread = |error: Error| format!("it cannot be read ({error})");
     let allocs: Vec<AllocStub> =
         nomad.list(&name.job_path("/allocations"), &name.query()).await.map_err(unread)?;
-    let running =
-        allocs.iter().filter(|alloc| alloc.task_group == group.name && alloc.client_status == "running");
+    let running = allocs
+        .iter()
+        .filter(|alloc| alloc.task_group == group.name && alloc.client_status == ClientStatus::Running);
     let alloc = running.max_by_key(|alloc| alloc.job_version).ok_or("no allocation runs that has it")?;
     let path = match template.source_path.strip_prefix("${NOMAD_ALLOC_DIR}") {
         Some(shared) => format!("alloc{shared}"),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::EventKind;
+use model::{EventKind, Reported, TaskRunState};
 use sorting::Inserted;
 
 use crate::shape::shape;
@@ -26,7 +26,7 @@ shape! {
         /// When the task last started, in RFC 3339.
         "StartedAt" started_at: Option<String>,
         /// `pending`, `running` or `dead`.
-        "State" state: String,
+        "State" state: Reported<TaskRunState>,
     }
     /// Something that happened to a task. `Type`, `Time` and `DisplayMessage` tell it; most other fields repeat an
     /// entry of `Details` for older clients.
@@ -85,7 +85,7 @@ shape! {
 impl From<&model::TaskState> for TaskState {
     fn from(state: &model::TaskState) -> Self {
         TaskState {
-            state: state.state.as_str().to_owned(),
+            state: state.state.into(),
             failed: state.failed,
             restarts: state.restarts,
             last_restart: rfc3339_or_null(state.last_restart_ns),

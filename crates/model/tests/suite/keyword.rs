@@ -2,7 +2,7 @@
 
 use model::codec::{decode, encode};
 use model::job::{ChangeMode, CheckKind};
-use model::{EventKind, TaskEvent};
+use model::{ClientStatus, EventKind, Reported, TaskEvent};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -44,4 +44,15 @@ fn a_kind_of_check_keeps_its_capitals() {
     let kind = CheckKind::from("HTTP");
     assert_eq!(kind.ignoring_case(), CheckKind::Http);
     assert_eq!(format!("{kind} {kind:?}"), r#"HTTP "HTTP""#);
+}
+
+#[test]
+fn a_reported_status_keeps_an_unknown_word() {
+    for (word, known) in [("lost", Some(ClientStatus::Lost)), ("later", None), ("", None)] {
+        let json = format!("{word:?}");
+        let status: Reported<ClientStatus> = serde_json::from_str(&json).unwrap();
+        assert_eq!(status.known(), known);
+        assert_eq!(serde_json::to_string(&status).unwrap(), json);
+        assert_eq!(format!("{status:?}"), json);
+    }
 }

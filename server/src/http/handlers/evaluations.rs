@@ -79,7 +79,7 @@ fn related_to(state: &State, eval: &model::Evaluation) -> Vec<EvaluationStub> {
         node_id: other.node_id.text(),
         previous_eval: other.previous_eval.text(),
         priority: other.priority,
-        status: other.status.as_str().to_owned(),
+        status: other.status.into(),
         status_description: other.status_description.clone(),
         triggered_by: other.triggered_by.as_str().to_owned(),
         kind: other.kind.as_str().to_owned(),

@@ -10,6 +10,7 @@ use crate::view::alloc::Usage;
 use crate::{find, view};
 use api::allocations::Allocation;
 use api::client::AllocUsage;
+use model::ClientStatus;
 use serde_json::Value;
 
 flags! {
@@ -98,8 +99,8 @@ pub(crate) async fn print_one(
     if let Some(addresses) = view::alloc::addresses(&alloc) {
         console.line(format!("\n{addresses}"));
     }
-    let stats = match alloc.client_status.as_str() {
-        "running" => stats(client, id).await,
+    let stats = match alloc.client_status.known() {
+        Some(ClientStatus::Running) => stats(client, id).await,
         _ => None,
     };
     for (name, state) in alloc.task_states.iter().flatten() {

@@ -11,6 +11,7 @@ use crate::http::{ApiClient, HttpError, path_segment};
 use crate::output::{self, Prefixed};
 use api::allocations::AllocStub;
 use futures::StreamExt;
+use model::ClientStatus;
 use sorting::SliceOrder;
 
 /// Maximum number of tasks to read.
@@ -91,7 +92,8 @@ async fn sources(client: &ApiClient, job: &str, args: &JobLogs) -> Result<Vec<So
     allocs.retain(|alloc| group.is_empty() || alloc.task_group == group);
     // Pending allocations have no logs, and only running ones can be followed.
     allocs.retain(|alloc| {
-        alloc.client_status != "pending" && (!args.part.f || alloc.client_status == "running")
+        alloc.client_status != ClientStatus::Pending
+            && (!args.part.f || alloc.client_status == ClientStatus::Running)
     });
     allocs.order_by(|a, b| (a.create_index, &a.name).cmp(&(b.create_index, &b.name)));
     let mut sources = Vec::new();

@@ -15,6 +15,7 @@ use crate::output::{self, monitor_line};
 use api::allocations::{AllocStub, Allocation};
 use api::client::AllocRestartRequest;
 use batching::{Batching, Pause};
+use model::{ClientStatus, DesiredStatus, TaskRunState};
 use serde_json::Value;
 use sorting::SliceOrder;
 use std::io::BufRead;
@@ -99,7 +100,9 @@ async fn select_allocs(client: &ApiClient, job: &str, args: &JobRestart) -> Resu
         .get_typed::<Vec<AllocStub>>(&path, &[])
         .await
         .map_err(|e| Failure::because(&format!("Error retrieving allocations for job {job:?}"), &e))?;
-    stubs.retain(|stub| stub.client_status == "running" && stub.desired_status == "run");
+    stubs.retain(|stub| {
+        stub.client_status == ClientStatus::Running && stub.desired_status == DesiredStatus::Run
+    });
     stubs.retain(|stub| args.group.is_empty() || args.group.contains(&stub.task_group));
     stubs.order_by(|a, b| (&a.task_group, &a.name, &a.id).cmp(&(&b.task_group, &b.name, &b.id)));
     let mut allocs = Vec::new();
@@ -202,10 +205,11 @@ impl Restart<'_> {
     async fn until_running(&self, alloc: &Allocation) -> Result<(), Failure> {
         loop {
             let now = fetch_alloc(self.client, &alloc.id).await?;
-            match now.client_status.as_str() {
-                "running" if tasks_restarted(alloc, &now, &self.args.task) => return Ok(()),
-                "running" | "pending" => tokio::time::sleep(PAUSE).await,
-                status => {
+            match now.client_status.known() {
+                Some(ClientStatus::Running) if tasks_restarted(alloc, &now, &self.args.task) => return Ok(()),
+                Some(ClientStatus::Running | ClientStatus::Pending) => tokio::time::sleep(PAUSE).await,
+                _ => {
+                    let status = &now.client_status;
                     let id = output::id(&alloc.id, self.args.verbose);
                     return Err(Failure::new(format!("Allocation {id:?} is {status} after its restart")));
                 }
@@ -270,12 +274,12 @@ impl Restart<'_> {
 fn tasks_restarted(before: &Allocation, now: &Allocation, chosen: &[String]) -> bool {
     let chosen = |task: &String| chosen.is_empty() || chosen.contains(task);
     let states = before.task_states.iter().flatten();
-    let mut restarted = states.filter(|(task, state)| state.state == "running" && chosen(task));
+    let mut restarted = states.filter(|(task, state)| state.state == TaskRunState::Running && chosen(task));
     restarted.all(|(task, before)| {
         let now = now.task_states.as_ref().and_then(|states| states.get(task));
-        now.is_none_or(|now| match now.state.as_str() {
-            "running" => now.started_at != before.started_at,
-            state => state == "dead",
+        now.is_none_or(|now| match now.state.known() {
+            Some(TaskRunState::Running) => now.started_at != before.started_at,
+            state => state == Some(TaskRunState::Dead),
         })
     })
 }
@@ -289,7 +293,10 @@ mod tests {
         let states = tasks.iter().map(|task| {
             let mut words = task.split(' ').map(str::to_owned);
             let (name, state) = (words.next().expect("a name"), words.next().expect("a state"));
-            (name, TaskState { state, started_at: words.next(), ..TaskState::default() })
+            (
+                name,
+                TaskState { state: state.as_str().into(), started_at: words.next(), ..TaskState::default() },
+            )
         });
         Allocation { task_states: Some(states.collect()), ..Allocation::default() }
     }

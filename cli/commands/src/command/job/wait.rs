@@ -7,7 +7,7 @@ use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::output::visible;
 use crate::{find, view};
-use api::explain::{GroupExplanation, JobExplanation};
+use api::explain::{GroupExplanation, JobExplanation, Outlook};
 use api::job::Job;
 use model::job::ChangeMode;
 use std::time::Duration;
@@ -108,9 +108,9 @@ async fn until_reached(
             return Err(Failure::new(format!("Job {id:?} will not reach its desired allocations. {why}")));
         }
         let before = std::mem::take(waits);
-        for notice in job.notices.iter().filter(|notice| notice.outlook != "note") {
+        for notice in job.notices.iter().filter(|notice| notice.outlook != Outlook::Note) {
             let text = visible(&notice.text).into_owned();
-            if notice.outlook == "attention" && !verbose && !before.contains(&text) {
+            if notice.outlook == Outlook::Attention && !verbose && !before.contains(&text) {
                 console.error(&text);
             }
             waits.push(text);

@@ -10,6 +10,7 @@ use crate::{find, output, view};
 use api::allocations::{AllocStub, Allocation};
 use api::client::HostStats;
 use api::nodes::{Node, NodeStub};
+use model::ClientStatus;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -138,7 +139,7 @@ async fn running(client: &ApiClient, nodes: &[NodeStub]) -> Result<BTreeMap<Stri
     let mut counts = BTreeMap::new();
     for node in nodes {
         let allocs = allocations(client, &node.id).await?;
-        let running = allocs.iter().filter(|alloc| alloc.client_status == "running");
+        let running = allocs.iter().filter(|alloc| alloc.client_status == ClientStatus::Running);
         counts.insert(node.id.clone(), running.count());
     }
     Ok(counts)

@@ -9,6 +9,7 @@ use crate::http::{ApiClient, HttpError, Query, path_segment};
 use crate::{find, output, reasons, view};
 use api::allocations::Allocation;
 use api::rebalance::{Move, Rebalance};
+use model::{ClientStatus, DesiredStatus};
 use serde_json::{Value, json};
 use sorting::Inserted;
 use std::collections::BTreeSet;
@@ -132,16 +133,18 @@ async fn replacement_fault(client: &ApiClient, moved: &Move) -> Result<Option<&'
     };
     let (old, _) = read(&moved.alloc_id).await?;
     if old.next_allocation.is_empty() {
-        let stays = old.desired_status == "run";
+        let stays = old.desired_status == DesiredStatus::Run;
         return Ok(Some(if stays { "the move was given up" } else { "the replacement has found no node" }));
     }
     let began = Instant::now();
     while began.elapsed() < VERDICT_MAX {
         let (new, _) = read(&old.next_allocation).await?;
-        match (new.client_status.as_str(), new.deployment_status.and_then(|health| health.healthy)) {
-            ("failed" | "lost", _) => return Ok(Some("the replacement has failed")),
+        match (new.client_status.known(), new.deployment_status.and_then(|health| health.healthy)) {
+            (Some(ClientStatus::Failed | ClientStatus::Lost), _) => {
+                return Ok(Some("the replacement has failed"));
+            }
             (_, Some(healthy)) => return Ok((!healthy).then_some("the replacement is unhealthy")),
-            ("complete", None) => return Ok(None),
+            (Some(ClientStatus::Complete), None) => return Ok(None),
             _ => tokio::time::sleep(PAUSE).await,
         }
     }

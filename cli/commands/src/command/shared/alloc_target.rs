@@ -5,6 +5,7 @@ use crate::console::Failure;
 use crate::find;
 use crate::http::{ApiClient, path_segment};
 use api::allocations::{AllocStub, Allocation};
+use model::ClientStatus;
 
 /// The user's selection of an allocation.
 pub(crate) struct Target<'a> {
@@ -55,7 +56,7 @@ async fn of_job(client: &ApiClient, prefix: &str, group: &str) -> Result<AllocSt
         allocs
             .iter()
             .filter(|alloc| group.is_empty() || alloc.task_group == group)
-            .filter(|alloc| !running || alloc.client_status == "running")
+            .filter(|alloc| !running || alloc.client_status == ClientStatus::Running)
             .max_by_key(|alloc| alloc.create_index)
             .cloned()
     };

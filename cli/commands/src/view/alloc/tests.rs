@@ -30,9 +30,9 @@ fn alloc() -> Allocation {
         node_id: "b08ef1e9-44c3-05be-dc50-951a897f323e".to_owned(),
         node_name: "n1".to_owned(),
         job_id: "ald".to_owned(),
-        client_status: "failed".to_owned(),
+        client_status: "failed".into(),
         client_description: "Failed tasks".to_owned(),
-        desired_status: "run".to_owned(),
+        desired_status: "run".into(),
         create_time: NOW - 2 * S,
         modify_time: NOW,
         allocated_resources: Allocated {
@@ -76,7 +76,7 @@ fn the_allocation_block_matches_nomad() {
 #[test]
 fn task_events_are_listed_newest_first() {
     let state = TaskState {
-        state: "dead".to_owned(),
+        state: "dead".into(),
         failed: true,
         started_at: None,
         events: vec![event("Received", "Task received by client"), event("Terminated", "Exit Code: 3")],
@@ -110,8 +110,8 @@ fn lists_have_the_newest_first() {
         id: id.to_owned(),
         node_id: "d51ee502-0000-0000-0000-000000000000".to_owned(),
         task_group: "g".to_owned(),
-        desired_status: "stop".to_owned(),
-        client_status: "complete".to_owned(),
+        desired_status: "stop".into(),
+        client_status: "complete".into(),
         create_time: NOW - 3 * S,
         modify_time: NOW - S,
         create_index,

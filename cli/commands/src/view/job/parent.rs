@@ -78,7 +78,7 @@ fn table(children: &[JobStub]) -> String {
     let columns = if children.iter().any(|child| child.queue_position.is_some()) { 3 } else { 2 };
     let row = |child: &JobStub| {
         let place = child.queue_position.map(|place| place.to_string()).unwrap_or_default();
-        [child.id.clone(), super::status(&child.status, child.stop), place]
+        [child.id.clone(), super::status(child.status.as_str(), child.stop), place]
     };
     let rows = std::iter::once(["ID", "Status", "Queue Position"].map(str::to_owned))
         .chain(children.into_iter().map(row));
@@ -98,8 +98,7 @@ mod tests {
     fn children_are_listed_after_the_parameters() {
         let summary: JobSummary =
             api::json::from_value(&json!({"Children": {"Pending": 0, "Running": 2, "Dead": 1}})).unwrap();
-        let child =
-            JobStub { id: "e/dispatch-1".to_owned(), status: "running".to_owned(), ..JobStub::default() };
+        let child = JobStub { id: "e/dispatch-1".to_owned(), status: "running".into(), ..JobStub::default() };
         let parameterized =
             job(json!({"ParameterizedJob": {"Payload": "required", "MetaRequired": ["foo", "bar"]}}));
         assert_eq!(

@@ -11,7 +11,7 @@ fn stub(id: &str, namespace: &str, stop: bool) -> JobStub {
         namespace: namespace.to_owned(),
         kind: "batch".to_owned(),
         priority: 50,
-        status: "dead".to_owned(),
+        status: "dead".into(),
         stop,
         ..JobStub::default()
     }
@@ -70,7 +70,7 @@ fn placement_failures_are_listed() {
         ..Metric::default()
     };
     let eval = |status: &str, create_index, failed: bool| Evaluation {
-        status: status.to_owned(),
+        status: status.into(),
         create_index,
         failed_tg_allocs: failed.then(|| BTreeMap::from([("g".to_owned(), metric.clone())])),
         ..Evaluation::default()

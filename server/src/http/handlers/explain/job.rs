@@ -52,7 +52,7 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         });
     let shown = |notice: explain::Notice| Notice {
         kind: notice.kind.to_owned(),
-        outlook: notice.outlook.as_str().to_owned(),
+        outlook: notice.outlook.as_str().into(),
         text: notice.text,
     };
     JobExplanation {
@@ -63,7 +63,7 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         id: job.id.clone(),
         index: state.last_index(&super::TABLES),
         namespace: job.namespace.clone(),
-        status: job.reported_status().as_str().to_owned(),
+        status: job.reported_status().into(),
         version: job.version,
         notices: notices.into_iter().map(shown).collect(),
         waits,

@@ -6,6 +6,7 @@ use crate::console::Failure;
 use crate::http::{ApiClient, path_segment};
 use crate::output;
 use api::allocations::{AllocStub, Allocation};
+use model::ClientStatus;
 use serde_json::{Value, json};
 
 pub(super) async fn replace(
@@ -25,10 +26,11 @@ pub(super) async fn replace(
         .map_err(|e| Failure::because(&format!("Error stopping allocation {id:?}"), &e))?;
     loop {
         if let Some(next) = successor(client, alloc).await? {
-            match next.client_status.as_str() {
-                "running" | "complete" => return Ok(()),
-                "pending" => {}
-                status => {
+            match next.client_status.known() {
+                Some(ClientStatus::Running | ClientStatus::Complete) => return Ok(()),
+                Some(ClientStatus::Pending) => {}
+                _ => {
+                    let status = &next.client_status;
                     let next = output::id(&next.id, args.verbose);
                     return Err(Failure::new(format!(
                         "Allocation {id:?} was replaced by {next:?}, which is {status}"
