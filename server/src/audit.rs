@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use config::{Audit, AuditFilter};
 use http::StatusCode;
+use model::ErrorCode;
 use model::name_rules::glob;
 use runtime::{Clock, Mint};
 use serde_json::{Value, json};
@@ -136,7 +137,9 @@ impl Pending {
         };
         match response.status {
             // As in Nomad, a refused read of a task's file has status 200.
-            status if status < StatusCode::BAD_REQUEST => text.filter(|text| *text == "Permission denied"),
+            status if status < StatusCode::BAD_REQUEST => {
+                text.filter(|_| response.error_code() == ErrorCode::PermissionDenied)
+            }
             StatusCode::FORBIDDEN | StatusCode::TOO_MANY_REQUESTS => text,
             // These may quote the request's body.
             status if !self.has_body && matches!(status.as_u16(), 400 | 404 | 413 | 431 | 500..) => text,

@@ -28,6 +28,7 @@ use futures::stream::BoxStream;
 use futures::{Stream, StreamExt, TryStreamExt};
 use http::{HeaderMap, HeaderValue, Method};
 use http_body_util::BodyExt;
+use model::ErrorCode;
 use request::Response;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -256,8 +257,10 @@ impl ApiClient {
         }
         let detail = response.headers().get(api::acl::DETAIL_HEADER).and_then(|detail| detail.to_str().ok());
         let detail = detail.map(|detail| format!("\n\t* {detail}")).unwrap_or_default();
-        let body = String::from_utf8_lossy(&read(response, &call).await?).trim().to_owned() + &detail;
-        Err(HttpError::Status { code: status.as_u16(), body })
+        let named = response.headers().get(ErrorCode::HEADER).cloned();
+        let body = String::from_utf8_lossy(&read(response, &call).await?).trim().to_owned();
+        let kind = ErrorCode::of(named, &body);
+        Err(HttpError::Status { code: status.as_u16(), kind, body: body + &detail })
     }
 
     /// Builds a URL. Adds the connection's parameters unless present and sorts all by name, as Go does.

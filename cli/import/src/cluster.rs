@@ -100,9 +100,9 @@ impl Cluster {
         match tokio::time::timeout(REQUEST_LIMIT, request).await {
             Ok(Ok((value, _))) => Ok(value),
             // The answer to a conflict holds the items of the variable, which must not be printed.
-            Ok(Err(HttpError::Status { code: 409, .. })) => {
+            Ok(Err(HttpError::Status { code: 409, kind, .. })) => {
                 let body = "it is locked, or has just been changed".to_owned();
-                Err(self.failed(path, HttpError::Status { code: 409, body }))
+                Err(self.failed(path, HttpError::Status { code: 409, kind, body }))
             }
             Ok(Err(error)) => Err(self.failed(path, error)),
             Err(_) => Err(Error::Silent {

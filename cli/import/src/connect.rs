@@ -1,6 +1,7 @@
 //! Connects to both clusters, and refuses a pair with which the command would do harm.
 
 use api::keyring::Jwks;
+use model::ErrorCode;
 use serde::de::IgnoredAny;
 
 use super::Error;
@@ -91,7 +92,7 @@ pub(super) async fn has_acls(cluster: &Cluster, variable: &str) -> Result<bool, 
     // Only a management token may list tokens. The prefix keeps the answer short.
     match cluster.get::<IgnoredAny>("/v1/acl/tokens", &[("prefix", "00000000")]).await {
         Ok(_) => Ok(true),
-        Err(error) if error.refusal().is_some_and(|why| why.contains("ACL support disabled")) => Ok(false),
+        Err(error) if error.has_code(ErrorCode::AclsDisabled) => Ok(false),
         Err(error) if error.status() == Some(403) => {
             Err(Error::Unfit(format!("{variable} must hold a management token of {}", cluster.name)))
         }

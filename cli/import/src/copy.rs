@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use api::job::Job;
 use api::nodes::NodeStub;
 use futures::StreamExt;
-use model::NodeStatus;
+use model::{ErrorCode, NodeStatus};
 use sorting::Inserted;
 use tokio_util::sync::CancellationToken;
 
@@ -165,7 +165,9 @@ impl Import<'_> {
             Error::Request { cluster, .. } if cluster == self.clusters.nomad.name => {
                 format!("Nomad answers: {why}")
             }
-            Error::Request { .. } if object.kind == Kind::Job => obstacles::advised(&why),
+            Error::Request { .. } if object.kind == Kind::Job => {
+                obstacles::advised(&why, error.has_code(ErrorCode::NeedsConsul))
+            }
             _ => why,
         };
         Ok(Outcome::of(Action::Refused).with(why))

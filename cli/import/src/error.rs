@@ -1,6 +1,7 @@
 //! Why an import or a move fails.
 
 use commands::http::HttpError;
+use model::ErrorCode;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Error {
@@ -19,6 +20,10 @@ pub(crate) enum Error {
 }
 
 impl Error {
+    pub(super) fn has_code(&self, code: ErrorCode) -> bool {
+        matches!(self, Error::Request { error, .. } if error.has_code(code))
+    }
+
     pub(super) fn status(&self) -> Option<u16> {
         match self {
             Error::Request { error: HttpError::Status { code, .. }, .. } => Some(*code),
@@ -29,13 +34,10 @@ impl Error {
     /// The reason, if the error is about one object and the next may well pass.
     pub(super) fn refusal(&self) -> Option<String> {
         match self {
-            Error::Request { error: HttpError::Status { body, .. }, .. }
-                if body.contains("No cluster leader") =>
-            {
-                None
-            }
+            _ if self.has_code(ErrorCode::NoLeader) => None,
             Error::Request {
-                error: HttpError::Status { code: 400 | 409 | 413 | 500 | 501, body }, ..
+                error: HttpError::Status { code: 400 | 409 | 413 | 500 | 501, body, .. },
+                ..
             } => Some(one_line(body)),
             Error::Unfit(why) => Some(why.clone()),
             _ => None,

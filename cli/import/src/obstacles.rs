@@ -144,8 +144,8 @@ pub(super) fn of_plan(failed: &Option<BTreeMap<String, Metric>>) -> Vec<String> 
 }
 
 /// Adds to the reason for which Drover refuses a job what the user can do.
-pub(super) fn advised(refusal: &str) -> String {
-    let advice = match refusal.contains("needs Consul") {
+pub(super) fn advised(refusal: &str, needs_consul: bool) -> String {
+    let advice = match needs_consul {
         true => "Drover has no service mesh and no partitions: remove the block, or leave the job on Nomad",
         false => "change the job file, run it with `drover job run`, and then use -move",
     };

@@ -9,7 +9,7 @@ use bytes::{Buf, Bytes};
 use http::StatusCode;
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use model::{AllocId, Allocation, ClientStatus, Reported};
+use model::{AllocId, Allocation, ClientStatus, ErrorCode, Reported};
 use serde::Deserialize;
 use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
@@ -183,8 +183,9 @@ async fn transfer(context: &AllocContext, target: &str, root: &AllocDir) -> Resu
     let answer = answer.map_err(Failure::Broken)?;
     if answer.status != StatusCode::OK {
         let status = answer.status;
+        let code = answer.headers.get(ErrorCode::HEADER).cloned();
         let why = String::from_utf8_lossy(&answer.whole().await.map_err(Failure::Broken)?).into_owned();
-        let is_broken = status.is_server_error() || why.contains("No path to node");
+        let is_broken = status.is_server_error() || ErrorCode::of(code, &why) == ErrorCode::NoPathToNode;
         return Err(if is_broken { Failure::Broken(why) } else { Failure::Final(why) });
     }
     let (sender, pieces) = mpsc::channel(PIECES_MAX);

@@ -206,6 +206,14 @@ impl GroupExplanation {
         cause.map_or_else(|| placement.clone(), |cause| format!("{placement}. {cause}"))
     }
 
+    /// True if the summary ends with the rule that leaves no node, because there is no other cause to name.
+    pub fn blames_rule(&self, halted: &str) -> bool {
+        let placed = self.alive.saturating_add(self.done);
+        let desires_none = self.wanted == 0 && placed == 0;
+        let only_lacks_nodes = placed < self.wanted && self.failures.is_empty() && halted.is_empty();
+        self.best.is_empty() && self.nearest.is_empty() && (desires_none || only_lacks_nodes)
+    }
+
     /// Adds what keeps one more allocation from being placed.
     fn with_shortage(&self, placed: String) -> String {
         if !self.best.is_empty() {

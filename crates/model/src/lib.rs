@@ -11,6 +11,7 @@ pub mod codec;
 pub mod cron;
 pub mod csi;
 pub mod deployment;
+mod error_code;
 pub mod eval;
 pub mod feature_level;
 pub mod go_duration;
@@ -44,6 +45,7 @@ pub use alloc::{
 };
 pub use by_name::ByName;
 pub use deployment::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment};
+pub use error_code::ErrorCode;
 pub use eval::{EvalStatus, Evaluation, Trigger};
 pub use feature_level::FeatureLevel;
 pub use id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::JobKey;
+use model::{ErrorCode, JobKey};
 use serde_json::Value;
 
 use crate::context::Interrupt;
@@ -24,6 +24,8 @@ pub struct Call {
 #[derive(Debug, Clone)]
 pub struct Answer {
     pub status: u16,
+    /// The kind of the error, if the status is that of one.
+    pub code: ErrorCode,
     pub body: String,
 }
 
@@ -68,6 +70,11 @@ impl Answers {
     /// True if nothing was asked of the API.
     pub fn is_empty(&self) -> bool {
         self.known.is_empty()
+    }
+
+    /// True if the call has been answered with this error.
+    pub(crate) fn failed_with(&self, call: &Call, code: ErrorCode) -> bool {
+        self.known.get(call).is_some_and(|answer| answer.code == code)
     }
 
     /// The body of a successful answer.

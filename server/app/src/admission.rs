@@ -10,7 +10,7 @@ use model::job::submission::human_size;
 use model::job::validate::Faults;
 use model::job::warnings::warnings_text;
 use model::job::{Cause, JobSubmission, Origin, Preserved};
-use model::{Job, JobType};
+use model::{ErrorCode, Job, JobType};
 use scheduler::feasible::constraint::former_version_warning;
 
 use super::Jobs;
@@ -259,7 +259,9 @@ impl Jobs<'_> {
         if let Some(text) = job.incomplete() {
             return Err(ApiError::Refused(text));
         }
-        refuse(self.faults(caller, job))?;
+        refuse(self.faults(caller, job)).map_err(|error| {
+            if job.needs_consul().is_empty() { error } else { error.with_code(ErrorCode::NeedsConsul) }
+        })?;
         self.app.identities().add_vault_identities(job);
         self.app.identities().add_consul_identities(job);
         job.add_implied_constraints();

@@ -6,7 +6,7 @@ use api::job_actions::DispatchRequest;
 use model::id::{EvalId, JobKey};
 use model::job::warnings::warnings_text;
 use model::job::{Cause, PayloadRule};
-use model::{Job, Trigger};
+use model::{ErrorCode, Job, Trigger};
 use sorting::Inserted;
 use state::{Command, JobOperation, Outcome, Refusal};
 
@@ -90,9 +90,10 @@ impl Jobs<'_> {
         }
         if !parent.has_active_schedule() || parent.awaits_dispatch() {
             let (id, namespace) = (key.id(), key.namespace());
-            return refuse(&format!(
+            let text = format!(
                 "force launch for job \"{id}\" failed: can't force run non-tracked job \"{id}\" ({namespace})"
-            ));
+            );
+            return Err(ApiError::Refused(text).with_code(ErrorCode::PeriodicInactive));
         }
         self.admit_stored(parent)?;
         let launch_ns = self.app.clock.now_ns();

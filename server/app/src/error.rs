@@ -3,6 +3,7 @@
 use api::json::JsonError;
 use api::query::{InvalidBool, InvalidQuery};
 use http::StatusCode;
+use model::ErrorCode;
 use raft::ReadError;
 
 use crate::access::{Caller, Guarded};
@@ -11,6 +12,8 @@ use crate::message::{Body, Response};
 /// Why a request failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ApiError {
+    /// Another error with a code on which callers branch; see [`Self::with_code`].
+    Coded(ErrorCode, Box<ApiError>),
     BadRequest(String),
     /// A login was refused.
     Unauthorized(String),
@@ -58,10 +61,21 @@ impl ApiError {
         ApiError::Throttled { text, retry_after_seconds: 1 + runtime::Mint::random().below(5) }
     }
 
+    /// Adds a code for the answer's header. The status and the text stay.
+    pub fn with_code(self, code: ErrorCode) -> Self {
+        ApiError::Coded(code, Box::new(self))
+    }
+
+    /// The refusal of a route that needs ACLs while they are off.
+    pub fn acls_disabled() -> Self {
+        ApiError::BadRequest("ACL support disabled".to_owned()).with_code(ErrorCode::AclsDisabled)
+    }
+
     /// The error as this caller may see it.
     pub fn read_by(self, caller: &Caller) -> Self {
         match self {
             ApiError::Guarded(text) => ApiError::Refused(caller.read(*text)),
+            ApiError::Coded(code, error) => error.read_by(caller).with_code(code),
             other => other,
         }
     }
@@ -71,6 +85,7 @@ impl ApiError {
         match self {
             ApiError::Refused(text) => ApiError::BadRequest(text),
             ApiError::Unknown(text) => ApiError::NotFound(text),
+            ApiError::Coded(code, error) => error.into_mistake().with_code(code),
             other => other,
         }
     }
@@ -92,7 +107,19 @@ impl ApiError {
     }
 
     pub fn into_response(self) -> Response {
+        let code = match self {
+            ApiError::Coded(code, _) => code,
+            ApiError::NoLeader | ApiError::NotLeader => ErrorCode::NoLeader,
+            ApiError::OutcomeUnknown(_) => ErrorCode::OutcomeUnknown,
+            ApiError::Forbidden(_) | ApiError::Lacks(_) => ErrorCode::PermissionDenied,
+            _ => return self.response_without_code(),
+        };
+        self.response_without_code().with_header(ErrorCode::HEADER, code.as_str())
+    }
+
+    fn response_without_code(self) -> Response {
         let (status, text) = match self {
+            ApiError::Coded(_, error) => return error.response_without_code(),
             ApiError::BadRequest(text) => (StatusCode::BAD_REQUEST, text),
             ApiError::Unauthorized(text) => (StatusCode::UNAUTHORIZED, text),
             ApiError::Forbidden(text) => (StatusCode::FORBIDDEN, text),

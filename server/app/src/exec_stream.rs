@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::StreamExt;
-use model::NodeId;
+use model::{ErrorCode, NodeId};
 use proto::v1::{ConverseInput, HttpChunk};
 use raft::Member;
 use tokio::sync::mpsc;
@@ -67,6 +67,7 @@ pub(crate) fn next_hop(app: &App, node: NodeId, hops: u32) -> Option<Member> {
 /// No server can reach the node's agent.
 pub(crate) fn no_path(node: NodeId) -> ApiError {
     ApiError::NotFound(format!("No path to node {node}: its agent has no session with any server"))
+        .with_code(ErrorCode::NoPathToNode)
 }
 
 impl App {

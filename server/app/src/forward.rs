@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::{Stream, StreamExt, TryStreamExt};
 use http::Method;
+use model::ErrorCode;
 use prost::Message;
 use proto::v1::{Header, HttpChunk, HttpRequest, Subject, UploadInput};
 use raft::{Leadership, Member};
@@ -75,10 +76,9 @@ pub async fn forward_to_any(
     Err(failure)
 }
 
-/// Such a request had no effect. An answer has only the text of its error, in every release.
+/// Such a request had no effect.
 fn says_no_leader(response: &Response) -> bool {
-    response.status.is_server_error()
-        && matches!(&response.body, Body::Full(text) if *text == ApiError::NoLeader.text())
+    response.status.is_server_error() && response.error_code() == ErrorCode::NoLeader
 }
 
 impl App {

@@ -104,7 +104,7 @@ impl Jobs<'_> {
             return refuse("can't revert to current version".to_owned());
         }
         let Some(job) = state.job_version(key, current.create_index, version) else {
-            return refuse(unknown_version(key, version));
+            return Err(unknown_version(key, version));
         };
         if let Some(wanted) = request.enforce_prior_version.filter(|wanted| *wanted != current.version) {
             return refuse(format!(
@@ -185,8 +185,8 @@ impl Jobs<'_> {
     }
 }
 
-/// Nomad's error message for a missing job version.
-fn unknown_version(key: &JobKey, version: u64) -> String {
+/// The error for a missing job version.
+fn unknown_version(key: &JobKey, version: u64) -> ApiError {
     let (job, namespace) = (key.id().to_owned(), key.namespace().to_owned());
-    Refusal::UnknownVersion { job, namespace, version }.to_string()
+    Refusal::UnknownVersion { job, namespace, version }.into()
 }

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures::stream::BoxStream;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, Method, StatusCode};
+use model::ErrorCode;
 use serde::Serialize;
 
 use crate::access::{Caller, Identity};
@@ -192,6 +193,15 @@ impl Response {
                 Response::text(StatusCode::INTERNAL_SERVER_ERROR, format!("encoding the answer: {error}"))
             }
         }
+    }
+
+    /// The code of an answer that is an error. It may come from an agent of an earlier release.
+    pub fn error_code(&self) -> ErrorCode {
+        let text = match &self.body {
+            Body::Full(text) => str::from_utf8(text).unwrap_or_default(),
+            Body::Stream(_) => "",
+        };
+        ErrorCode::of(self.headers.get(ErrorCode::HEADER), text)
     }
 
     pub fn with_header(mut self, name: &'static str, value: impl ToString) -> Self {

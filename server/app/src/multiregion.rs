@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use api::jobs::RegisterRequest;
 use http::{Method, StatusCode};
+use model::ErrorCode;
 use model::id::{JobKey, RolloutId};
 use model::job::Multiregion;
 use serde::{Deserialize, Serialize};
@@ -187,12 +188,14 @@ impl App {
         let answer = self
             .forward_to_region(region, request, !matches!(order, CopyOrder::Check { .. }), Some(order))
             .await;
-        let Response { status, body, .. } = answer.unwrap_or_else(ApiError::into_response);
+        let answer = answer.unwrap_or_else(ApiError::into_response);
+        let code = answer.error_code();
+        let Response { status, body, .. } = answer;
         let Body::Full(body) = body else {
             return Err(ApiError::Internal(format!("region \"{region}\" streams its answer")));
         };
         let text = format!("region \"{region}\": {}", String::from_utf8_lossy(&body));
-        Err(match status {
+        let error = match status {
             StatusCode::OK => return Ok(body),
             StatusCode::FORBIDDEN if request.caller.token().is_some_and(|token| !token.global) => {
                 ApiError::Forbidden(format!("{text}; a multiregion job needs a global token"))
@@ -201,6 +204,11 @@ impl App {
             StatusCode::BAD_REQUEST => ApiError::BadRequest(text),
             StatusCode::TOO_MANY_REQUESTS => ApiError::try_later(text),
             _ => ApiError::Internal(text),
+        };
+        Err(match code {
+            // A client agent would take `NoLeader` to be about this region, and try its other servers.
+            ErrorCode::Other | ErrorCode::NoLeader => error,
+            code => error.with_code(code),
         })
     }
 }

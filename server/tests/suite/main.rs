@@ -8,6 +8,7 @@ mod contract;
 mod cors;
 mod cross_site;
 mod encoded_jobs;
+mod error_codes;
 mod filter_types;
 mod filter_view;
 mod gzip;

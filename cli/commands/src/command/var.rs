@@ -78,10 +78,14 @@ mod tests {
     fn paths_are_escaped_and_conflicts_reported() {
         assert_eq!(path_of(trimmed("/app/my db/")), "/v1/var/app/my%20db");
         let body = json!({"ModifyIndex": 389, "ModifyTime": 1_795_224_070_071_099_222_i64}).to_string();
-        let error = HttpError::Status { code: 409, body };
+        let error = HttpError::Status { code: 409, kind: model::ErrorCode::Other, body };
         let message = conflict_or("Error", 0, &error).message;
         assert!(message.starts_with("\nCheck-and-Set conflict\n\n    Your provided"), "{message}");
-        let locked = HttpError::Status { code: 409, body: "attempting to modify locked variable".to_owned() };
+        let locked = HttpError::Status {
+            code: 409,
+            kind: model::ErrorCode::Other,
+            body: "attempting to modify locked variable".to_owned(),
+        };
         assert_eq!(
             conflict_or("Error creating variable", 0, &locked).message,
             "Error creating variable: Unexpected response code: 409 (attempting to modify locked variable)"

@@ -1,6 +1,7 @@
 //! Errors of the API client. `Display` gives the text that Go's client gives.
 
 use crate::output::visible;
+use model::ErrorCode;
 use std::error::Error;
 use std::io;
 use thiserror::Error as ThisError;
@@ -27,6 +28,7 @@ pub enum HttpError {
     #[error("Unexpected response code: {code} {}", in_brackets(*.code, .body))]
     Status {
         code: u16,
+        kind: ErrorCode,
         /// The server's error message.
         body: String,
     },
@@ -39,10 +41,15 @@ pub enum HttpError {
 }
 
 impl HttpError {
+    /// Whether the server answered with this kind of error.
+    pub fn has_code(&self, code: ErrorCode) -> bool {
+        matches!(self, HttpError::Status { kind, .. } if *kind == code)
+    }
+
     /// The response body, if the error has this status.
     pub fn body_with_status(&self, status: u16) -> Option<&str> {
         match self {
-            HttpError::Status { code, body } if *code == status => Some(body),
+            HttpError::Status { code, body, .. } if *code == status => Some(body),
             _ => None,
         }
     }

@@ -3,6 +3,7 @@
 use super::agents::ConnectErrors;
 use super::{ApiClient, Call, HttpError, Query};
 use http::{Method, Request};
+use model::ErrorCode;
 use std::time::Duration;
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::Error;
@@ -28,7 +29,8 @@ impl ApiClient {
             Ok(Err(Error::Http(refusal))) => {
                 let body = refusal.body().as_deref().unwrap_or_default();
                 let body = String::from_utf8_lossy(body).trim().to_owned();
-                Err(HttpError::Status { code: refusal.status().as_u16(), body })
+                let kind = ErrorCode::of(refusal.headers().get(ErrorCode::HEADER), &body);
+                Err(HttpError::Status { code: refusal.status().as_u16(), kind, body })
             }
             Ok(Err(Error::Io(failed))) => Err(call.unsent(&failed)),
             Ok(Err(other)) => Err(call.failed(other.to_string())),

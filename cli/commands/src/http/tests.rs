@@ -42,6 +42,18 @@ async fn error(address: &str, path: &str, query: Query<'_>) -> String {
 }
 
 #[tokio::test]
+async fn an_error_has_the_code_of_its_header_or_else_of_its_sentence() {
+    for answer in [
+        "HTTP/1.1 500 Error\r\nX-Drover-Error-Code: no-leader\r\nContent-Length: 5\r\n\r\nwords",
+        "HTTP/1.1 500 Error\r\nContent-Length: 17\r\n\r\nNo cluster leader",
+    ] {
+        let (address, _served) = answering(answer).await;
+        let error = ApiClient::new(connection(&address)).unwrap().bytes("/v1/jobs", &[]).await.unwrap_err();
+        assert!(error.has_code(ErrorCode::NoLeader), "{error}");
+    }
+}
+
+#[tokio::test]
 async fn a_request_carries_token_region_and_namespace_and_gives_the_index() {
     let answer = "HTTP/1.1 200 OK\r\nX-Nomad-Index: 7\r\nX-Nomad-KnownLeader: true\r\nX-Nomad-NextToken: t\r\n\
                   Content-Length: 8\r\nConnection: close\r\n\r\n[\"a\",1]\n";

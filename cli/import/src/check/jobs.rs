@@ -39,14 +39,17 @@ async fn findings(nomad: &Cluster, name: &Name) -> Result<Vec<Finding>, Error> {
     let notes = keys::of_nomad(&shown).into_iter().chain(obstacles::cautions(&job).map(str::to_owned));
     let mut found = Vec::from_iter(notes.map(Finding::differs));
     found.extend(obstacles::of_tasks(&job).into_iter().chain(contents::of_job(&job)).map(Finding::stops));
-    let refused = |fault: &String| Finding::stops(obstacles::advised(&one_line(fault)));
+    let refused = |fault: &String| Finding::stops(obstacles::advised(&one_line(fault), false));
     let job = match job.into_model() {
         Ok(job) => job,
         Err(faults) => return Ok(found.into_iter().chain(faults.lines().iter().map(refused)).collect()),
     };
     // The limits are keys of the configuration, which Drover takes over.
     let faults = job.validate_up_to(i64::from(i16::MAX), i64::from(i32::MAX)).err().unwrap_or_default();
-    found.extend(faults.lines().iter().chain(&job.incomplete()).chain(&job.needs_consul()).map(refused));
+    found.extend(faults.lines().iter().chain(&job.incomplete()).map(refused));
+    found.extend(
+        job.needs_consul().iter().map(|fault| Finding::stops(obstacles::advised(&one_line(fault), true))),
+    );
     for group in &job.task_groups {
         for task in &group.tasks {
             found.extend(task.artifacts.iter().filter(|one| contents::is_computed(&one.getter_source)).map(|_| {

@@ -1,4 +1,4 @@
-//! Why a registration with `EnforceIndex` was refused. As in Nomad, only the text of the error tells a client.
+//! Why a registration with `EnforceIndex` was refused.
 
 use std::fmt;
 

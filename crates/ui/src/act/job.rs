@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use api::job_actions::DispatchResponse;
-use model::job::IndexConflict;
 use model::wire::Blob;
-use model::{ClientStatus, Job, JobKey};
+use model::{ClientStatus, ErrorCode, Job, JobKey};
 use serde_json::{Value, json};
 use sorting::Inserted;
 
@@ -25,8 +24,9 @@ fn register(cx: &Context, draft: &Draft, index: u64) -> Result<String, Interrupt
     let body = json!({
         "Job": draft.job, "Submission": draft.submission, "EnforceIndex": true, "JobModifyIndex": index
     });
-    match send(cx, Call::put(format!("/v1/jobs?namespace={}", encode(draft.key.namespace())), &body)) {
-        Err(error) if IndexConflict::within(error.reason()).is_some() => Err(Interrupt::Refused(
+    let call = Call::put(format!("/v1/jobs?namespace={}", encode(draft.key.namespace())), &body);
+    match send(cx, call.clone()) {
+        Err(_) if cx.answers.failed_with(&call, ErrorCode::JobIndexConflict) => Err(Interrupt::Refused(
             409,
             "The job was changed in the meantime, so nothing was submitted.".to_owned(),
         )),

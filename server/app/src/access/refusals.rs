@@ -1,5 +1,6 @@
 //! Says which stored objects each refusal of the state tells of. The match names every variant, so a new one must choose.
 
+use model::ErrorCode;
 use state::Refusal::{self, *};
 
 use super::{Guarded, Source};
@@ -8,10 +9,23 @@ use crate::error::ApiError;
 impl From<Refusal> for ApiError {
     fn from(refusal: Refusal) -> Self {
         let full = refusal.to_string();
-        match source_and_brief(refusal) {
+        let code = code_of(&refusal);
+        let error = match source_and_brief(refusal) {
             Some((source, brief)) => Guarded::new([source], full, brief.to_owned()).into(),
             None => ApiError::Refused(full),
+        };
+        match code {
+            Some(code) => error.with_code(code),
+            None => error,
         }
+    }
+}
+
+fn code_of(refusal: &Refusal) -> Option<ErrorCode> {
+    match refusal {
+        JobExists | JobMissing { .. } | JobChanged { .. } => Some(ErrorCode::JobIndexConflict),
+        UnknownVersion { .. } | UnknownVersionToTag { .. } => Some(ErrorCode::UnknownJobVersion),
+        _ => None,
     }
 }
 

@@ -43,7 +43,7 @@ pub(crate) async fn profile(app: &HttpApp, request: &Request, name: &str) -> Res
 
 fn closed(app: &HttpApp) -> Option<Response> {
     let is_open = app.acls_enabled() || app.http_options.debug;
-    (!is_open).then(|| Response::text(StatusCode::FORBIDDEN, "Permission denied"))
+    (!is_open).then(|| ApiError::Forbidden("Permission denied".to_owned()).into_response())
 }
 
 fn only_this_server(request: &Request) -> Result<(), ApiError> {

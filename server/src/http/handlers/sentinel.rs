@@ -56,7 +56,7 @@ fn submitted(app: &HttpApp, request: &Request, name: &str) -> Result<Policy, Api
 
 /// Without ACLs, a caller that a policy refuses could delete it.
 fn require_acls(app: &HttpApp) -> Result<(), ApiError> {
-    if app.acls_enabled() { Ok(()) } else { Err(ApiError::BadRequest("ACL support disabled".to_owned())) }
+    if app.acls_enabled() { Ok(()) } else { Err(ApiError::acls_disabled()) }
 }
 
 fn require_acls_and_name(app: &HttpApp, name: &str) -> Result<(), ApiError> {

@@ -36,11 +36,7 @@ pub(crate) async fn no_gossip_key(app: &Arc<HttpApp>, request: &Request) -> Hand
 
 /// Every ACL request while ACLs are off, and an unknown one while they are on.
 pub(crate) async fn acl(app: &Arc<HttpApp>, _: &Request) -> HandlerResult {
-    Err(if app.acls_enabled() {
-        ApiError::NoRoute
-    } else {
-        ApiError::BadRequest("ACL support disabled".into())
-    })
+    Err(if app.acls_enabled() { ApiError::NoRoute } else { ApiError::acls_disabled() })
 }
 
 /// The placeholder token that Nomad returns while access control is disabled.

@@ -10,6 +10,7 @@ use crate::http::{ApiClient, path_segment};
 use api::job::Job;
 use api::job_actions::RevertRequest;
 use api::jobs::{JobVersions, RegisterResponse};
+use model::ErrorCode;
 
 flags! {
     #[derive(Debug)]
@@ -55,8 +56,7 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
             stub.id,
             crate::output::visible(&stub.id)
         ))),
-        // Nomad's words for a version that does not exist.
-        Err(error) if error.body_with_status(500).is_some_and(|body| body.ends_with("not found")) => {
+        Err(error) if error.has_code(ErrorCode::UnknownJobVersion) => {
             Err(Failure::because("Error retrieving job versions", &error))
         }
         Err(error) => Err(Failure::because("Error reverting the job", &error)),

@@ -12,8 +12,8 @@ use crate::http::{ApiClient, HttpError};
 use crate::{monitor, view};
 use api::job::Job;
 use api::jobs::RegisterResponse;
-use model::JobType;
 use model::job::{IndexConflict, JobSubmission};
+use model::{ErrorCode, JobType};
 use serde_json::{Value, json};
 
 flags! {
@@ -138,9 +138,14 @@ fn request(args: &JobRun, job: &Value, submission: &JobSubmission) -> Result<Val
 }
 
 fn submit_error(error: &HttpError) -> Failure {
-    match IndexConflict::within(&error.to_string()) {
-        Some(conflict) => Failure::new(format!("{conflict}\nJob not updated")),
-        None => Failure::because("Error submitting job", error),
+    match error {
+        HttpError::Status { kind: ErrorCode::JobIndexConflict, body, .. } => {
+            // Nomad puts other text around the conflict.
+            let conflict = IndexConflict::within(body)
+                .map_or_else(|| crate::output::visible(body).to_string(), |conflict| conflict.to_string());
+            Failure::new(format!("{conflict}\nJob not updated"))
+        }
+        _ => Failure::because("Error submitting job", error),
     }
 }
 
@@ -161,7 +166,11 @@ mod tests {
 
     #[test]
     fn a_check_index_mismatch_is_reported_in_two_lines() {
-        let status = |body: &str| HttpError::Status { code: 500, body: body.to_owned() };
+        let status = |body: &str| HttpError::Status {
+            code: 500,
+            kind: ErrorCode::of(None::<&str>, body),
+            body: body.to_owned(),
+        };
         assert_eq!(
             submit_error(&status("Enforcing job modify index 0: job already exists")).message,
             "Enforcing job modify index 0: job already exists\nJob not updated"

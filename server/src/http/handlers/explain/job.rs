@@ -31,8 +31,11 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         let mut shown = GroupExplanation { placements, failures, ..of_group(group) };
         // Free capacity is no explanation for a group that waits.
         let is_held = halted.is_empty() && job.group(&shown.name).is_some_and(|group| job.holds(group));
-        shown.summary = shown.summarize(if is_held { "The group has to wait." } else { &halted });
-        if let Some(volumes) = volumes.filter(|_| shown.summary.ends_with("host volumes")) {
+        let hold = if is_held { "The group has to wait." } else { &halted };
+        shown.summary = shown.summarize(hold);
+        if let Some(volumes) = volumes
+            && shown.blames_rule(hold)
+        {
             shown.summary = format!("{}. {volumes}", shown.summary);
         }
         shown

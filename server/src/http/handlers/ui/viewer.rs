@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use http::{HeaderMap, HeaderValue};
+use model::ErrorCode;
 use ui::{Answer, Call, Rights, Session};
 
 use crate::http::HttpApp;
@@ -72,7 +73,11 @@ impl Viewer {
     pub(super) async fn ask(&self, call: &Call) -> Answer {
         let limit = if call.optional { OPTIONAL_LIMIT } else { CALL_LIMIT };
         let answered = tokio::time::timeout(limit, async { read(self.send(call).await).await }).await;
-        answered.unwrap_or_else(|_| Answer { status: 504, body: format!("no answer within {limit:?}") })
+        answered.unwrap_or_else(|_| Answer {
+            status: 504,
+            code: ErrorCode::Other,
+            body: format!("no answer within {limit:?}"),
+        })
     }
 
     async fn admit(&self, request: &Request) -> Result<Entry, ApiError> {
@@ -114,11 +119,18 @@ pub(super) async fn read(response: Response) -> Answer {
             Ok(_) => {
                 return Answer {
                     status: 502,
+                    code: ErrorCode::Other,
                     body: format!("the answer exceeds {} MiB", ANSWER_BYTES >> 20),
                 };
             }
-            Err(error) => return Answer { status: 502, body: error.to_string() },
+            Err(error) => return Answer { status: 502, code: ErrorCode::Other, body: error.to_string() },
         }
     }
-    Answer { status: response.status.as_u16(), body: String::from_utf8_lossy(&body).into_owned() }
+    let body = String::from_utf8_lossy(&body).into_owned();
+    let code = if response.status.is_success() {
+        ErrorCode::Other
+    } else {
+        ErrorCode::of(response.headers.get(ErrorCode::HEADER), &body)
+    };
+    Answer { status: response.status.as_u16(), code, body }
 }

@@ -6,8 +6,10 @@ use crate::command::shared::monitor_or_detach;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
+use crate::http::HttpError;
 use crate::http::path_segment;
 use api::job_actions::PeriodicForceResponse;
+use model::ErrorCode;
 use serde_json::json;
 
 flags! {
@@ -34,8 +36,9 @@ async fn run(args: &JobPeriodicForce, console: Console) -> Result<u8, Failure> {
     let path = format!("/v1/job/{}/periodic/force", path_segment(&stub.id));
     let error_prefix = format!("Error forcing periodic job {:?}", stub.id);
     // The servers answer in Nomad's words, which do not name the cause.
-    let with_cause = |mut failure: Failure| {
-        if failure.message.contains("non-tracked job") {
+    let with_cause = |error: HttpError| {
+        let mut failure = Failure::because(&error_prefix, &error);
+        if error.has_code(ErrorCode::PeriodicInactive) {
             failure.message.push_str(if stub.parameterized_job {
                 "\nThe job is parameterized. Dispatch it, and then force the job that was dispatched."
             } else {
@@ -44,10 +47,8 @@ async fn run(args: &JobPeriodicForce, console: Console) -> Result<u8, Failure> {
         }
         failure
     };
-    let (answer, _) = client
-        .put::<_, PeriodicForceResponse>(&path, &[], &json!({}))
-        .await
-        .map_err(|e| with_cause(Failure::because(&error_prefix, &e)))?;
+    let (answer, _) =
+        client.put::<_, PeriodicForceResponse>(&path, &[], &json!({})).await.map_err(with_cause)?;
     monitor_or_detach(
         &client,
         console,

@@ -1,0 +1,69 @@
+//! The stable codes of the errors on which callers branch.
+//!
+//! An error's text stays as Nomad words it, so the code goes into a header. Nomad and earlier releases send no code, and
+//! only this file knows by which sentences their errors are recognized.
+
+use serde::{Deserialize, Serialize};
+
+use crate::Named;
+use crate::eval::named;
+use crate::job::IndexConflict;
+
+named!(
+    /// What kind of error an answer reports. A code never changes its name or its meaning.
+    ErrorCode {
+        /// No leader took the request, so it had no effect.
+        NoLeader = "no-leader",
+        /// The write may or may not have happened.
+        OutcomeUnknown = "outcome-unknown",
+        PermissionDenied = "permission-denied",
+        AclsDisabled = "acls-disabled",
+        /// The node's agent has no session with any server.
+        NoPathToNode = "no-path-to-node",
+        /// The job's index is not the one that the registration enforces.
+        JobIndexConflict = "job-index-conflict",
+        UnknownJobVersion = "unknown-job-version",
+        /// The periodic job is stopped, disabled or parameterized.
+        PeriodicInactive = "periodic-inactive",
+        /// The job has a block that only works with Consul.
+        NeedsConsul = "needs-consul",
+        /// Any error without a code that this release knows. It is never sent.
+        #[default]
+        Other = "other",
+    }
+);
+
+type IsSentence = fn(&str) -> bool;
+
+/// How an agent that sends no code words each error. The first match counts.
+const SENTENCES: [(ErrorCode, IsSentence); 9] = [
+    // A write is sent again after this error, so a text that only quotes it must not match.
+    (ErrorCode::NoLeader, |text| text == "No cluster leader"),
+    (ErrorCode::OutcomeUnknown, |text| text.starts_with("outcome unknown")),
+    (ErrorCode::PermissionDenied, |text| text == "Permission denied"),
+    (ErrorCode::AclsDisabled, |text| text.contains("ACL support disabled")),
+    (ErrorCode::NoPathToNode, |text| text.contains("No path to node")),
+    (ErrorCode::JobIndexConflict, |text| IndexConflict::within(text).is_some()),
+    (ErrorCode::UnknownJobVersion, |text| text.contains(" version ") && text.ends_with("not found")),
+    (ErrorCode::PeriodicInactive, |text| text.contains("non-tracked job")),
+    (ErrorCode::NeedsConsul, |text| text.contains("needs Consul")),
+];
+
+impl ErrorCode {
+    /// The header that carries the code.
+    pub const HEADER: &str = "x-drover-error-code";
+
+    /// The code of an error, from the value of [`Self::HEADER`]. The text counts only if there is no such header.
+    pub fn of(header: Option<impl AsRef<[u8]>>, text: &str) -> ErrorCode {
+        match header {
+            Some(name) => str::from_utf8(name.as_ref()).ok().and_then(Self::from_name).unwrap_or_default(),
+            None => Self::of_sentence(text),
+        }
+    }
+
+    fn of_sentence(text: &str) -> ErrorCode {
+        // Nomad adds this each time that it forwards a request.
+        let text = text.trim_start_matches("rpc error: ");
+        SENTENCES.iter().find(|(_, is_sentence)| is_sentence(text)).map_or(Self::Other, |(code, _)| *code)
+    }
+}
