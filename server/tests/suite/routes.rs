@@ -59,6 +59,12 @@ fn an_escaped_slash_belongs_to_the_id_of_a_job() {
 }
 
 #[test]
+fn escaped_dots_are_the_id_of_a_job() {
+    assert_eq!(found(&Method::DELETE, "/v1/job/%2E"), ("/v1/job/*job", ".".into()));
+    assert_eq!(found(&Method::DELETE, "/v1/job/%2E%2E"), ("/v1/job/*job", "..".into()));
+}
+
+#[test]
 fn the_admission_knows_every_route_of_a_job() {
     let routes = table::all().filter_map(|row| row.path.strip_prefix("/v1/job/*job/"));
     let routes: std::collections::BTreeSet<_> =

@@ -1,9 +1,20 @@
 //! Percent encoding of path segments and query words, as Go encodes them.
 
 /// A path segment: everything but letters, digits and `$&+-.:=@_~` is encoded, `/` too. Ids of jobs may contain any of
-/// them.
+/// them. The segments `.` and `..` are encoded too, or they would be taken for steps in the path.
 pub fn path_segment(text: &str) -> String {
+    if matches!(text, "." | "..") {
+        return "%2E".repeat(text.len());
+    }
     encode(text, b"$&+-.:=@_~", false)
+}
+
+/// The path of a URL as it is written, without its first slash, if a segment is an encoded `.` or `..`. The parser of
+/// URLs removes those, but a job of an earlier release may have such an id.
+pub(super) fn path_with_dots(url: &str) -> Option<&str> {
+    // The first three parts are the scheme, nothing and the host.
+    let path = url.split(['?', '#']).next()?.splitn(4, '/').nth(3)?;
+    path.split('/').any(|segment| matches!(segment, "%2E" | "%2E%2E")).then_some(path)
 }
 
 /// Encodes a query name or value. A space becomes `+`.

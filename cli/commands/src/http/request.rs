@@ -56,7 +56,12 @@ impl ApiClient {
     pub(super) fn head(&self, agent: &Agent, call: &Call) -> Result<Request<()>, HttpError> {
         agent.address.usable().map_err(|reason| call.failed(reason))?;
         let url = Url::parse(&call.url).map_err(|error| call.failed(error.to_string()))?;
-        let uri = format!("{}://{}", url.scheme(), &url[Position::BeforeHost..Position::AfterQuery]);
+        let host = &url[Position::BeforeHost..Position::BeforePath];
+        let query = &url[Position::AfterPath..Position::AfterQuery];
+        let uri = match super::escape::path_with_dots(&call.url) {
+            Some(path) => format!("{}://{host}/{path}{query}", url.scheme()),
+            None => format!("{}://{host}{}{query}", url.scheme(), url.path()),
+        };
         let request = Request::builder().method(&call.method).uri(uri).body(());
         let mut request = request.map_err(|error| call.failed(error.to_string()))?;
         let own = [

@@ -213,3 +213,15 @@ async fn an_answer_of_very_many_small_values_is_refused_before_it_is_decoded() {
         assert!(error(&address, "/v1/jobs", &[]).await.contains("the limit is 256 MiB"), "{value}");
     }
 }
+
+#[tokio::test]
+async fn the_request_to_stop_a_job_keeps_an_id_of_dots() {
+    for (id, sent) in [(".", "%2E"), ("..", "%2E%2E"), ("...", "..."), ("a/..", "a%2F..")] {
+        let (address, served) = answering("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}").await;
+        let client = ApiClient::new(connection(&address)).unwrap();
+        let path = format!("/v1/job/{}", path_segment(id));
+        client.delete::<serde_json::Value>(&path, &[("purge", "true")]).await.unwrap();
+        let request = served.await.unwrap();
+        assert!(request.starts_with(&format!("DELETE /v1/job/{sent}?purge=true ")), "{request}");
+    }
+}
