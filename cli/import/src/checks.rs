@@ -2,6 +2,7 @@
 
 use api::client::CheckStatus;
 use api::job::{Job, TaskGroup};
+use model::JobType;
 use model::job::{HealthCheck, ServiceProvider};
 use std::collections::BTreeMap;
 
@@ -29,7 +30,7 @@ pub(super) fn evidence(cluster: &str, job: &Job, group: &TaskGroup) -> Evidence 
         Evidence::Needless
     } else if cluster != "Nomad" || checked.iter().all(|service| service.provider == ServiceProvider::Nomad) {
         Evidence::List
-    } else if text(&job.kind) == "service" && is_judged_by_checks(job, group) {
+    } else if JobType::from(text(&job.kind)) == JobType::Service && is_judged_by_checks(job, group) {
         Evidence::Verdict
     } else {
         Evidence::Hidden
@@ -38,8 +39,8 @@ pub(super) fn evidence(cluster: &str, job: &Job, group: &TaskGroup) -> Evidence 
 
 /// True if a verdict outside of a deployment includes the checks. Some versions of Nomad judge system jobs too.
 pub(super) fn is_judged_by_checks(job: &Job, group: &TaskGroup) -> bool {
-    text(&job.kind) == "system"
-        || (text(&job.kind) == "service"
+    JobType::from(text(&job.kind)) == JobType::System
+        || (JobType::from(text(&job.kind)) == JobType::Service
             && group
                 .migrate
                 .as_ref()

@@ -6,7 +6,7 @@ use api::jobs::{JobStub, JobVersions, RegisterResponse};
 use api::plan::PlanResponse;
 use commands::http::Whole;
 use model::job::{VolumeKind, VolumeRequest};
-use model::{ClientStatus, DesiredStatus};
+use model::{ClientStatus, DesiredStatus, JobType};
 use serde_json::{Value, json};
 
 use super::cluster::{Cluster, decode, items, text};
@@ -168,11 +168,11 @@ pub(super) fn has_deployments(group: &TaskGroup) -> bool {
 }
 
 pub(super) fn is_batch(job: &Job) -> bool {
-    matches!(text(&job.kind), "batch" | "sysbatch")
+    JobType::from(text(&job.kind)).runs_to_completion()
 }
 
 pub(super) fn is_on_every_node(job: &Job) -> bool {
-    matches!(text(&job.kind), "system" | "sysbatch")
+    JobType::from(text(&job.kind)).runs_on_every_node()
 }
 
 /// A job with those fields of its stub that [`left_out`] reads.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use api::allocations::AllocStub;
 use api::explain::{GroupExplanation, JobExplanation, Outlook};
 use api::job::Job;
-use model::{ClientStatus, JobStatus};
+use model::{ClientStatus, JobStatus, JobType};
 
 use crate::http::{ApiClient, HttpError, path_segment};
 
@@ -73,7 +73,7 @@ pub(super) fn has_ended(alloc: &AllocStub) -> bool {
 impl Run {
     pub(super) async fn begin(client: &ApiClient, id: &str) -> Result<Run, HttpError> {
         let (job, _) = client.get_typed::<Job>(&format!("/v1/job/{}", path_segment(id)), &[]).await?;
-        let on_every_node = job.kind.as_deref() == Some("sysbatch");
+        let on_every_node = job.kind.as_deref().map(JobType::from) == Some(JobType::Sysbatch);
         let groups = job.task_groups.iter().flatten();
         let tasks = groups.flat_map(|group| group.tasks.iter().flatten().map(|_| group.count.unwrap_or(1)));
         Ok(Run {

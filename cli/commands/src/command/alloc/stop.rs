@@ -7,6 +7,7 @@ use crate::definition::{Arity, Command};
 use crate::find;
 use crate::flags;
 use api::client::AllocStopResponse;
+use model::JobType;
 use serde_json::json;
 
 flags! {
@@ -34,7 +35,10 @@ async fn run(args: &AllocStop, console: Console) -> Result<u8, Failure> {
     let stub = find::alloc(&client, &args.allocation, args.watch.verbose, now_ns()).await?;
     let client = client.in_namespace(&stub.namespace);
     // Batch work then runs again only as its `reschedule` block allows.
-    let flags = [("no_shutdown_delay", args.no_shutdown_delay), ("reschedule", stub.job_type == "batch")];
+    let flags = [
+        ("no_shutdown_delay", args.no_shutdown_delay),
+        ("reschedule", JobType::from(stub.job_type.as_str()) == JobType::Batch),
+    ];
     let query: Vec<_> =
         flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| (name, "true")).collect();
     let path = format!("/v1/allocation/{}/stop", stub.id);

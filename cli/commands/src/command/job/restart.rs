@@ -15,7 +15,7 @@ use crate::output::{self, monitor_line};
 use api::allocations::{AllocStub, Allocation};
 use api::client::AllocRestartRequest;
 use batching::{Batching, Pause};
-use model::{ClientStatus, DesiredStatus, TaskRunState};
+use model::{ClientStatus, DesiredStatus, JobType, TaskRunState};
 use serde_json::Value;
 use sorting::SliceOrder;
 use std::io::BufRead;
@@ -64,7 +64,7 @@ async fn run(args: &JobRestart, console: Console) -> Result<u8, Failure> {
     let batching = Batching::of(args)?;
     let client = client(&args.general)?;
     let stub = find::job(&client, &args.job).await?;
-    if args.reschedule && stub.kind == "sysbatch" {
+    if args.reschedule && JobType::from(stub.kind.as_str()) == JobType::Sysbatch {
         return Err(Failure::new("Jobs of type \"sysbatch\" are not allowed to be rescheduled."));
     }
     let client = client.in_namespace(&stub.namespace).patient(true);

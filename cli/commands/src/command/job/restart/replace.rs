@@ -6,7 +6,7 @@ use crate::console::Failure;
 use crate::http::{ApiClient, path_segment};
 use crate::output;
 use api::allocations::{AllocStub, Allocation};
-use model::ClientStatus;
+use model::{ClientStatus, JobType};
 use serde_json::{Value, json};
 
 pub(super) async fn replace(
@@ -55,7 +55,7 @@ async fn successor(client: &ApiClient, alloc: &Allocation) -> Result<Option<Allo
 
 fn succeeds(other: &AllocStub, alloc: &Allocation) -> bool {
     other.previous_allocation == alloc.id
-        || other.job_type == "system"
+        || JobType::from(other.job_type.as_str()) == JobType::System
             && other.node_id == alloc.node_id
             && other.name == alloc.name
             && other.create_index > alloc.create_index
