@@ -144,7 +144,9 @@ impl<'a> Survey<'a> {
             let fits = |node: &Arc<Node>| {
                 state.node_takes(node, &[alloc.id].into(), [&resources].into_iter()).is_ok()
             };
-            if state.node(alloc.node_id).is_some_and(fits) {
+            // Its place is out of service already, and the end of its predecessor wakes the blocked evaluation.
+            let gets_room = state.alloc(alloc.previous_allocation).is_some_and(|before| before.is_stopping());
+            if gets_room || state.node(alloc.node_id).is_some_and(fits) {
                 self.outdated.swap(found, at);
                 found += 1;
             }

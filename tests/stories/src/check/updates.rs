@@ -47,7 +47,9 @@ impl Checker {
         lacking.extend(stops.iter().map(|stop| &stop.place));
         let without_node = planned.places_without_node();
         if lacking.len() as i64 > update.max_parallel {
-            lacking.retain(|at| !Excuse::PlaceWithoutNode.covers(without_node.contains(&at.0)));
+            lacking.retain(|at| {
+                !Excuse::PlaceWithoutNode.covers(without_node.contains(&at.0) || planned.lacks_stand_in(at))
+            });
         }
         let mut troubled = self.availability.troubled.get(&version(job)).into_iter().flatten();
         let is_promoted = self.deployments_of(job).any(|deployment| {
@@ -88,6 +90,20 @@ impl GroupPlan<'_> {
         at.0.starts_with(&format!("{}.{}[", job.id, group.name))
             && (at.1.is_nil() || state.node(at.1).is_some_and(|node| node.ready()))
             && !self.staying().any(|alloc| alloc.name == at.0 && place(alloc) == *at && serves(alloc))
+    }
+
+    /// True if a service's place has only allocations that cannot be reached and may be replaced, and gets no other.
+    fn lacks_stand_in(&self, at: &Place) -> bool {
+        let mut own = self
+            .staying()
+            .filter(|alloc| alloc.name == at.0 && alloc.desired_status == DesiredStatus::Run)
+            .peekable();
+        at.1.is_nil()
+            && own.peek().is_some()
+            && own.all(|alloc| alloc.client_status == ClientStatus::Unknown && super::is_replaceable(alloc))
+            && !self
+                .placements()
+                .any(|placed| alloc_name(&self.job.id, &self.group.name, placed.index) == at.0)
     }
 
     /// The names that have no allocation after the plan, if the group is then smaller than its count.
