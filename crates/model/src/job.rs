@@ -61,7 +61,7 @@ pub use identity::{Consul, Secret, VAULT_IDENTITY, Vault, WorkloadIdentity};
 pub use index_conflict::IndexConflict;
 pub use keyword::{
     AddressMode, ChangeMode, CheckKind, DelayFunction, DependencyCondition, HealthCheck, LifecycleHook,
-    OnUpdate, PayloadRule, PropagationMode, SecretProvider, ServiceProvider, VolumeKind,
+    OnUpdate, PayloadRule, PropagationMode, Reconcile, SecretProvider, ServiceProvider, VolumeKind,
 };
 pub use multiregion::Multiregion;
 pub use network::{Cni, Dns};

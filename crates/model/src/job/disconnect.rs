@@ -10,7 +10,7 @@ wire! {
         "LostAfter" lost_after: Option<Ns>,
         /// Which allocation stays if the node returns after a replacement has started: `best_score`, `keep_original`,
         /// `keep_replacement` or `longest_running`.
-        "Reconcile" reconcile: Option<String>,
+        "Reconcile" reconcile: Option<super::Reconcile>,
         /// If false, the servers replace the allocation only after an operator stops it.
         "Replace" replace: Option<bool>,
         /// The node stops the allocation after this long without contact, and only then do the servers replace it.

@@ -7,7 +7,7 @@ use super::{
     Affinity, Artifact, ChangeMode, CheckRestart, DependencyCondition, Job, Service, ServiceCheck,
     ServiceProvider, Spread, Task, TaskGroup, Template, Vault, WorkloadIdentity,
 };
-use crate::job::{AddressMode, OnUpdate, PayloadRule, PropagationMode};
+use crate::job::{AddressMode, OnUpdate, PayloadRule, PropagationMode, Reconcile};
 use crate::wire::Ns;
 
 /// The default weight of an affinity or spread.
@@ -68,7 +68,7 @@ impl TaskGroup {
         if let Some(disconnect) = &mut self.disconnect {
             disconnect.lost_after.get_or_insert(Ns(0));
             disconnect.replace.get_or_insert(true);
-            fill(disconnect.reconcile.get_or_insert_default(), "best_score");
+            disconnect.reconcile.get_or_insert_default().fill(Reconcile::BestScore);
         }
         // Deprecated fields, which Nomad accepts and discards.
         self.max_client_disconnect = None;

@@ -91,6 +91,13 @@ crate::keywords! {
         Required = "required",
         Forbidden = "forbidden",
     }
+    /// Which of two allocations stays when a disconnected node returns.
+    Reconcile {
+        BestScore = "best_score",
+        KeepOriginal = "keep_original",
+        KeepReplacement = "keep_replacement",
+        LongestRunning = "longest_running",
+    }
 }
 
 impl CheckKind {

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use model::job::Reconcile;
 use model::{Allocation, ClientStatus, Job, Node, TaskGroup};
 
 use super::ReconcileInput;
@@ -53,11 +54,11 @@ pub(super) fn keeps_earlier(
     }
     let started = |alloc: &Allocation| alloc.task_states.values().map(|task| task.started_at_ns).max();
     let runs = |alloc: &Allocation| alloc.client_status == ClientStatus::Running;
-    match group.disconnect.as_ref().and_then(|block| block.reconcile.as_deref()) {
-        Some("keep_original") => true,
-        Some("keep_replacement") => false,
+    match group.disconnect.as_ref().and_then(|block| block.reconcile.as_ref()) {
+        Some(Reconcile::KeepOriginal) => true,
+        Some(Reconcile::KeepReplacement) => false,
         _ if runs(earlier) != runs(later) => runs(earlier),
-        Some("longest_running") => started(earlier) <= started(later),
+        Some(Reconcile::LongestRunning) => started(earlier) <= started(later),
         _ => score(state, job, group, earlier) >= score(state, job, group, later),
     }
 }

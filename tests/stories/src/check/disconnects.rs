@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use model::job::Reconcile;
 use model::{Allocation, ClientStatus, Plan};
 use state::State;
 
@@ -68,13 +69,13 @@ impl Checker {
             };
             let started =
                 |alloc: &Allocation| alloc.task_states.values().map(|task| task.started_at_ns).max();
-            let first_stays = match group.disconnect.as_ref().and_then(|block| block.reconcile.as_deref()) {
+            let first_stays = match group.disconnect.as_ref().and_then(|block| block.reconcile.as_ref()) {
                 _ if first.job.task_groups[0].tasks != group.tasks && verdict(second).is_none() => continue,
                 _ if first.job.task_groups[0].tasks != group.tasks => false,
                 _ if !is_of(job, first) => continue,
-                Some("keep_original") => true,
-                Some("keep_replacement") => false,
-                Some("longest_running") => started(first) <= started(second),
+                Some(Reconcile::KeepOriginal) => true,
+                Some(Reconcile::KeepReplacement) => false,
+                Some(Reconcile::LongestRunning) => started(first) <= started(second),
                 _ if liked(first) != liked(second) && group.count == 1 => liked(first),
                 _ => continue,
             };

@@ -5,8 +5,8 @@ use crate::cron::{Cron, Zone};
 use crate::go_duration::format as go;
 use crate::job::defaults::SECOND_NS;
 use crate::job::{
-    DelayFunction, Disconnect, HealthCheck, MigrateStrategy, PeriodicConfig, ReschedulePolicy, RestartMode,
-    RestartPolicy, ScalingPolicy, TaskGroup, UpdateStrategy,
+    DelayFunction, Disconnect, HealthCheck, MigrateStrategy, PeriodicConfig, Reconcile, ReschedulePolicy,
+    RestartMode, RestartPolicy, ScalingPolicy, TaskGroup, UpdateStrategy,
 };
 
 const MINIMUM_INTERVAL_NS: i64 = 15_000_000_000;
@@ -252,8 +252,7 @@ impl Disconnect {
         if lost > 0 && self.stop_on_client_after.is_some() {
             faults.add("Disconnect cannot be configured with both lost_after and stop_after");
         }
-        let known = ["", "keep_original", "keep_replacement", "best_score", "longest_running"];
-        if let Some(reconcile) = self.reconcile.as_ref().filter(|given| !known.contains(&given.as_str())) {
+        if let Some(Reconcile::Unknown(reconcile)) = &self.reconcile {
             faults.add(format!("reconcile option is invalid: {reconcile}"));
         }
     }
