@@ -107,9 +107,15 @@ pub enum Rule {
     LateMountsAreReleased,
     /// A rise of the level computes the status of pending jobs by the new rules. Before, that waited for their next change.
     StatusesFollowTheLevel,
+    /// Each version of a sysbatch job waits for its first node. Before, an allocation of an older one ended that wait.
+    EachVersionAwaitsANode,
+    /// An inventory brings nothing back that was placed and collected since the restore.
+    InventoriesEndAtTheRestore,
     /// After a restore, a waiting allocation is not released before its node has said whether it has begun. Before, the
     /// release made the backup's row look newer than what the node knew.
     InventoriesComeFirst,
+    /// What needs attention is stored, and so is how a periodic job's launches and runs have ended.
+    ConditionsAreStored,
 }
 
 impl Rule {
@@ -161,8 +167,11 @@ impl Rule {
             LossesKeepTheirHistory
             | LateMountsAreReleased
             | StatusesFollowTheLevel
+            | EachVersionAwaitsANode
+            | InventoriesEndAtTheRestore
             | PausesHoldPromotions
-            | InventoriesComeFirst => FeatureLevel::RELEASE_0_4,
+            | InventoriesComeFirst
+            | ConditionsAreStored => FeatureLevel::RELEASE_0_4,
         }
     }
 }

@@ -54,8 +54,11 @@ impl Tx<'_> {
 
     /// A sysbatch job that has never found a node still waits for one, unless it is a single launch of another job.
     pub(super) fn has_finished(&self, job: &Job) -> bool {
-        let had_its_turn = !job.parent_id.is_empty() || self.state.jobs.tally(&job.key()).allocs > 0;
-        job.kind == JobType::Sysbatch && job.status == JobStatus::Dead && had_its_turn
+        let counts =
+            |alloc: &model::Allocation| alloc.is_of(job) || !self.has_rule(Rule::EachVersionAwaitsANode);
+        let had_its_turn =
+            || !job.parent_id.is_empty() || self.state.allocs_of_job(&job.key()).any(|alloc| counts(alloc));
+        job.kind == JobType::Sysbatch && job.status == JobStatus::Dead && had_its_turn()
     }
 
     /// True for a finished sysbatch job that is evaluated only for what became of a node. It stays dead, and so the

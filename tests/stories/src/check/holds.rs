@@ -103,6 +103,7 @@ fn may_count_as_met(state: &State, dependency: &Dependency) -> bool {
     };
     fills(state, dependency, |alloc| match alloc.client_status {
         ClientStatus::Running => !to_end && verdict(alloc).unwrap_or(unjudged(alloc)),
+        ClientStatus::Lost => has_succeeded(alloc),
         status => status == ClientStatus::Complete,
     })
 }

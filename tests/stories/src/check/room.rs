@@ -9,10 +9,10 @@ use super::{Checker, Excuse, allocs_of, on_every_node};
 
 impl Checker {
     pub(super) fn priority_comes_first(&mut self, state: &State, plan: &Plan) {
-        let Some(own) = state.eval(plan.eval_id).filter(|_| !plan.placements.is_empty()) else { return };
+        let Some(own) = state.job(&plan.job).filter(|_| !plan.placements.is_empty()) else { return };
         let waiting =
             state.evals().filter(|eval| eval.triggered_by == Trigger::QueuedAllocs && !eval.terminal());
-        for eval in waiting.filter(|eval| eval.priority > own.priority && eval.job_id != own.job_id) {
+        for eval in waiting.filter(|eval| eval.priority > own.priority && eval.job_id != own.id) {
             // The job's priority may have been lowered since it began to wait.
             let comes_first = |job: &Job| job.priority > own.priority && is_new_and_free(state, job);
             let Some(job) = state.job(&eval.job_key()).filter(|job| comes_first(job)) else {
@@ -23,7 +23,7 @@ impl Checker {
                 && !Excuse::DoesNotFitQuota.covers(is_over_quota(state, job, 1))
                 && !Excuse::AwaitsInventories.covers(state.awaits_nodes())
             {
-                let subject = format!("{} before {}", own.job_id, job.id);
+                let subject = format!("{} before {}", own.id, job.id);
                 self.broken("PriorityComesFirst", "a lower priority takes the room", subject);
             }
         }

@@ -9,6 +9,7 @@ use model::takeover::{Found, Stopped, Takeover};
 use model::{AllocId, Allocation, ClientStatus, DesiredStatus, Job, JobKey, Node, NodeId};
 use sorting::Inserted;
 
+use crate::Rule;
 use crate::apply::Tx;
 
 impl Tx<'_> {
@@ -26,7 +27,11 @@ impl Tx<'_> {
     /// `job` is the version that the node has for the allocation.
     pub(super) fn take_over(&mut self, node: &Node, found: &Found, job: &Job) {
         let stored = self.state.alloc(found.alloc.id).cloned();
+        // A node that the servers have forgotten since is asked for its inventory again.
+        let is_since_restore =
+            (self.state.restored_index + 1..self.index).contains(&found.alloc.create_index);
         let mut alloc = match &stored {
+            None if is_since_restore && self.has_rule(Rule::InventoriesEndAtTheRestore) => return,
             Some(own) if own.node_id != node.id || own.job_key() != job.key() => return,
             Some(own) if own.alloc_modify_index >= found.alloc.alloc_modify_index => Allocation::clone(own),
             _ => match self.as_node_has_it(node, found, job, stored.as_deref()) {
