@@ -23,7 +23,6 @@ class Ledger:
 
     def __init__(self, servers: list[Host]) -> None:
         self.acknowledged: dict[str, str] = {}
-        self.refused = 0
         self.done = threading.Event()
         self.threads = [spawn(functools.partial(self.write, server)) for server in servers]
 
@@ -33,8 +32,6 @@ class Ledger:
             status, _ = server.ask("PUT", f"/v1/var/{path}", {"Items": {"a": value}})
             if status == 200:
                 self.acknowledged[path] = value
-            else:
-                self.refused += 1
             if self.done.wait(0.01 if status == 200 else 0.25):
                 return
 
@@ -102,11 +99,10 @@ def fills_up(net: Net, who: str) -> None:
 
     keep_full_until("the server lacks room", lambda: "no space for another log segment" in full.proc.log.read_text())
     if full is leader:
-        refused = ledger.refused
-        keep_full_until("writes are refused", lambda: ledger.refused >= refused + 20)
+        keep_full_until("another server takes over", lambda: "leadership lost" in full.proc.log.read_text())
     else:
         keep_full_until("the follower's log stands still", lambda: "the disk is full" in full.proc.log.read_text())
-        ledger.await_more(net, 60, "while the disk is full")
+    ledger.await_more(net, 60, "while the disk is full")
     if not full.has("first"):
         raise Wrong(f"{full.name} answers no stale read on a full disk")
     ballast.unlink()

@@ -60,3 +60,13 @@ pub fn fault(
         (now.last_contact_ms > contact_max_ms).then_some(Fault::CutOff)
     }
 }
+
+/// The server to which the `leader` should hand over, given each voter's fault. `None` while it can write, or no other
+/// voter is healthy. After `failures` hand-overs that did not succeed, the next healthy voter has its turn.
+pub fn successor(leader: u64, voters: &[(u64, Option<Fault>)], failures: usize) -> Option<u64> {
+    if !voters.contains(&(leader, Some(Fault::DiskFull))) {
+        return None;
+    }
+    let healthy: Vec<u64> = voters.iter().filter(|(_, fault)| fault.is_none()).map(|(id, _)| *id).collect();
+    Some(healthy[failures.checked_rem(healthy.len())?])
+}

@@ -23,6 +23,8 @@ pub(crate) struct Health {
     round: ArcSwap<BTreeMap<u64, ProbeResult>>,
     /// Notified after each round in which a server was silent.
     unanswered: Notify,
+    /// Notified after each round in which this server's disk was full.
+    own_disk_full: Notify,
 }
 
 #[derive(Clone)]
@@ -72,6 +74,9 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
         app.health.round.store(Arc::new(round));
         if is_unanswered {
             app.health.unanswered.notify_one();
+        }
+        if app.seen(app.raft.server_id()).fault == Some(Fault::DiskFull) {
+            app.health.own_disk_full.notify_waiters();
         }
         tokio::select! {
             () = cancel.cancelled() => return,
@@ -170,6 +175,11 @@ impl App {
     /// Waits for a round of probes in which a server was silent. Only one task may wait.
     pub(crate) async fn probe_unanswered(&self) {
         self.health.unanswered.notified().await;
+    }
+
+    /// Waits for a round of probes in which this server's disk was full.
+    pub(crate) async fn probe_found_own_disk_full(&self) {
+        self.health.own_disk_full.notified().await;
     }
 
     /// The leader, if this server hears one. A leader without a majority does not count.

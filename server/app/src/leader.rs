@@ -6,6 +6,7 @@ pub mod autoscaler;
 pub mod backups;
 mod feature_level;
 pub(crate) mod gc;
+mod hand_over;
 pub(crate) mod keys;
 pub mod liveness;
 pub(crate) mod locks;

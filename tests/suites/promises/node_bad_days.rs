@@ -12,13 +12,16 @@ use crate::promises::job_file::{JobFile, NEVER, NO_RESTART, block, only_on, serv
 use crate::promises::site::Site;
 
 /// A small file system, which is unmounted when this is dropped.
-struct Disk(PathBuf);
+pub(super) struct Disk(pub(super) PathBuf);
 
 impl Disk {
     /// Mounts 100 MB where a node that is yet to be added keeps its data.
     fn of_node(site: &Site, node: usize) -> Option<Disk> {
-        let dir = site.cluster.dir().join(format!("client{node}"));
-        fs::create_dir(&dir).unwrap();
+        Disk::at(site.cluster.dir().join(format!("client{node}")))
+    }
+
+    pub(super) fn at(dir: PathBuf) -> Option<Disk> {
+        fs::create_dir_all(&dir).unwrap();
         let mounted = mount(Some("tmpfs"), &dir, Some("tmpfs"), MsFlags::empty(), Some("size=100m"));
         require::require_some("the right to mount", mounted.ok()).map(|()| Disk(dir))
     }

@@ -68,6 +68,7 @@ pub(crate) async fn watch_leadership(app: Arc<App>, cancel: CancellationToken) {
                     false => return,
                 },
                 () = serve_term(&app, term) => {}
+                () = super::hand_over::run(&app) => {}
             }
             timers::LEADERSHIP_LOST.add(1);
             continue;
