@@ -29,6 +29,12 @@ pub struct Cron {
 }
 
 impl Cron {
+    /// The time of day, if only one matches.
+    pub(crate) fn fixed_time(&self) -> Option<Time> {
+        let is_fixed = [&self.hours, &self.minutes, &self.seconds].iter().all(|field| field.len() == 1);
+        self.time_at_or_after(Time::midnight()).filter(|_| is_fixed)
+    }
+
     /// The first matching local time at or after `from`; `None` if there is none before 2100.
     fn at_or_after(&self, from: DateTime) -> Option<DateTime> {
         let first = self.time_at_or_after(Time::midnight())?;

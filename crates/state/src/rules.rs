@@ -116,6 +116,8 @@ pub enum Rule {
     InventoriesComeFirst,
     /// What needs attention is stored, and so is how a periodic job's launches and runs have ended.
     ConditionsAreStored,
+    /// A periodic job with one fixed time of day launches once when the clocks change. Before, it did twice or never.
+    FixedTimesComeOnce,
 }
 
 impl Rule {
@@ -171,7 +173,8 @@ impl Rule {
             | InventoriesEndAtTheRestore
             | PausesHoldPromotions
             | InventoriesComeFirst
-            | ConditionsAreStored => FeatureLevel::RELEASE_0_4,
+            | ConditionsAreStored
+            | FixedTimesComeOnce => FeatureLevel::RELEASE_0_4,
         }
     }
 }

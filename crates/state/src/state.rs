@@ -13,6 +13,7 @@ mod quota;
 mod retention;
 pub(crate) mod revisions;
 mod root_keys;
+mod schedule;
 pub(crate) mod seek;
 pub(crate) mod standing;
 mod takeover;

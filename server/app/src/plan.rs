@@ -46,8 +46,8 @@ fn failure(state: &State, job: &Job, group: &str, metric: &model::AllocMetric) -
 }
 
 /// The first launch time of a periodic job, in the job's time zone.
-fn next_launch(job: &Job, now_ns: i64) -> Option<String> {
-    let schedule = job.periodic.as_ref().filter(|_| job.has_active_schedule())?.schedule()?;
+fn next_launch(state: &State, job: &Job, now_ns: i64) -> Option<String> {
+    let schedule = state.schedule_of(job).filter(|_| job.has_active_schedule())?;
     schedule.next(now_ns).map(|at_ns| schedule.local_text(at_ns))
 }
 
@@ -92,7 +92,7 @@ fn plan(
     warnings: String,
 ) -> Result<PlanResponse, ApiError> {
     let (existing, now_ns) = (state.job(&job.key()).cloned(), context.now_ns);
-    let next_launch = next_launch(job, now_ns);
+    let next_launch = next_launch(&state, job, now_ns);
     let shown = api::job::Job::from(job);
     let old = existing.as_ref().map(|job| api::job::Job::from(&**job));
     state.simulate_registration(job, &eval, now_ns)?;

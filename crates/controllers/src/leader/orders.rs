@@ -100,6 +100,7 @@ impl Leader {
                 );
             }
         }
+        self.periodic.follow_level(state, now.wall_ns);
         for launch in self.periodic.tick(now.wall_ns, LAUNCHES_MAX) {
             let (job, launch_ns, eval_id) =
                 (launch.job.clone(), launch.launch_ns, self.next_seed().eval_id(0));

@@ -1,7 +1,7 @@
 //! Time zones, from a database built into the binary so that all servers agree.
 
 use jiff::civil::DateTime;
-use jiff::tz::TimeZone;
+use jiff::tz::{AmbiguousOffset, TimeZone};
 use jiff::{Timestamp, ToSpan};
 
 use super::Cron;
@@ -28,6 +28,16 @@ impl Zone {
             return Err(unknown());
         }
         TimeZone::tzif(spelled, data).map(Zone).map_err(|_| unknown())
+    }
+
+    /// The first moment at which the zone's clocks show `local` or a later time.
+    fn reaches(&self, local: DateTime) -> Option<Timestamp> {
+        let moments = self.0.to_ambiguous_timestamp(local);
+        let earlier = moments.earlier().ok()?;
+        match moments.offset() {
+            AmbiguousOffset::Gap { .. } => self.0.following(earlier).next().map(|change| change.timestamp()),
+            _ => Some(earlier),
+        }
     }
 
     /// Formats ns since 1970 as RFC 3339 in this zone.
@@ -57,6 +67,20 @@ impl Cron {
                     at = change;
                 }
                 _ => return found.as_second().checked_mul(SECOND_NS),
+            }
+        }
+    }
+
+    /// Like [`Cron::next`], but each local time matches once: a repeated one the first time, and a skipped one when the
+    /// clocks have jumped.
+    pub(crate) fn next_once(&self, zone: &Zone, after_ns: i64) -> Option<i64> {
+        let after = Timestamp::from_second(after_ns.div_euclid(SECOND_NS)).ok()?;
+        let mut local = zone.0.to_datetime(after);
+        loop {
+            local = self.at_or_after(local.checked_add(1.second()).ok()?)?;
+            let found = zone.reaches(local)?;
+            if found > after {
+                return found.as_second().checked_mul(SECOND_NS);
             }
         }
     }

@@ -45,12 +45,20 @@ const LOOK_BACK_NS: [i64; 5] =
 pub struct PeriodicSchedule {
     crons: Vec<Cron>,
     zone: Zone,
+    /// The expressions name one time of day, which comes once also on a day when the clocks change.
+    is_once_a_day: bool,
 }
 
 impl PeriodicSchedule {
     /// The next launch after `after_ns`, in ns since 1970; `None` if there is none.
     pub fn next(&self, after_ns: i64) -> Option<i64> {
-        self.crons.iter().filter_map(|cron| cron.next(&self.zone, after_ns)).min()
+        let next = if self.is_once_a_day { Cron::next_once } else { Cron::next };
+        self.crons.iter().filter_map(|cron| next(cron, &self.zone, after_ns)).min()
+    }
+
+    /// The schedule as releases before 0.4 follow it: even a fixed time of day is skipped or repeated with the clocks.
+    pub fn by_the_clocks(self) -> Self {
+        PeriodicSchedule { is_once_a_day: false, ..self }
     }
 
     /// The last launch in the range `(after_ns, until_ns]`.
@@ -89,8 +97,10 @@ impl PeriodicConfig {
     /// Parses the schedule. `None` if an expression or the zone is invalid.
     pub fn schedule(&self) -> Option<PeriodicSchedule> {
         let zone = Zone::named(self.time_zone.as_deref().unwrap_or_default()).ok()?;
-        let crons = self.texts().map(|text| text.parse().ok()).collect::<Option<_>>()?;
-        Some(PeriodicSchedule { crons, zone })
+        let crons: Vec<Cron> = self.texts().map(|text| text.parse().ok()).collect::<Option<_>>()?;
+        let time = crons.first().and_then(Cron::fixed_time);
+        let is_once_a_day = time.is_some() && crons.iter().all(|cron| cron.fixed_time() == time);
+        Some(PeriodicSchedule { crons, zone, is_once_a_day })
     }
 }
 
