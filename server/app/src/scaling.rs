@@ -6,8 +6,8 @@ use api::job_actions::ScaleRequest;
 use model::job::limits::SCALING_EVENT_BYTES_MAX;
 use model::job::warnings::warnings_text;
 use model::job::{Cause, ScalingEvent};
-use model::{Job, JobKey, JobType, Trigger};
-use state::{JobOperation, Rule, Scaling};
+use model::{DeploymentStatus, Job, JobKey, JobType, TaskGroup, Trigger};
+use state::{JobOperation, Rule, Scaling, State};
 
 use super::Jobs;
 use super::jobs::JobWriteResult;
@@ -95,7 +95,9 @@ impl Jobs<'_> {
                 self.hold_warnings(caller, key).join(" ")
             ));
         }
-        if state.deployments_of_job(key).any(|deployment| deployment.status.active()) {
+        if state.deployments_of_job(key).any(|deployment| deployment.status.active())
+            && !takes_back_a_raise(&state, job, &scaled)
+        {
             return refuse("job scaling blocked due to active deployment".to_owned());
         }
         if let Some(why) = self.keeps_the_broken(&scaled).first() {
@@ -130,6 +132,30 @@ impl Jobs<'_> {
             origin,
         }
     }
+}
+
+/// True if `scaled` only lowers counts that wait for room, and none below what it was before its raise. The deployment
+/// of such a raise updates nothing, and would block the way back until its deadline.
+fn takes_back_a_raise(state: &State, job: &Job, scaled: &Job) -> bool {
+    let key = job.key();
+    let history = state.job_versions(&key);
+    let is_taken_back = |(raised, asked): (&TaskGroup, &TaskGroup)| {
+        let mut counts = history.iter().filter_map(|version| Some(version.group(&raised.name)?.count));
+        let before = counts.find(|count| *count < raised.count);
+        let placed =
+            state.allocs_of_job(&key).filter(|alloc| alloc.task_group == raised.name && !alloc.terminal());
+        (placed.count() as u64) < raised.count.unsigned_abs()
+            && before.is_some_and(|before| (before..raised.count).contains(&asked.count))
+    };
+    let groups = job.task_groups.iter().zip(&scaled.task_groups);
+    let mut changed = groups.filter(|(now, asked)| now.count != asked.count).peekable();
+    let mut active = state.deployments_of_job(&key).filter(|deployment| deployment.status.active());
+    state.revisions(job).changes_only_counts()
+        && active.all(|deployment| {
+            deployment.status == DeploymentStatus::Running && state.only_lacked_room(deployment)
+        })
+        && changed.peek().is_some()
+        && changed.all(is_taken_back)
 }
 
 /// Checks the parts of a scaling request that do not depend on the job.

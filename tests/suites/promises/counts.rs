@@ -118,3 +118,20 @@ async fn a_revert_finds_a_release_that_only_a_count_made_stable_and_passes_over_
     site.prints("job revert -detach web", 0, "").await;
     assert_eq!(site.get("/v1/job/web").await["TaskGroups"][0]["Tasks"][0]["Env"]["RELEASE"], "0");
 }
+
+#[tokio::test]
+async fn a_raise_that_waits_for_room_can_be_taken_back() {
+    let site = Site::start(1).await;
+    let db =
+        service("db").with(update("max_parallel = 1")).with(block("constraint", "distinct_hosts = true"));
+    let before = ids(site.deploy(&db).await.live());
+    scale(&site, "db", 3).await;
+    site.until("db", "the deployment", |db| db.deployment(1) == "running").await;
+    for count in [0, 3, 4] {
+        site.prints(&format!("job scale -detach db {count}"), 1, "active deployment").await;
+    }
+    scale(&site, "db", 2).await;
+    site.until("db", "the next deployment", |db| db.deployment(2) == "running").await;
+    site.prints("job scale db 1", 0, "").await;
+    assert_eq!(ids(site.evaluated("db").await.live()), before);
+}
