@@ -9,6 +9,7 @@ mod commands;
 mod counts;
 mod disconnects;
 mod drains;
+mod evictions;
 mod giving_way;
 mod job_file;
 mod launches;

@@ -153,6 +153,8 @@ shape! {
     Annotations as "PlanAnnotations" {
         /// The changes by the name of the group.
         "DesiredTGUpdates" desired_tg_updates: BTreeMap<String, Updates>,
+        /// How many more allocations would be evicted, whose jobs the caller may not read. Nomad does not have this.
+        "HiddenPreemptions" hidden_preemptions: u64 = empty,
         /// The allocations that would be evicted to make room.
         "PreemptedAllocs" preempted_allocs: Option<Vec<AllocStub>>,
     }
@@ -298,6 +300,6 @@ impl From<&BTreeMap<String, DesiredUpdates>> for Annotations {
             reschedule_later: updates.reschedule_later,
         };
         let desired = groups.iter().map(|(group, updates)| (group.clone(), convert(updates)));
-        Annotations { desired_tg_updates: desired.inserted(), preempted_allocs: None }
+        Annotations { desired_tg_updates: desired.inserted(), ..Annotations::default() }
     }
 }

@@ -108,13 +108,15 @@ fn plan(
     }
     let failed = Some(&decision.eval.failed_tg_allocs).filter(|failed| !failed.is_empty());
     let index = existing.map_or(0, |job| job.job_modify_index);
+    let victims = preempted(&state, &decision).count();
     let preempted: Vec<_> = preempted(&state, &decision)
         .filter(|alloc| caller.rights.namespace(&alloc.namespace, &[Capability::ReadJob]))
         .map(|alloc| (&**alloc).into())
         .collect();
+    let hidden_preemptions = (victims - preempted.len()) as u64;
     let preempted_allocs = Some(preempted).filter(|allocs| !allocs.is_empty());
     Ok(PlanResponse {
-        annotations: Some(Annotations { preempted_allocs, ..(&updates).into() }),
+        annotations: Some(Annotations { hidden_preemptions, preempted_allocs, ..(&updates).into() }),
         created_evals: decision.blocked.as_ref().map(|blocked| vec![blocked.into()]),
         diff,
         failed_tg_allocs: failed.map(|failed| {

@@ -186,6 +186,11 @@ fn dry_run(answer: &PlanResponse, system: bool, paint: Paint) -> String {
         let text = format!("- If submitted now, next periodic launch would be at {next}.");
         lines.push(paint.part(Color::Green, &text));
     }
+    if let Some(count @ 1..) = answer.annotations.as_ref().map(|plan| plan.hidden_preemptions) {
+        let noun = if count == 1 { "allocation" } else { "allocations" };
+        let text = format!("- WARNING: This would evict {count} {noun} that your token may not read.");
+        lines.push(paint.sentence(Color::Yellow, &text));
+    }
     let preempted = answer.annotations.iter().filter_map(|plan| plan.preempted_allocs.as_ref()).flatten();
     let mut rows = vec![["Alloc ID", "Job ID", "Task Group"].map(str::to_owned)];
     rows.extend(preempted.map(|alloc| [alloc.id.clone(), alloc.job_id.clone(), alloc.task_group.clone()]));
