@@ -2,7 +2,7 @@
 
 use tests::eventually::eventually;
 
-use crate::promises::job_file::{CHECK, block, service, update};
+use crate::promises::job_file::{CHECK, block, only_on, service, update};
 use crate::promises::site::Site;
 
 #[tokio::test]
@@ -52,4 +52,15 @@ async fn allocations_that_were_found_unhealthy_do_not_hold_a_drain() {
     site.drain(1).await;
     site.until_node(1, "the end of the drain", |node| node["LastDrain"]["Status"] == "complete").await;
     site.until("web", "the move", |web| web.nodes() == [2, 2]).await;
+}
+
+#[tokio::test]
+async fn a_drain_names_the_job_that_it_has_stranded() {
+    let mut site = Site::start(1).await;
+    let [ledger, web] = ["ledger", "web"].map(|id| service(id).with(update("max_parallel = 1")));
+    let ledger = ledger.with(only_on(1));
+    tokio::join!(site.deploy(&ledger), site.deploy(&web));
+    site.add_node("").await;
+    let (exit, _, warnings) = site.begin("node drain -enable -yes client1").end().await;
+    assert!(exit == 0 && warnings.contains("Job \"ledger\"") && !warnings.contains("\"web\""), "{warnings}");
 }

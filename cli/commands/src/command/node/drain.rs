@@ -1,5 +1,7 @@
 //! `node drain`: toggle drain mode on a given node.
 
+mod stranded;
+
 use super::{target, usage};
 use crate::args::General;
 use crate::console::{Console, Failure, client};
@@ -13,6 +15,7 @@ use api::nodes::Node;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::Duration;
+use stranded::Stranded;
 
 /// Polling interval for a drain's status.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -152,7 +155,9 @@ async fn watch(client: &ApiClient, console: Console, id: &str) -> Result<u8, Fai
 
 async fn monitor_drain(client: &ApiClient, console: Console, id: &str) -> Result<u8, Failure> {
     let client = &client.patient(true);
+    let mut stranded = Stranded::new(client, console, id);
     while draining(client, id).await? {
+        stranded.tell_now_and_then().await;
         tokio::time::sleep(PAUSE).await;
     }
     say(console, &format!("Drain complete for node {id}"));
@@ -172,6 +177,7 @@ async fn monitor_drain(client: &ApiClient, console: Console, id: &str) -> Result
         tokio::time::sleep(PAUSE).await;
     }
     say(console, &format!("All allocations on node {id:?} have stopped"));
+    stranded.tell_at_the_end().await;
     Ok(0)
 }
 
