@@ -9,6 +9,9 @@ shape! {
     RestoreReport {
         /// The jobs, tokens and CSI volumes that differ, in this order.
         "Changes" changes: List<Change>,
+        /// True if these servers do not know what has happened since the backup, so that `Changes` may lack jobs that
+        /// run on the nodes.
+        "Incomplete" incomplete: bool = empty,
         /// How many of the backup's variables cannot be read, because their root key is missing.
         "UnreadableVariables" unreadable_variables: u64,
     }

@@ -118,6 +118,8 @@ pub enum Rule {
     ConditionsAreStored,
     /// A periodic job with one fixed time of day launches once when the clocks change. Before, it did twice or never.
     FixedTimesComeOnce,
+    /// After a restore, a job with data that the backup lacks runs on. Before, it was stopped.
+    NewJobsWithDataStay,
 }
 
 impl Rule {
@@ -174,7 +176,8 @@ impl Rule {
             | PausesHoldPromotions
             | InventoriesComeFirst
             | ConditionsAreStored
-            | FixedTimesComeOnce => FeatureLevel::RELEASE_0_4,
+            | FixedTimesComeOnce
+            | NewJobsWithDataStay => FeatureLevel::RELEASE_0_4,
         }
     }
 }

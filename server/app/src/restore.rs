@@ -89,14 +89,15 @@ impl App {
         let read = runtime::task::spawn_blocking(move || {
             let saved = archive.state()?;
             let knows_since = now.saved_by(cluster).comes_after(&saved);
-            Ok((report::changes(&now, &saved, knows_since, now_ns).into(), saved, archive.sealed_keys()?))
+            let changes = report::changes(&now, &saved, knows_since, now_ns).into();
+            Ok((changes, !knows_since || now.awaits_nodes(), saved, archive.sealed_keys()?))
         });
         let refused = |error: SnapshotError| ApiError::BadRequest(format!("invalid snapshot: {error}"));
-        let (changes, saved, sealed) =
+        let (changes, incomplete, saved, sealed) =
             read.await.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
         self.require_level(saved.feature_level(), "this snapshot").await?;
         let (root_keys, unreadable_variables) = self.keys().open_root_keys(&saved, &sealed, keys).await?;
-        Ok((RestoreReport { changes, unreadable_variables }, root_keys))
+        Ok((RestoreReport { changes, incomplete, unreadable_variables }, root_keys))
     }
 
     async fn restore_checked(&self, archive: SnapshotArchive) -> Result<u64, ApiError> {

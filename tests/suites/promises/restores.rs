@@ -173,3 +173,36 @@ async fn a_restore_names_the_deleted_tokens_that_work_again() {
         assert_eq!(site.list("/v1/acl/tokens").await.len(), tokens);
     }
 }
+
+#[tokio::test]
+async fn a_job_with_a_volume_that_the_backup_lacks_runs_on() {
+    let mut site = Site::start(0).await;
+    site.add_node(&block("host_volume \"v\"", &format!("path = {:?}", site.cluster.dir()))).await;
+    site.prints("operator snapshot save -no-key backup", 0, "").await;
+    let volume = block("volume \"v\"", r#"type = "host", source = "v""#);
+    let db = service("db").with(update("max_parallel = 1")).with(&volume);
+    site.put("/v1/namespace", json!({ "Name": "new" })).await;
+    site.write("other.hcl", &db.text());
+    tokio::join!(site.prints("job run -namespace new other.hcl", 0, ""), site.deploy(&db));
+    site.run(&of_type("batch", "dump").with(&volume)).await;
+    let database = site.deploy(&db.changed()).await.live()[0].id.clone();
+    site.until("dump", "its start", |seen| seen.live().len() == 1).await;
+    site.prints("operator snapshot restore -dry-run -no-key backup", 0, "it has data, and runs on").await;
+
+    site.cluster.kill(0).unwrap();
+    site.cluster.wipe(0).unwrap();
+    site.cluster.spawn(0).unwrap();
+    site.cluster.leader().await.unwrap();
+    site.prints("operator snapshot restore -dry-run -no-key backup", 0, "cannot list the jobs").await;
+    site.prints("operator snapshot restore -no-key backup", 0, "").await;
+    let status =
+        site.cluster.until(0, "/v1/operator/snapshot/status", |status| status["Waiting"] == false).await;
+    assert_eq!((&status["TakenOver"], &status["StoppedCount"]), (&json!(3), &json!(0)), "{status}");
+    let dump = site.evaluated("dump").await;
+    assert_eq!((dump.live().len(), dump.allocs.len()), (1, 1), "{dump:?}");
+    site.prints("job wait db", 1, "Version 1 is newer than the restored backup").await;
+    site.prints("job revert db 1", 0, "").await;
+    assert_eq!(site.see("db").await.live_of(3)[0].id, database);
+    site.prints("job stop -namespace new db", 0, "").await;
+    site.cluster.until(0, "/v1/job/db?namespace=new", |job| job["Status"] == "dead").await;
+}

@@ -14,6 +14,10 @@ use commands::output;
 const NEEDS_A_TOKEN: &str = "\nA restore needs a management token of the running cluster. New servers know no token \
     yet: run `drover acl bootstrap`, and restore with the token that it prints.";
 
+const CANNOT_KNOW: &str = "These servers do not know what has happened since the backup, so they cannot list the jobs \
+    that were registered or changed since, nor the tokens that were deleted. A restore stops each job that the backup \
+    lacks, unless it has a volume or a sticky disk. Dispatches that were queued since are lost.";
+
 flags! {
     #[derive(Debug)]
     struct SnapshotRestore {
@@ -76,6 +80,9 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
     if args.dry_run {
         let report = report.ok_or_else(|| failed("the answer is no report".to_owned()))?;
         console.line(changes(&report));
+        if report.incomplete {
+            console.line(CANNOT_KNOW);
+        }
         if report.unreadable_variables > 0 {
             console.line(format!("{} of its variables could not be read.", report.unreadable_variables));
         }

@@ -81,7 +81,7 @@ fn text(status: &RestoreStatus) -> String {
         rows.extend(
             status.kept.iter().cloned().map(|kept| [kept.namespace, kept.job_id, kept.version.to_string()]),
         );
-        text += "\n\nThese versions are newer than the backup. Each stays until you run or revert its job.\n";
+        text += "\n\nThese versions are newer than the backup. Each stays until you run, revert or stop its job.\n";
         text += &output::list(&rows);
     }
     if !status.stopped.is_empty() {

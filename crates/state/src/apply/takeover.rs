@@ -3,6 +3,7 @@
 mod allocs;
 mod attachments;
 mod holds;
+mod new_jobs;
 mod versions;
 
 use std::collections::BTreeMap;

@@ -6,6 +6,7 @@ use model::takeover::Takeover;
 use model::{DeploymentStatus, Evaluation, Job, JobKey, Node, TaskGroup, Trigger};
 
 use super::State;
+use crate::Rule;
 
 impl State {
     /// `None` if no backup has been restored.
@@ -39,9 +40,6 @@ impl State {
     /// True if the backup's version must not replace a newer one unasked: it might not read the data that the newer one
     /// has written, or its own deployment had failed or was paused.
     pub fn needs_decision(&self, newer: &Job, saved: &Job) -> bool {
-        let has_data = |group: &TaskGroup| {
-            !group.volumes.is_empty() || group.ephemeral_disk.sticky || group.ephemeral_disk.migrate
-        };
         let has_grown = |group: &TaskGroup| {
             saved.stop || saved.group(&group.name).is_none_or(|before| before.count < group.count)
         };
@@ -51,6 +49,11 @@ impl State {
             });
         let mut at_risk = newer.task_groups.iter().filter(|group| was_halted || has_data(group)).peekable();
         at_risk.peek().is_some() && (at_risk.any(has_grown) || !newer.same_revision(saved))
+    }
+
+    /// True if a restore lets this job run on although its backup lacks it.
+    pub fn spares_new_job(&self, job: &Job) -> bool {
+        self.has_rule(Rule::NewJobsWithDataStay) && job.task_groups.iter().any(has_data)
     }
 
     /// False after a restore, until the nodes and the plugin have said where its volumes are.
@@ -74,4 +77,8 @@ impl State {
         self.takeover()
             .is_some_and(|takeover| now_ns.saturating_sub(takeover.began_ns) < Takeover::STRANGERS_NS)
     }
+}
+
+fn has_data(group: &TaskGroup) -> bool {
+    !group.volumes.is_empty() || group.ephemeral_disk.sticky || group.ephemeral_disk.migrate
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::snapshot::{Change, Kept, RestoreStatus, Stopped};
-use model::{Job, JobType};
+use model::Job;
 use state::{Rule, State};
 
 const COMES_BACK: &str = "comes back";
@@ -46,14 +46,16 @@ pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64
 fn taken_over(now: &State, saved: &State, job: &Job) -> &'static str {
     let key = job.key();
     let is_child = || job.parent_key().is_some_and(|parent| saved.job(&parent).is_some());
+    let is_spared = || now.spares_new_job(job) && now.allocs_of_job(&key).any(|alloc| !alloc.terminal());
+    let is_work = job.kind.runs_to_completion();
     match saved.job(&key) {
         _ if !now.has_rule(Rule::RestoresTakeOver) => "",
+        None if !is_work && is_spared() => "; it has data, and runs on until you decide",
         _ if !now.allocs_of_job(&key).any(|alloc| alloc.is_of(job)) => "",
         None if is_child() => "; it is taken over from its node, and does not run again",
+        None if is_spared() => "; it has data, and runs to its end",
         Some(older) if older.kind != job.kind || older.job_modify_index >= job.job_modify_index => "",
-        Some(_) if matches!(job.kind, JobType::Batch | JobType::Sysbatch) => {
-            "; work that has run keeps its version"
-        }
+        Some(_) if is_work => "; work that has run keeps its version",
         Some(older) if saved.needs_decision(job, older) => "; the newer one runs on until you decide",
         _ => "",
     }

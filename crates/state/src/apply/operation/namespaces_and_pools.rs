@@ -15,7 +15,7 @@ use crate::row::RowKey;
 use crate::table::Table;
 
 impl Tx<'_> {
-    pub(super) fn put_namespace(&mut self, namespace: &Namespace) -> Result<Answer, Refusal> {
+    pub(in crate::apply) fn put_namespace(&mut self, namespace: &Namespace) -> Result<Answer, Refusal> {
         let quota = &namespace.quota;
         if !quota.is_empty() && self.state.quota(quota).is_none() {
             return Err(Refusal::NoSuchQuota { namespace: namespace.name.clone(), quota: quota.clone() });

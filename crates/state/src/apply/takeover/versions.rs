@@ -19,6 +19,9 @@ impl Tx<'_> {
         let stored =
             stored.iter().find(|version| (version.job_modify_index, version.submit_time_ns) == made).cloned();
         let version = stored.unwrap_or_else(|| self.add_version(theirs));
+        if self.must_spare(found, &version) {
+            return self.spare(version);
+        }
         if let Some(wanted) = self
             .state
             .job(&version.key())
@@ -27,6 +30,8 @@ impl Tx<'_> {
         {
             if wanted.version == version.version {
                 self.note_start(found, &wanted);
+            } else if self.is_spared(&wanted) {
+                self.keep_newest(&version, &wanted);
             } else {
                 self.decide_hold(found, &version, &wanted);
             }
@@ -103,8 +108,10 @@ impl Tx<'_> {
     /// Stores the version of a job that the backup lacks, so that its allocations hold their room and volumes until they
     /// have ended.
     fn add_as_purged(&mut self, job: Job) -> Arc<Job> {
+        // The version must not become part of the history of a job that runs on under the same name.
+        let is_taken = self.state.job(&job.key()).is_some_and(|current| self.is_spared(current));
         self.add_under_free_number(Job {
-            create_index: self.state.restored_index,
+            create_index: self.state.restored_index - u64::from(is_taken),
             status: JobStatus::Dead,
             ..job
         })
