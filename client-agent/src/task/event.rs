@@ -43,6 +43,9 @@ pub(crate) fn terminated(now_ns: i64, exit: &ExitResult) -> TaskEvent {
     if !exit.message.is_empty() {
         parts.push(format!("Exit Message: {:?}", exit.message));
     }
+    if exit.output_lost {
+        parts.push("Output Lost: true".to_owned());
+    }
     let mut event = event(EventKind::Terminated, now_ns, parts.join(", "));
     event.exit_code = exit.exit_code;
     event.signal = exit.signal;
@@ -53,6 +56,9 @@ pub(crate) fn terminated(now_ns: i64, exit: &ExitResult) -> TaskEvent {
     ]);
     if !exit.message.is_empty() {
         event = detail(event, "exit_message", exit.message.clone());
+    }
+    if exit.output_lost {
+        event = detail(event, TaskEvent::OUTPUT_LOST, "true");
     }
     event
 }

@@ -63,6 +63,7 @@ fn read(config: &BTreeMap<String, Value>) -> Result<MockConfig, ConfigError> {
             exit_code: reader.number("exit_code")?,
             signal: reader.number("exit_signal")?,
             oom_killed: false,
+            output_lost: false,
             message: reader.text("exit_err_msg")?,
         },
         signal_error: reader.text("signal_error")?,

@@ -11,6 +11,9 @@ pub struct ExitResult {
     /// Signal that ended it; 0 for none.
     pub signal: i64,
     pub oom_killed: bool,
+    /// Some of its output has not reached the log files.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub output_lost: bool,
     /// Further detail; usually empty.
     pub message: String,
 }

@@ -186,7 +186,9 @@ fn run(dir: &Path, spec: &Spec, spec_path: &Path, record: &mut StartRecord) -> R
             }
             reap::end_descendants();
             groups.end();
-            child.pumps.into_iter().for_each(|pump| pump.finish(OUTPUT_TIMEOUT));
+            for pump in child.pumps {
+                exit.result.output_lost |= pump.finish(OUTPUT_TIMEOUT);
+            }
             ExitRecord { generation: spec.generation, ..exit }
         }
     };

@@ -33,6 +33,7 @@ struct Activity {
     writing: AtomicBool,
     /// The copy has written since the flag was last cleared.
     written: AtomicBool,
+    dropped: AtomicBool,
 }
 
 impl LogWriter {
@@ -51,6 +52,7 @@ impl LogWriter {
                     Ok(length) => {
                         own.writing.store(true, Ordering::SeqCst);
                         files.write(&chunk[..length]);
+                        own.dropped.store(files.has_dropped(), Ordering::SeqCst);
                         own.written.store(true, Ordering::SeqCst);
                         own.writing.store(false, Ordering::SeqCst);
                     }
@@ -64,15 +66,16 @@ impl LogWriter {
     }
 
     /// Waits for the last of the output. It gives up on a pipe that a foreign process holds open and that has been
-    /// silent for `timeout`, but not on a slow disk.
-    pub(super) fn finish(self, timeout: Duration) {
-        let Activity { writing, written } = &*self.activity;
+    /// silent for `timeout`, but not on a slow disk. Returns true if output was lost.
+    pub(super) fn finish(self, timeout: Duration) -> bool {
+        let Activity { writing, written, dropped } = &*self.activity;
         for _ in 0..TIMEOUTS_MAX {
             written.store(false, Ordering::SeqCst);
             let ended = self.done.recv_timeout(timeout) != Err(mpsc::RecvTimeoutError::Timeout);
             if ended || !(writing.load(Ordering::SeqCst) || written.load(Ordering::SeqCst)) {
-                return;
+                return dropped.load(Ordering::SeqCst);
             }
         }
+        true
     }
 }

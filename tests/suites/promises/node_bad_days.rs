@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use tests::eventually::eventually;
 use tests::fault::process::{Signal, send};
 
-use crate::promises::job_file::{JobFile, NEVER, NO_RESTART, block, only_on, service};
+use crate::promises::job_file::{JobFile, NEVER, NO_RESTART, block, of_type, only_on, service};
 use crate::promises::site::Site;
 
 /// A small file system, which is unmounted when this is dropped.
@@ -278,4 +278,22 @@ async fn a_disk_that_was_fetched_is_not_fetched_again() {
     await_lines(&site, "log", &["0", "2"]).await;
     let allocs = format!("{:?}", site.list("/v1/job/web/allocations").await);
     assert!(!allocs.contains("Started with"), "{allocs}");
+}
+
+#[tokio::test]
+async fn attach_says_that_a_full_disk_has_dropped_output() {
+    let mut site = Site::start(0).await;
+    let Some(Disk(dir)) = &Disk::of_node(&site, 1) else { return };
+    site.add_node("").await;
+    let (full, filler) = (site.file("full"), dir.join("filler"));
+    // The output is more than a pipe holds, so some is copied before there is room again.
+    let script =
+        format!("echo begun >&2; until [ -e {full} ]; do sleep 0.1; done; seq 100000; rm {filler:?}");
+    site.write("dump.hcl", &of_type("batch", "dump").runs(script).text());
+    let command = site.begin("job run -attach dump.hcl");
+    command.await_error("begun").await;
+    assert!(fs::write(filler, vec![1; 100 << 20]).is_err());
+    site.write("full", "");
+    let (exit, _, said) = command.end().await;
+    assert!(exit == 0 && said.contains("its node could not store all of it"), "{said}");
 }

@@ -30,6 +30,8 @@ pub(super) struct Source {
     pub(super) ended: Cell<bool>,
     /// A request for its logs has failed.
     pub(super) stalled: Cell<bool>,
+    /// Its node says that some output has not reached the log files.
+    pub(super) has_gap: Cell<bool>,
 }
 
 impl Source {
@@ -40,6 +42,14 @@ impl Source {
             title: format!("task {task:?} of allocation {shown:?}"),
             ended: Cell::new(false),
             stalled: Cell::new(false),
+            has_gap: Cell::new(false),
+        }
+    }
+
+    pub(super) fn warn_of_gap(&self, console: Console) {
+        if self.has_gap.get() {
+            let title = &self.title;
+            console.error(format!("The output of {title} is incomplete: its node could not store all of it"));
         }
     }
 }

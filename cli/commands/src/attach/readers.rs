@@ -52,6 +52,10 @@ impl<'a> Readers<'a> {
                     self.unread.push((started, Rc::clone(&source)));
                     source
                 });
+                if state.events.iter().any(|event| event.details.contains_key(model::TaskEvent::OUTPUT_LOST))
+                {
+                    source.has_gap.set(true);
+                }
                 if state.state == TaskRunState::Dead || has_ended(alloc) {
                     source.ended.set(true);
                 }
@@ -75,6 +79,7 @@ impl<'a> Readers<'a> {
     pub(super) async fn finish(&mut self) {
         self.known.values().for_each(|source| source.ended.set(true));
         while self.read_one().await {}
+        self.known.values().for_each(|source| source.warn_of_gap(self.console));
     }
 
     /// Reads until one task's logs are complete. Returns false if none is left. Cancel-safe.

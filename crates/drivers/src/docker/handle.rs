@@ -81,7 +81,12 @@ impl Container {
             ended,
         });
         let (waiting, container) = (engine.clone(), id.to_owned());
-        let copying = output.map(|output| runtime::task::spawn_owned("container-output", output.copy()));
+        let (copied, is_whole) = watch::channel(output.is_none());
+        let copying = output.map(|output| {
+            runtime::task::spawn_owned("container-output", async move {
+                copied.send_replace(output.copy().await);
+            })
+        });
         let attendant = runtime::task::spawn(runtime::task::vital("container-exit", async move {
             let found = waiting.ended(&container).await;
             end.send_replace(true);
@@ -90,7 +95,7 @@ impl Container {
                 let _ = copying.await;
             }
             let image = found.container.as_ref().and_then(|found| found.image.clone());
-            let mut exit = result(found);
+            let mut exit = ExitResult { output_lost: !*is_whole.borrow(), ..result(found) };
             if exit.exit_code != 0
                 && let Some(mismatch) = other_processor(&waiting, image).await
             {
@@ -151,7 +156,7 @@ fn result(end: End) -> ExitResult {
         ),
         code => format!("Docker container exited with non-zero exit code: {code}"),
     };
-    ExitResult { exit_code, signal: 0, oom_killed, message }
+    ExitResult { exit_code, oom_killed, message, ..ExitResult::default() }
 }
 
 /// Says so if the image is for another processor. The engine starts such a container, and its program fails at once.

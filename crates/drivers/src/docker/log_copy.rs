@@ -47,18 +47,19 @@ pub(super) struct Output {
 }
 
 impl Output {
-    /// Copies output until the container has ended and all of it is written.
-    pub(super) async fn copy(self) {
+    /// Copies output until the container has ended and all of it is written. Returns false if some was lost.
+    pub(super) async fn copy(self) -> bool {
         let copied = match Files::open(&self.dirs, &self.logs, &self.task, &self.container) {
             Ok(files) => self.copy_to(files.with(self.line_ends)).await.map_err(|error| error.to_string()),
             Err(error) => Err(error.to_string()),
         };
-        if let Err(error) = copied {
+        copied.unwrap_or_else(|error| {
             log_task!(warn, self, error, "cannot write the task's logs");
-        }
+            false
+        })
     }
 
-    async fn copy_to(&self, mut files: Files) -> Result<(), tokio::task::JoinError> {
+    async fn copy_to(&self, mut files: Files) -> Result<bool, tokio::task::JoinError> {
         if self.polls {
             files = self.poll(files).await?;
         }
@@ -72,16 +73,18 @@ impl Output {
             attempt = if matches!(read, Read::TooShort) { attempt + 1 } else { 0 };
             let last_words = match read {
                 Read::TooShort | Read::Skipped => continue,
-                Read::Complete if !follow => return Ok(()),
+                Read::Complete if !follow => return Ok(files.is_whole()),
                 Read::Silent if !follow => CUT.to_owned(),
-                Read::Failed(error) if matches!(status(&error), Some(404 | 409)) => return Ok(()),
+                Read::Failed(error) if matches!(status(&error), Some(404 | 409)) => {
+                    return Ok(files.is_whole());
+                }
                 // The log driver does not support reading.
                 Read::Failed(error) if status(&error).is_some() => {
                     files.explain(&format!(
                         "The output of this container is unavailable. {}",
                         explain(&error)
                     ));
-                    return Ok(());
+                    return Ok(files.is_whole());
                 }
                 Read::Failed(_) if failing >= REST_TIMEOUT => CUT.to_owned(),
                 Read::Failed(_) if !follow => {
@@ -96,7 +99,7 @@ impl Output {
                 }
             };
             files.mark(&last_words);
-            return Ok(());
+            return Ok(files.is_whole());
         }
     }
 

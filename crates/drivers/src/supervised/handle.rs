@@ -92,7 +92,7 @@ impl SupervisedTask {
 
 fn lost(generation: u64) -> ExitRecord {
     let message = "the task's supervisor was lost".to_owned();
-    let result = ExitResult { exit_code: 137, signal: 9, oom_killed: false, message };
+    let result = ExitResult { exit_code: 137, signal: 9, message, ..ExitResult::default() };
     ExitRecord { generation, result, ..ExitRecord::default() }
 }
 

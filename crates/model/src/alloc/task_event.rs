@@ -50,6 +50,9 @@ pub struct EventFacts {
 }
 
 impl TaskEvent {
+    /// The detail that the event of an exit has if some of the task's output has not reached its log files.
+    pub const OUTPUT_LOST: &str = "output_lost";
+
     /// An event with the text that the CLI shows.
     pub fn new(kind: EventKind, time_ns: i64, display_message: String) -> Self {
         let facts = EventFacts { kind, display_message, ..EventFacts::default() };

@@ -36,6 +36,7 @@ pub struct Rotation {
     /// Bytes after the file's last line feed.
     open_line: u64,
     file: Option<File>,
+    has_dropped: bool,
 }
 
 impl Rotation {
@@ -60,6 +61,11 @@ impl Rotation {
         LogPosition { number: self.number, size: self.written }
     }
 
+    /// True once output could not be written.
+    pub fn has_dropped(&self) -> bool {
+        self.has_dropped
+    }
+
     fn open(logs: &LogSpec, stem: &str) -> Self {
         let newest = logs.open().ok().and_then(|dir| numbers(&dir, stem).pop()).unwrap_or(0);
         let mut rotation = Rotation {
@@ -71,6 +77,7 @@ impl Rotation {
             written: 0,
             open_line: 0,
             file: None,
+            has_dropped: false,
         };
         rotation.reopen();
         rotation
@@ -105,7 +112,10 @@ impl Rotation {
                 self.reopen();
             }
             let (now, later) = bytes.split_at(self.fitting(bytes));
-            let Some(file) = &mut self.file else { return };
+            let Some(file) = &mut self.file else {
+                self.has_dropped = true;
+                return;
+            };
             if now.is_empty() {
                 self.number += 1;
                 self.reopen();
@@ -114,7 +124,7 @@ impl Rotation {
             }
             if file.write_all(now).is_err() {
                 // The disk is probably full. Reopen the file on the next write.
-                self.file = None;
+                (self.file, self.has_dropped) = (None, true);
                 return;
             }
             self.written += now.len() as u64;
@@ -210,6 +220,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let mut rotation = Rotation::open(&logs(&dir.path().join("gone")), "t.stderr");
         rotation.write(b"lost");
+        assert!(rotation.has_dropped());
         assert!(!dir.path().join("gone").exists());
     }
 }

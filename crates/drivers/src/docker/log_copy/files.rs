@@ -31,6 +31,8 @@ struct Progress {
     /// Those of stdout and stderr. Without them, everything up to `stamp` is written.
     #[serde(default)]
     last: Option<[Last; 2]>,
+    #[serde(default)]
+    has_gap: bool,
 }
 
 /// The last message of one stream. The engine keeps times in order only within a stream.
@@ -55,6 +57,8 @@ pub(super) struct Files {
     streams: [Stream; 2],
     note: File,
     line_ends: LineEnds,
+    /// The engine or an earlier agent has dropped output.
+    has_gap: bool,
 }
 
 impl Files {
@@ -71,9 +75,16 @@ impl Files {
             let file = Rotation::resume(logs, &format!("{task}.{}", STREAMS[index]), place);
             Stream { file, last: last.unwrap_or_default(), skip: None }
         });
-        let (stamp, note) = (known.unwrap_or_default().stamp, control.edit(PROGRESS_FILE)?);
-        let files =
-            Files { container: container.to_owned(), stamp, streams, note, line_ends: LineEnds::Kept };
+        let (Progress { stamp, has_gap, .. }, note) =
+            (known.unwrap_or_default(), control.edit(PROGRESS_FILE)?);
+        let files = Files {
+            container: container.to_owned(),
+            stamp,
+            streams,
+            note,
+            line_ends: LineEnds::Kept,
+            has_gap,
+        };
         files.save();
         Ok(files)
     }
@@ -117,8 +128,14 @@ impl Files {
         self
     }
 
-    /// Adds a line of the agent to both streams.
+    /// False if output may be missing from the files.
+    pub(super) fn is_whole(&self) -> bool {
+        !self.has_gap && !self.streams.iter().any(|stream| stream.file.has_dropped())
+    }
+
+    /// Marks a gap with a line of the agent in both streams.
     pub(super) fn mark(&mut self, text: &str) {
+        self.has_gap = true;
         self.streams.iter_mut().for_each(|stream| stream.file.write_line(text));
     }
 
@@ -130,8 +147,14 @@ impl Files {
     fn save(&self) {
         let [stdout, stderr] = self.streams.each_ref().map(|stream| stream.file.place());
         let last = Some(self.streams.each_ref().map(|stream| stream.last.clone()));
-        let progress =
-            Progress { container: self.container.clone(), stamp: self.stamp.clone(), stdout, stderr, last };
+        let progress = Progress {
+            container: self.container.clone(),
+            stamp: self.stamp.clone(),
+            stdout,
+            stderr,
+            last,
+            has_gap: !self.is_whole(),
+        };
         if let Ok(mut note) = serde_json::to_vec(&progress) {
             // The file is overwritten in place, so a newline separates the checkpoint from the rest of a longer one.
             note.push(b'\n');
