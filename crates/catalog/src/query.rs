@@ -61,7 +61,8 @@ impl Query {
         self.pairs.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
-    pub(crate) fn has(&self, name: &str) -> bool {
+    /// True if the parameter is given, with or without a value.
+    pub fn has(&self, name: &str) -> bool {
         self.all(name).next().is_some()
     }
 

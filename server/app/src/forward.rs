@@ -77,7 +77,7 @@ pub async fn forward_to_any(
 }
 
 /// Such a request had no effect.
-fn says_no_leader(response: &Response) -> bool {
+pub fn says_no_leader(response: &Response) -> bool {
     response.status.is_server_error() && response.error_code() == ErrorCode::NoLeader
 }
 

@@ -6,7 +6,7 @@ pub(crate) mod agent_actions;
 pub(crate) mod agent_debug;
 pub(crate) mod allocations;
 pub(crate) mod client;
-pub(crate) mod consul;
+pub mod consul;
 pub(crate) mod csi;
 pub(crate) mod deployment_actions;
 pub(crate) mod deployments;

@@ -14,6 +14,7 @@ mod filter_view;
 mod gzip;
 mod job_names;
 mod json_cache;
+mod last_known;
 mod lookup;
 mod open_pages;
 mod openapi;

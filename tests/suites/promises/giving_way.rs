@@ -6,7 +6,9 @@ use serde_json::json;
 use tests::cluster::Cluster;
 use tests::eventually::eventually;
 
+use super::job_file::{CHECK, service};
 use super::node_bad_days::Disk;
+use super::site::Site;
 
 #[tokio::test]
 async fn a_leader_with_a_full_disk_hands_over() {
@@ -22,4 +24,34 @@ async fn a_leader_with_a_full_disk_hands_over() {
     })
     .await;
     cluster.put(leader, "/v1/namespace", &json!({ "Name": "after" })).await.unwrap();
+}
+
+#[tokio::test]
+async fn an_agent_without_a_leader_repeats_services_as_stale_and_no_keys() {
+    let mut site = Site::start(1).await;
+    let port = tests::reserve::free_ports(1).unwrap()[0];
+    site.cluster.restart_with(1, &format!("discovery {{ consul_port = {port} }}")).await.unwrap();
+    site.put("/v1/var/a", json!({ "Items": { "b": "c" } })).await;
+    site.run(&service("web").with(CHECK)).await;
+    let client = site.cluster.client().clone();
+    let read = |path: &str| client.get(format!("http://127.0.0.1:{port}/v1/{path}")).send();
+    let service_with = async |known_leader: &str| {
+        let answer = read("health/service/x").await?.error_for_status()?;
+        anyhow::ensure!(answer.headers()["x-consul-knownleader"] == known_leader);
+        anyhow::ensure!(answer.text().await?.contains("critical"));
+        Ok(())
+    };
+    eventually("the service", || service_with("true")).await;
+    assert_eq!(read("kv/a/b").await.unwrap().status(), 200);
+
+    site.cluster.kill(0).unwrap();
+    service_with("false").await.unwrap();
+    for path in ["kv/a/b", "health/service/x?consistent", "health/service/unasked"] {
+        assert_eq!(read(path).await.unwrap().status(), 500, "{path}");
+    }
+    let began = std::time::Instant::now();
+    assert_eq!(read("health/service/x?index=99999&wait=200ms").await.unwrap().status(), 200);
+    assert!(began.elapsed().as_millis() >= 200, "a blocking query has not waited");
+    site.cluster.spawn(0).unwrap();
+    eventually("a fresh answer", || service_with("true")).await;
 }

@@ -110,6 +110,19 @@ impl Caller {
         }
     }
 
+    /// When the caller's secret expires, ns since 1970; `None` if it does not.
+    pub fn expires_ns(&self) -> Option<i64> {
+        match &self.identity {
+            Identity::Unchecked | Identity::Anonymous => None,
+            Identity::Token(token) => Some(token.expires_ns).filter(|at_ns| *at_ns != 0),
+            Identity::Task { signature, .. }
+            | Identity::Agent { signature, .. }
+            | Identity::Server { signature } => {
+                signature.expires.map(|seconds| seconds.saturating_mul(1_000_000_000))
+            }
+        }
+    }
+
     /// A name for people to read.
     pub fn name(&self) -> String {
         match &self.identity {

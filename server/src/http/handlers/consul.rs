@@ -1,6 +1,8 @@
 //! Consul's read API under `/v1/consul/v1`: blocking, rights and headers. The crate `catalog` makes the answers.
 
+pub mod last_known;
 pub(crate) mod port;
+mod upstream;
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
@@ -60,7 +62,13 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
             None => looked.is_err() || index > query.index,
         };
         if is_new || began >= deadline {
-            return Ok(respond(request, looked.unwrap_or_else(|refusal| refusal), index));
+            return Ok(match looked {
+                // Keys hold secrets, and an old status would name a leader.
+                Ok(answer) if key.is_none() && !path.starts_with("status/") => {
+                    last_known::allow(respond(request, answer, index), &request.caller, app.clock.now_ns())
+                }
+                Ok(answer) | Err(answer) => respond(request, answer, index),
+            });
         }
         first.get_or_insert_with(|| hasher.hash_one(&looked));
         // Thousands of reads may wait for minutes.

@@ -11,11 +11,10 @@ use model::NodeId;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
+use super::upstream::Upstream;
 use crate::HttpOptions;
 use crate::http::pipeline::listener::accept;
 use crate::http::serve::outgoing;
-use app::error::ApiError;
-use app::forward::forward_to_any;
 use app::message::{Request, Response};
 use app::peers::Peers;
 
@@ -25,8 +24,7 @@ const READ_ONLY: &str = "Drover answers only reads of Consul's API. Services com
 
 struct Port {
     node: NodeId,
-    servers: Box<dyn Fn() -> Vec<String> + Send + Sync>,
-    peers: Peers,
+    upstream: Arc<Upstream>,
 }
 
 /// Serves plain HTTP until `cancel`. `servers` gives the RPC addresses for each request.
@@ -40,7 +38,8 @@ pub fn serve_consul_port(
     let peers = Peers::new(std::mem::take(&mut options.transport));
     let connections = &mut options.limits.http_max_conns_per_client;
     *connections = connections.saturating_mul(CONNECTIONS_FACTOR.into());
-    let router = axum::Router::new().fallback(answer).with_state(Arc::new(Port { node, servers, peers }));
+    let upstream = Upstream::new(servers, peers, cancel.clone());
+    let router = axum::Router::new().fallback(answer).with_state(Arc::new(Port { node, upstream }));
     accept(router, listener, options, cancel).boxed()
 }
 
@@ -48,13 +47,7 @@ async fn answer(State(port): State<Arc<Port>>, request: AxumRequest) -> AxumResp
     let (head, _) = request.into_parts();
     outgoing(match head.method {
         Method::GET if head.uri.path().starts_with("/v1/") => {
-            let forwarded = forward_to_any(
-                &port.peers,
-                &(port.servers)(),
-                &translate(port.node, &head.uri, &head.headers),
-            )
-            .await;
-            forwarded.unwrap_or_else(ApiError::into_response)
+            port.upstream.read(translate(port.node, &head.uri, &head.headers)).await
         }
         Method::GET => {
             Response::text(StatusCode::NOT_FOUND, "Drover answers the reads of Consul's API under /v1/.")
