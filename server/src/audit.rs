@@ -83,7 +83,8 @@ impl AuditLog {
         if first && !self.sink.write(line(RECEIVED, payload.clone())).await {
             return Err(ApiError::Internal(
                 "the audit log cannot be written, so the request was not carried out".into(),
-            ));
+            )
+            .with_code(ErrorCode::NotCarriedOut));
         }
         Ok(second.then(|| Pending {
             log: self.clone(),

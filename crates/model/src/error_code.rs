@@ -14,6 +14,8 @@ named!(
     ErrorCode {
         /// No leader took the request, so it had no effect.
         NoLeader = "no-leader",
+        /// This agent has a fault of its own, and has done nothing of the request.
+        NotCarriedOut = "not-carried-out",
         /// The write may or may not have happened.
         OutcomeUnknown = "outcome-unknown",
         PermissionDenied = "permission-denied",
@@ -59,6 +61,11 @@ impl ErrorCode {
             Some(name) => str::from_utf8(name.as_ref()).ok().and_then(Self::from_name).unwrap_or_default(),
             None => Self::of_sentence(text),
         }
+    }
+
+    /// True if the request has had no effect, and may succeed elsewhere. Even a write can then be sent again.
+    pub fn another_server_may_help(self) -> bool {
+        matches!(self, Self::NoLeader | Self::NotCarriedOut)
     }
 
     fn of_sentence(text: &str) -> ErrorCode {

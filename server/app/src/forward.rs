@@ -55,11 +55,15 @@ pub async fn forward_to_any(
     request: &Request,
 ) -> Result<Response, ApiError> {
     let (mut leaderless, mut failure) = (0, ApiError::NoLeader);
+    let mut refusal = None;
     for server in peers.working_first(servers) {
         let result = forward_to_address(peers, server, request, 0).await;
-        let is_answered = matches!(&result, Ok(ForwardResult::Answer(response)) if !says_no_leader(response));
+        let is_answered = matches!(&result, Ok(ForwardResult::Answer(response)) if !(response.status.is_server_error() && response.error_code().another_server_may_help()));
         peers.note_outcome(server, !is_answered);
         match result {
+            Ok(ForwardResult::Answer(response)) if !is_answered && !says_no_leader(&response) => {
+                refusal = Some(response)
+            }
             Ok(ForwardResult::Answer(response)) => {
                 leaderless += 1;
                 if is_answered || leaderless > servers.len() / 2 {
@@ -73,7 +77,7 @@ pub async fn forward_to_any(
             Err(error) => return Err(error),
         }
     }
-    Err(failure)
+    refusal.ok_or(failure)
 }
 
 /// Such a request had no effect.

@@ -55,3 +55,19 @@ async fn an_agent_without_a_leader_repeats_services_as_stale_and_no_keys() {
     site.cluster.spawn(0).unwrap();
     eventually("a fresh answer", || service_with("true")).await;
 }
+
+#[tokio::test]
+async fn a_command_goes_past_an_agent_that_cannot_write_its_audit_log() {
+    let mut site = Site::start(1).await;
+    let audit = site.cluster.data_dir(1).join("audit");
+    fs::create_dir_all(&audit).unwrap();
+    std::os::unix::fs::symlink("/dev/full", audit.join("audit.log")).unwrap();
+    site.cluster.restart_with(1, "audit { enabled = true }").await.unwrap();
+    let [working, full] = [0, 1].map(|agent| site.cluster.address(agent));
+    eventually("the refusal", async || {
+        let (_, said) = site.command(&format!("namespace apply -address {full} new")).await;
+        said.contains("was not carried out").then_some(()).ok_or(said)
+    })
+    .await;
+    site.prints(&format!("namespace apply -address {full},{working} new"), 0, "").await;
+}

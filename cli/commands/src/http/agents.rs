@@ -1,7 +1,7 @@
 //! The list of agents that a client fails over between.
 //!
-//! The client tries the next agent only if connecting fails. Once connected, the request may have been received, and a
-//! write must not be sent twice.
+//! The client tries the next agent only if connecting fails, or if the agent says that it has carried nothing out. After
+//! any other failure the request may have had its effect, and a write must not be sent twice.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -1,4 +1,4 @@
-//! Builds a request with the caller's credentials and sends it to the first agent that can be reached.
+//! Builds a request with the caller's credentials and sends it to the first agent that takes it.
 
 use super::agents::{Agent, ConnectErrors};
 use super::{ApiClient, Call, HttpError};
@@ -8,6 +8,7 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request};
 use http_body_util::Full;
 use hyper_util::client::legacy::Error as ClientError;
+use model::ErrorCode;
 use tower::ServiceExt;
 use tower_http::follow_redirect::FollowRedirect;
 use tower_http::follow_redirect::policy::{Action, Attempt, Limited, PolicyExt, clone_body_fn, redirect_fn};
@@ -25,6 +26,7 @@ impl ApiClient {
         body: Bytes,
     ) -> Result<(Response, Call), HttpError> {
         let mut unreached = ConnectErrors::default();
+        let mut refusal = None;
         for (at, agent) in self.agents.in_turn() {
             let call =
                 Call { method: method.clone(), url: url_at(agent), host: agent.address.host().to_owned() };
@@ -35,6 +37,9 @@ impl ApiClient {
                 .and::<_, Full<Bytes>, ClientError>(redirect_fn(|attempt| Ok(follows(attempt))));
             let policy = policy.and::<_, Full<Bytes>, ClientError>(resend);
             match FollowRedirect::with_policy(agent.http.clone(), policy).oneshot(request).await {
+                Ok(response) if was_not_carried_out(&response) => {
+                    refusal = refusal.or(Some((response, call)))
+                }
                 Ok(response) => {
                     self.agents.prefer(at);
                     let target = response.headers().get(http::header::LOCATION);
@@ -49,7 +54,7 @@ impl ApiClient {
                 Err(error) => return Err(call.unsent(&error)),
             }
         }
-        Err(unreached.error())
+        refusal.ok_or_else(|| unreached.error())
     }
 
     /// The request without its body.
@@ -90,6 +95,11 @@ impl ApiClient {
         let colon = if user.contains(':') { "" } else { ":" };
         format!("Basic {}", STANDARD.encode(format!("{user}{colon}")))
     }
+}
+
+fn was_not_carried_out(response: &Response) -> bool {
+    let code = ErrorCode::of(response.headers().get(ErrorCode::HEADER), "");
+    response.status().is_server_error() && code.another_server_may_help()
 }
 
 /// Headers and bodies hold tokens and secrets, so a request goes only to the server that the user has named. That server

@@ -54,6 +54,20 @@ async fn an_error_has_the_code_of_its_header_or_else_of_its_sentence() {
 }
 
 #[tokio::test]
+async fn a_write_goes_to_the_next_address_only_if_it_was_not_carried_out() {
+    for (code, goes_on) in
+        [("not-carried-out", true), ("no-leader", true), ("outcome-unknown", false), ("new", false)]
+    {
+        let refusal =
+            format!("HTTP/1.1 500 Error\r\nX-Drover-Error-Code: {code}\r\nContent-Length: 0\r\n\r\n");
+        let (first, _served) = answering(refusal.leak()).await;
+        let (second, _served) = answering("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}").await;
+        let client = ApiClient::new(connection(&format!("{first},{second}"))).unwrap();
+        assert_eq!(client.delete::<serde_json::Value>("/v1/job/a", &[]).await.is_ok(), goes_on, "{code}");
+    }
+}
+
+#[tokio::test]
 async fn a_request_carries_token_region_and_namespace_and_gives_the_index() {
     let answer = "HTTP/1.1 200 OK\r\nX-Nomad-Index: 7\r\nX-Nomad-KnownLeader: true\r\nX-Nomad-NextToken: t\r\n\
                   Content-Length: 8\r\nConnection: close\r\n\r\n[\"a\",1]\n";
