@@ -206,6 +206,7 @@ impl Session {
                         Some(ServerBody::Http(frame)) => requests.take(frame),
                         Some(ServerBody::Input(frame)) => requests.input(frame),
                         Some(ServerBody::Told(told)) => self.answers.take(told),
+                        Some(ServerBody::ClockSkewSeconds(seconds)) => self.node.set_clock_skew(seconds),
                         Some(ServerBody::Signed(signed)) => self.signing.take(signed),
                         Some(ServerBody::Refused(refused)) => {
                             tracing::error!(reason = refused.reason, "the server ended the session");
@@ -287,7 +288,11 @@ async fn heartbeat(outgoing: Outgoing, ttl_ms: u64) {
     loop {
         ticks.tick().await;
         sequence += 1;
-        if outgoing.send(message(AgentBody::Heartbeat(v1::Heartbeat { sequence }))).await.is_err() {
+        if outgoing
+            .send(message(AgentBody::Heartbeat(v1::Heartbeat { sequence, time_ns: now_ns() })))
+            .await
+            .is_err()
+        {
             return;
         }
     }

@@ -1,40 +1,53 @@
 # Alert rules for the agents of one region. Name this file in `rule_files`, and scrape with `honor_labels: true`.
-# Only the leader has most of these series, so the rules leave out which server it is, and last through an election.
+# Only the leader has most of these series, so the rules leave out which server it is. They look back for two minutes,
+# because no server has the series during an election.
 groups:
   - name: drover
     rules:
       - alert: DroverJobNeedsAttention
-        expr: max without (instance, host, state, stalled) (nomad_attention_job{parent_id=""})
+        expr: max without (instance, host, state, stalled) (last_over_time(nomad_attention_job{parent_id=""}[2m]))
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: Job {{ $labels.job }} in {{ $labels.namespace }} needs attention; `drover job explain` says why.
       - alert: DroverRunsNeedAttention
-        expr: count by (namespace, parent_id) (nomad_attention_job{parent_id!=""})
+        expr: count by (namespace, parent_id) (last_over_time(nomad_attention_job{parent_id!=""}[2m]))
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: Runs of job {{ $labels.parent_id }} in {{ $labels.namespace }} need attention.
       - alert: DroverNodeUnreachable
-        expr: max by (node) (nomad_attention_node{state=~"down|disconnected"})
+        expr: max by (node) (last_over_time(nomad_attention_node{state=~"down|disconnected"}[2m]))
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: Node {{ $labels.node }} does not answer.
       - alert: DroverNodeTakesNoWork
-        expr: max by (node) (nomad_attention_node{state!~"down|disconnected"})
+        expr: max by (node) (last_over_time(nomad_attention_node{state!~"down|disconnected|ready"}[2m]))
         for: 60m
         labels: { severity: warning }
         annotations:
           summary: Node {{ $labels.node }} has taken no work for an hour.
+      - alert: DroverNodeIsImpaired
+        expr: max by (node, kind) (last_over_time(nomad_attention_node{kind=~"cannot write|address changed|clock is off"}[2m]))
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Node {{ $labels.node }} needs attention: {{ $labels.kind }}."
+      - alert: DroverAlertsIncomplete
+        expr: max by (kind) (last_over_time(nomad_attention_items[2m])) > 1000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Not every {{ $labels.kind }} that needs attention has a series.
       - alert: DroverVolumeWaits
-        expr: max by (namespace, volume) (nomad_attention_volume)
+        expr: max by (namespace, volume) (last_over_time(nomad_attention_volume[2m]))
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: Volume {{ $labels.volume }} waits; `drover volume status` says why.
       - alert: DroverClusterNeedsAttention
-        expr: max by (kind) (nomad_attention_items{kind!~"job|node|volume"}) > 0
+        expr: max by (kind) (last_over_time(nomad_attention_items{kind!~"job|node|volume"}[2m])) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -52,19 +65,19 @@ groups:
         annotations:
           summary: The disk of server {{ $labels.instance }} is full.
       - alert: DroverVersionHeld
-        expr: max by (namespace, job) (nomad_held_seconds) > 3600
+        expr: max by (namespace, job) (last_over_time(nomad_held_seconds[2m])) > 3600
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: Job {{ $labels.job }} has waited for another job for an hour.
       - alert: DroverQueueLong
-        expr: max by (namespace, job) (nomad_queue_waiting / nomad_queue_limit) > 10
+        expr: max by (namespace, job) (last_over_time(nomad_queue_waiting[2m]) / last_over_time(nomad_queue_limit[2m])) > 10
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: The queue of job {{ $labels.job }} has over ten children for each that may run.
       - alert: DroverQuotaNearlyFull
-        expr: max by (quota, dimension, node_pool) (nomad_quota_used / (nomad_quota_limit > 0)) > 0.9
+        expr: max by (quota, dimension, node_pool) (last_over_time(nomad_quota_used[2m]) / (last_over_time(nomad_quota_limit[2m]) > 0)) > 0.9
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -167,3 +167,28 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: The certificate authority ends within 60 days.
+  # An election leaves a gap, once while the alerts are pending and once while they fire.
+  - interval: 30s
+    input_series:
+      - series: nomad_attention_node{instance="a", node="n1", state="ready", kind="clock is off"}
+        values: _x20 1x3 stale _x13 1x60
+      - series: nomad_attention_node{instance="b", node="n1", state="ready", kind="clock is off"}
+        values: _x26 1x9 stale
+      - series: nomad_attention_items{kind="job"}
+        values: 0x19 1001x15 stale _ 1001x60
+    alert_rule_test:
+      - { alertname: DroverNodeIsImpaired, eval_time: 14m }
+      - alertname: DroverNodeIsImpaired
+        eval_time: 15m
+        exp_alerts: &impaired
+          - exp_labels: { node: n1, kind: clock is off, severity: critical }
+            exp_annotations:
+              summary: "Node n1 needs attention: clock is off."
+      - { alertname: DroverNodeIsImpaired, eval_time: 18m, exp_alerts: *impaired }
+      - { alertname: DroverNodeIsImpaired, eval_time: 20m, exp_alerts: *impaired }
+      - alertname: DroverAlertsIncomplete
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: { kind: job, severity: warning }
+            exp_annotations:
+              summary: Not every job that needs attention has a series.

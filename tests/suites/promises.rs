@@ -2,6 +2,7 @@
 //!
 //! A test that shows that something does not happen waits for a sign that the servers have decided, not for a time.
 
+mod attention;
 mod batch_work;
 mod canaries;
 mod collection;

@@ -4,6 +4,7 @@
 
 pub mod acl;
 pub mod alloc;
+pub mod attention;
 pub mod checks;
 pub mod deployment;
 pub mod diagnostic;

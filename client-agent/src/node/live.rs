@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use model::condition::CLOCK_SKEW;
 use model::{Node, NodeId};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
@@ -112,6 +113,20 @@ impl LiveNode {
         store.sync().await?;
         self.change(|_| {});
         Ok(())
+    }
+
+    /// Puts what a server has measured into an attribute, from which the leader learns it.
+    pub(crate) fn set_clock_skew(&self, seconds: i64) {
+        if self.now().clock_skew_seconds() == seconds {
+            return;
+        }
+        if seconds == 0 {
+            tracing::info!("this machine's clock agrees with the server's again");
+            self.change(|node| drop(node.attributes.remove(CLOCK_SKEW)));
+        } else {
+            tracing::warn!(seconds_ahead = seconds, "this machine's clock differs from the server's");
+            self.change(|node| drop(node.attributes.insert(CLOCK_SKEW.to_owned(), seconds.to_string())));
+        }
     }
 
     /// Changes the fingerprinted node and notifies subscribers.

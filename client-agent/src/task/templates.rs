@@ -72,6 +72,8 @@ pub(crate) struct Templates {
     written: BTreeMap<usize, Digests>,
     /// The templates that have been rendered in full since these were made.
     complete: BTreeSet<usize>,
+    /// The data that each template lacked at its last rendering.
+    missing: BTreeMap<usize, BTreeSet<String>>,
     stage: Stage,
     /// The last text of each template, if they are not written.
     texts: BTreeMap<usize, Vec<u8>>,
@@ -95,6 +97,7 @@ impl Templates {
             remotes,
             templates: templates.into(),
             complete: BTreeSet::new(),
+            missing: BTreeMap::new(),
             stage: Stage::BeforeStart,
             texts: BTreeMap::new(),
             fresh: false,

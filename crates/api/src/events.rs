@@ -42,6 +42,7 @@ impl Described for Payload {
     fn schema(registry: &mut SchemaRegistry) -> Value {
         let nouns = [
             ("Allocation", crate::allocations::Allocation::schema(registry)),
+            ("Attention", crate::attention::Attention::schema(registry)),
             ("Deployment", crate::deployments::Deployment::schema(registry)),
             ("Evaluation", crate::evaluations::Evaluation::schema(registry)),
             ("Job", crate::job::Job::schema(registry)),

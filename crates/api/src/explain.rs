@@ -23,6 +23,8 @@ model::keywords! {
 shape! {
     /// Why a job's allocations are where they are, and what the job waits for.
     JobExplanation like crate::job::Job {
+        /// Why the job needs attention, if it does.
+        "Attention" attention: Option<crate::attention::Attention>,
         /// The failed deployment of this version or of the one before it, if any.
         "FailedDeployment" failed_deployment: Option<FailedDeployment>,
         /// One entry for each group.
@@ -95,7 +97,7 @@ shape! {
         "Nearest" nearest: Vec<Nearest>,
         /// The allocations that have not ended.
         "Placements" placements: Vec<Placement>,
-        /// How many allocations of the present version run or have succeeded. Older servers leave it out.
+        /// How many allocations of the present version run and pass their checks, or have succeeded. Older servers leave it out.
         "Ready" ready: Option<i64>,
         /// The steps from all nodes to those that could take one more allocation.
         "Rules" rules: Vec<Rule>,

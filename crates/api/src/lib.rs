@@ -7,6 +7,7 @@ pub mod acl;
 pub mod actions;
 pub mod agent;
 pub mod allocations;
+pub mod attention;
 pub mod client;
 pub mod csi;
 pub mod deployments;

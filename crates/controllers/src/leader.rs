@@ -18,6 +18,7 @@ pub use self::assignment::{Assignment, Draft, Verdict};
 pub use self::orders::{Order, Topic};
 use self::wait_for_nodes::WaitForNodes;
 use self::workers::Workers;
+use crate::attention::Attention;
 use crate::blocked_evals::BlockedEvals;
 use crate::deployment::Deployments;
 use crate::drain::Drainer;
@@ -59,6 +60,8 @@ pub struct Leader {
     blocked: BlockedEvals,
     /// The server also tells it when it could not have heard a node.
     pub heartbeats: Heartbeats,
+    /// The server also tells it what is wrong with the other servers.
+    pub attention: Attention,
     deployments: Deployments,
     drainer: Drainer,
     periodic: PeriodicJobs,
@@ -86,6 +89,7 @@ impl Leader {
             // The state records when capacity was freed, so only evaluations that missed it are woken.
             blocked: BlockedEvals::new(state.capacity_freed(), state.index()),
             heartbeats,
+            attention: Attention::default(),
             deployments: Deployments::default(),
             drainer: Drainer::new(state),
             periodic: PeriodicJobs::new(state, now.wall_ns),
@@ -141,6 +145,7 @@ impl Leader {
                 | Event::Variable { .. }
                 | Event::HostVolume { .. }
                 | Event::Cause(_)
+                | Event::Condition { .. }
                 | Event::NodePool { .. }
                 | Event::Acl { .. }
                 | Event::Service { .. }
@@ -197,6 +202,7 @@ impl Leader {
             && self.periodic.count() == 0
             && state.nodes().next().is_none()
             && !state.awaits_nodes()
+            && self.attention.is_idle(state)
     }
 
     /// True while a node is being drained.

@@ -4,9 +4,11 @@
 //! all of them from a snapshot. Times are monotonic milliseconds; names ending in `_ns` are wall-clock time unless
 //! stated otherwise.
 
+pub mod attention;
 pub mod autopilot;
 pub mod autoscale;
 pub mod blocked_evals;
+pub mod clock_skew;
 pub mod deployment;
 pub mod directory;
 pub mod drain;

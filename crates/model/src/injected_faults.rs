@@ -86,6 +86,10 @@ pub enum Bug {
     PriorityIgnored,
     /// An affinity counts only on the nodes that meet it, so a weak one repels.
     WeakAffinityRepels,
+    /// An allocation that was found healthy once counts as working, whatever its checks say.
+    ChecksIgnoredAfterDeployment,
+    /// A condition stays although its job works again.
+    ConditionNeverClears,
     /// The scheduler panics at each job whose id begins with `panic`.
     SchedulerPanics,
 }
@@ -112,7 +116,7 @@ impl Bug {
     ];
 
     /// The bugs that the stories have to find.
-    pub const OF_SCHEDULING: [Bug; 22] = [
+    pub const OF_SCHEDULING: [Bug; 24] = [
         Bug::CrashFreesItsPlace,
         Bug::EndedCountsAsHealthy,
         Bug::FailedDeploymentCollected,
@@ -135,6 +139,8 @@ impl Bug {
         Bug::RoundIgnoresVerdict,
         Bug::PriorityIgnored,
         Bug::WeakAffinityRepels,
+        Bug::ChecksIgnoredAfterDeployment,
+        Bug::ConditionNeverClears,
     ];
 
     /// The bug of that name, as [`fmt::Display`] writes it.

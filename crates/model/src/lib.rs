@@ -8,6 +8,7 @@ pub mod acl;
 pub mod alloc;
 mod by_name;
 pub mod codec;
+pub mod condition;
 pub mod cron;
 pub mod csi;
 pub mod deployment;

@@ -1,11 +1,15 @@
 //! Explains a job: its placement, what its unplaced allocations lack, why its allocations fail and what it waits for.
 //! It needs only a snapshot, so any server can do it.
 
+mod checks;
+mod condition;
 mod current;
+mod defect;
 mod drivers;
 mod failure;
 mod funnel;
 mod health;
+mod history;
 mod holds;
 mod members;
 mod nearest;
@@ -13,6 +17,8 @@ mod next_attempt;
 mod notice;
 mod outcome;
 mod paced;
+mod reason;
+mod signs;
 mod volumes;
 mod waiting;
 mod wording;
@@ -33,7 +39,9 @@ use funnel::Funnel;
 use members::Members;
 use nearest::nearest;
 
+pub use condition::{job_condition, node_condition, node_fault, with_stored};
 pub use current::{current, is_broken, is_restarting, runs_everywhere, sort_living_first, worst};
+pub use defect::failing_check_count;
 pub use drivers::missing_drivers;
 pub use failure::{Failure, failures};
 pub use health::{Health, failed_placement, node_state, stalls};
@@ -42,6 +50,8 @@ pub use next_attempt::NextAttempt;
 pub use notice::{Notice, Outlook, notices};
 pub use outcome::{Progress, failed_deployment, failed_evaluation, halted, progress};
 pub use paced::{may_stall, paced};
+pub use reason::shortage;
+pub use signs::{PATIENCE_NS, PlaceKey, Sign, signs};
 pub use volumes::{missing_host_volumes, volume_waits};
 pub use waiting::{awaits_promotion, deployment_wait, drain_waits};
 
@@ -76,7 +86,7 @@ pub struct GroupExplanation {
     pub alive: i64,
     /// The places of a batch job whose work has succeeded.
     pub done: i64,
-    /// Allocations of the present version that run or have succeeded. In an active deployment they are healthy too.
+    /// Allocations of the present version that work or have succeeded. In an active deployment they are healthy too.
     pub ready: i64,
     /// Which drivers the nodes lack, and why.
     pub missing_drivers: Vec<String>,
@@ -140,7 +150,7 @@ fn explain_group(
         wanted: members.wanted(state, job, group),
         alive: members.alive(state),
         done: members.done(),
-        ready: members.ready(job, active),
+        ready: members.ready(state, job, active),
         missing_drivers: if lacks_drivers { missing_drivers(state, job, group) } else { Vec::new() },
         rules: funnel.rules,
         best,

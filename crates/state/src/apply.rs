@@ -8,6 +8,7 @@ mod attachment;
 mod auto_revert;
 mod children;
 mod collect;
+mod condition;
 mod deployment;
 mod deployment_view;
 mod eval;
@@ -438,6 +439,7 @@ impl<'a> Tx<'a> {
             let Some(job) = self.state.job(key) else { return };
             let job = Job { status, modify_index: self.index, ..(**job).clone() };
             self.put_job(job);
+            self.note_end_of_run(key);
         }
     }
 }

@@ -4,6 +4,7 @@ mod cause;
 
 use std::sync::Arc;
 
+use model::condition::{Condition, Subject};
 use model::csi::Volume;
 use model::id::{JobKey, NodeId};
 use model::node::DynamicVolume;
@@ -58,6 +59,8 @@ pub enum Event {
     Volume { volume: Arc<Volume>, deleted: bool },
     /// A claim on a CSI volume or its attachment has changed on this node.
     VolumeUse { volume: Arc<Volume>, node: NodeId },
+    /// Something has begun or ceased to need attention, or does so for another reason.
+    Condition { subject: Box<Subject>, condition: Arc<Condition>, deleted: bool },
     /// A CSI plugin's instance on this node has come, changed or gone.
     Plugin { id: String, node: NodeId },
 }

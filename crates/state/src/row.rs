@@ -27,6 +27,7 @@
 //! | 72 | CSI volumes | namespace NUL id |
 //! | 73 | their attachments | namespace NUL id NUL node id (16 bytes) |
 //! | 74 | the namespaces of CSI snapshots | length of the plugin's id (u64, big-endian), plugin id, snapshot id |
+//! | 80 | what needs attention | `j` namespace NUL id, `n` node id (16 bytes), or `s` and a server's name |
 //! | 96 | parts of a snapshot that is being restored | number (u64, big-endian) |
 //!
 //! Job versions sort before the rows that refer to them. Ids are random, so keys start with the create index: rows
@@ -34,6 +35,7 @@
 
 mod acl;
 mod cluster;
+mod condition;
 mod csi;
 pub mod load;
 mod of_job;
@@ -165,6 +167,7 @@ impl RowKey {
             csi::VOLUME => "CSI Volumes",
             csi::ATTACHMENT => "CSI Attachments",
             csi::SNAPSHOT => "CSI Snapshots",
+            condition::CONDITION => "Conditions",
             restore::PART => "Restore Parts",
             _ => return None,
         })
@@ -295,6 +298,7 @@ impl State {
             of_job::SUBMISSION | of_job::SCALING_EVENTS | of_job::LAUNCH => self.row_of_job(key),
             acl::FIRST..=acl::BOOTSTRAP => self.acl_row(key),
             csi::VOLUME..=csi::SNAPSHOT => self.csi_row(key),
+            condition::CONDITION => self.condition_row(key),
             restore::PART => self.row_of_restore(key),
             _ => self.cluster_row(key),
         }
@@ -333,6 +337,7 @@ impl State {
             .chain(self.acl_keys())
             .chain(self.keys_of_jobs())
             .chain(self.csi_keys())
+            .chain(self.conditions.keys().map(RowKey::condition))
             .chain(self.keys_of_restore())
     }
 
@@ -342,6 +347,7 @@ impl State {
             of_job::SUBMISSION | of_job::SCALING_EVENTS | of_job::LAUNCH => self.load_row_of_job(key, value),
             acl::FIRST..=acl::BOOTSTRAP => self.load_acl_row(&key, value),
             csi::VOLUME..=csi::SNAPSHOT => self.load_csi_row(&key, value),
+            condition::CONDITION => self.load_condition_row(&key, value),
             restore::PART => self.load_row_of_restore(&key, value),
             _ => self.load_cluster_row(key, value),
         }
@@ -349,8 +355,10 @@ impl State {
 
     fn meta(&self) -> Meta {
         // Servers that know fewer tables must write the same bytes.
-        let tables = if self.has_rule(Rule::EveryChangeRaisesAnIndex) {
+        let tables = if self.has_rule(Rule::ConditionsAreStored) {
             crate::Table::ALL.len()
+        } else if self.has_rule(Rule::EveryChangeRaisesAnIndex) {
+            crate::Table::Conditions.number()
         } else if self.has_rule(Rule::VolumesAreStored) {
             crate::Table::AllocRemovals.number()
         } else {

@@ -24,6 +24,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use model::alloc::DesiredAlloc;
+use model::condition::{Condition, Subject};
 use model::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId, Seed};
 use model::job::{JobSubmission, ScalingEvents};
 use model::plan::{Placement, Plan};
@@ -35,7 +36,7 @@ use crate::table::allocs::Allocs;
 use crate::table::by_creation::ByCreation;
 use crate::table::capacity::Capacity;
 use crate::table::cluster::Cluster;
-use crate::table::jobs::{JobEntry, JobSummary, Jobs};
+use crate::table::jobs::{JobEntry, JobSummary, Jobs, PeriodicLaunch};
 use crate::table::nodes::Nodes;
 use crate::table::root_keys::RootKeys;
 use crate::table::services::Services;
@@ -58,6 +59,7 @@ pub struct State {
     pub(crate) cluster: Cluster,
     pub(crate) variables: Variables,
     pub(crate) services: Services,
+    pub(crate) conditions: OrdMap<Subject, Arc<Condition>>,
     /// Behind one pointer, because every command clones the state and few change these tables.
     pub(crate) acl: Arc<crate::table::acl::Acl>,
     pub(crate) csi: Arc<crate::table::csi::Csi>,
@@ -221,6 +223,25 @@ impl State {
     /// inactive.
     pub fn periodic_launch(&self, key: &JobKey) -> Option<i64> {
         self.jobs.launches.get(key).map(|launch| launch.launch_ns)
+    }
+
+    /// How a periodic job's schedule has gone. `None` if it is inactive.
+    pub fn periodic_history(&self, key: &JobKey) -> Option<&PeriodicLaunch> {
+        self.jobs.launches.get(key)
+    }
+
+    // ----- conditions -----
+
+    /// What the leader has stored about a subject that needs attention.
+    pub fn condition(&self, subject: &Subject) -> Option<&Condition> {
+        self.conditions.get(subject).map(|condition| &**condition)
+    }
+
+    /// The stored conditions of servers, by name.
+    pub fn server_conditions(&self) -> impl Iterator<Item = (&Subject, &Condition)> {
+        self.conditions
+            .range(Subject::Server(String::new())..)
+            .map(|(subject, condition)| (subject, &**condition))
     }
 
     // ----- evaluations -----

@@ -40,11 +40,13 @@ pub enum Table {
     /// This has no rows. Its index rises when an allocation or the evaluation that placed one is removed, so that a
     /// query for a few allocations need not wake for every change of the others.
     AllocRemovals,
+    /// What needs attention.
+    Conditions,
 }
 
 impl Table {
     /// Every table, in the order of its number.
-    pub const ALL: [Table; 15] = [
+    pub const ALL: [Table; 16] = [
         Table::Jobs,
         Table::JobSummaries,
         Table::Evals,
@@ -60,6 +62,7 @@ impl Table {
         Table::Acl,
         Table::Volumes,
         Table::AllocRemovals,
+        Table::Conditions,
     ];
 
     /// The table's position in per-table arrays.

@@ -2,4 +2,4 @@
 
 pub(crate) mod reason;
 
-pub(crate) use scheduler::explain::{Health, failed_placement};
+pub(crate) use scheduler::explain::Health;

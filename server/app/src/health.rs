@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
+use controllers::clock_skew::ClockSkew;
 use controllers::health::{self, Fault, Report};
 use proto::v1::{AliveBatch, Condition, Follower};
 use raft::{Following, Member};
@@ -36,6 +37,8 @@ pub struct ProbeResult {
     pub(crate) reports: Option<bool>,
     /// When the server last changed between healthy and unhealthy, ns since 1970.
     pub since_ns: i64,
+    /// How far its clock is ahead of this server's.
+    pub(crate) skew: ClockSkew,
 }
 
 /// Probes all servers until this server stops.
@@ -59,6 +62,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
                 let report = Report { applied, last_contact_ms, disk_full };
                 fault = health::fault(server.id, &report, &before, &config);
                 reports.insert(server.id, report);
+                seen.skew.note(condition.time_ns, app.now());
                 seen.condition = condition;
             }
             if fault.is_some() != seen.fault.is_some() {
@@ -119,6 +123,7 @@ impl App {
         let last_contact = if self.leads() { Duration::ZERO } else { self.raft.last_contact() };
         Condition {
             term: stats.term,
+            time_ns: self.clock.now_ns(),
             applied: stats.applied_log_index.unwrap_or(0),
             last_contact_ms: u64::try_from(last_contact.as_millis()).unwrap_or(u64::MAX),
             disk_full: self.raft.is_disk_full(),
@@ -136,19 +141,6 @@ impl App {
         }
     }
 
-    /// A sentence for each server that does not gain on the leader.
-    pub fn server_warnings(&self) -> Vec<String> {
-        let warning = |follower: Follower| {
-            let member = self.raft.members().into_iter().find(|member| member.id == follower.id)?;
-            Some(format!("Server {} does not gain on the leader: {}.", member.name, follower.obstacle))
-        };
-        self.followers()
-            .into_iter()
-            .filter(|follower| !follower.obstacle.is_empty())
-            .filter_map(warning)
-            .collect()
-    }
-
     /// Why the leader's last scheduled backup failed; empty if it did not. A follower knows from its probes.
     pub fn backup_failure(&self) -> String {
         match self.known_leader() {
@@ -162,8 +154,13 @@ impl App {
     /// A server's health at the last probe.
     pub fn seen(&self, server: u64) -> ProbeResult {
         let fault = (server != self.raft.server_id()).then_some(Fault::Silent);
-        let unprobed =
-            ProbeResult { condition: Condition::default(), fault, reports: None, since_ns: self.started_ns };
+        let unprobed = ProbeResult {
+            condition: Condition::default(),
+            fault,
+            reports: None,
+            since_ns: self.started_ns,
+            skew: ClockSkew::default(),
+        };
         self.health.round.load().get(&server).cloned().unwrap_or(unprobed)
     }
 

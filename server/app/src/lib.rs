@@ -7,6 +7,7 @@ pub mod access;
 pub mod acl;
 pub mod admission;
 pub(crate) mod allocs;
+pub mod attention;
 mod autoscaling;
 pub mod backlog;
 mod backup_keys;

@@ -27,6 +27,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("PUT /ui/*rest", "the forms of the web interface"),
     ("GET /v1/job/*job/explain", "why a job is where it is"),
     ("GET /v1/evaluation/:eval/explain", "what an evaluation saw"),
+    ("GET /v1/operator/attention", "all that needs attention"),
     ("PUT /v1/operator/whatif", "what would move"),
     ("GET /v1/operator/rebalance", "the moves that would better a placement"),
     ("PUT /v1/operator/rebalance", "makes those moves"),

@@ -151,7 +151,7 @@ impl<'a> Session<'a> {
                 },
                 _ = heartbeat.tick() => {
                     sequence += 1;
-                    self.say(FromAgent::Heartbeat(v1::Heartbeat { sequence })).await
+                    self.say(FromAgent::Heartbeat(v1::Heartbeat { sequence, time_ns: 0 })).await
                 }
                 _ = gather.tick(), if self.something_to_report() => self.report().await,
             };
@@ -200,6 +200,7 @@ impl<'a> Session<'a> {
             | FromServer::Http(_)
             | FromServer::Input(_)
             | FromServer::Told(_)
+            | FromServer::ClockSkewSeconds(_)
             | FromServer::Signed(_) => {}
         }
         true

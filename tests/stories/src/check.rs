@@ -15,6 +15,7 @@ mod outcomes;
 mod restarts;
 mod restores;
 mod room;
+mod silence;
 mod stops;
 mod success;
 mod turn;
@@ -71,6 +72,9 @@ pub(crate) struct Checker {
     breach: Option<Breach>,
     /// A plugin that fails may hold up any allocation, so the promises about time and pace do not apply.
     pub(crate) volumes_only: bool,
+    /// The story is judged by NothingFailsInSilence alone. The other checks know nothing of its steps.
+    pub(crate) has_accidents: bool,
+    silence: silence::Ledger,
     allocs: BTreeMap<AllocId, Arc<Allocation>>,
     pub(crate) deployments: BTreeMap<DeploymentId, Arc<Deployment>>,
     /// When an operator stopped each of these allocations, or forced its replacement, ns.
@@ -98,6 +102,9 @@ impl Checker {
     }
 
     pub(crate) fn broken(&mut self, promise: &'static str, rule: &'static str, subject: String) {
+        if self.has_accidents && promise != silence::PROMISE {
+            return;
+        }
         if !Excuse::FailingPlugin.covers(self.volumes_only && !WITH_VOLUMES.contains(&promise)) {
             self.breach.get_or_insert(Breach { promise, rule, subject });
         }
@@ -105,6 +112,7 @@ impl Checker {
 
     pub(crate) fn asked_to_stop(&mut self, state: &State, job: &JobKey) {
         self.restores.ordered.insert(job.id().to_owned());
+        self.silence.note_stop(job.id());
         self.finality.stopped.insert(job.id().to_owned());
         self.finality.abandoned.extend(state.allocs_of_job(job).map(|alloc| alloc.id));
     }
@@ -168,6 +176,9 @@ impl Checker {
     }
 
     pub(crate) fn after_second(&mut self, state: &State, machines: &[Machine], now_ns: i64) {
+        if self.has_accidents {
+            return;
+        }
         self.note_absent_nodes(state, machines);
         self.no_doubles(machines, now_ns);
         if !state.awaits_nodes() {

@@ -59,6 +59,15 @@ impl World {
         self.checker.verdict()
     }
 
+    /// Everything is mended, and the jobs work for long enough that none may need attention.
+    pub(crate) fn end_with_accidents(&mut self) -> Result<(), Breach> {
+        self.mend_all();
+        self.bring_nodes_back();
+        self.calm_outside();
+        self.step("wait 330");
+        self.checker.verdict()
+    }
+
     /// Gives every job a version that works and enough room for it, as an operator would.
     fn deploy_good_versions(&mut self) {
         self.step("stop hog");

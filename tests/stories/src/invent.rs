@@ -1,9 +1,11 @@
 //! Makes a story from a seed: some nodes, jobs with random policies, and things that happen to them.
 
+mod accidents;
 mod pacing;
 mod regions;
 mod restores;
 
+pub use accidents::invent_accidents;
 pub use pacing::invent_pacing;
 pub use regions::invent_regions;
 pub use restores::invent_restores;

@@ -1,8 +1,9 @@
 //! A job from the words of a `job` step, such as `a count=3 canary=1 run=crash`. Times are in seconds.
 
 use model::job::{
-    Affinity, ChangeMode, Constraint, Dependency, Disconnect, MigrateStrategy, ParameterizedJob,
-    ReschedulePolicy, Resources, Spread, SpreadTarget, Template, UpdateStrategy, VolumeRequest,
+    Affinity, ChangeMode, Constraint, Dependency, Disconnect, MigrateStrategy, NetworkAsk, ParameterizedJob,
+    PortAsk, ReschedulePolicy, Resources, Service, ServiceCheck, Spread, SpreadTarget, Template,
+    UpdateStrategy, VolumeRequest,
 };
 use model::wire::Ns;
 use model::{Job, JobType, PeriodicConfig, Task, TaskGroup};
@@ -139,6 +140,12 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
             let request =
                 VolumeRequest { kind, source, access_mode, attachment_mode, read_only, ..Default::default() };
             group.volumes.insert("data".into(), request);
+        }
+        "checked" => {
+            let checks = vec![ServiceCheck::default()].into();
+            group.tasks[0].services.push(Service { name: "x".into(), checks, ..Service::default() });
+            let dynamic_ports = vec![PortAsk { label: "p".into(), ..PortAsk::default() }];
+            group.networks.push(NetworkAsk { dynamic_ports, ..NetworkAsk::default() });
         }
         "sticky" => group.ephemeral_disk.sticky = true,
         "cpu" => group.tasks[0].resources.cpu = number(value),

@@ -100,7 +100,8 @@ impl World {
 
     fn send(&mut self, command: Command, sender: Sender) {
         // The server has a majority confirm it just before it writes a node's status.
-        let is_prompt = matches!(sender, Sender::Order(Some(Topic::Node(_))));
+        // No decision reads a condition, and a draw for one would change the delays of the kept stories.
+        let is_prompt = matches!(sender, Sender::Order(Some(Topic::Node(_) | Topic::Conditions)));
         let proposal = Proposal { command, tenure: self.state.tenure(), sender };
         if !is_prompt && self.is_late() { self.late.push(proposal) } else { self.commit(proposal) }
     }

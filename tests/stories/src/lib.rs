@@ -6,10 +6,12 @@
 //!
 //! A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps. One whose
 //! first line is `volumes` is judged by the promises about volumes; `storage.rs` lists its steps. One whose first
-//! line is `level N` begins at that feature level, until the step `raise`.
+//! line is `level N` begins at that feature level, until the step `raise`. One whose first line is `accidents` is
+//! judged by NothingFailsInSilence; `accident.rs` lists its steps.
 //!
 //! A test that expects more than the promises tells its story through a [`Script`].
 
+mod accident;
 mod check;
 mod ending;
 mod federation;
@@ -29,7 +31,7 @@ mod storage;
 mod world;
 
 pub use check::{Breach, Excuse};
-pub use invent::{invent, invent_pacing, invent_regions, invent_restores};
+pub use invent::{invent, invent_accidents, invent_pacing, invent_regions, invent_restores};
 pub use script::{Alloc, Script, Seen};
 pub use shrink::shrink;
 pub use storage::invent_volumes;
@@ -57,9 +59,16 @@ pub fn tell(story: &str, verbose: bool) -> Result<(), Breach> {
     let mut world =
         World::new(verbose, level.map_or(FeatureLevel::KNOWN, |level| FeatureLevel(level as u32)));
     world.checker.volumes_only = lines.next_if_eq(&"volumes").is_some();
+    world.checker.has_accidents = lines.next_if_eq(&"accidents").is_some();
     for line in lines {
         world.step(line);
         world.checker.verdict()?;
     }
-    if world.checker.volumes_only { world.end_with_volumes() } else { world.end() }
+    if world.checker.has_accidents {
+        world.end_with_accidents()
+    } else if world.checker.volumes_only {
+        world.end_with_volumes()
+    } else {
+        world.end()
+    }
 }

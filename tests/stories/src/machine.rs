@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::node::{DriverInfo, NodeResources};
+use model::node::{DriverInfo, NodeNetwork, NodeResources};
 use model::{AllocId, DesiredStatus, Node, NodeId};
 use state::Command;
 
@@ -25,8 +25,8 @@ pub(crate) struct Machine {
     pub(crate) processes: BTreeMap<AllocId, Process>,
     /// Those whose end it has reported. It keeps them for as long as the servers list them.
     pub(crate) ended: BTreeMap<AllocId, Process>,
-    /// A backup was restored, and the agent has not registered since.
-    is_in_old_epoch: bool,
+    /// The node has changed or a backup was restored, and the agent has not registered since.
+    pub(crate) has_changed: bool,
 }
 
 impl Machine {
@@ -53,6 +53,11 @@ impl Machine {
                 ("cpu", mhz) => node.resources.cpu_shares = number(mhz),
                 ("rack", rack) => drop(node.meta.insert("rack".into(), rack.into())),
                 ("old-agent", _) => old_agent = true,
+                ("ports", _) => {
+                    let (mode, ip, aliases) = ("host".into(), "192.0.2.1".into(), vec!["default".into()]);
+                    node.resources.networks.push(NodeNetwork { mode, ip, aliases, ..NodeNetwork::default() });
+                    (node.resources.min_dynamic_port, node.resources.max_dynamic_port) = (20_000, 21_000);
+                }
                 ("csi", _) => crate::storage::install_plugin(&mut node),
                 (other, _) => panic!("no word of a node: {other}"),
             }
@@ -71,12 +76,12 @@ impl Machine {
             followed_index: 0,
             processes,
             ended: BTreeMap::new(),
-            is_in_old_epoch: false,
+            has_changed: false,
         }
     }
 
     pub(crate) fn enter_epoch(&mut self) {
-        (self.followed_index, self.is_in_old_epoch) = (0, true);
+        (self.followed_index, self.has_changed) = (0, true);
     }
 
     pub(crate) fn connected(&self) -> bool {
@@ -97,7 +102,7 @@ impl World {
         if !known || !connected {
             self.machines[at].last_away_ns = self.now_ns;
         }
-        if connected && (std::mem::take(&mut self.machines[at].is_in_old_epoch) || !known) {
+        if connected && (std::mem::take(&mut self.machines[at].has_changed) || !known) {
             self.register_machine(at);
         }
         let connected = connected && self.send_inventory(at);
@@ -109,7 +114,12 @@ impl World {
         let busy: Vec<AllocId> =
             processes.iter().filter(|(_, process)| !process.ended()).map(|(id, _)| *id).collect();
         for process in processes.values_mut().filter(|process| !process.ended()) {
+            let lacks_secret = self.accidents.contains(&process.alloc.job_id);
+            process.suffer(self.now_ns, node.clock_skew_seconds() * crate::SECOND_NS, lacks_secret);
             let waits = unmounted.contains(&process.alloc.id)
+                || lacks_secret
+                || self.accidents.contains(&node.name)
+                || !node.trouble.is_empty()
                 || busy.contains(&process.alloc.previous_allocation)
                 || process.alloc.preempted_allocations.iter().any(|id| busy.contains(id));
             if let Some(secret) = self.outside.secrets.get(&process.alloc.job_id).filter(|_| connected) {

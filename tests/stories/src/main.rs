@@ -9,7 +9,8 @@ use std::time::Instant;
 use clap::Parser;
 use model::injected_faults::{self, Bug};
 use stories::{
-    Breach, Excuse, invent, invent_pacing, invent_regions, invent_restores, invent_volumes, shrink, tell,
+    Breach, Excuse, invent, invent_accidents, invent_pacing, invent_regions, invent_restores, invent_volumes,
+    shrink, tell,
 };
 
 #[global_allocator]
@@ -45,6 +46,9 @@ struct Arguments {
     /// Tell stories with all features of one region, in which a backup is restored.
     #[arg(long, conflicts_with_all = ["regions", "volumes", "pacing"])]
     restores: bool,
+    /// Tell stories in which parts stop working without a failure, and check what needs attention.
+    #[arg(long, conflicts_with_all = ["regions", "volumes", "pacing", "restores"])]
+    accidents: bool,
     /// Tell the story in this file, and print its course.
     #[arg(long)]
     file: Option<std::path::PathBuf>,
@@ -77,6 +81,7 @@ fn find_planted(arguments: &Arguments) -> bool {
             | Bug::QueuePlaceFreedEarly
             | Bug::SurgeEndsEarly
             | Bug::RoundIgnoresVerdict => invent_pacing,
+            Bug::ChecksIgnoredAfterDeployment | Bug::ConditionNeverClears => invent_accidents,
             _ => invent,
         };
         match seeds.find_map(|seed| Some((seed, tell(&invent(seed), false).err()?))) {
@@ -98,6 +103,7 @@ fn tell_many(arguments: &Arguments) -> bool {
         Arguments { volumes: true, .. } => invent_volumes,
         Arguments { pacing: true, .. } => invent_pacing,
         Arguments { restores: true, .. } => invent_restores,
+        Arguments { accidents: true, .. } => invent_accidents,
         _ => invent,
     };
     let work = || {

@@ -3,6 +3,7 @@
 //! The job's word `run` says what the task does: `good` runs, `crash` ends at once, `late` ends after its healthy
 //! verdict, `flaky` ends the first time only, and `deaf` and `deaf-on-NODE` run but fail their check.
 
+mod illness;
 mod turn;
 
 use std::collections::BTreeSet;
@@ -16,6 +17,8 @@ use model::{
 
 use crate::SECOND_NS;
 use crate::job::{HEALTHY_DEADLINE_NS, MIN_HEALTHY_NS, number};
+
+pub(crate) use illness::Illness;
 
 const BATCH_WORK_NS: i64 = 6 * SECOND_NS;
 
@@ -44,6 +47,13 @@ pub(crate) struct Process {
     healthy: Option<bool>,
     judged_again: bool,
     turns: turn::Turns,
+    pub(crate) illness: Option<Illness>,
+    /// Its illness makes it fail its check at this moment.
+    is_deaf: bool,
+    /// When its illness has made it crash, ns.
+    pub(crate) crashes_ns: Vec<i64>,
+    /// The events of accidents. Those of `task` only tell whether it was stopped.
+    history: TaskState,
 }
 
 impl Process {
@@ -60,6 +70,10 @@ impl Process {
             healthy: None,
             judged_again: false,
             turns: turn::Turns::default(),
+            illness: None,
+            is_deaf: false,
+            crashes_ns: Vec::new(),
+            history: TaskState::default(),
         }
     }
 
@@ -94,6 +108,7 @@ impl Process {
         let run = self.setting("run");
         self.alive()
             && !self.turns.in_use.is_wrong
+            && !self.is_deaf
             && run != "deaf"
             && run.strip_prefix("deaf-on-") != Some(node)
     }
@@ -206,16 +221,20 @@ impl Process {
             Phase::Ended(_) if self.has_mounts => ClientStatus::Running,
             Phase::Ended(status) => status,
         };
+        let mut task = self.task.clone();
+        if !self.ended() {
+            task.events.extend_from_slice(&self.history.events);
+        }
+        let has_service = old_agent || !self.alloc.job.task_groups[0].tasks[0].services.is_empty();
         AllocUpdate {
             id: self.alloc.id,
             client_status,
-            task_states: [("t".to_owned(), self.task.clone())].into(),
+            task_states: [("t".to_owned(), task)].into(),
             healthy: self.healthy,
             judged_again: self.judged_again,
             restart: self.turns.report,
             deployment_id: self.watched.map(|(id, _)| id).unwrap_or_default(),
-            // The servers read the checks only where an agent gives no verdict.
-            services: old_agent.then(|| vec![self.registration(node)]),
+            services: has_service.then(|| vec![self.registration(node)]),
             modify_time_ns: now_ns,
             ..AllocUpdate::default()
         }

@@ -15,19 +15,16 @@ pub fn shrink(story: &str, breach: &Breach) -> String {
 
 /// Every story that is one cut simpler, the larger cuts first.
 fn simpler(lines: &[String]) -> Vec<Vec<String>> {
-    let steps = (0..lines.len())
-        .rev()
-        .filter(|at| !lines[*at].starts_with("regions ") && !["volumes", "raise"].contains(&&*lines[*at]));
+    let steps = (0..lines.len()).rev().filter(|at| {
+        !lines[*at].starts_with("regions ") && !["volumes", "accidents", "raise"].contains(&&*lines[*at])
+    });
     let without_line = steps.map(|at| [&lines[..at], &lines[at + 1..]].concat());
     let mut candidates: Vec<Vec<String>> = without_line.collect();
     let described = |line: &&String| ["job ", "node ", "rollout "].iter().any(|verb| line.starts_with(verb));
     // A word goes from all lines at once, because a difference between two versions of a job is an update.
-    for word in lines
-        .iter()
-        .filter(described)
-        .flat_map(|line| line.split(' ').skip(2))
-        .filter(|word| !["type=", "volume=", "reads=", "csi"].iter().any(|kept| word.starts_with(kept)))
-    {
+    for word in lines.iter().filter(described).flat_map(|line| line.split(' ').skip(2)).filter(|word| {
+        !["type=", "volume=", "reads=", "csi", "checked", "ports"].iter().any(|kept| word.starts_with(kept))
+    }) {
         let cut =
             |line: &String| line.split(' ').filter(|other| *other != word).collect::<Vec<_>>().join(" ");
         candidates.push(lines.iter().map(cut).collect());
@@ -37,7 +34,7 @@ fn simpler(lines: &[String]) -> Vec<Vec<String>> {
             line.strip_prefix("wait ").map(crate::job::number).filter(|seconds| *seconds > 1)
         {
             let mut shorter = lines.to_vec();
-            shorter[at] = format!("wait {}", seconds - 1);
+            shorter[at] = format!("wait {}", seconds - 1 - seconds / 8);
             candidates.push(shorter);
         }
     }

@@ -44,6 +44,10 @@ impl World {
                 let forced_ns = self.state.job(&JobKey::new("default", name)).map_or(0, |old| old.forced_ns);
                 self.register(Job { forced_ns, ..job(name, words) });
             }
+            "hang" | "flap" | "loop" | "lose-secret" | "jam" | "fill" | "skew" | "readdress" => {
+                self.have_accident(verb, name, words.next().map_or(0, number));
+            }
+            "mend-all" => self.mend_all(),
             "rebalance" => drop(self.rebalance()),
             "save" => self.backup = Some(self.state.clone()),
             "restore" => self.restore(name == "new"),

@@ -9,6 +9,7 @@ use state::{Command, Envelope, Event, Operation, Outcome, State};
 use uuid::Uuid;
 
 use crate::SECOND_NS;
+use crate::accident::Accidents;
 use crate::check::Checker;
 use crate::leader::{Proposal, at, new_leader};
 use crate::machine::Machine;
@@ -26,6 +27,7 @@ pub(crate) struct World {
     pub(crate) checker: Checker,
     pub(crate) storage: Storage,
     pub(crate) outside: Outside,
+    pub(crate) accidents: Accidents,
     pub(crate) backup: Option<State>,
     /// The leader's commands that are applied only after whatever happens next.
     pub(crate) late: Vec<Proposal>,
@@ -48,6 +50,7 @@ impl World {
             checker: Checker::default(),
             storage: Storage::default(),
             outside: Outside::default(),
+            accidents: Accidents::new(),
             backup: None,
             late: Vec::new(),
             delays: None,
@@ -111,6 +114,7 @@ impl World {
             self.run_machine(at);
         }
         self.check_writers();
+        self.checker.nothing_fails_in_silence(&self.state, &self.machines, &self.accidents, self.now_ns);
         self.checker.after_second(&self.state, &self.machines, self.now_ns);
     }
 
@@ -140,6 +144,9 @@ fn describe(event: &Event) -> Option<String> {
                 counts.map(|group| format!("{}/{}", group.healthy_allocs, group.desired_total)).collect();
             let (job, version) = (&deployment.job_id, deployment.job_version);
             format!("deployment {job} v{version} {}: {}", counts.join(" "), deployment.status_description)
+        }
+        Event::Condition { subject, condition, deleted } => {
+            format!("{subject:?} cleared={deleted} {condition:?}")
         }
         Event::VolumeUse { volume, node } => format!("volume {} changes on {}", volume.id, node.short()),
         Event::Node(node) => {

@@ -2,6 +2,7 @@
 
 /// Rules of the scheduler and the controllers, as scripts that state what they expect.
 mod rules {
+    mod attention;
     mod canaries;
     mod counts;
     mod finality;
@@ -10,7 +11,9 @@ mod rules {
     mod without_operator;
 }
 
-use stories::{Excuse, invent, invent_pacing, invent_regions, invent_restores, invent_volumes, tell};
+use stories::{
+    Excuse, invent, invent_accidents, invent_pacing, invent_regions, invent_restores, invent_volumes, tell,
+};
 
 #[test]
 fn mended_faults_stay_mended() {
@@ -60,5 +63,12 @@ fn generated_stories_of_waits_moves_and_restarts_keep_every_promise() {
 fn generated_stories_with_restores_keep_every_promise() {
     for seed in 1_000_000..1_000_200 {
         assert_eq!(tell(&invent_restores(seed), false), Ok(()), "seed {seed}");
+    }
+}
+
+#[test]
+fn generated_accidents_need_attention_for_as_long_as_they_last() {
+    for seed in 1_000_000..1_000_025 {
+        assert_eq!(tell(&invent_accidents(seed), false), Ok(()), "seed {seed}");
     }
 }

@@ -66,7 +66,7 @@ impl Site {
     }
 
     /// The gauge of this name that has a label with this value.
-    async fn gauge(&self, name: &str, label: &str) -> Option<f64> {
+    pub(super) async fn gauge(&self, name: &str, label: &str) -> Option<f64> {
         let metrics = self.get("/v1/metrics").await;
         let mut named = metrics["Gauges"].as_array()?.iter().filter(|gauge| gauge["Name"] == name);
         let has_label =

@@ -1,6 +1,7 @@
 //! `operator`: run cluster-level tools for operators.
 
 mod api;
+mod attention;
 mod autopilot;
 mod debug;
 mod gossip;
@@ -17,6 +18,7 @@ use crate::definition::Command;
 pub(super) fn command(snapshot: Command) -> Command {
     let subcommands = vec![
         api::command(),
+        attention::command(),
         autopilot::command(),
         debug::command(),
         gossip::command(),

@@ -15,7 +15,14 @@ pub fn job(job: &JobExplanation, verbose: bool) -> String {
         ("Version", job.version.to_string()),
     ]);
     let groups = job.groups.iter().map(|entry| group(entry, verbose));
-    let waits = Some(lines(&job.waits)).filter(|text| !text.is_empty());
+    // What has only just begun is evident, and the waits and the groups tell it.
+    let attention = job.attention.as_ref().filter(|attention| attention.since.is_some());
+    let is_new = |wait: &&String| attention.is_none_or(|attention| !attention.reason.contains(*wait));
+    let waits: Vec<_> = job.waits.iter().filter(is_new).cloned().collect();
+    let waits = attention
+        .map(super::attention::paragraph)
+        .into_iter()
+        .chain(Some(lines(&waits)).filter(|text| !text.is_empty()));
     // The groups and the waits tell of the present version's failure.
     let earlier = job.failed_deployment.iter().filter(|failed| failed.job_version != job.version);
     let earlier = earlier.map(|failed| failed_deployment(failed, verbose));

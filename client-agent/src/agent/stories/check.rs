@@ -1,5 +1,6 @@
 //! Judges every moment of a history by the promises of a node. It knows nothing of the agent's code.
 
+mod silence;
 mod starts;
 mod stops;
 mod upkeep;
@@ -30,6 +31,7 @@ pub(super) fn breaches(story: &Story, history: &History) -> BTreeMap<&'static st
         checker.prestart_finds_the_service(process);
     }
     checker.node_heals();
+    checker.reports_tell_of_accidents();
     checker.check_restarts_the_group();
     checker.story_ends_well();
     checker.breaches

@@ -51,6 +51,7 @@ pub(super) enum Step {
     RestartAll,
     Crash(&'static str),
     ChangeVariable,
+    VariableGone(bool),
     CheckFails(bool),
     /// The agent is killed after this many more of its writes and calls of the driver.
     KillAgent(u64),
@@ -134,7 +135,16 @@ pub(super) fn story(seed: u64) -> Story {
         }
     }
     let pauses = [0, 50, 700, 2_500, 6_000, 12_000, 30_000];
-    Story { group, steps: steps.into_iter().chain(endings).map(|step| (step, pick(mint, &pauses))).collect() }
+    let mut steps: Vec<_> =
+        steps.into_iter().chain(endings).map(|step| (step, pick(mint, &pauses))).collect();
+    // An accident that lasts, of which the servers have to learn also through a restart of the agent.
+    if mint.below(3) == 0 {
+        let accident: fn(bool) -> Step = if group.has_check { Step::CheckFails } else { Step::VariableGone };
+        steps.push((accident(true), pick(mint, &pauses)));
+        steps.push((pick(mint, &[Step::StartAgent, Step::ChangeVariable]), 30_000));
+        steps.push((accident(false), 0));
+    }
+    Story { group, steps }
 }
 
 impl fmt::Display for Story {

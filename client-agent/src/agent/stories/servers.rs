@@ -18,6 +18,7 @@ use crate::alloc::context::AllocContext;
 pub(super) struct Servers {
     pub(super) are_away: bool,
     pub(super) variable: u64,
+    pub(super) variable_is_gone: bool,
     /// The number of the newest allocation, and of the newest that was told to stop.
     pub(super) placed: u64,
     stopped: u64,
@@ -76,6 +77,9 @@ impl Servers {
     }
 
     fn told(&self, number: u64) -> v1::Told {
+        if self.variable_is_gone {
+            return v1::Told { number, ..Default::default() };
+        }
         let items = [("value".to_owned(), self.variable.to_string())].into_iter().collect();
         let variables = vec![v1::VariableFound { path: "nomad/jobs".into(), items, ..Default::default() }];
         v1::Told { number, variables, ..Default::default() }

@@ -125,6 +125,7 @@ impl Teller {
             Step::Stop => self.servers.send_modify(Servers::stop),
             Step::Purge => self.servers.send_modify(Servers::purge),
             Step::ChangeVariable => self.servers.send_modify(|servers| servers.variable += 1),
+            Step::VariableGone(gone) => self.servers.send_modify(|servers| servers.variable_is_gone = gone),
             Step::ServersAway(away) => self.servers.send_modify(|servers| servers.are_away = away),
             Step::Restart(task) => {
                 ask(AllocCommand::Restart { task: task.map(str::to_owned), why, failure: false, reply });

@@ -74,6 +74,14 @@ impl TaskRunner {
                 self.signal(event, parse_signal(&name), handle).await
             }
             Change::Note(event) => self.note(self.redaction().event(*event)).await,
+            Change::Missing(names) => {
+                let event = self.redaction().event(templates::event::missing_while_running(now_ns(), &names));
+                let is_news = match self.row.state.missing_data() {
+                    Some(told) => told.display_message != event.display_message,
+                    None => !names.is_empty(),
+                };
+                if is_news { self.note(event).await } else { Ok(()) }
+            }
             Change::Fail(why) => {
                 self.row.end_as_failed(templates::event::killing(now_ns(), &self.redaction().text(&why)));
                 self.leave(true).await

@@ -28,6 +28,18 @@ pub(super) fn missing(now_ns: i64, names: &BTreeSet<String>) -> TaskEvent {
     event(EventKind::Template, now_ns, format!("Missing: {}{more}", shown.join(", ")))
 }
 
+/// The templates of a running task lack this data, or none any more.
+pub(crate) fn missing_while_running(now_ns: i64, names: &BTreeSet<String>) -> TaskEvent {
+    if names.is_empty() {
+        return event(
+            EventKind::TemplateDataFound,
+            now_ns,
+            "The templates have all their data again".to_owned(),
+        );
+    }
+    event(EventKind::TemplateDataMissing, now_ns, missing(now_ns, names).display_message.clone())
+}
+
 /// A rolling template has changed.
 pub(crate) fn awaits_turn(now_ns: i64) -> TaskEvent {
     event(

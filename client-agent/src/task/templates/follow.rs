@@ -34,6 +34,9 @@ const CHANGES: usize = 16;
 /// A `wait` without `max` uses this multiple of `min`, as in consul-template.
 const WAIT_FACTOR: u32 = 4;
 
+/// How long data may be missing before the task says so. New queries and a new session take less.
+const TELL_MISSING: Duration = Duration::from_secs(10);
+
 /// When a file that could not be written is tried again.
 const TRY_AGAIN: Duration = Duration::from_secs(10);
 
@@ -48,6 +51,8 @@ pub(crate) enum Change {
     Signal(String),
     /// Add this task event.
     Note(Box<TaskEvent>),
+    /// The data that the templates lack now, which may be none.
+    Missing(BTreeSet<String>),
     /// Fail the task with this reason.
     Fail(String),
 }
@@ -129,7 +134,15 @@ impl Templates {
         for script in self.first_scripts() {
             running.spawn(scripts.clone().run(self.located(script)).boxed());
         }
+        // The last agent may have told of data that is back.
+        let (mut missing, mut tell_at) = (BTreeSet::new(), (!self.fresh).then_some(now + TELL_MISSING));
         loop {
+            let lacking: BTreeSet<String> = self.missing.values().flatten().cloned().inserted();
+            if lacking != missing {
+                missing = lacking;
+                tell_at =
+                    Some(Instant::now() + if missing.is_empty() { Duration::ZERO } else { TELL_MISSING });
+            }
             let dues = unsettled.iter().zip(self.templates.iter());
             let due = dues
                 .filter_map(|(change, template)| Some((*change)?.due(template, &self.site.settings)))
@@ -140,6 +153,10 @@ impl Templates {
                 // All room is free once the task's runner has taken every change.
                 Ok(_) = changes.reserve_many(CHANGES), if handed_over && !pending.templates.is_empty() => {
                     pending.clear(&self.site.dirs);
+                }
+                () = sleep_until(tell_at.unwrap_or(now)), if tell_at.is_some() => {
+                    tell_at = None;
+                    queue.push_back(Change::Missing(missing.clone()));
                 }
                 () = self.subscription.changed() => self.unsettle(&mut unsettled),
                 () = self.remotes.changed() => self.unsettle(&mut unsettled),
@@ -233,10 +250,6 @@ impl Templates {
                     }
                     kept::write_or_warn(&self.site.dirs, DIGESTS, &self.written);
                 }
-                Ok(outcome) if !outcome.missing.is_empty() => {
-                    let super::Site { job, alloc, task, .. } = &*self.site;
-                    tracing::debug!(job, %alloc, task, missing = ?outcome.missing, "a template waits for data");
-                }
                 Ok(_) => {}
                 Err(Fault::Permanent(why)) => return Some(Change::Fail(why)),
                 Err(fault) => {
@@ -298,6 +311,7 @@ impl Templates {
                 .map_err(|why| Fault::Permanent(format!("Template failed: {why}")))?;
             // Render again at once if another task has already fetched the missing data.
             if outcome.missing.is_empty() || self.subscription.told().len() <= known {
+                self.missing.insert(at, outcome.missing.clone());
                 return Ok(outcome);
             }
         }

@@ -42,6 +42,7 @@ pub enum Topic {
     Moves,
     Launch(JobKey),
     Takeover,
+    Conditions,
 }
 
 impl Leader {
@@ -76,6 +77,15 @@ impl Leader {
         let tenure = self.tenure;
         for effect in self.heartbeats.tick(now.ms(), |node| is_given_up(state, node)) {
             self.order_status(effect);
+        }
+        if !self.under_way.contains(&Topic::Conditions) {
+            let changes = self.attention.tick(state, now);
+            if !changes.is_empty() {
+                self.order(
+                    Topic::Conditions,
+                    Command::Operate { operation: Operation::SetConditions { tenure, changes } },
+                );
+            }
         }
         if state.awaits_nodes() {
             if self.wait_for_nodes.is_over(state, now.ticks_ns) {

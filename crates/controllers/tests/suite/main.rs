@@ -5,6 +5,7 @@ mod ages;
 mod autopilot;
 mod autoscale;
 mod blocked_evals;
+mod clock_skew;
 mod collection;
 mod deployment;
 mod directory;

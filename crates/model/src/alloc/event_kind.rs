@@ -33,6 +33,10 @@ crate::keywords! {
         TaskHookMessage = "Task hook message",
         TaskSetup = "Task Setup",
         Template = "Template",
+        /// The templates of a running task have all their data again.
+        TemplateDataFound = "Template Data Found",
+        /// A template of a running task lacks data.
+        TemplateDataMissing = "Template Data Missing",
         Terminated = "Terminated",
         UnusedKey = "Unused Key",
         Volume = "Volume",

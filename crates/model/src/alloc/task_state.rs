@@ -46,10 +46,21 @@ impl TaskState {
         self.started_at_ns != 0 || self.last_restart_ns != 0
     }
 
-    /// Adds an event, dropping the oldest beyond [`TASK_EVENTS_MAX`].
+    /// The event which says that a template has lost its data since the task's last start, unless the data is back.
+    pub fn missing_data(&self) -> Option<&TaskEvent> {
+        use crate::EventKind::{Started, TemplateDataFound, TemplateDataMissing};
+        let last = self
+            .events
+            .iter()
+            .rfind(|event| matches!(event.kind, Started | TemplateDataFound | TemplateDataMissing));
+        last.filter(|event| event.kind == TemplateDataMissing)
+    }
+
+    /// Adds an event, dropping the oldest beyond [`TASK_EVENTS_MAX`]. That of [`Self::missing_data`] stays.
     pub fn push(&mut self, event: TaskEvent) {
         self.events.push(event);
-        let excess = self.events.len().saturating_sub(TASK_EVENTS_MAX);
-        self.events.drain(..excess);
+        while self.events.len() > TASK_EVENTS_MAX {
+            self.events.remove(usize::from(self.missing_data() == self.events.first()));
+        }
     }
 }

@@ -8,6 +8,8 @@ use model::{Allocation, ClientStatus, DesiredStatus, Job, TaskRunState, TaskStat
 use sorting::SliceOrder;
 use state::State;
 
+use crate::feasible::NodeFilter;
+
 /// True for a job that has allocations on every feasible node.
 pub fn runs_everywhere(job: &Job) -> bool {
     job.kind.runs_on_every_node()
@@ -30,7 +32,7 @@ pub fn sort_living_first(allocs: &mut [&Arc<Allocation>]) {
 
 /// The allocations that are alive, and those that ended by themselves and have no successor. `sorted` is in the order
 /// of [`sort_living_first`].
-pub fn current<'a>(job: &Job, sorted: &[&'a Arc<Allocation>]) -> Vec<&'a Arc<Allocation>> {
+pub fn current<'a>(state: &State, job: &Job, sorted: &[&'a Arc<Allocation>]) -> Vec<&'a Arc<Allocation>> {
     let own: Vec<_> =
         sorted.iter().copied().filter(|alloc| alloc.job_create_index == job.create_index).collect();
     let (alive, ended) = own.split_at(own.partition_point(|alloc| !alloc.terminal()));
@@ -38,11 +40,29 @@ pub fn current<'a>(job: &Job, sorted: &[&'a Arc<Allocation>]) -> Vec<&'a Arc<All
     for &alloc in ended {
         newest.entry(alloc.place()).or_insert(alloc);
     }
+    let mut filters = BTreeMap::new();
+    // A system job has no place on a node that is down, or that its present version rules out.
+    let mut has_place = |alloc: &Allocation| {
+        let Some((group, node)) = job.group(&alloc.task_group).zip(state.node(alloc.node_id)) else {
+            return false;
+        };
+        !node.is_down()
+            && (alloc.is_of(job)
+                || filters
+                    .entry(&group.name)
+                    .or_insert_with(|| NodeFilter::new(state, job, group))
+                    .node(node))
+    };
     newest.retain(|_, alloc| {
-        let wanted = !job.stop && alloc.is_counted_by(job);
+        let wanted = !job.stop
+            && alloc.is_counted_by(job)
+            && alloc.leaving() != Some(model::alloc::Leaving::NotNeeded);
         let ended_itself = alloc.desired_status == DesiredStatus::Run
             || (alloc.client_status == ClientStatus::Failed && !runs_everywhere(job));
-        alloc.next_allocation.is_nil() && wanted && ended_itself
+        alloc.next_allocation.is_nil()
+            && wanted
+            && ended_itself
+            && (job.kind != model::JobType::System || has_place(alloc))
     });
     for alloc in alive {
         newest.remove(&alloc.place());
@@ -52,7 +72,11 @@ pub fn current<'a>(job: &Job, sorted: &[&'a Arc<Allocation>]) -> Vec<&'a Arc<All
 
 /// Of the [`current`] allocations, the one that shows best what is wrong.
 pub fn worst<'a>(current: &[&'a Arc<Allocation>]) -> Option<&'a Arc<Allocation>> {
-    let troubled = current.iter().copied().filter(|alloc| is_broken(alloc) || is_restarting(alloc));
+    // The stand-in of an allocation that cannot be reached does its work, and a restart in its turn is planned.
+    let troubled = current.iter().copied().filter(|alloc| {
+        is_broken(alloc) && alloc.next_allocation.is_nil()
+            || is_restarting(alloc) && !alloc.restart().has_turn()
+    });
     troubled.max_by_key(|alloc| (is_broken(alloc), alloc.create_index))
 }
 
@@ -60,10 +84,10 @@ pub fn worst<'a>(current: &[&'a Arc<Allocation>]) -> Option<&'a Arc<Allocation>>
 pub(super) fn troubled<'a>(state: &'a State, job: &Job) -> Vec<&'a Arc<Allocation>> {
     let mut all: Vec<_> = state.allocs_of_job(&job.key()).collect();
     sort_living_first(&mut all);
-    let mut troubled = current(job, &all);
+    let mut troubled = current(state, job, &all);
     // An old allocation of the same name hides a failed canary, so the present version is also looked at alone.
     all.retain(|alloc| alloc.job_version == job.version);
-    troubled.extend(current(job, &all));
+    troubled.extend(current(state, job, &all));
     troubled.retain(|alloc| is_broken(alloc) || is_restarting(alloc));
     troubled.order_by_key(|alloc| (!is_broken(alloc), Reverse(alloc.create_index), alloc.index(), alloc.id));
     troubled.dedup_by_key(|alloc| alloc.id);

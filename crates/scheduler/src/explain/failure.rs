@@ -82,7 +82,7 @@ pub fn failures<'a>(state: &'a State, job: &Job) -> impl Iterator<Item = Failure
 }
 
 /// The last event that names a cause. Those after it only say what the restart policy did about it.
-fn telling_event(task: &TaskState) -> Option<&TaskEvent> {
+pub(super) fn telling_event(task: &TaskState) -> Option<&TaskEvent> {
     let last = |tells: fn(&TaskEvent) -> bool| task.events.iter().rfind(|event| tells(event));
     // A task that the agent has killed for a reason also gets an exit code, which says less.
     let fatal =

@@ -1,7 +1,8 @@
-//! Decides whether a job needs attention, for the web interface and for the metrics.
+//! How a job is doing, in one word.
 
 use std::sync::Arc;
 
+use model::condition::{ConditionKind, Subject};
 use model::{Allocation, Deployment, DeploymentStatus, Evaluation, Job, JobStatus, Node, NodeStatus};
 use state::{JobSummary, State};
 
@@ -13,18 +14,8 @@ use super::{
 /// How a job is doing, the most urgent first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Health {
-    Failed,
-    Degraded,
-    Restarting,
-    Unplaced,
-    WaitsForVolume,
-    DeploymentFailed,
-    /// One of the job's [`stalls`] does not go on by itself.
-    Stalled,
-    /// Another region has failed. The snapshot does not tell, so a caller has to ask that region.
-    Blocked,
-    Paused,
-    NeedsPromotion,
+    /// It needs attention.
+    Needs(ConditionKind),
     Deploying,
     Pending,
     Running,
@@ -36,17 +27,35 @@ pub enum Health {
 impl Health {
     /// For a caller that keeps nothing between two snapshots.
     pub fn of(state: &State, job: &Job, summary: &JobSummary) -> Health {
+        Health::evident(state, job, summary).or_stored(state, &job.key())
+    }
+
+    /// Adds what the leader has found by watching the job.
+    pub fn or_stored(self, state: &State, key: &model::JobKey) -> Health {
+        match (self, state.condition(&Subject::Job(key.clone()))) {
+            (Health::Needs(evident), Some(stored)) if !super::condition::is_worse(stored, evident) => self,
+            (_, Some(stored)) if !self.is_at_rest() => Health::Needs(stored.kind),
+            _ => self,
+        }
+    }
+
+    /// What a snapshot shows without a clock, and what needs no time to be sure.
+    pub(super) fn evident(state: &State, job: &Job, summary: &JobSummary) -> Health {
         let own = Health::by_itself(state, job, summary, || {
             let mut all: Vec<_> = state.allocs_of_job(&job.key()).collect();
             sort_living_first(&mut all);
-            worst(&current(job, &all)).map(|alloc| &**alloc)
+            worst(&current(state, job, &all)).map(|alloc| &**alloc)
         });
         if may_stall(state, job) { own.or_stalled(state, job) } else { own }
     }
 
     /// Adds to [`Health::by_itself`] what depends on other jobs.
     pub fn or_stalled(self, state: &State, job: &Job) -> Health {
-        if self > Health::Stalled && stalls(state, job).next().is_some() { Health::Stalled } else { self }
+        if self > Health::Needs(ConditionKind::Stalled) && stalls(state, job).next().is_some() {
+            Health::Needs(ConditionKind::Stalled)
+        } else {
+            self
+        }
     }
 
     /// `worst` finds the current allocation that is broken, or else one that is restarting.
@@ -60,7 +69,7 @@ impl Health {
         if has_volumes
             && !volume_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc)).is_empty()
         {
-            return Health::WaitsForVolume;
+            return Health::Needs(ConditionKind::WaitsForVolume);
         }
         if job.stop || job.launches_children() {
             return if job.stop { Health::Stopped } else { Health::Running };
@@ -79,11 +88,15 @@ impl Health {
             .filter(|one| one.job_version == job.version)
             .and_then(|one| Health::of_rollout(state, one));
         if queued > 0 && failed_placement(state, job).is_some() {
-            Health::Unplaced
+            Health::Needs(ConditionKind::Unplaced)
         } else if worst.is_some_and(is_broken) {
-            if running > 0 { Health::Degraded } else { Health::Failed }
+            if running > 0 {
+                Health::Needs(ConditionKind::Degraded)
+            } else {
+                Health::Needs(ConditionKind::Failed)
+            }
         } else if worst.is_some() {
-            Health::Restarting
+            Health::Needs(ConditionKind::Restarting)
         } else if let Some(health) = rollout {
             health
         } else if running > 0 {
@@ -91,7 +104,7 @@ impl Health {
         } else if job.task_groups.iter().all(|group| group.count == 0) {
             Health::ScaledDown
         } else if starting == 0 && runs_everywhere(job) && failed_placement(state, job).is_some() {
-            Health::Unplaced
+            Health::Needs(ConditionKind::Unplaced)
         } else if job.status == JobStatus::Dead {
             Health::Complete
         } else {
@@ -101,11 +114,12 @@ impl Health {
 
     fn of_rollout(state: &State, deployment: &Deployment) -> Option<Health> {
         match deployment.status {
-            DeploymentStatus::Failed => {
-                (!state.only_lacked_room(deployment)).then_some(Health::DeploymentFailed)
+            DeploymentStatus::Failed => (!state.only_lacked_room(deployment))
+                .then_some(Health::Needs(ConditionKind::DeploymentFailed)),
+            DeploymentStatus::Paused => Some(Health::Needs(ConditionKind::Paused)),
+            DeploymentStatus::Running if awaits_promotion(state, deployment) => {
+                Some(Health::Needs(ConditionKind::NeedsPromotion))
             }
-            DeploymentStatus::Paused => Some(Health::Paused),
-            DeploymentStatus::Running if awaits_promotion(state, deployment) => Some(Health::NeedsPromotion),
             DeploymentStatus::Running | DeploymentStatus::Pending | DeploymentStatus::Blocked => {
                 Some(Health::Deploying)
             }
@@ -114,21 +128,27 @@ impl Health {
     }
 
     pub fn needs_attention(self) -> bool {
-        self <= Health::NeedsPromotion
+        matches!(self, Health::Needs(_))
+    }
+
+    /// True if the job is not meant to do anything.
+    pub fn is_at_rest(self) -> bool {
+        self >= Health::Complete
+    }
+
+    /// A number that sorts as the values do.
+    pub fn rank(self) -> i64 {
+        let others =
+            [Health::Deploying, Health::Pending, Health::Running, Health::Complete, Health::ScaledDown];
+        match self {
+            Health::Needs(kind) => i64::MIN + kind as i64,
+            _ => others.iter().filter(|other| **other < self).count() as i64,
+        }
     }
 
     pub fn word(self) -> &'static str {
         match self {
-            Health::Failed => "failed",
-            Health::Degraded => "degraded",
-            Health::Restarting => "restarting",
-            Health::Unplaced => "not placed",
-            Health::WaitsForVolume => "waits for a volume",
-            Health::DeploymentFailed => "deployment failed",
-            Health::Stalled => "stalled",
-            Health::Blocked => "blocked",
-            Health::Paused => "paused",
-            Health::NeedsPromotion => "needs promotion",
+            Health::Needs(kind) => kind.as_str(),
             Health::Deploying => "deploying",
             Health::Pending => "pending",
             Health::Running => "running",
@@ -139,7 +159,7 @@ impl Health {
     }
 }
 
-/// The notices that make a job [`Health::Stalled`].
+/// The notices that make a job [`ConditionKind::Stalled`].
 pub fn stalls(state: &State, job: &Job) -> impl Iterator<Item = Notice> + use<> {
     paced(state, job).into_iter().filter(Notice::needs_attention)
 }

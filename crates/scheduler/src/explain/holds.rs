@@ -145,7 +145,7 @@ fn restore(state: &State, job: &Job) -> Option<Notice> {
     };
     let text = format!(
         "Version {version} is newer than the restored backup, and stays until you decide. `drover job revert {} \
-         {version}` keeps it, and any other version that you run or revert to replaces it.",
+         {version}` keeps it, and any other version that you run or revert to replaces it. You can also stop the job.",
         job.id
     );
     Some(Notice::new("restore", Stopped, text))

@@ -7,6 +7,7 @@ use sorting::Inserted;
 use state::{State, Work};
 
 use super::current::{runs, runs_everywhere};
+use super::defect::Defect;
 use crate::kind::desired_total;
 
 /// The allocations of one group that matter now.
@@ -62,10 +63,11 @@ impl<'a> Members<'a> {
 
     /// The places in which the present version runs or has succeeded. Allocations of the `active` deployment must be
     /// healthy too, because a task that is about to crash also runs for a moment.
-    pub(super) fn ready(&self, job: &Job, active: Option<DeploymentId>) -> i64 {
+    pub(super) fn ready(&self, state: &State, job: &Job, active: Option<DeploymentId>) -> i64 {
         let serving = self.live.iter().copied().filter(|alloc| {
             let is_judged = active == Some(alloc.deployment_id);
-            alloc.is_of(job) && runs(alloc) && (!is_judged || alloc.verdict() == Some(true))
+            let works = || job.kind.runs_to_completion() || Defect::of(state, alloc).is_none();
+            alloc.is_of(job) && runs(alloc) && works() && (!is_judged || alloc.verdict() == Some(true))
         });
         let places: BTreeSet<_> = serving.chain(self.succeeded()).map(Allocation::place).inserted();
         count(places.iter())

@@ -6,12 +6,18 @@
 use std::cell::OnceCell;
 use std::time::Duration;
 
-use model::{Job, JobType};
+use model::condition::ConditionKind;
+use model::{Allocation, Job, JobType};
 use state::{Gate, State};
 
+use super::defect::{Defect, missing_data};
+use super::reason::first_causes;
 use super::waiting::gate;
 use super::{awaits_promotion, deployment_wait, drain_waits, failed_evaluation, paced, volume_waits};
 use crate::places::{Course, Places, Wait};
+
+/// Number of allocations whose defects are told.
+const DEFECTS_MAX: usize = 5;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Notice {
@@ -64,11 +70,32 @@ pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
     let of = |kind, outlook| move |text| Notice::new(kind, outlook, text);
     let mut all = paced(state, job);
     all.extend(failed_evaluation(state, job).map(of("evaluation", Outlook::Stopped)));
+    all.extend(first_causes(state, job).into_iter().map(of("placement", Outlook::Note)));
     all.extend(deployment(state, job));
+    all.extend(
+        allocs().filter(|alloc| !alloc.terminal()).filter_map(|alloc| defect(state, alloc)).take(DEFECTS_MAX),
+    );
     all.extend(delayed_attempt(state, job).map(of("reschedule", Outlook::Passing)));
     all.extend(volume_waits(state, allocs()).into_iter().map(of("volume", Outlook::Attention)));
     all.extend(drain_waits(state, allocs()).into_iter().map(of("drain", Outlook::Passing)));
     all
+}
+
+/// What keeps a live allocation from its work, unless that is a failure or an ordinary start.
+fn defect(state: &State, alloc: &Allocation) -> Option<Notice> {
+    let Some(defect) = Defect::of(state, alloc) else {
+        return missing_data(alloc).map(|text| Notice::new("template", Outlook::Note, text));
+    };
+    let (kind, outlook) = match defect.kind() {
+        ConditionKind::CannotStart => ("template", Outlook::Attention),
+        ConditionKind::AddressChanged => ("address", Outlook::Attention),
+        ConditionKind::Unhealthy if alloc.verdict().is_none() || alloc.restart().has_turn() => {
+            ("check", Outlook::Passing)
+        }
+        ConditionKind::Unhealthy => ("check", Outlook::Attention),
+        _ => return None,
+    };
+    Some(Notice::new(kind, outlook, defect.reason(state, alloc)))
 }
 
 /// Batch work that an operator has stopped waits like a failure, but is not listed among the failures.

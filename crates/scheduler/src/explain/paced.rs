@@ -4,6 +4,7 @@ use model::{Allocation, ClientStatus, FeatureLevel, Job, JobType, TaskGroup};
 use state::{Round, State};
 
 use super::Outlook::{Attention, Note, Passing, Stopped};
+use super::defect::Defect;
 use super::wording::counted;
 use super::{Notice, holds, quota_against};
 
@@ -81,6 +82,11 @@ fn surge(state: &State, job: &Job, old: &Allocation) -> Notice {
 /// A move without a surge is over only when its replacement is healthy. A deployment speaks for its own allocations.
 fn arrival(state: &State, job: &Job) -> Option<Notice> {
     let key = (job.kind == JobType::Service).then(|| job.key())?;
+    // An unhealthy verdict is final. If the allocation works after all, that matters only to the moves that wait for it.
+    let holds_up_moves = std::cell::LazyCell::new(|| {
+        let mut live = state.allocs_of_job(&key).filter(|alloc| !alloc.terminal());
+        live.any(|alloc| alloc.asked_move().is_some() || state.is_on_draining_node(alloc))
+    });
     let unproven = state.allocs_of_job(&key).filter(|alloc| {
         // Older agents give no verdict outside of deployments.
         !alloc.terminal()
@@ -88,6 +94,7 @@ fn arrival(state: &State, job: &Job) -> Option<Notice> {
             && alloc.restart().judged == 0
             && state.alloc(alloc.previous_allocation).is_some_and(|old| old.terminal() && old.is_moving())
             && state.node(alloc.node_id).is_some_and(|node| node.feature_level() >= FeatureLevel::PROMISES)
+            && (alloc.verdict().is_none() || Defect::of(state, alloc).is_some() || *holds_up_moves)
     });
     let new =
         unproven.max_by_key(|alloc| alloc.verdict()).filter(|_| state.open_deployment(job).is_none())?;

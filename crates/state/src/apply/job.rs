@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::condition::Subject;
 use model::id::{EvalId, JobKey, RolloutId};
 use model::injected_faults::{self, Bug};
 use model::job::{JobSubmission, Origin};
@@ -229,6 +230,7 @@ impl Tx<'_> {
         }
         let purged = self.state.job(key).cloned();
         self.state.jobs.remove(key);
+        self.set_condition(&Subject::Job(key.clone()), None);
         self.reset_schedule(key);
         self.dirty.push(RowKey::job(key, incarnation));
         self.dirty.push(RowKey::summary(key, incarnation));

@@ -69,6 +69,12 @@ impl Tx<'_> {
             Operation::DeleteSentinelPolicy { name } => Ok(self.delete_sentinel_policy(name)),
             Operation::PutRegion { region } => Ok(self.put_region(region)),
             Operation::FollowCluster { cluster_id } => Ok(self.follow_cluster(cluster_id)),
+            Operation::SetConditions { changes, .. } => {
+                changes
+                    .iter()
+                    .for_each(|(subject, condition)| self.set_condition(subject, condition.as_ref()));
+                Ok(DONE)
+            }
             Operation::TakeConsul => Ok(self.take_consul()),
             Operation::TakeTurn { id, step, eval_id, .. } => self.take_turn(*id, *step, *eval_id),
             Operation::ChangeVolume { change } => self.change_volume(change),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::id::AllocId;
+use model::id::{AllocId, JobKey};
 use model::service_registration::Details;
 use model::{Allocation, ServiceRegistration};
 
@@ -86,6 +86,7 @@ impl Tx<'_> {
         if unchanged.is_none() {
             self.events.push(Event::Service { registration: registration.clone(), deleted: false });
         }
+        self.state.jobs.mark_changed(&JobKey::new(&registration.namespace, &registration.job_id));
         self.state.services.put(registration);
         self.dirty.push(RowKey::service(name));
         self.touch_table(Table::Services);
@@ -97,6 +98,7 @@ impl Tx<'_> {
         };
         self.dirty.push(RowKey::service(name));
         self.touch_table(Table::Services);
+        self.state.jobs.mark_changed(&JobKey::new(&registration.namespace, &registration.job_id));
         self.events.push(Event::Service { registration, deleted: true });
         true
     }

@@ -56,7 +56,7 @@ impl JobOperation {
 impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
-            Operation::TakeConsul => FeatureLevel::RELEASE_0_4,
+            Operation::TakeConsul | Operation::SetConditions { .. } => FeatureLevel::RELEASE_0_4,
             Operation::TakeInventory { .. }
             | Operation::ChangeVolume { change: VolumeChange::SetSnapshotOwner { .. } }
             | Operation::EndWaitForNodes { .. }

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use model::alloc::AskedMove;
+use model::condition::{Condition, Subject};
 use model::id::{AllocId, DeploymentId, EvalId, LockId, NodeId};
 use model::region::Region;
 use model::sentinel::SentinelPolicy;
@@ -105,6 +106,8 @@ pub enum Operation {
     FollowCluster { cluster_id: String },
     /// Records that the nodes use the Consul beside them. It does nothing once the cluster has had a job.
     TakeConsul,
+    /// Stores and clears what needs attention. Leader only.
+    SetConditions { tenure: u64, changes: Vec<(Subject, Option<Condition>)> },
     /// Moves a deployment on because of what other regions have done. Leader only.
     TakeTurn {
         tenure: u64,
@@ -142,6 +145,7 @@ impl Operation {
         match self {
             Operation::ExpireLock { tenure, .. }
             | Operation::TakeTurn { tenure, .. }
+            | Operation::SetConditions { tenure, .. }
             | Operation::ChangeAttachments { tenure, .. }
             | Operation::AdvanceMoves { tenure, .. }
             | Operation::AdvanceDrains { tenure, .. }

@@ -51,6 +51,7 @@ impl Command {
                     | Operation::EndWaitForNodes { .. }
                     | Operation::CompareAttachments { .. }
                     | Operation::TakeTurn { .. }
+                    | Operation::SetConditions { .. }
                     | Operation::ChangeAttachments { .. },
             } => Urgency::Plans,
             Command::OperateJob { .. }
@@ -87,6 +88,7 @@ impl Command {
             Command::Operate { operation: Operation::ChangeAttachments { changes, .. } } => changes.len(),
             Command::Operate { operation: Operation::AskMoves { moves } } => moves.len(),
             Command::Operate { operation: Operation::TakeInventory { part, .. } } => part.allocs.len(),
+            Command::Operate { operation: Operation::SetConditions { changes, .. } } => changes.len(),
             _ => 0,
         }
     }

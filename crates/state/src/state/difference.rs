@@ -12,8 +12,8 @@ use sorting::Inserted;
 use super::State;
 
 impl State {
-    /// The jobs that were written or removed, or whose allocations, evaluations or deployments were, in order. For
-    /// states that were loaded separately, these are all jobs.
+    /// The jobs that were written or removed, or whose allocations, evaluations, deployments, services or launches were,
+    /// in order. For states that were loaded separately, these are all jobs.
     pub fn jobs_that_differ<'a>(&'a self, other: &'a State) -> Vec<&'a JobKey> {
         differing(&self.jobs.records, &other.jobs.records).collect()
     }

@@ -124,12 +124,20 @@ impl GroupSummary {
     }
 }
 
-/// The progress of a periodic job's schedule.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+/// The progress of a periodic job's schedule. It outlasts the collection of the children.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct PeriodicLaunch {
+pub struct PeriodicLaunch {
     /// The last launch, or the start of the schedule, ns since 1970. No earlier launch is pending.
     pub(crate) launch_ns: i64,
+    /// How many launches have made no child since the last that did.
+    pub skipped: u64,
+    /// When a child last did all its work, ns since 1970; 0 if none has.
+    pub succeeded_ns: i64,
+    /// The id of the newest child that has ended by itself, if it left work undone.
+    pub failed_child: String,
+    /// The create index of that newest child, however it ended.
+    pub(crate) ended_index: u64,
 }
 
 /// Job key, incarnation (create index) and version. The incarnation separates a purged job from a new one of the same
@@ -300,6 +308,11 @@ impl Jobs {
             self.records.remove(key);
         }
         answer
+    }
+
+    /// Lets `State::jobs_that_differ` see a change that is stored outside of the job's record.
+    pub(crate) fn mark_changed(&mut self, key: &JobKey) {
+        self.change(key, |_| ());
     }
 
     pub(crate) fn tally(&self, key: &JobKey) -> Tally {

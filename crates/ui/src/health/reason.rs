@@ -2,52 +2,49 @@
 
 use api::evaluations::Metric;
 use maud::{Markup, html};
+use model::condition::{Condition, ConditionKind};
 use model::{Allocation, Job};
 use scheduler::explain::{self, Failure};
 use state::State;
 
-use super::{Health, failed_placement};
-use crate::part::text::{counted, time};
+use super::Health;
+use crate::part::text::time;
 
-pub(crate) fn of_job(state: &State, job: &Job, health: Health, worst: Option<&Allocation>) -> Option<Markup> {
+pub(crate) fn of_job(state: &State, job: &Job, health: Health) -> Option<Markup> {
+    let failure = || explain::failures(state, job).next();
     match health {
-        Health::Failed | Health::Degraded | Health::Restarting => of_alloc(state, worst?),
-        Health::Unplaced => {
-            let (group, metric) = failed_placement(state, job)?.failed_tg_allocs.iter().next()?;
-            let mut metric = Metric::from(&**metric);
-            if let Some(group) = job.group(group).filter(|_| metric.lacks_drivers()) {
-                metric.missing_drivers = explain::missing_drivers(state, job, group);
-            }
-            Some(html! { "Group " (group) " cannot be placed: " (of_metric(&metric)) "." })
+        Health::Needs(_) => {
+            let condition = explain::job_condition(state, job)?;
+            Some(of_condition(&condition, failure().map_or(0, |failure| failure.next.at_ns())))
         }
-        Health::DeploymentFailed | Health::Paused | Health::NeedsPromotion | Health::Deploying => {
-            let failure = explain::failures(state, job).next();
-            Some(html! {
-                (explain::deployment_wait(state, job)?)
-                @if let Some(failure) = failure { " " (of_failure(&failure)) }
-            })
-        }
-        Health::WaitsForVolume => Some(html! { (volume_waits(state, job).join(" ")) }),
-        Health::Stalled => {
-            let notices = explain::stalls(state, job);
-            Some(html! { (notices.map(|notice| notice.text).collect::<Vec<_>>().join(" ")) })
-        }
+        Health::Deploying => Some(html! {
+            (explain::deployment_wait(state, job)?)
+            @if let Some(failure) = failure() { " " (of_failure(&failure)) }
+        }),
         _ => None,
+    }
+}
+
+/// `next_attempt_ns` is 0 if none is set.
+pub(crate) fn of_condition(condition: &Condition, next_attempt_ns: i64) -> Markup {
+    html! {
+        (condition.reason)
+        @if next_attempt_ns > 0 { " Next attempt: " (time(next_attempt_ns)) "." }
+        @if condition.since_ns > 0 { " This began " (time(condition.since_ns)) "." }
+        @if condition.well_since_ns > 0 { " It ended " (time(condition.well_since_ns)) "." }
     }
 }
 
 /// What the job, its deployment and the drains of its nodes wait for, unless [`of_job`] says it already.
 pub(crate) fn waits(state: &State, job: &Job, health: Health) -> Vec<String> {
-    let deployment = explain::deployment_wait(state, job)
-        .filter(|_| health <= Health::Unplaced || health == Health::Stalled);
+    let deployment = explain::deployment_wait(state, job).filter(|_| {
+        health <= Health::Needs(ConditionKind::Unplaced) || health == Health::Needs(ConditionKind::Stalled)
+    });
     let paced = explain::paced(state, job).into_iter();
-    let paced = paced.filter(|notice| health != Health::Stalled || !notice.needs_attention());
+    let paced =
+        paced.filter(|notice| health != Health::Needs(ConditionKind::Stalled) || !notice.needs_attention());
     let drains = explain::drain_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc));
     paced.map(|notice| notice.text).chain(deployment).chain(drains).collect()
-}
-
-fn volume_waits(state: &State, job: &Job) -> Vec<String> {
-    explain::volume_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc))
 }
 
 pub(crate) fn of_alloc(state: &State, alloc: &Allocation) -> Option<Markup> {
@@ -61,18 +58,11 @@ fn of_failure(failure: &Failure) -> Markup {
 
 /// What kept the scheduler from placing a group.
 pub(crate) fn of_metric(metric: &Metric) -> String {
-    let exhausted = metric.dimension_exhausted.iter().flatten();
-    let exhausted =
-        exhausted.map(|(what, nodes)| format!("{what} is exhausted on {}", counted(*nodes, "node")));
-    let filtered = metric.constraint_filtered.iter().flatten();
-    let filtered = filtered.map(|(rule, nodes)| format!("“{rule}” excludes {}", counted(*nodes, "node")));
-    let quotas =
-        metric.quota_exhausted.iter().flatten().map(|what| format!("the quota is exhausted ({what})"));
-    let reasons: Vec<_> =
-        quotas.chain(exhausted).chain(filtered).chain(metric.missing_drivers.iter().cloned()).collect();
-    if reasons.is_empty() {
-        "no eligible node is in its datacenters and node pool".to_owned()
-    } else {
-        reasons.join("; ")
-    }
+    let (exhausted, filtered) = (metric.dimension_exhausted.iter(), metric.constraint_filtered.iter());
+    explain::shortage(
+        metric.quota_exhausted.iter().flatten(),
+        exhausted.flatten(),
+        filtered.flatten(),
+        &metric.missing_drivers,
+    )
 }

@@ -34,7 +34,7 @@ impl JobAllocs {
         for (name, group) in summary.into_iter().flat_map(|summary| summary.groups.iter()) {
             count(name.as_str(), Generation::New, "not placed", group.queued);
         }
-        let (mut places, current) = (Vec::new(), current(job, &all));
+        let (mut places, current) = (Vec::new(), current(state, job, &all));
         for alloc in &current {
             count(&alloc.task_group, Generation::of(alloc, job), alloc.client_status.as_str(), 1);
             places.push((alloc.node_id, alloc.client_status));

@@ -55,9 +55,10 @@ impl JobRow {
         Some(row)
     }
 
-    /// The health with [`Health::Stalled`], which the row cannot keep, because it depends on other jobs.
+    /// The health with what the row cannot keep: waits for other jobs, and the stored condition.
     pub(crate) fn health_in(&self, state: &State) -> Health {
-        if self.may_stall { self.health.or_stalled(state, &self.job) } else { self.health }
+        let evident = if self.may_stall { self.health.or_stalled(state, &self.job) } else { self.health };
+        evident.or_stored(state, &self.key)
     }
 
     pub(crate) fn allocs(&self, state: &State) -> &JobAllocs {

@@ -3,11 +3,12 @@
 use maud::{Markup, html};
 use model::Node;
 use model::node::Eligibility;
-use scheduler::explain::{drain_waits, node_state};
+use scheduler::explain::{drain_waits, node_condition, node_state};
 use serde_json::json;
 use sorting::Inserted;
 
 use super::whatif;
+use crate::health::reason;
 use crate::part::allocations;
 use crate::part::chart::{self, Chart};
 use crate::part::form::{self, Confirm};
@@ -33,13 +34,6 @@ pub(crate) fn page(cx: &Context, node: &Node) -> Page {
         ("Scheduling", &node.eligibility.as_str()),
         ("Drain deadline", &time(node.drain.as_ref().map_or(0, |drain| drain.force_deadline_ns))),
     ]);
-    let reason = match node_state(node) {
-        "down" | "disconnected" => "This client has stopped sending heartbeats.",
-        "draining" => "The allocations of this client are moving to others.",
-        "ineligible" if !node.trouble.is_empty() => &node.trouble,
-        "ineligible" => "This client takes no new allocations. Those that it has keep running.",
-        _ => "",
-    };
     let in_namespace = cx.url.selection("namespace");
     let allocs = allocations::visible(
         cx,
@@ -47,7 +41,9 @@ pub(crate) fn page(cx: &Context, node: &Node) -> Page {
     );
     let volumes = node.host_volumes.iter().map(|(name, volume)| (name.clone(), volume.path.clone()));
     let body = html! {
-        @if !reason.is_empty() { p #reason class={ "notice " (tone(node_state(node))) } { (reason) } }
+        @if let Some(condition) = node_condition(cx.state, node) {
+            p #reason class={ "notice " (tone(condition.kind.as_str())) } { (reason::of_condition(&condition, 0)) }
+        }
         @for wait in drain_waits(cx.state, allocs.iter().map(|alloc| &***alloc)) { p.notice { (wait) } }
         section #details .card { (details) }
         (card("Resources", html! {

@@ -15,7 +15,7 @@ use crate::{Context, Interrupt, Need, Page};
 pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     cx.require(Need::NodeRead)?;
     let (ready, others): (Vec<_>, Vec<_>) =
-        selection::nodes(cx).into_iter().partition(|row| row.state == "ready");
+        selection::nodes(cx).into_iter().partition(|row| row.condition(cx.state).is_none());
     let body = html! {
         (filters(cx, &[]))
         @if !others.is_empty() { (card("Needs attention", table(cx, "problems", &others).short().render(cx))) }
@@ -54,7 +54,7 @@ pub(crate) fn table<'a>(
         .column("ID", |row| html! { span.id { (row.id.short()) } })
         .by(|row| Key::of_id(row.id.0))
         .minor()
-        .status(|row| row.state)
+        .status(|row| row.word())
         .text("Datacenter", |row| &row.datacenter)
         .minor()
         .text("Node pool", |row| &row.pool)

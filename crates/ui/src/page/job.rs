@@ -6,6 +6,7 @@ use acl::Capability::{
     AllocExec, AllocLifecycle, DeregisterJob, DispatchJob, ForcePeriodicJob, PurgeJob, RegisterJob, SubmitJob,
 };
 use maud::{Markup, html};
+use model::condition::ConditionKind;
 use model::job::Dependency;
 use model::{Job, JobKey};
 use sorting::SliceOrder;
@@ -109,7 +110,7 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
     html! {
         @if let Some(region) = multiregion::failed_region(cx, job) {
             p #reason .notice.unplaced { (multiregion::blocked_by(job, region)) }
-        } @else if let Some(reason) = reason::of_job(cx.state, job, health, allocs.worst.as_deref()) {
+        } @else if let Some(reason) = reason::of_job(cx.state, job, health) {
             p #reason class={ "notice " (tone(health.word())) } {
                 (reason)
                 @if let Some(alloc) = &allocs.worst {
@@ -119,8 +120,8 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
         }
         @for wait in reason::waits(cx.state, job, health) { p.notice { (wait) } }
         @for status in (cx.autoscaler_status)(job) { p.notice { (status) } }
-        @if health == Health::Unplaced { (why::not_placed(cx, job)) }
-        @if let Some(rollout) = rollout.filter(|one| one.status.active() || health == Health::DeploymentFailed) {
+        @if health == Health::Needs(ConditionKind::Unplaced) { (why::not_placed(cx, job)) }
+        @if let Some(rollout) = rollout.filter(|one| one.status.active() || health == Health::Needs(ConditionKind::DeploymentFailed)) {
             (deployment::progress(cx, rollout))
         }
         (multiregion::regions(cx, job))
@@ -154,7 +155,7 @@ fn current_allocations(allocs: &JobAllocs) -> Markup {
 fn details(cx: &Context, job: &Job) -> Markup {
     let schedule: Vec<_> = job.periodic.iter().flat_map(|periodic| periodic.texts()).collect();
     let periodic = job.periodic.as_ref().filter(|_| job.has_active_schedule());
-    let next_ns = periodic.and_then(|periodic| periodic.schedule()?.next(cx.now_ns));
+    let next_ns = periodic.and_then(|_| cx.state.schedule_of(job)?.next(cx.now_ns));
     let limit = job.max_running().filter(|_| !job.dispatched);
     html! {
         @if let Some(ui) = &job.ui {

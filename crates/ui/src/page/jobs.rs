@@ -3,6 +3,7 @@
 use acl::Capability::{ListJobs, RegisterJob, SubmitJob};
 use maud::{Markup, html};
 use model::DeploymentStatus;
+use model::condition::ConditionKind;
 
 use crate::health::{Health, reason};
 use crate::overview::JobRow;
@@ -14,6 +15,8 @@ use crate::{Context, Interrupt, Need, Page};
 
 /// The most blocked deployments for which one page asks the other regions.
 const BLOCKED_MAX: usize = 20;
+/// The most clients whose reasons the page gives. The list of clients has all.
+const IMPAIRED_MAX: usize = 5;
 
 /// A job in a list. Without `read-job` the viewer learns only what `/v1/jobs` tells, and no health.
 pub(crate) struct Listed<'a> {
@@ -49,6 +52,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     let servers = super::servers::warnings(cx);
     let body = html! {
         (unreachable_clients(cx))
+        (impaired_clients(cx))
         (replication::warnings(cx))
         (super::storage::csi_volumes::detach_warning(cx))
         (form::filters(cx, "Search jobs", &selections, expression))
@@ -117,7 +121,7 @@ fn mark_blocked(cx: &Context, jobs: &mut [Listed]) {
     };
     for one in jobs.iter_mut().filter(waits).take(BLOCKED_MAX) {
         if multiregion::failed_region(cx, &one.row.job).is_some() {
-            one.health = Some(Health::Blocked);
+            one.health = Some(Health::Needs(ConditionKind::Blocked));
         }
     }
 }
@@ -135,12 +139,19 @@ fn unreachable_clients(cx: &Context) -> Markup {
     }
 }
 
+/// Clients that answer, but cannot write, or have a wrong clock or a new address.
+fn impaired_clients(cx: &Context) -> Markup {
+    let impaired = cx.node_rows().filter(|row| !row.is_unreachable);
+    let impaired = impaired.filter_map(|row| row.condition(cx.state)).filter(|own| own.kind.may_recur());
+    html! { @for condition in impaired.take(IMPAIRED_MAX) { p.notice.failed { (reason::of_condition(&condition, 0)) } } }
+}
+
 fn attention(cx: &Context, jobs: &[Listed]) -> Markup {
     let why = |Listed { row, health }: &Listed| match health {
-        Some(Health::Blocked) => {
+        Some(Health::Needs(ConditionKind::Blocked)) => {
             Some(multiregion::blocked_by(&row.job, multiregion::failed_region(cx, &row.job)?))
         }
-        _ => reason::of_job(cx.state, &row.job, (*health)?, row.allocs(cx.state).worst.as_deref()),
+        _ => reason::of_job(cx.state, &row.job, (*health)?),
     };
     let table = begin("problems", jobs).column("Reason", move |one| html! { (why(one).unwrap_or_default()) });
     let table = table.column("Allocations", |one| allocations(cx, one)).minor();
@@ -170,7 +181,7 @@ fn begin<'a, 'b>(name: &'static str, jobs: &'a [Listed<'b>]) -> Table<'a, Listed
         })
         .by(|one| Key::Text(&one.row.id))
         .column("Status", |one| mark(one.word()))
-        .by(|one| one.health.map_or_else(|| Key::Text(one.word()), |health| Key::Number(health as i64)))
+        .by(|one| one.health.map_or_else(|| Key::Text(one.word()), |health| Key::Number(health.rank())))
 }
 
 fn allocations(cx: &Context, Listed { row, health }: &Listed) -> Markup {

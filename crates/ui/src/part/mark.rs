@@ -7,11 +7,12 @@ pub(crate) fn tone(word: &str) -> &'static str {
     match word {
         "running" | "in use" | "ready" | "alive" | "healthy" | "success" => "running",
         "complete" | "successful" => "complete",
-        "failed" | "degraded" | "deployment failed" | "down" | "unhealthy" | "failure" | "unreachable" => {
-            "failed"
-        }
+        "failed" | "degraded" | "deployment failed" | "down" | "unhealthy" | "failure" | "unreachable"
+        | "cannot write" | "address changed" | "cannot start" | "crash loop" | "not running"
+        | "last run failed" => "failed",
         "not placed" | "blocked" | "restarting" | "paused" | "needs promotion" | "draining"
-        | "ineligible" | "waiting" | "stalled" | "waits for a volume" | "unschedulable" => "unplaced",
+        | "ineligible" | "waiting" | "stalled" | "waits for a volume" | "unschedulable" | "clock is off"
+        | "launch skipped" => "unplaced",
         "lost" | "disconnected" => "lost",
         "stopped" | "dead" | "scaled down" | "canceled" | "cancelled" | "left" => "stopped",
         _ => "pending",

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use api::attention::Attention;
 use controllers::leader::Order;
 use model::NodeStatus;
 use state::{Command, JobOperation, Operation, Outcome, Refusal, State};
@@ -12,6 +13,8 @@ use crate::{App, CommandError};
 
 /// How long a majority may take to confirm this leader before it writes a node's status.
 const CONFIRM_LIMIT: Duration = Duration::from_millis(1_500);
+/// The most changes of conditions that are logged for one command.
+const CONDITIONS_LOGGED: usize = 20;
 const BUSY_PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) async fn carry_out(app: &App, order: Order) {
@@ -56,6 +59,17 @@ fn log(state: &State, command: &Command, outcome: &Outcome) {
         }
         (Command::SetNodeStatus { node_id, status, event, .. }, _) => {
             tracing::warn!(node = %node_id, name = name(*node_id), status = status.as_str(), "{}", event.message);
+        }
+        (Command::Operate { operation: Operation::SetConditions { changes, .. } }, _) => {
+            for (subject, condition) in changes.iter().take(CONDITIONS_LOGGED) {
+                let Attention { subject, namespace, id, kind, reason, well_since, .. } =
+                    Attention::of(subject, &condition.clone().unwrap_or_default());
+                if condition.is_none() {
+                    tracing::info!(subject, namespace, id, "needs no attention any more");
+                } else if well_since.is_none() {
+                    tracing::info!(subject, namespace, id, kind, reason, "needs attention");
+                }
+            }
         }
         (Command::Operate { operation: Operation::EndWaitForNodes { .. } }, _) => {
             let silent_nodes = state.nodes().filter(|node| node.owes_inventory).count();

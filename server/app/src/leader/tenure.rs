@@ -118,11 +118,15 @@ enum Finished {
     Assignment(Assignment, Verdict),
 }
 
+const IDLE_TICK: Duration = Duration::from_secs(5);
+
 struct Tenure<'a> {
     app: &'a Arc<App>,
     leader: Leader,
     /// When evaluations were last ready for a worker.
     last_ready: Ticks,
+    /// When the results of the servers' probes are next read, monotonic ns.
+    probes_due_ns: i64,
     work: JoinSet<Finished>,
 }
 
@@ -143,8 +147,9 @@ impl<'a> Tenure<'a> {
         app.leader.liveness.clear();
         let settings =
             Settings { heartbeats: app.options.heartbeats, follow_up_ns: FOLLOW_UP_NS, seed: app.seed() };
-        let leader = timers::REBUILD.time(|| Leader::new(batches.start(), settings, now(app)));
-        let mut tenure = Tenure { app, leader, last_ready: app.clock.ticks(), work: JoinSet::new() };
+        let leader = timers::REBUILD.time(|| Leader::new(batches.start(), settings, app.now()));
+        let mut tenure =
+            Tenure { app, leader, last_ready: app.clock.ticks(), probes_due_ns: 0, work: JoinSet::new() };
         let turns = Turns::default();
         batches.start().deployments().for_each(|deployment| turns.note(deployment));
         let _tasks = start_tasks(app, number, &turns);
@@ -164,7 +169,7 @@ impl<'a> Tenure<'a> {
                     }
                     let events = batch.events.iter().map(|(index, event)| (*index, event));
                     let was_draining = tenure.leader.is_draining();
-                    tenure.leader.on_events(&batch.state, events, now(app));
+                    tenure.leader.on_events(&batch.state, events, app.now());
                     // A script that drains an empty node finds the drain complete with its next command.
                     if tenure.leader.is_draining() && !was_draining {
                         interval.reset_immediately();
@@ -176,7 +181,7 @@ impl<'a> Tenure<'a> {
                 Some(finished) = tenure.work.join_next() => match finished {
                     Ok(Finished::Order(None)) => {}
                     Ok(Finished::Order(Some(topic))) => tenure.leader.on_done(topic, app.state().index()),
-                    Ok(Finished::Assignment(own, verdict)) => tenure.leader.on_verdict(own, verdict, now(app)),
+                    Ok(Finished::Assignment(own, verdict)) => tenure.leader.on_verdict(own, verdict, app.now()),
                     // The leader would wait for that work for ever, so the panic ends this tenure too.
                     Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
                     Err(_) => return,
@@ -190,6 +195,8 @@ impl<'a> Tenure<'a> {
                     is_idle = tenure.leader.is_idle(batches.start()) && app.leader.liveness.is_empty();
                 }
                 () = app.leader.liveness.reported(), if !is_ticking => {}
+                // A server may fail, join or leave without an event.
+                () = tokio::time::sleep(IDLE_TICK), if !is_ticking => {}
             }
             tenure.start_work(batches.start());
             app.leader.backlog.note(batches.start().index(), tenure.leader.ready_count());
@@ -205,8 +212,12 @@ impl<'a> Tenure<'a> {
     /// Returns how long it took.
     fn tick(&mut self, state: &State) -> Duration {
         let (app, leader) = (self.app, &mut self.leader);
-        let (began, now, doubted) = (app.clock.ticks(), now(app), leader.heartbeats.doubts_itself());
+        let (began, now, doubted) = (app.clock.ticks(), app.now(), leader.heartbeats.doubts_itself());
         node_status::report(&app.leader.liveness, leader, state, now);
+        if now.ticks_ns >= self.probes_due_ns {
+            self.probes_due_ns = now.ticks_ns + 1_000_000_000;
+            leader.attention.note_servers(state, app.server_faults(), now);
+        }
         leader.on_tick(state, now);
         node_status::log_doubt(doubted, leader.heartbeats.doubts_itself());
         leader.gauges().into_iter().for_each(|(name, value)| app.metrics.gauge(name, &[]).set(value as f64));
@@ -214,7 +225,7 @@ impl<'a> Tenure<'a> {
     }
 
     fn start_work(&mut self, state: &State) {
-        let now = now(self.app);
+        let now = self.app.now();
         for order in self.leader.take_orders(state, now) {
             let (app, topic) = (self.app.clone(), order.topic.clone());
             self.work.spawn(
@@ -247,6 +258,9 @@ fn start_tasks(app: &Arc<App>, tenure: u64, turns: &Turns) -> JoinSet<()> {
     tasks
 }
 
-fn now(app: &App) -> Now {
-    Now { ticks_ns: app.clock.ticks().as_ns(), wall_ns: app.clock.now_ns() }
+impl App {
+    /// This instant on both of the server's clocks.
+    pub fn now(&self) -> Now {
+        Now { ticks_ns: self.clock.ticks().as_ns(), wall_ns: self.clock.now_ns() }
+    }
 }

@@ -1,28 +1,38 @@
-//! All that the web interface lists under "Needs attention", from the same sources.
+//! The series of what needs attention, and of the facts behind it.
 
-use std::collections::BTreeSet;
-
+use model::Job;
+use model::condition::ConditionKind;
 use runtime::metrics::{Scrape, job_labels};
-use scheduler::explain::{Health, node_state, stalls};
-use sorting::Inserted;
+use scheduler::explain::{failing_check_count, node_condition, node_state, stalls};
 use state::State;
 
 use super::SERIES_MAX;
 use crate::App;
-
-type Pairs<'a> = Vec<(&'a str, &'a str)>;
+use crate::attention::{in_turns, waiting_volumes};
 
 pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
     let replication = app.leader.replication.lock().clone();
-    let nodes = state.nodes().filter(|node| node_state(node) != "ready");
-    let nodes: Vec<_> = nodes.map(|node| (node, node.id.text())).collect();
-    let nodes = nodes
-        .iter()
-        .map(|(node, id)| vec![("node", node.name.as_str()), ("node_id", id), ("state", node_state(node))]);
+    let jobs = app.jobs_needing_attention(state);
+    for (job, kind) in first(scrape, &jobs) {
+        let mut labels = job_labels(&job.namespace, &job.id, &job.parent_id);
+        labels.push(("state", kind.as_str()));
+        labels.extend(
+            stalls(state, job).max_by_key(|notice| notice.outlook).map(|notice| ("stalled", notice.kind)),
+        );
+        scrape.gauge("nomad.attention.job", &scrape.labels(labels), 1.0);
+    }
+    let volumes = waiting_volumes(state);
+    for key in first(scrape, &volumes) {
+        scrape.gauge(
+            "nomad.attention.volume",
+            &scrape.labels([("namespace", key.namespace.as_str()), ("volume", key.id.as_str())]),
+            1.0,
+        );
+    }
     let counts = [
-        ("job", each(scrape, "nomad.attention.job", jobs(app, state))),
-        ("node", each(scrape, "nomad.attention.node", nodes.collect())),
-        ("volume", each(scrape, "nomad.attention.volume", volumes(state))),
+        ("job", jobs.len()),
+        ("node", nodes(state, scrape)),
+        ("volume", volumes.len()),
         ("servers", app.server_warnings().len()),
         ("backup", usize::from(!app.backup_failure().is_empty())),
         ("replication", usize::from(!replication.error.is_empty()) + replication.losing.len()),
@@ -30,45 +40,62 @@ pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
     for (kind, count) in counts {
         scrape.gauge("nomad.attention.items", &scrape.labels([("kind", kind)]), count as f64);
     }
-}
-
-/// Adds a series for each of the first items, and returns the number of all.
-fn each(scrape: &mut Scrape, name: &str, items: Vec<Pairs<'_>>) -> usize {
-    let count = items.len();
-    scrape.leave_out(count.saturating_sub(SERIES_MAX));
-    for labels in items.into_iter().take(SERIES_MAX) {
-        scrape.gauge(name, &scrape.labels(labels), 1.0);
-    }
-    count
-}
-
-/// Children come last, so that many failed runs hide no service.
-fn jobs<'a>(app: &App, state: &'a State) -> Vec<Pairs<'a>> {
-    let failed_elsewhere = app.leader.failed_elsewhere.lock().clone();
-    let (mut jobs, mut children) = (Vec::new(), Vec::new());
-    for (key, job, summary) in state.jobs() {
-        let is_blocked = || {
-            state.latest_deployment(key).is_some_and(|deployment| failed_elsewhere.contains(&deployment.id))
-        };
-        let health = match Health::of(state, job, summary) {
-            Health::Deploying if is_blocked() => Health::Blocked,
-            health if health.needs_attention() => health,
-            _ => continue,
-        };
-        let mut labels = job_labels(&job.namespace, &job.id, &job.parent_id);
-        labels.push(("state", health.word()));
-        labels.extend(
-            stalls(state, job).max_by_key(|notice| notice.outlook).map(|notice| ("stalled", notice.kind)),
+    for (member, seconds) in app.server_skews() {
+        scrape.gauge(
+            "nomad.clock_skew_seconds",
+            &scrape.labels([("server", member.name.as_str())]),
+            seconds as f64,
         );
-        if job.parent_id.is_empty() { &mut jobs } else { &mut children }.push(labels);
     }
-    jobs.append(&mut children);
-    jobs
+    facts_of_jobs(state, scrape);
 }
 
-fn volumes(state: &State) -> Vec<Pairs<'_>> {
-    let used: BTreeSet<_> =
-        state.claimed_volumes().chain(state.attachments().map(|(key, ..)| key)).inserted();
-    let waiting = used.into_iter().filter(|key| state.waits_of(key).next().is_some());
-    waiting.map(|key| vec![("namespace", key.namespace.as_str()), ("volume", key.id.as_str())]).collect()
+/// Returns how many need attention.
+fn nodes(state: &State, scrape: &mut Scrape) -> usize {
+    let mut nodes: Vec<(ConditionKind, _)> =
+        state.nodes().filter_map(|node| Some((node_condition(state, node)?.kind, node))).collect();
+    sorting::SliceOrder::order_by_key(&mut nodes[..], |(kind, _)| *kind);
+    for (kind, node) in first(scrape, &nodes) {
+        let id = node.id.text();
+        let names = [("node", node.name.as_str()), ("node_id", &id)];
+        let labels = names.into_iter().chain([("state", node_state(node)), ("kind", kind.as_str())]);
+        scrape.gauge("nomad.attention.node", &scrape.labels(labels), 1.0);
+        if node.clock_skew_seconds() != 0 {
+            scrape.gauge("nomad.clock_skew_seconds", &scrape.labels(names), node.clock_skew_seconds() as f64);
+        }
+    }
+    nodes.len()
+}
+
+fn facts_of_jobs(state: &State, scrape: &mut Scrape) {
+    let [mut checks, mut restarts, mut successes]: [Vec<(&Job, f64)>; 3] = Default::default();
+    for (key, job, _) in state.jobs() {
+        let (mut failing, mut restarted) = (0, 0.0);
+        for alloc in state.allocs_of_job(key).filter(|alloc| !alloc.terminal()) {
+            failing += failing_check_count(state, alloc);
+            restarted += alloc.task_states.values().map(|task| task.restarts as f64).sum::<f64>();
+        }
+        checks.extend((failing > 0).then_some((&**job, failing as f64)));
+        restarts.extend((restarted > 0.0).then_some((&**job, restarted)));
+        successes.extend(
+            state
+                .periodic_history(key)
+                .map(|history| (&**job, (history.succeeded_ns / 1_000_000_000) as f64)),
+        );
+    }
+    for (name, values) in [
+        ("nomad.job.failing_checks", checks),
+        ("nomad.job.restarts", restarts),
+        ("nomad.periodic.last_success_timestamp_seconds", successes),
+    ] {
+        for (job, value) in first(scrape, &in_turns(values, |(job, _)| job.namespace.as_str())) {
+            scrape.gauge(name, &scrape.labels(job_labels(&job.namespace, &job.id, &job.parent_id)), *value);
+        }
+    }
+}
+
+/// The items that get a series. The scrape counts the others.
+fn first<'a, T>(scrape: &mut Scrape, items: &'a [T]) -> &'a [T] {
+    scrape.leave_out(items.len().saturating_sub(SERIES_MAX));
+    &items[..items.len().min(SERIES_MAX)]
 }

@@ -115,7 +115,7 @@ fn encode_matching(command: &CommandEvents, state: &State, subscription: &Subscr
         _ => true,
     });
     let shown = newest_first.filter_map(|event| {
-        let Line { topic, key, namespace, filter_keys } =
+        let Line { topic, key, namespace, filter_keys, .. } =
             Line::of(event).filter(|line| subscription.matches(line))?;
         Some(api::events::Event {
             filter_keys,

@@ -1,4 +1,4 @@
-//! Handlers for `explain` and `whatif`. Any server answers them from its newest state.
+//! Handlers for `explain`, `attention` and `whatif`.
 
 mod job;
 
@@ -22,7 +22,9 @@ use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 
-const TABLES: [Table; 9] = [
+const TABLES: [Table; 11] = [
+    Table::Conditions,
+    Table::Services,
     Table::Jobs,
     Table::JobSummaries,
     Table::Allocs,
@@ -61,6 +63,15 @@ pub(crate) async fn evaluation(
         }
     })
     .await
+}
+
+pub(crate) async fn attention(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
+    let namespace = request.namespace().filter(|name| !name.is_empty()).unwrap_or("*").to_owned();
+    let (listing, rights) = (app.clone(), request.caller.rights.clone());
+    // This reads every job, so keep it off the request threads.
+    let turn = app.long_work.turn(&request.caller).await;
+    let list = turn.run(move || listing.attention(&rights, &namespace)).await?;
+    Ok(Response::json(&list, request.params.pretty()))
 }
 
 /// Reports what would move and what would not fit after a hypothetical change.

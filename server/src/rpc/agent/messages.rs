@@ -9,7 +9,7 @@ use model::Node;
 use model::codec::decode;
 use proto::v1::agent_message::Body as FromAgent;
 use proto::v1::server_message::Body as ToAgent;
-use proto::v1::{AgentMessage, StatusAck, StatusBatch};
+use proto::v1::{AgentMessage, ServerMessage, StatusAck, StatusBatch};
 use tonic::{Status, Streaming};
 use tracing::Instrument;
 
@@ -19,6 +19,7 @@ use super::send;
 use crate::rpc::peer::malformed;
 use crate::rpc::template_data::Subscriptions;
 use app::App;
+use app::attention::ClockSkew;
 use app::metrics::timers;
 use app::sessions::AgentQueue;
 
@@ -82,9 +83,24 @@ impl Handler<'_> {
         mut writes: Sender<AgentMessage>,
         mut others: Sender<AgentMessage>,
     ) -> Result<(), Status> {
+        let (mut skew, mut told) = (ClockSkew::default(), None);
         while let Some(message) = next(self.app, self.agent, messages).await? {
             let queue = match message.body {
-                Some(FromAgent::Heartbeat(_) | FromAgent::Hello(_)) | None => continue,
+                Some(FromAgent::Heartbeat(heartbeat)) => {
+                    skew.note(heartbeat.time_ns, self.app.now());
+                    // Reading must not wait, so the next heartbeat tries again if the queue is full.
+                    if skew.seconds != told
+                        && let Ok(room) = self.to_agent.try_reserve()
+                    {
+                        told = skew.seconds;
+                        room.send(Box::new(ServerMessage {
+                            body: told.map(ToAgent::ClockSkewSeconds),
+                            ..Default::default()
+                        }));
+                    }
+                    continue;
+                }
+                Some(FromAgent::Hello(_)) | None => continue,
                 Some(FromAgent::Status(_) | FromAgent::Node(_)) => &mut writes,
                 Some(_) => &mut others,
             };

@@ -21,6 +21,9 @@ macro_rules! excuses {
 
 excuses! {
     LowerCount: "to a lower count",
+    AwaitsOperator: "What waits for you needs attention although it works",
+    WaitsAsAsked: "A version that waits for another job or in a queue does not fall short",
+    EarlyElection: "An election in that first minute begins the minute again",
     NoLimit: "to `max_parallel = 0`",
     TwoLimits: "An update and a drain or a rebalancing at the same time each have their own limit",
     Reconnection: "to the choice between two allocations after a disconnect",

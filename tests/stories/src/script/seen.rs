@@ -11,6 +11,8 @@ use state::State;
 pub struct Seen {
     pub job: Arc<Job>,
     pub allocs: Vec<Alloc>,
+    /// Why it needs attention, if it does.
+    pub condition: Option<model::condition::Condition>,
     deployments: Vec<Arc<Deployment>>,
 }
 
@@ -41,7 +43,12 @@ impl Seen {
             status: alloc.client_status.as_str(),
             healthy: alloc.deployment_status.and_then(|status| status.healthy),
         });
-        Seen { job, allocs: allocs.collect(), deployments: state.deployments_of_job(&key).cloned().collect() }
+        Seen {
+            condition: scheduler::explain::job_condition(state, &job),
+            job,
+            allocs: allocs.collect(),
+            deployments: state.deployments_of_job(&key).cloned().collect(),
+        }
     }
 
     /// The allocations that run and are meant to.

@@ -122,6 +122,11 @@ async fn print_one(
     if args.short {
         return Ok(0);
     }
+    let explanation = get_optional::<JobExplanation>(&client, &format!("{path}/explain"), "job").await?;
+    let attention = explanation.as_ref().and_then(|explanation| explanation.attention.as_ref());
+    if let Some(attention) = attention.filter(|attention| attention.since.is_some()) {
+        console.line(format!("\n{}", view::attention::paragraph(attention)));
+    }
     if job.periodic.is_some() || job.parameterized_job.is_some() {
         let word = if job.parameterized_job.is_some() { "dispatch" } else { "periodic" };
         let prefix = format!("{}/{word}-", stub.id);
@@ -136,7 +141,6 @@ async fn print_one(
         return Ok(0);
     }
     if view::job::may_wait(&job) {
-        let explanation = get_optional::<JobExplanation>(&client, &format!("{path}/explain"), "job").await?;
         let waits: Vec<_> =
             explanation.iter().flat_map(|job| &job.waits).map(|wait| output::visible(wait)).collect();
         if !waits.is_empty() {

@@ -34,7 +34,7 @@ pub(super) fn command() -> Command {
     Command::new("wait", "Wait until all desired allocations of a job are running or complete", run)
         .usage("[options] <job>")
         .note(
-            "The exit status is 0 once they are, and no deployment, dependency, queue, move or rolling restart is left. \
+            "The exit status is 0 once they are and pass their checks, and no deployment, dependency, queue, move or rolling restart is left. \
              It is 1 if one of those has stopped, the job will not get there, or the timeout passes.",
         )
         .example("-timeout=2m web")

@@ -23,6 +23,7 @@ pub(super) fn of(event: &Event, topic: &str, cause: Cause, index: u64) -> String
         Event::NodePool { .. } | Event::Acl { .. } => ("Upserted", true),
         Event::Volume { .. } | Event::HostVolume { .. } => ("Registered", true),
         Event::Service { .. } => ("Registration", true),
+        Event::Condition { deleted, .. } => (if *deleted { "Cleared" } else { "Needed" }, true),
         Event::VolumeUse { .. } => ("Claim", true),
         Event::Variable { .. } | Event::Cause(_) | Event::Launched(_) | Event::Tenure(_) => ("Updated", true),
     };

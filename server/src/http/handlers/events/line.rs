@@ -1,6 +1,7 @@
 //! An event as subscribers see it: the names by which they choose it, and the whole object.
 
-use acl::Rights;
+use acl::{Rights, Scope};
+use model::condition::Subject;
 use serde_json::{Value, json};
 use state::{Event, State};
 
@@ -14,6 +15,8 @@ pub(super) struct Line<'a> {
     /// Empty for an object of the whole cluster.
     pub(super) namespace: &'a str,
     pub(super) filter_keys: Vec<String>,
+    /// What a subscriber must be allowed to read, if the topic does not say.
+    pub(super) scope: Option<Scope>,
 }
 
 impl<'a> Line<'a> {
@@ -22,7 +25,7 @@ impl<'a> Line<'a> {
         let line = |topic, key: &str, namespace: &'a str, filter_keys: &[&str]| {
             let filter_keys =
                 filter_keys.iter().filter(|key| !key.is_empty()).map(|key| (*key).to_owned()).collect();
-            Some(Line { topic, key: key.to_owned(), namespace, filter_keys })
+            Some(Line { topic, key: key.to_owned(), namespace, filter_keys, scope: None })
         };
         match event {
             Event::Job { key, .. } | Event::JobRemoved { key, .. } => {
@@ -56,6 +59,15 @@ impl<'a> Line<'a> {
             Event::Volume { volume, .. } | Event::VolumeUse { volume, .. } => {
                 line("CSIVolume", &volume.id, &volume.namespace, &[&volume.name, &volume.plugin_id])
             }
+            Event::Condition { subject, .. } => match &**subject {
+                Subject::Job(key) => line("Attention", key.id(), key.namespace(), &[]),
+                Subject::Node(id) => {
+                    Some(Line { scope: Some(Scope::Node), ..line("Attention", &id.text(), "", &[])? })
+                }
+                Subject::Server(name) => {
+                    Some(Line { scope: Some(Scope::Operator), ..line("Attention", name, "", &[])? })
+                }
+            },
             Event::Plugin { id, .. } => line("CSIPlugin", id, "", &[]),
             Event::Cause(_) | Event::Launched(_) | Event::Tenure(_) => None,
         }
@@ -96,6 +108,9 @@ pub(super) fn payload(event: &Event, state: &State, rights: &Rights) -> Option<V
             let plugin = csi_view::plugin(state, &volume.plugin_id, |_| false);
             json!({ "Volume": csi_view::volume_in_brief(state, volume, &plugin) })
         }
+        Event::Condition { subject, condition, .. } => {
+            json!({ "Attention": api::attention::Attention::of(subject, condition) })
+        }
         Event::Plugin { id, .. } => json!({ "Plugin": csi_view::plugin(state, id, |_| false) }),
         Event::Cause(_) | Event::Launched(_) | Event::Tenure(_) => return None,
     };
@@ -115,6 +130,7 @@ fn is_removal(event: &Event) -> bool {
         | Event::Service { deleted, .. }
         | Event::Variable { deleted, .. }
         | Event::Acl { deleted, .. }
+        | Event::Condition { deleted, .. }
         | Event::HostVolume { deleted, .. }
         | Event::Volume { deleted, .. } => *deleted,
         _ => false,

@@ -34,7 +34,7 @@ impl Subscription {
     pub(super) fn check_rights(&self, state: &State) -> Result<(), ApiError> {
         self.topics.keys().try_for_each(|topic| {
             let right = match topic.as_str() {
-                "Job" | "Evaluation" | "Allocation" | "Deployment" | "Service" => {
+                "Job" | "Evaluation" | "Allocation" | "Deployment" | "Service" | "Attention" => {
                     let reads_all = || {
                         state
                             .namespaces("")
@@ -60,6 +60,7 @@ impl Subscription {
         let mut keys = [line.topic, "*"].into_iter().filter_map(|topic| self.topics.get(topic)).flatten();
         mine && keys.any(|key| key == "*" || *key == line.key || line.filter_keys.contains(key))
             && self.may_read(line)
+            && line.scope.is_none_or(|scope| self.rights.cluster(scope, Capability::Read))
     }
 
     fn may_read(&self, line: &Line<'_>) -> bool {

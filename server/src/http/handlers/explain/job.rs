@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use api::attention::Attention;
 use api::explain::{FailedDeployment, Failure, GroupExplanation, JobExplanation, Nearest, Notice, Rule};
 use model::Job;
+use model::condition::Subject;
 use scheduler::explain::{self, Progress};
 use state::State;
 
@@ -59,6 +61,8 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         text: notice.text,
     };
     JobExplanation {
+        attention: explain::job_condition(state, job)
+            .map(|condition| Attention::of(&Subject::Job(key), &condition)),
         failed_deployment,
         groups,
         settled: Some(progress == Progress::Settled),

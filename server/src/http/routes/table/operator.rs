@@ -64,6 +64,14 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Count the summaries of all jobs again
     Put "/v1/system/reconcile/summaries" Write [Management] => system::reconcile(),
         no_query();
+    /// List what needs attention
+    ///
+    /// Lists the servers, nodes, volumes and jobs that do not do their work or wait for an operator, as far as the token
+    /// may read them. Without `namespace`, it covers all namespaces. Nomad does not have this endpoint.
+    ///
+    /// - 400: The namespace does not exist.
+    Get "/v1/operator/attention" Write [InHandler] => explain::attention(),
+        query("namespace").answers(&[Json(api::attention::AttentionList::schema)]);
     /// Simulate a change
     ///
     /// Says what would move and what would find no node if a node were drained, lost or added, or a job registered.

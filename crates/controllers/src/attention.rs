@@ -1,0 +1,139 @@
+//! Chooses when to look at which job, node or server, and collects the changes of their conditions.
+//!
+//! It looks only at what has changed or has a time running, so a large cluster at rest costs nothing.
+
+mod watch;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::condition::{Condition, ConditionKind, Subject};
+use scheduler::explain::{PATIENCE_NS, Sign, node_fault, signs};
+use state::{Rule, State};
+
+use crate::leader::Now;
+use watch::Watch;
+
+const SECOND_NS: i64 = 1_000_000_000;
+/// How often a job is looked at whose signs can change while its own rows do not.
+const POLL_NS: i64 = 10 * SECOND_NS;
+/// About how many allocations one tick reads. A subject counts for a few more than it has.
+const WORK_MAX: i64 = 4_096;
+const WORK_OF_SUBJECT: i64 = 8;
+
+/// What is wrong with each member of the cluster now, by its name.
+pub type ServerFaults = BTreeMap<String, Option<(ConditionKind, String)>>;
+
+#[derive(Default)]
+pub struct Attention {
+    /// The state whose changes are known, and when it is next compared with the newest, monotonic ns.
+    known: State,
+    compare_at_ns: i64,
+    watches: BTreeMap<Subject, Watch>,
+    /// When to look at which subject, monotonic ns.
+    due: BTreeSet<(i64, Subject)>,
+    /// `None` until the servers have been probed.
+    servers: Option<ServerFaults>,
+}
+
+impl Attention {
+    /// Takes the result of the last round of probes.
+    pub fn note_servers(&mut self, state: &State, faults: ServerFaults, now: Now) {
+        if self.servers.as_ref() != Some(&faults) {
+            let stored = state.server_conditions().map(|(subject, _)| subject.clone());
+            for subject in faults.keys().cloned().map(Subject::Server).chain(stored) {
+                self.look_at(subject, now.ticks_ns);
+            }
+            self.servers = Some(faults);
+        }
+    }
+
+    /// The conditions to store or clear. It returns a change again until the state shows it.
+    pub fn tick(&mut self, state: &State, now: Now) -> Vec<(Subject, Option<Condition>)> {
+        let mut changes = Vec::new();
+        if !state.has_rule(Rule::ConditionsAreStored) {
+            return changes;
+        }
+        if now.ticks_ns >= self.compare_at_ns && self.known.index() != state.index() {
+            self.compare_at_ns = now.ticks_ns.saturating_add(SECOND_NS);
+            self.note_changes(state, now.ticks_ns);
+        }
+        let mut work = 0;
+        while work < WORK_MAX && self.due.first().is_some_and(|(at_ns, _)| *at_ns <= now.ticks_ns) {
+            let Some((_, subject)) = self.due.pop_first() else { break };
+            work += WORK_OF_SUBJECT + size(state, &subject);
+            let mut watch = self.watches.remove(&subject).unwrap_or_default();
+            let signs = self.signs_of(state, &subject, now);
+            let polls = signs.as_deref().is_some_and(|signs| changes_unseen(state, &subject, signs));
+            let look = watch.look(signs.as_deref(), state.condition(&subject), now);
+            changes.extend(look.change.map(|condition| (subject.clone(), condition)));
+            if let Some(after_ns) = look.again_after_ns.into_iter().chain(polls.then_some(POLL_NS)).min() {
+                watch.due_ns = None;
+                self.watches.insert(subject.clone(), watch);
+                self.look_at(subject, now.ticks_ns.saturating_add(after_ns.max(SECOND_NS)));
+            }
+        }
+        changes
+    }
+
+    /// True if there is nothing that time alone could change.
+    pub fn is_idle(&self, state: &State) -> bool {
+        self.due.is_empty() && self.known.index() == state.index()
+    }
+
+    fn note_changes(&mut self, state: &State, now_ns: i64) {
+        let known = std::mem::replace(&mut self.known, state.clone());
+        let mut subjects: Vec<_> =
+            state.jobs_that_differ(&known).into_iter().cloned().map(Subject::Job).collect();
+        for &id in state.nodes_that_differ(&known) {
+            subjects.push(Subject::Node(id));
+            let written = |state: &State| state.node(id).map(|node| node.modify_index);
+            if written(&known).is_some_and(|before| Some(before) != written(state)) {
+                subjects.extend(state.allocs_of_node(id).map(|alloc| Subject::Job(alloc.job_key())));
+            }
+        }
+        for subject in subjects {
+            // A large job changes all the time, and each look reads all of it.
+            let pause_ns = (size(state, &subject) / 100).saturating_mul(SECOND_NS).min(POLL_NS);
+            self.look_at(subject, now_ns.saturating_add(pause_ns));
+        }
+    }
+
+    /// An earlier time that is set already stays.
+    fn look_at(&mut self, subject: Subject, at_ns: i64) {
+        let watch = self.watches.entry(subject.clone()).or_default();
+        if watch.due_ns.is_none_or(|due_ns| at_ns < due_ns) {
+            if let Some(due_ns) = watch.due_ns.replace(at_ns) {
+                self.due.remove(&(due_ns, subject.clone()));
+            }
+            self.due.insert((at_ns, subject));
+        }
+    }
+
+    /// `None` if the subject is gone or has no work to do.
+    fn signs_of<'a>(&self, state: &'a State, subject: &Subject, now: Now) -> Option<Vec<Sign<'a>>> {
+        let fault = match subject {
+            Subject::Job(key) => return signs(state, state.job(key)?, now.wall_ns),
+            Subject::Node(id) => node_fault(state, state.node(*id)?),
+            Subject::Server(name) => self.servers.as_ref()?.get(name)?.clone(),
+        };
+        Some(fault.into_iter().map(|(kind, reason)| Sign::new(kind, PATIENCE_NS, reason)).collect())
+    }
+}
+
+/// About how many allocations a look at the subject reads.
+fn size(state: &State, subject: &Subject) -> i64 {
+    let Subject::Job(key) = subject else { return 0 };
+    let groups = state.job_summary(key).into_iter().flat_map(|summary| summary.groups.values());
+    groups.map(|group| group.running + group.starting + group.queued).sum()
+}
+
+/// True for a job whose signs depend on the time, on another job or on a volume.
+fn changes_unseen(state: &State, subject: &Subject, signs: &[Sign<'_>]) -> bool {
+    use ConditionKind::{CrashLoop, NotRunning, Stalled, WaitsForVolume};
+    let Subject::Job(key) = subject else { return false };
+    state.job(key).is_some_and(|job| job.hold.is_some() && !job.is_queued())
+        || matches!(
+            signs.iter().map(|sign| sign.kind).min(),
+            Some(CrashLoop | NotRunning | Stalled | WaitsForVolume)
+        )
+}

@@ -1,0 +1,102 @@
+//! Finds the failing checks of an allocation that count in a deployment. A standby may fail the others by design.
+
+use std::collections::BTreeMap;
+
+use model::injected_faults::{self, Bug};
+use model::job::{HealthCheck, OnUpdate, Service};
+use model::service_registration::{CheckState, Health, registration_id};
+use model::{Allocation, FeatureLevel, ServiceRegistration, TaskRunState};
+use sorting::Inserted;
+use state::State;
+
+use super::wording::quoted;
+
+pub(super) enum FailingCheck<'a> {
+    Reported(&'a CheckState),
+    /// After a restart, an agent registers a group's service again only when its checks pass.
+    Unregistered(&'a Service),
+}
+
+impl FailingCheck<'_> {
+    /// What follows the allocation's name in a sentence.
+    pub(super) fn phrase(&self) -> String {
+        match self {
+            Self::Reported(check) if check.output.trim().is_empty() => {
+                format!("has not passed its check “{}”", quoted(&check.name))
+            }
+            Self::Reported(check) => {
+                format!("fails its check “{}”: {}", quoted(&check.name), quoted(&check.output))
+            }
+            Self::Unregistered(service) => {
+                format!("has not passed the checks of its service “{}”", quoted(&service.name))
+            }
+        }
+    }
+}
+
+pub(super) fn failing_checks<'a>(state: &'a State, alloc: &'a Allocation) -> Vec<FailingCheck<'a>> {
+    let mut failing = Vec::new();
+    let Some(group) = alloc.group() else { return failing };
+    let by_checks = group
+        .update
+        .as_ref()
+        .is_none_or(|update| !matches!(update.health_check, HealthCheck::TaskStates | HealthCheck::Manual));
+    let is_trusted = injected_faults::is_active(Bug::ChecksIgnoredAfterDeployment) && alloc.serves();
+    if !by_checks || alloc.job.kind.runs_to_completion() || is_trusted {
+        return failing;
+    }
+    let runs =
+        |task: &str| alloc.task_states.get(task).is_some_and(|task| task.state == TaskRunState::Running);
+    let tasks = group.tasks.iter().filter(|task| runs(&task.name));
+    let of_tasks = tasks.flat_map(|task| task.services.iter().map(|service| (Some(&task.name), service)));
+    let services = group.services.iter().map(|service| (None, service)).chain(of_tasks);
+    let mut registered: BTreeMap<&str, &ServiceRegistration> =
+        state.services_of_alloc(alloc.id).map(|own| (own.id.as_str(), &**own)).inserted();
+    for (task, service) in services {
+        if service.checks.iter().all(|check| check.on_update == OnUpdate::Ignore) {
+            continue;
+        }
+        let owner = task.cloned().unwrap_or_else(|| format!("group-{}", group.name));
+        let id = registration_id(alloc.id, &owner, &service.name, &service.port_label);
+        let found = match id.contains("${") {
+            false => registered.get(id.as_str()).copied(),
+            true => {
+                registered.extract_if(.., |_, own| may_be_of(service, &id, own)).next().map(|(_, own)| own)
+            }
+        };
+        let Some(registration) = found else {
+            // Earlier agents do not report all services.
+            let reports_all = state
+                .node(alloc.node_id)
+                .is_some_and(|node| node.feature_level() >= FeatureLevel::RELEASE_0_3);
+            failing.extend(reports_all.then_some(FailingCheck::Unregistered(service)));
+            continue;
+        };
+        for (written, check) in service.checks.iter().zip(registration.checks()) {
+            match (&written.on_update, check.health) {
+                (OnUpdate::Ignore, _)
+                | (_, Health::Passing)
+                | (OnUpdate::IgnoreWarnings, Health::Warning) => {}
+                _ => failing.push(FailingCheck::Reported(check)),
+            }
+        }
+    }
+    failing
+}
+
+/// Only the node knows the values of `${…}`, so a service is recognized by the rest of its id and of its checks' names.
+fn may_be_of(service: &Service, written_id: &str, registration: &ServiceRegistration) -> bool {
+    let mut checks = service.checks.iter().zip(registration.checks());
+    may_become(written_id, &registration.id)
+        && service.checks.len() == registration.checks().len()
+        && checks.all(|(written, check)| {
+            written.name.contains("${") || written.name.is_empty() || written.name == check.name
+        })
+}
+
+fn may_become(written: &str, text: &str) -> bool {
+    let mut pieces = written.split("${");
+    let rest = pieces.next().and_then(|first| text.strip_prefix(first));
+    let mut literals = pieces.map(|piece| piece.split_once('}').map_or(piece, |(_, literal)| literal));
+    rest.and_then(|rest| literals.try_fold(rest, |rest, literal| Some(rest.split_once(literal)?.1))).is_some()
+}

@@ -1,0 +1,135 @@
+//! Says whether an allocation that should run does its work, whatever the cause.
+
+use model::condition::ConditionKind;
+use model::{Allocation, ClientStatus, EventKind, TaskRunState, TaskState};
+use state::State;
+
+use super::checks::{FailingCheck, failing_checks};
+use super::wording::quoted;
+
+pub(super) enum Defect<'a> {
+    /// It has not begun, has ended or cannot be reached.
+    Absent,
+    /// This task does not run, and holds up the allocation.
+    Task(&'a str, &'a TaskState),
+    /// Its ports are on an address that its node no longer has.
+    Address(&'a str),
+    Check(FailingCheck<'a>),
+}
+
+impl<'a> Defect<'a> {
+    /// `None` if it works, or if its schedule has paused it.
+    pub(super) fn of(state: &'a State, alloc: &'a Allocation) -> Option<Defect<'a>> {
+        let is_reached = state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable());
+        if alloc.terminal() || !is_reached || alloc.client_status == ClientStatus::Unknown {
+            return Some(Defect::Absent);
+        }
+        if alloc.task_states.values().any(is_paused) {
+            return None;
+        }
+        if let Some((name, task)) = idle_task(alloc) {
+            return Some(Defect::Task(name, task));
+        }
+        if alloc.client_status != ClientStatus::Running {
+            return Some(Defect::Absent);
+        }
+        let address = lost_address(state, alloc).map(Defect::Address);
+        address.or_else(|| failing_checks(state, alloc).into_iter().next().map(Defect::Check))
+    }
+
+    pub(super) fn kind(&self) -> ConditionKind {
+        match self {
+            Defect::Task(_, task) if awaits_template(task) => ConditionKind::CannotStart,
+            Defect::Absent | Defect::Task(..) => ConditionKind::NotRunning,
+            Defect::Address(_) => ConditionKind::AddressChanged,
+            Defect::Check(_) => ConditionKind::Unhealthy,
+        }
+    }
+
+    /// Whole sentences.
+    pub(super) fn reason(&self, state: &State, alloc: &Allocation) -> String {
+        let who = format!("{} on {}", alloc.name, alloc.node_name);
+        match self {
+            Defect::Absent if alloc.terminal() => format!("{who} has ended, and has no replacement yet."),
+            Defect::Absent if alloc.client_status != ClientStatus::Pending => {
+                format!("{who} cannot be reached.")
+            }
+            Defect::Absent => match alloc.awaits.first().and_then(|id| state.alloc(*id)) {
+                Some(before) => {
+                    format!("{who} starts when its predecessor on {} has ended.", before.node_name)
+                }
+                None => format!("{who} has not started."),
+            },
+            Defect::Task(name, task) => {
+                let what = match task.state {
+                    _ if awaits_template(task) => "waits for the data of a template",
+                    TaskRunState::Running => "has to end before the others start",
+                    _ => "does not run",
+                };
+                let last = task.events.last().map(|event| format!(" {}.", quoted(&event.display_message)));
+                format!("Task {name} of {who} {what}.{}", last.unwrap_or_default())
+            }
+            Defect::Address(address) => format!(
+                "{who} has its ports on {address}, which the node no longer has. `drover alloc stop {}` replaces it.",
+                alloc.id.short()
+            ),
+            Defect::Check(check) => format!("{who} {}.", check.phrase()),
+        }
+    }
+}
+
+/// How many checks that count in a deployment a running allocation does not pass.
+pub fn failing_check_count(state: &State, alloc: &Allocation) -> usize {
+    if matches!(Defect::of(state, alloc), Some(Defect::Check(_))) {
+        failing_checks(state, alloc).len()
+    } else {
+        0
+    }
+}
+
+/// Says that a running task could not start again, because data of a template is gone.
+pub(super) fn missing_data(alloc: &Allocation) -> Option<String> {
+    let mut running = alloc.task_states.iter().filter(|(_, task)| task.state == TaskRunState::Running);
+    let (task, event) = running.find_map(|(name, task)| Some((name, task.missing_data()?)))?;
+    let (name, node, missing) = (&alloc.name, &alloc.node_name, quoted(&event.display_message));
+    Some(format!(
+        "Task {task} of {name} on {node} runs, but lacks the data of a template for its next start. {missing}."
+    ))
+}
+
+/// An address of the allocation's ports that its node does not have.
+pub(super) fn lost_address<'a>(state: &State, alloc: &'a Allocation) -> Option<&'a str> {
+    let networks = &state.node(alloc.node_id)?.resources.networks;
+    let mut addresses = alloc.resources.ports.iter().map(|port| port.host_ip.as_str());
+    addresses.find(|address| !address.is_empty() && networks.iter().all(|network| network.ip != *address))
+}
+
+/// A main task or a sidecar that does not run, or the prestart task that it waits for.
+fn idle_task(alloc: &Allocation) -> Option<(&str, &TaskState)> {
+    let tasks =
+        alloc.group()?.tasks.iter().filter_map(|task| Some((task, alloc.task_states.get(&task.name)?)));
+    let is_lasting = |task: &model::Task| task.lifecycle.as_ref().is_none_or(|lifecycle| lifecycle.sidecar);
+    let is_idle = |own: &TaskState| own.state == TaskRunState::Pending || own.failed;
+    let idle = tasks.clone().find(|(task, own)| is_lasting(task) && is_idle(own))?;
+    let waiting = tasks.clone().find(|(_, own)| awaits_template(own));
+    let first = tasks.clone().find(|(task, own)| {
+        let is_prestart = task
+            .lifecycle
+            .as_ref()
+            .is_some_and(|lifecycle| lifecycle.hook == model::job::LifecycleHook::Prestart);
+        is_prestart && (is_idle(own) || !is_lasting(task) && own.state == TaskRunState::Running)
+    });
+    let (task, own) = waiting.or(first).unwrap_or(idle);
+    Some((&task.name, own))
+}
+
+fn awaits_template(task: &TaskState) -> bool {
+    task.state == TaskRunState::Pending
+        && task.events.last().is_some_and(|event| event.kind == EventKind::Template)
+}
+
+fn is_paused(task: &TaskState) -> bool {
+    let last =
+        task.events.iter().rfind(|event| matches!(event.kind, EventKind::Pausing | EventKind::Running));
+    last.is_some_and(|event| event.kind == EventKind::Pausing)
+}

@@ -1,0 +1,63 @@
+//! The steps in which a part stops doing its work without failing.
+//!
+//! | step | what happens until `mend-all` |
+//! |---|---|
+//! | `hang JOB N` | A task runs on, and fails its check. |
+//! | `flap JOB N` | Its check passes for two of every twenty seconds. |
+//! | `loop JOB N` | It crashes every 15 seconds, and is restarted. |
+//! | `lose-secret JOB` | The job's tasks run on, and none can start. |
+//! | `jam NODE` | The node's driver starts nothing, and reports no error. |
+//! | `fill NODE` | Its disk is full. |
+//! | `skew NODE SECONDS` | Its clock is ahead. |
+//! | `readdress NODE` | It has another address. That stays. |
+
+use std::collections::BTreeSet;
+
+use model::condition::CLOCK_SKEW;
+
+use crate::process::Illness;
+use crate::world::World;
+
+/// The jobs whose secret is gone, and the nodes whose driver hangs.
+pub(crate) type Accidents = BTreeSet<String>;
+
+impl World {
+    pub(crate) fn have_accident(&mut self, verb: &str, name: &str, number: i64) {
+        let illness = match verb {
+            "hang" => Illness::Hangs,
+            "flap" => Illness::Flaps,
+            "loop" => Illness::Loops,
+            "lose-secret" | "jam" => return self.accidents.extend([name.to_owned()]),
+            _ => return self.befall_node(verb, name, number),
+        };
+        let all = self.machines.iter_mut().flat_map(|machine| machine.processes.values_mut());
+        let mut own: Vec<_> = all.filter(|process| process.alloc.job_id == name && process.alive()).collect();
+        let at = number.unsigned_abs() as usize % own.len().max(1);
+        if let Some(process) = own.get_mut(at) {
+            process.illness = Some(illness);
+        }
+    }
+
+    pub(crate) fn mend_all(&mut self) {
+        self.accidents.clear();
+        for machine in &mut self.machines {
+            machine.processes.values_mut().for_each(|process| process.illness = None);
+            machine.has_changed |= machine.node.attributes.remove(CLOCK_SKEW).is_some();
+            machine.has_changed |= !std::mem::take(&mut machine.node.trouble).is_empty();
+        }
+    }
+
+    fn befall_node(&mut self, verb: &str, name: &str, seconds: i64) {
+        let Some(machine) = self.machines.iter_mut().find(|machine| machine.node.name == name) else {
+            return;
+        };
+        machine.has_changed = true;
+        match verb {
+            "fill" => machine.node.trouble = "The disk is full".into(),
+            "skew" => drop(machine.node.attributes.insert(CLOCK_SKEW.into(), seconds.to_string())),
+            _ => {
+                machine.node.resources.networks.iter_mut().for_each(|network| network.ip = "192.0.2.2".into())
+            }
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! NothingFailsInSilence: compares what really runs and answers with what the servers say.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::{DeploymentStatus, Job, JobType, TaskGroup};
+use scheduler::explain::{Health, job_condition, node_condition};
+use state::State;
+
+use super::{Checker, Excuse, allows, is_of};
+use crate::SECOND_NS;
+use crate::accident::Accidents;
+use crate::machine::Machine;
+use crate::process::Process;
+
+pub(super) const PROMISE: &str = "NothingFailsInSilence";
+const MINUTE_NS: i64 = 60 * SECOND_NS;
+
+#[derive(Default)]
+pub(super) struct Ledger {
+    /// By the name of a job or node: whether it does its work, and since when that has been so, ns.
+    truth: BTreeMap<String, (bool, i64)>,
+    /// Those that have needed attention in their present shortfall.
+    told: BTreeSet<String>,
+    /// The leader's tenure, and when it began, ns.
+    tenure: (u64, i64),
+}
+
+impl Checker {
+    pub(crate) fn nothing_fails_in_silence(
+        &mut self,
+        state: &State,
+        machines: &[Machine],
+        accidents: &Accidents,
+        now_ns: i64,
+    ) {
+        if !self.has_accidents {
+            return;
+        }
+        if self.silence.tenure.0 != state.tenure() {
+            self.silence.tenure = (state.tenure(), now_ns);
+        }
+        for (_, job, summary) in
+            state.jobs().filter(|(_, job, _)| matches!(job.kind, JobType::Service | JobType::System))
+        {
+            let groups = job.task_groups.iter().filter(|_| !job.stop);
+            let works = groups.clone().all(|group| is_whole(state, job, group, machines, now_ns))
+                && (job.stop
+                    || !accidents.contains(&job.id)
+                    || !state.allocs_of_job(&job.key()).any(|alloc| super::is_wanted(alloc)));
+            let name = format!("job {} {}", job.id, job.create_index);
+            let excuse = match works {
+                true => self.awaits_operator(state, job, machines).then_some(Excuse::AwaitsOperator),
+                false => job.hold.is_some().then_some(Excuse::WaitsAsAsked),
+            };
+            let Some(lasted_ns) = self.silence.note(&name, excuse, works, now_ns) else { continue };
+            // This is the answer under test.
+            let condition = job_condition(state, job);
+            let health = Health::of(state, job, summary);
+            if condition.as_ref().map_or(health.needs_attention(), |own| {
+                health != Health::Needs(own.kind) || own.reason.is_empty()
+            }) {
+                self.broken(PROMISE, "the readers disagree, or give no reason", name);
+            } else if works {
+                if let Some(condition) = condition {
+                    self.broken(
+                        PROMISE,
+                        "a job that works needs attention",
+                        format!("{name}: {}", condition.reason),
+                    );
+                }
+            } else if self.is_silent(&name, condition.is_some(), lasted_ns, now_ns) {
+                self.broken(PROMISE, "a job falls short in silence", name);
+            }
+        }
+        for machine in machines {
+            let Some(node) = state.node(machine.id) else { continue };
+            let works = machine.connected()
+                && machine.node.trouble.is_empty()
+                && machine.node.clock_skew_seconds() == 0
+                && machine.processes.values().all(|process| {
+                    process.ended() || !super::is_wanted(&process.alloc) || has_its_address(machine, process)
+                });
+            let name = format!("node {} {}", node.name, node.create_index);
+            let excuse = (works && !node.ready()).then_some(Excuse::AwaitsOperator);
+            let Some(lasted_ns) = self.silence.note(&name, excuse, works, now_ns) else { continue };
+            let is_told = node_condition(state, node).is_some();
+            if works && is_told {
+                self.broken(PROMISE, "a node that works needs attention", name);
+            } else if !works && self.is_silent(&name, is_told, lasted_ns, now_ns) {
+                self.broken(PROMISE, "a node falls short in silence", name);
+            }
+        }
+    }
+
+    fn is_silent(&mut self, name: &str, is_told: bool, lasted_ns: i64, now_ns: i64) -> bool {
+        if is_told {
+            self.silence.told.insert(name.to_owned());
+            return false;
+        }
+        let led_ns = now_ns - self.silence.tenure.1;
+        !Excuse::EarlyElection.covers(led_ns < MINUTE_NS.min(lasted_ns) && !self.silence.told.contains(name))
+    }
+
+    /// True if the job works, but not as its owner has asked.
+    fn awaits_operator(&self, state: &State, job: &Job, machines: &[Machine]) -> bool {
+        let is_unfinished = |alloc: &model::Allocation| {
+            let restart = alloc.restart();
+            !is_of(job, alloc)
+                || alloc.surges()
+                || alloc.asked_move().is_some()
+                || state.node(alloc.node_id).is_some_and(|node| node.drain.is_some())
+                || restart.suspect
+                || restart.wanted > restart.judged
+        };
+        let is_away = |alloc: &model::Allocation| {
+            machines.iter().any(|machine| machine.id == alloc.node_id && !machine.connected())
+        };
+        let runs_nowhere = !state.allocs_of_job(&job.key()).any(|alloc| super::is_wanted(alloc));
+        job.hold.is_some()
+            || job.kind == JobType::System && !job.stop && runs_nowhere
+            || self.deployments_of(job).any(|deployment| deployment.status != DeploymentStatus::Successful)
+            || state.allocs_of_job(&job.key()).any(|alloc| {
+                super::is_wanted(alloc)
+                    && (is_unfinished(alloc) || job.kind == JobType::System && is_away(alloc))
+            })
+    }
+}
+
+impl Ledger {
+    /// A stopped job asks for nothing, even if it is started again within the second.
+    pub(super) fn note_stop(&mut self, job: &str) {
+        self.truth.retain(|name, _| !name.starts_with(&format!("job {job} ")));
+    }
+
+    /// Returns how long it has been so, once that is long enough for the promise. An excuse begins that time again,
+    /// and is counted for each second.
+    fn note(&mut self, name: &str, excuse: Option<Excuse>, works: bool, now_ns: i64) -> Option<i64> {
+        let known = self.truth.entry(name.to_owned()).or_insert((works, now_ns));
+        if excuse.is_some_and(|excuse| excuse.covers(true)) || known.0 != works {
+            *known = (works, now_ns);
+            self.told.remove(name);
+        }
+        Some(now_ns - known.1).filter(|lasted_ns| *lasted_ns > if works { 5 * MINUTE_NS } else { MINUTE_NS })
+    }
+}
+
+/// True if as many processes answer as the group wants.
+fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], now_ns: i64) -> bool {
+    let answering = |machine: &Machine| {
+        let own = machine
+            .processes
+            .values()
+            .filter(|process| process.alloc.job_id == job.id && process.alloc.task_group == group.name);
+        let keeps_crashing = |process: &Process| {
+            process.crashes_ns.last().is_some_and(|at_ns| now_ns - at_ns < 17 * SECOND_NS)
+        };
+        let flaps = |process: &Process| process.illness == Some(crate::process::Illness::Flaps);
+        let working = own.filter(|process| {
+            process.answers(&machine.node.name)
+                && state.alloc(process.alloc.id).is_some_and(|alloc| super::is_wanted(alloc))
+                && has_its_address(machine, process)
+                && !keeps_crashing(process)
+                && !flaps(process)
+        });
+        working.map(|process| process.alloc.name.clone()).collect::<Vec<_>>()
+    };
+    let mut connected = machines.iter().filter(|machine| machine.connected());
+    if job.kind == JobType::Service {
+        return connected.flat_map(answering).collect::<BTreeSet<_>>().len() as i64 >= group.count;
+    }
+    connected.all(|machine| {
+        let has_one = state.allocs_of_node(machine.id).any(|alloc| {
+            alloc.job_id == job.id
+                && alloc.task_group == group.name
+                && (super::is_wanted(alloc)
+                    || super::has_failed(alloc) && is_of(job, alloc) && alloc.next_allocation.is_nil())
+        });
+        let is_wanted =
+            has_one || state.node(machine.id).is_some_and(|node| node.ready() && allows(group, node));
+        !is_wanted || answering(machine).len() as i64 >= group.count
+    })
+}
+
+fn has_its_address(machine: &Machine, process: &Process) -> bool {
+    process
+        .alloc
+        .resources
+        .ports
+        .iter()
+        .all(|port| machine.node.resources.networks.iter().any(|network| network.ip == port.host_ip))
+}
