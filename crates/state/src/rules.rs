@@ -109,8 +109,8 @@ pub enum Rule {
     StatusesFollowTheLevel,
     /// Each version of a sysbatch job waits for its first node. Before, an allocation of an older one ended that wait.
     EachVersionAwaitsANode,
-    /// An inventory brings nothing back that was placed and collected since the restore.
-    InventoriesEndAtTheRestore,
+    /// An inventory brings no collected work back that is older than the backup, or newer than the restore.
+    CollectedWorkStaysAway,
     /// After a restore, a waiting allocation is not released before its node has said whether it has begun. Before, the
     /// release made the backup's row look newer than what the node knew.
     InventoriesComeFirst,
@@ -172,7 +172,7 @@ impl Rule {
             | LateMountsAreReleased
             | StatusesFollowTheLevel
             | EachVersionAwaitsANode
-            | InventoriesEndAtTheRestore
+            | CollectedWorkStaysAway
             | PausesHoldPromotions
             | InventoriesComeFirst
             | ConditionsAreStored

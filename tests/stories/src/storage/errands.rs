@@ -15,6 +15,7 @@ pub(super) struct UnderWay {
     stage: Stage,
     /// The servers have missed the node at some time since the errand began.
     node_was_gone: bool,
+    began_ns: i64,
 }
 
 enum Stage {
@@ -37,13 +38,20 @@ impl World {
             self.storage.volumes.finished(&self.state, (change.volume, change.node), true, now_ms);
         }
         let begun = work.errands.into_iter();
-        let begun =
-            begun.map(|errand| UnderWay { errand, tenure, stage: Stage::Release, node_was_gone: false });
+        let begun = begun.map(|errand| UnderWay {
+            errand,
+            tenure,
+            stage: Stage::Release,
+            node_was_gone: false,
+            began_ns: self.now_ns,
+        });
         let all: Vec<_> = std::mem::take(&mut self.storage.under_way).into_iter().chain(begun).collect();
         for mut errand in all {
             errand.node_was_gone |= self.state.node_is_gone(errand.errand.node);
+            // Where deadlines are checked, a plugin that works must leave an allocation the time to become healthy.
+            let is_due = !self.checker.volumes_only && self.now_ns - errand.began_ns >= 3 * crate::SECOND_NS;
             let mut left = Some(errand);
-            while let Some(errand) = left.take_if(|_| !self.is_late()) {
+            while let Some(errand) = left.take_if(|_| !self.is_late() || is_due) {
                 left = self.advance(errand);
             }
             self.storage.under_way.extend(left);

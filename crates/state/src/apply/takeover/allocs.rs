@@ -31,7 +31,7 @@ impl Tx<'_> {
         let is_since_restore =
             (self.state.restored_index + 1..self.index).contains(&found.alloc.create_index);
         let mut alloc = match &stored {
-            None if is_since_restore && self.has_rule(Rule::InventoriesEndAtTheRestore) => return,
+            None if is_since_restore && self.has_rule(Rule::CollectedWorkStaysAway) => return,
             Some(own) if own.node_id != node.id || own.job_key() != job.key() => return,
             Some(own) if own.alloc_modify_index >= found.alloc.alloc_modify_index => Allocation::clone(own),
             _ => match self.as_node_has_it(node, found, job, stored.as_deref()) {

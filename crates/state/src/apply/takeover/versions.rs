@@ -7,8 +7,8 @@ use model::job::{Cause, Origin};
 use model::takeover::Found;
 use model::{Job, JobKey, JobStatus};
 
-use crate::RowKey;
 use crate::apply::Tx;
+use crate::{RowKey, Rule};
 
 impl Tx<'_> {
     /// The stored version for an allocation, whose node has it as `theirs`.
@@ -51,8 +51,12 @@ impl Tx<'_> {
         };
         let is_work = job.kind.runs_to_completion();
         let launches = |parent: &_| self.state.job(parent).is_some_and(|parent| parent.launches_children());
-        if let Some(parent) =
-            job.parent_key().filter(launches).filter(|_| self.state.job(&job.key()).is_none())
+        // A child that is older than the backup and has no row has ended, and was collected.
+        let was_collected =
+            job.create_index <= self.saved_index() && self.has_rule(Rule::CollectedWorkStaysAway);
+        if !was_collected
+            && let Some(parent) =
+                job.parent_key().filter(launches).filter(|_| self.state.job(&job.key()).is_none())
         {
             return self.add_child(&parent, job);
         }

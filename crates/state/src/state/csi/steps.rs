@@ -46,7 +46,8 @@ impl State {
         let (_, claim) = waiting.max_by_key(|(_, claim)| claim.access())?;
         let wanted = claim.access();
         if wanted <= attachment.asked {
-            return Some(VolumeStep::Attach(volume.options_for(&claim)));
+            // After a restore, a node that is away may still have a mount from before its volume went elsewhere.
+            return (!self.node_is_gone(node)).then(|| VolumeStep::Attach(volume.options_for(&claim)));
         }
         let granted = if attachment.needs_controller { attachment.granted } else { wanted };
         write(Attachment { asked: wanted, granted, ..attachment.clone() })
