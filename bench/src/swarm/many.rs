@@ -39,6 +39,9 @@ pub(crate) struct Plan {
     /// Let the agents report three events for each task, as real ones do.
     #[arg(long)]
     task_events: bool,
+    /// Instead of the later steps, let the servers come to rest for this many seconds, and measure them for as long.
+    #[arg(long)]
+    idle: Option<u64>,
 }
 
 /// The size of the load.
@@ -65,6 +68,14 @@ impl Plan {
             Options { agents: self.load.agents, task_events: self.task_events, ..Options::default() };
         let mut fleet = Fleet::with(cluster, self.servers, options).await?;
         report.add(run(&fleet, &self.load).await?);
+        if let Some(time) = self.idle.map(Duration::from_secs) {
+            tokio::time::sleep(time).await;
+            let before = fleet.server_cpu();
+            tokio::time::sleep(time).await;
+            let share = 100.0 * (fleet.server_cpu() - before) / time.as_secs_f64();
+            report.add([Figure::cost("processor of all servers at rest", share, "% of a core")]);
+            return Ok(());
+        }
         report.add(keep(&mut fleet, &self.load).await?);
         if self.servers > 1 {
             report.add([keep::catch_up(&mut fleet, &self.load).await?]);
