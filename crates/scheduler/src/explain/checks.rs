@@ -34,15 +34,17 @@ impl FailingCheck<'_> {
     }
 }
 
+/// False if the group's deployments look at no check.
+pub(super) fn is_judged_by_checks(alloc: &Allocation) -> bool {
+    let update = alloc.group().and_then(|group| group.update.as_ref());
+    update.is_none_or(|update| !matches!(update.health_check, HealthCheck::TaskStates | HealthCheck::Manual))
+}
+
 pub(super) fn failing_checks<'a>(state: &'a State, alloc: &'a Allocation) -> Vec<FailingCheck<'a>> {
     let mut failing = Vec::new();
     let Some(group) = alloc.group() else { return failing };
-    let by_checks = group
-        .update
-        .as_ref()
-        .is_none_or(|update| !matches!(update.health_check, HealthCheck::TaskStates | HealthCheck::Manual));
     let is_trusted = injected_faults::is_active(Bug::ChecksIgnoredAfterDeployment) && alloc.serves();
-    if !by_checks || alloc.job.kind.runs_to_completion() || is_trusted {
+    if alloc.job.kind.runs_to_completion() || is_trusted {
         return failing;
     }
     let runs =

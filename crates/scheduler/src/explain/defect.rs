@@ -4,7 +4,7 @@ use model::condition::ConditionKind;
 use model::{Allocation, ClientStatus, EventKind, TaskRunState, TaskState};
 use state::State;
 
-use super::checks::{FailingCheck, failing_checks};
+use super::checks::{FailingCheck, failing_checks, is_judged_by_checks};
 use super::wording::quoted;
 
 pub(super) enum Defect<'a> {
@@ -34,7 +34,10 @@ impl<'a> Defect<'a> {
             return Some(Defect::Absent);
         }
         let address = lost_address(state, alloc).map(Defect::Address);
-        address.or_else(|| failing_checks(state, alloc).into_iter().next().map(Defect::Check))
+        if address.is_some() || !is_judged_by_checks(alloc) {
+            return address;
+        }
+        failing_checks(state, alloc).into_iter().next().map(Defect::Check)
     }
 
     pub(super) fn kind(&self) -> ConditionKind {

@@ -4,6 +4,7 @@ use model::{Allocation, ClientStatus, FeatureLevel, Job, JobType, TaskGroup};
 use state::{Round, State};
 
 use super::Outlook::{Attention, Note, Passing, Stopped};
+use super::checks::failing_checks;
 use super::defect::Defect;
 use super::wording::counted;
 use super::{Notice, holds, quota_against};
@@ -94,7 +95,10 @@ fn arrival(state: &State, job: &Job) -> Option<Notice> {
             && alloc.restart().judged == 0
             && state.alloc(alloc.previous_allocation).is_some_and(|old| old.terminal() && old.is_moving())
             && state.node(alloc.node_id).is_some_and(|node| node.feature_level() >= FeatureLevel::PROMISES)
-            && (alloc.verdict().is_none() || Defect::of(state, alloc).is_some() || *holds_up_moves)
+            && (alloc.verdict().is_none()
+                || Defect::of(state, alloc).is_some()
+                || !failing_checks(state, alloc).is_empty()
+                || *holds_up_moves)
     });
     let new =
         unproven.max_by_key(|alloc| alloc.verdict()).filter(|_| state.open_deployment(job).is_none())?;

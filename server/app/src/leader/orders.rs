@@ -62,12 +62,13 @@ fn log(state: &State, command: &Command, outcome: &Outcome) {
         }
         (Command::Operate { operation: Operation::SetConditions { changes, .. } }, _) => {
             for (subject, condition) in changes.iter().take(CONDITIONS_LOGGED) {
-                let Attention { subject, namespace, id, kind, reason, well_since, .. } =
+                let Attention { subject, namespace, id, kind, well_since, .. } =
                     Attention::of(subject, &condition.clone().unwrap_or_default());
                 if condition.is_none() {
                     tracing::info!(subject, namespace, id, "needs no attention any more");
                 } else if well_since.is_none() {
-                    tracing::info!(subject, namespace, id, kind, reason, "needs attention");
+                    // The reason quotes the job, which a reader of the log may have no right to.
+                    tracing::info!(subject, namespace, id, kind, "needs attention");
                 }
             }
         }

@@ -13,6 +13,7 @@ async fn a_code_passes_followers_client_agents_and_regions() {
     join(&east, "east", &west).await;
     let mut job = unplaceable("web");
     job["Job"]["Type"] = "batch".into();
+    job["Job"]["TaskGroups"][0]["Update"] = json!(null);
     job["Job"]["Periodic"] = json!({ "Enabled": false, "Spec": "0 0 * * *", "SpecType": "cron" });
     eventually("the job", || west.put(0, "/v1/jobs", &job)).await;
     job["EnforceIndex"] = true.into();

@@ -81,7 +81,8 @@ async fn a_crash_stops_the_round_until_the_value_is_mended() {
     set(&site, "good").await;
     site.prints("job wait web", 0, "has reached").await;
     assert_eq!(site.words("starts").iter().filter(|value| *value == "good").count(), 2);
-    site.await_attention(false).await;
+    // The crash loop is listed for some minutes more, but no longer the round.
+    assert_eq!(site.gauge("nomad.attention.job", "restart").await, None);
 }
 
 #[tokio::test]
