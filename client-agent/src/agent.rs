@@ -80,8 +80,8 @@ pub struct ClientAgent {
 }
 
 struct Inner {
-    /// As they were at the start.
-    options: Options,
+    /// With the settings of the last reload that say how the machine is measured.
+    options: watch::Sender<Options>,
     allocs: Arc<AllocContext>,
     responder: Arc<Responder>,
     /// Keeps the metrics collector registered.
@@ -115,8 +115,9 @@ impl ClientAgent {
             network_interface: new.network_interface,
             network_mbits: new.network_mbits,
             prefers_ipv6: new.prefers_ipv6,
-            ..self.inner.options.clone()
+            ..self.inner.options.borrow().clone()
         };
+        self.inner.options.send_replace(options.clone());
         self.inner.servers.send_replace(new.servers);
         self.inner.allocs.consul.set_id_prefix(new.service_id_prefix);
         let tasks = Arc::clone(&self.inner.allocs.tasks);
@@ -229,7 +230,7 @@ impl Inner {
 
     async fn end(&self) {
         let (done, ended) = oneshot::channel();
-        let kill = self.options.dev;
+        let kill = self.options.borrow().dev;
         if self.allocations.send(allocations::Message::Shutdown { kill, done }).await.is_ok() {
             // A closed channel also means that the allocation loop has finished.
             let _ = ended.await;

@@ -82,6 +82,12 @@ pub(super) async fn begin(
     spawn_watchers(&options, &allocs, &responder, &tracker);
     let watching = vital("devices", devices.watch(Arc::clone(&allocs.tasks.node)));
     tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());
+    let reloaded = watch::Sender::new(options.clone());
+    let watching = vital(
+        "addresses",
+        fingerprint::address_watch::watch(reloaded.subscribe(), Arc::clone(&allocs.tasks.node)),
+    );
+    tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());
     let cluster_id = std::mem::take(&mut restored.cluster_id);
     let allocations = allocations::begin(&allocs, &tracker, restored);
     let session =
@@ -104,7 +110,7 @@ pub(super) async fn begin(
         allocations,
         lock: Mutex::new(Some(lock)),
         ended: OnceCell::new(),
-        options,
+        options: reloaded,
     });
     runtime::task::spawn(end_on_cancel(Arc::clone(&inner), cancel));
     Ok(ClientAgent { inner })

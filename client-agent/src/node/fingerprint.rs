@@ -4,6 +4,7 @@
 
 #![expect(clippy::disallowed_methods, reason = "these are the machine's own files")]
 
+pub(crate) mod address_watch;
 mod cgroup;
 mod cni;
 pub(crate) mod consul;

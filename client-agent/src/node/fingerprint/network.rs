@@ -16,7 +16,15 @@ const MBITS: i64 = 1000;
 
 pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resources: &mut NodeResources) {
     let devices = devices().inspect_err(|why| tracing::warn!("{why}"));
-    let devices: Vec<_> = devices.into_iter().flatten().collect();
+    take_addresses(options, devices.into_iter().flatten().collect(), attributes, resources);
+}
+
+pub(super) fn take_addresses(
+    options: &Options,
+    devices: Vec<(String, Vec<IpNet>)>,
+    attributes: &mut Attributes,
+    resources: &mut NodeResources,
+) {
     let mut chosen = choose(options, devices.clone(), default_device().as_deref());
     if chosen.is_empty() {
         tracing::warn!("no network interface with an address: jobs that ask for ports cannot be placed here");
@@ -104,7 +112,7 @@ fn choose(
 }
 
 /// Link-local addresses mean nothing on another host.
-fn usable(address: &IpNet) -> bool {
+pub(super) fn usable(address: &IpNet) -> bool {
     match address.addr() {
         IpAddr::V4(v4) => !v4.is_link_local() && !v4.is_unspecified(),
         IpAddr::V6(v6) => !v6.is_unicast_link_local() && !v6.is_unspecified(),

@@ -1,0 +1,79 @@
+//! Gives a node the new addresses of its network device when it has lost one, as after a new DHCP lease.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ipnet::IpNet;
+use model::Node;
+use tokio::sync::watch;
+
+use super::network::{take_addresses, usable};
+use crate::node::live::LiveNode;
+use crate::options::Options;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
+
+/// `options` are those of the last reload.
+pub(crate) async fn watch(options: watch::Receiver<Options>, live: Arc<LiveNode>) {
+    let mut has_lost_one = false;
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let Ok(devices) = runtime::network::devices() else { continue };
+        let devices: Vec<_> = devices.into_iter().collect();
+        let known = live.now();
+        // An address that only comes, such as a floating one, is not the node's. But a lost one may return.
+        has_lost_one |= lacks_an_address(&known, &devices);
+        if !has_lost_one {
+            continue;
+        }
+        let (options, mut found) = (options.borrow().clone(), (*known).clone());
+        follow(&options, &devices, &mut found);
+        if found.resources.networks != known.resources.networks {
+            tracing::warn!("the node's addresses have changed");
+            live.change(|node| follow(&options, &devices, node));
+        }
+    }
+}
+
+fn lacks_an_address(node: &Node, devices: &[(String, Vec<IpNet>)]) -> bool {
+    let present: Vec<_> = devices.iter().flat_map(|(_, addresses)| addresses).map(IpNet::addr).collect();
+    node.resources
+        .networks
+        .iter()
+        .filter_map(|network| network.ip.parse().ok())
+        .any(|ip| !present.contains(&ip))
+}
+
+/// Changes nothing while the device has no address, or a pulled cable would move the node to its loopback address.
+fn follow(options: &Options, devices: &[(String, Vec<IpNet>)], node: &mut Node) {
+    let own = node.resources.networks.first().map(|network| network.device.clone());
+    if devices.iter().any(|(device, addresses)| Some(device) == own.as_ref() && addresses.iter().any(usable))
+    {
+        let options = Options { network_interface: own, ..options.clone() };
+        take_addresses(&options, devices.to_vec(), &mut node.attributes, &mut node.resources);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn machine(addresses: &[&str]) -> Vec<(String, Vec<IpNet>)> {
+        let device = |name: &str, addresses: &[&str]| {
+            (name.to_owned(), addresses.iter().map(|text| text.parse().unwrap()).collect())
+        };
+        vec![device("eth0", addresses), device("lo", &["127.0.0.1/8"])]
+    }
+
+    #[test]
+    fn a_node_follows_its_device_and_never_moves_to_another() {
+        let (options, mut node) = (Options::default(), Node::default());
+        take_addresses(&options, machine(&["10.0.0.5/24"]), &mut node.attributes, &mut node.resources);
+        assert!(!lacks_an_address(&node, &machine(&["10.0.0.2/24", "10.0.0.5/24"])));
+        for (addresses, expected) in [(&[][..], "10.0.0.5"), (&["10.0.0.6/24"], "10.0.0.6")] {
+            assert!(lacks_an_address(&node, &machine(addresses)));
+            follow(&options, &machine(addresses), &mut node);
+            assert_eq!(node.resources.networks[0].ip, expected);
+        }
+    }
+}
