@@ -50,3 +50,15 @@ async fn one_dead_server_of_three_stays_until_it_is_replaced() {
     let health = cluster.get(left[0], "/v1/operator/autopilot/health").await.unwrap();
     assert_eq!((&health["Healthy"], &health["FailureTolerance"]), (&json!(true), &json!(1)), "{health}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_dead_server_needs_attention_as_unreachable() {
+    let mut cluster = servers(3).await;
+    let leader = cluster.leader().await.unwrap();
+    cluster.kill((leader + 1) % 3).unwrap();
+    tests::eventually::eventually("the dead server in the list", || async {
+        let list = cluster.get(leader, "/v1/operator/attention").await.map_err(|error| error.to_string())?;
+        if list["Items"][0]["Kind"] == "unreachable" { Ok(()) } else { Err(list.to_string()) }
+    })
+    .await;
+}

@@ -56,10 +56,13 @@ async fn a_check_that_fails_after_the_deployment_reaches_every_reader() {
 async fn a_crash_loop_and_a_skipped_launch_are_listed() {
     let site = Site::start(1).await;
     let restart = block("restart", r#"attempts = 100, interval = "30m", delay = "1s", mode = "delay""#);
-    site.run(&service("api").with(restart).runs("sleep 1; exit 7")).await;
+    site.run(&service("api").with(&restart).runs("sleep 1; exit 7")).await;
+    let hung = check(1, "require_healthy").replace("on_update", "check_restart { limit = 1 }\n on_update");
+    site.run(&service("hung").with(&restart).with(hung)).await;
     let schedule = block("periodic", r#"crons = ["*/2 * * * * * *"], prohibit_overlap = true"#);
     site.run(&of_type("batch", "dump").with_on_job(schedule).runs("exec sleep 3600")).await;
     assert!(listed(&site, "api", "crash loop").await.contains("again and again. Exit Code: 7"));
+    assert!(listed(&site, "hung", "crash loop").await.contains("ping"));
     assert!(listed(&site, "dump", "launch skipped").await.contains("has not ended"));
     assert!(site.gauge("nomad.job.restarts", "api").await >= Some(3.0));
     assert_eq!(site.gauge("nomad.periodic.last_success_timestamp_seconds", "dump").await, Some(0.0));
@@ -117,4 +120,16 @@ async fn a_backlog_hides_no_job_of_another_team_and_a_team_sees_only_its_own() {
         "{said}"
     );
     site.prints(&format!("{line} -namespace=default"), 1, "Permission denied").await;
+}
+
+#[tokio::test]
+async fn a_monitor_gets_a_result_from_a_server_that_says_nothing() {
+    let site = Site::start(0).await;
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    site.prints(
+        &format!("operator attention -address=http://{}", silent.local_addr().unwrap()),
+        1,
+        "no answer",
+    )
+    .await;
 }

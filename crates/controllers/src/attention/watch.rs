@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::condition::Condition;
+use model::condition::{Condition, ConditionKind};
 use model::injected_faults::{self, Bug};
 use scheduler::explain::{PATIENCE_NS, PlaceKey, Sign};
 
@@ -21,11 +21,12 @@ pub(super) struct Watch {
     spells: BTreeMap<Option<PlaceKey>, Spell>,
     looked_ns: i64,
     reword_from_ns: i64,
+    /// Since when only a start is missing of what the stored condition has named a cause for.
+    starting_since_ns: Option<i64>,
 }
 
 /// The trouble of one place. A short time in which all is well does not end it, or a flapping check would hide.
 struct Spell {
-    began_ns: i64,
     /// The sum of the times with a sign.
     lasted_ns: i64,
     well_since_ns: Option<i64>,
@@ -55,7 +56,7 @@ impl Watch {
         let lasting = || signs.iter().filter(|sign| left_ns(sign) <= 0);
         let wanted = match (lasting().min_by_key(|sign| sign.kind), stored) {
             (Some(worst), _) => {
-                let began_ns = now.wall_ns - (now.ticks_ns - self.spells[&worst.place].began_ns);
+                let began_ns = now.wall_ns - self.spells[&worst.place].lasted_ns;
                 let since_ns = stored.map_or(began_ns, |stored| stored.since_ns);
                 let may_recur = stored.is_some_and(|stored| stored.may_recur)
                     || lasting().any(|sign| sign.kind.may_recur());
@@ -78,6 +79,15 @@ impl Watch {
             }
             (None, _) => None,
         };
+        // Each recovery passes through a start, which must not replace the cause in the reason.
+        let is_start = |condition: &Condition| condition.kind == ConditionKind::NotRunning;
+        let recovers = wanted.as_ref().is_some_and(is_start)
+            && stored
+                .is_some_and(|stored| !is_start(stored) && stored.may_recur && stored.well_since_ns == 0);
+        self.starting_since_ns = recovers.then(|| self.starting_since_ns.unwrap_or(now.ticks_ns));
+        if self.starting_since_ns.is_some_and(|since_ns| now.ticks_ns - since_ns < PATIENCE_NS) {
+            return Look { change: None, again_after_ns: Some(REWORD_NS) };
+        }
         if wanted.as_ref() == stored {
             let forgets = self.spells.values().any(|spell| spell.well_since_ns.is_some());
             timers.extend((forgets || now.ticks_ns < self.reword_from_ns).then_some(WELL_NS));
@@ -100,7 +110,7 @@ impl Watch {
             now_ns - *spell.well_since_ns.get_or_insert(now_ns) < WELL_NS
         });
         for sign in signs {
-            let new = Spell { began_ns: now_ns, lasted_ns: 0, well_since_ns: None };
+            let new = Spell { lasted_ns: 0, well_since_ns: None };
             self.spells.entry(sign.place).or_insert(new).well_since_ns = None;
         }
     }

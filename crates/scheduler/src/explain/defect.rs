@@ -59,7 +59,14 @@ impl<'a> Defect<'a> {
             }
             Defect::Absent => match alloc.awaits.first().and_then(|id| state.alloc(*id)) {
                 Some(before) => {
-                    format!("{who} starts when its predecessor on {} has ended.", before.node_name)
+                    let waiting = before.task_states.iter().find(|(_, task)| awaits_template(task));
+                    let cause = waiting
+                        .map(|(name, task)| format!(" {}", Defect::Task(name, task).reason(state, before)));
+                    format!(
+                        "{who} starts when its predecessor on {} has ended.{}",
+                        before.node_name,
+                        cause.unwrap_or_default()
+                    )
                 }
                 None => format!("{who} has not started."),
             },

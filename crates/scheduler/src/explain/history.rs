@@ -34,7 +34,14 @@ pub(super) fn crash_loop(state: &State, alloc: &Allocation, now_ns: i64) -> Opti
         .alloc(alloc.previous_allocation)
         .and_then(|before| before.task_states.iter().find(|(_, task)| task.failed));
     let (name, crashed) = if task.restarts > 0 { (name, task) } else { before.unwrap_or((name, task)) };
-    let cause = telling_event(crashed).map(|event| format!(" {}.", quoted(&event.display_message)));
+    // A task that its check has restarted also gets an exit code, which says less.
+    let last_run = crashed.events.iter().rev().skip_while(|event| !follows_crash(event));
+    let signal = last_run
+        .take_while(|event| event.kind != EventKind::Started)
+        .find(|event| event.kind == EventKind::RestartSignaled);
+    let cause = signal
+        .or_else(|| telling_event(crashed))
+        .map(|event| format!(" {}.", quoted(&event.display_message)));
     Some(format!(
         "Task {name} of {} on {} restarts again and again.{}",
         alloc.name,

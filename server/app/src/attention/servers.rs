@@ -41,13 +41,13 @@ impl App {
                 (Some(fault @ Fault::DiskFull), _) => {
                     Some((ConditionKind::CannotWrite, format!("Server {name} cannot write: {fault}.")))
                 }
-                (_, Some(behind)) => Some((
-                    ConditionKind::Lagging,
-                    format!("Server {name} does not gain on the leader: {}.", behind.obstacle),
-                )),
                 (Some(fault @ (Fault::Silent | Fault::CutOff)), _) => Some((
                     ConditionKind::Unreachable,
                     format!("Server {name} at {address} takes no part: {fault}."),
+                )),
+                (_, Some(behind)) => Some((
+                    ConditionKind::Lagging,
+                    format!("Server {name} does not gain on the leader: {}.", behind.obstacle),
                 )),
                 _ if skew != 0 => Some((
                     ConditionKind::ClockOff,

@@ -11,6 +11,9 @@ use serde_json::Value;
 /// The exit status when something is listed.
 const NEEDS_ATTENTION: u8 = 2;
 
+/// A monitor needs a result even from a server that accepts the connection and then says nothing.
+const PATIENCE: std::time::Duration = std::time::Duration::from_secs(30);
+
 flags! {
     #[derive(Debug)]
     struct OperatorAttention {
@@ -32,7 +35,10 @@ pub(super) fn command() -> Command {
 async fn run(args: &OperatorAttention, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
     let failed = "Error listing what needs attention";
-    let answer = client(&args.general)?.get::<Value>("/v1/operator/attention", &[]).await;
+    let client = client(&args.general)?;
+    let answer = tokio::time::timeout(PATIENCE, client.get::<Value>("/v1/operator/attention", &[])).await;
+    let answer =
+        answer.map_err(|_| Failure::new(format!("{failed}: no answer within {} s", PATIENCE.as_secs())))?;
     let (answer, _) = answer.map_err(|error| Failure::because(failed, &error))?;
     let list: AttentionList = decode(failed, &answer)?;
     match &raw {
