@@ -113,8 +113,11 @@ impl State {
             }
         }
         let runs = |id: &AllocId| self.alloc(*id).is_some_and(|before| before.occupies());
-        if let Some(alloc) = self.allocs().find(|alloc| alloc.is_withheld() && !alloc.awaits.iter().any(runs))
-        {
+        // After a restore, an allocation also waits until its node has said whether it has begun.
+        let has_reported = |node| self.node(node).is_none_or(|node| !node.owes_inventory);
+        if let Some(alloc) = self.allocs().find(|alloc| {
+            alloc.is_withheld() && !alloc.awaits.iter().any(runs) && has_reported(alloc.node_id)
+        }) {
             return Err(format!("allocation {} waits for others that have all ended", alloc.id));
         }
         let clocked = |key: &JobKey| self.job(key).is_some_and(|job| job.has_active_schedule());

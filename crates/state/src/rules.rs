@@ -120,6 +120,11 @@ pub enum Rule {
     FixedTimesComeOnce,
     /// After a restore, a job with data that the backup lacks runs on. Before, it was stopped.
     NewJobsWithDataStay,
+    /// Lost batch work keeps its job alive while the evaluation that replaces it is open. Before, the job was dead for a
+    /// moment if that evaluation's first plan did not fit, and lost its place in a queue.
+    LostWorkAwaitsItsTimer,
+    /// A pause evaluates a job that lacks room, because its older version may fit. Before, that waited for another change.
+    PausesAreEvaluated,
 }
 
 impl Rule {
@@ -177,7 +182,9 @@ impl Rule {
             | InventoriesComeFirst
             | ConditionsAreStored
             | FixedTimesComeOnce
-            | NewJobsWithDataStay => FeatureLevel::RELEASE_0_4,
+            | NewJobsWithDataStay
+            | LostWorkAwaitsItsTimer
+            | PausesAreEvaluated => FeatureLevel::RELEASE_0_4,
         }
     }
 }

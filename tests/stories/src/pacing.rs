@@ -67,10 +67,9 @@ impl World {
 
     /// Goes on with a state that was read back from its rows, as a server does that has loaded a backup.
     pub(crate) fn go_on_from_backup(&mut self) {
-        match State::from_rows(self.state.rows()).map_err(|error| error.to_string()) {
-            Ok(loaded) if loaded.check().is_ok() && loaded.rows().eq(self.state.rows()) => {
-                self.state = loaded
-            }
+        let loaded = State::from_rows(self.state.rows()).map_err(|error| error.to_string());
+        match loaded.and_then(|loaded| loaded.check().map(|()| loaded)) {
+            Ok(loaded) if loaded.rows().eq(self.state.rows()) => self.state = loaded,
             other => {
                 self.checker.broken("BackupsRestore", "a backup differs", other.err().unwrap_or_default())
             }

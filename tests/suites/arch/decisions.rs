@@ -34,7 +34,7 @@ fn only_the_revisions_read_the_flags_of_a_version() {
 
 #[test]
 fn the_checker_of_stories_calls_nothing_that_decides() {
-    let deciding = r"\.(revisions|gate|open_deployment|progress|batch_work|may_schedule|only_lacked_room|serves|has_succeeded|is_last_attempt|keeps_surplus|same_revision)\((job|deployment|&job|\))";
+    let deciding = r"\.(revisions|gate|open_deployment|progress|batch_work|may_schedule|only_lacked_room|mends_itself|serves|has_succeeded|is_last_attempt|keeps_surplus|same_revision)\((job|deployment|&job|\))";
     let callers = using(deciding, &["tests/stories/src/check"], &[]);
     assert!(callers.is_empty(), "define the notion again in the checker: {callers:?}");
 }

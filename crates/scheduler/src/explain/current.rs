@@ -53,8 +53,18 @@ pub fn current<'a>(state: &State, job: &Job, sorted: &[&'a Arc<Allocation>]) -> 
                     .or_insert_with(|| NodeFilter::new(state, job, group))
                     .node(node))
     };
+    // A lower count may keep a name beyond the count, in place of one that an older version has left.
+    let mut present: BTreeMap<_, i64> = BTreeMap::new();
+    for alloc in alive.iter().filter(|alloc| alloc.is_of(job) && !alloc.is_canary() && !runs_everywhere(job))
+    {
+        *present.entry(alloc.task_group.as_str()).or_default() += 1;
+    }
+    let is_full = |name: &str| {
+        present.get(name).zip(job.group(name)).is_some_and(|(present, group)| *present >= group.count)
+    };
     newest.retain(|_, alloc| {
         let wanted = !job.stop
+            && (alloc.is_of(job) || !is_full(&alloc.task_group))
             && alloc.is_counted_by(job)
             && alloc.leaving() != Some(model::alloc::Leaving::NotNeeded);
         let ended_itself = alloc.desired_status == DesiredStatus::Run

@@ -114,8 +114,9 @@ impl Health {
 
     fn of_rollout(state: &State, deployment: &Deployment) -> Option<Health> {
         match deployment.status {
-            DeploymentStatus::Failed => (!state.only_lacked_room(deployment))
-                .then_some(Health::Needs(ConditionKind::DeploymentFailed)),
+            DeploymentStatus::Failed => {
+                (!state.mends_itself(deployment)).then_some(Health::Needs(ConditionKind::DeploymentFailed))
+            }
             DeploymentStatus::Paused => Some(Health::Needs(ConditionKind::Paused)),
             DeploymentStatus::Running if awaits_promotion(state, deployment) => {
                 Some(Health::Needs(ConditionKind::NeedsPromotion))

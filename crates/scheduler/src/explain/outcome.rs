@@ -32,7 +32,8 @@ pub fn progress(state: &State, job: &Job, groups: &[GroupExplanation], notices: 
     let is_undecided = state
         .evals_of_job(&job.key())
         .any(|eval| eval.status == EvalStatus::Pending && eval.wait_until_ns == 0);
-    if (is_queue || groups.iter().all(|group| group.ready >= group.wanted))
+    let can_be_whole = job.stop || !job.launches_children();
+    if (is_queue || can_be_whole && groups.iter().all(|group| group.ready >= group.wanted))
         && notices.iter().all(|notice| notice.outlook == Outlook::Note)
     {
         return if is_undecided { Progress::UnderWay } else { Progress::Settled };
@@ -102,7 +103,7 @@ pub fn failed_deployment<'a>(state: &'a State, job: &Job) -> Option<(&'a Deploym
         deployment.job_create_index == job.create_index
             && deployment.status == DeploymentStatus::Failed
             && recent
-            && !state.only_lacked_room(deployment)
+            && !state.mends_itself(deployment)
     });
     let deployment = failed.max_by_key(|deployment| deployment.create_index)?;
     let mut own: Vec<_> =

@@ -22,6 +22,10 @@ pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
                 "Version {version}: {description}. No more allocations are updated until a new version is submitted."
             )
         }
+        Gate::Short if !state.revisions(job).changes_only_counts() => format!(
+            "Version {version}: {description}. It returns to a stable version, so the missing allocations still start when \
+             there is room."
+        ),
         Gate::Short => format!(
             "Version {version}: {description}. It only changes counts, so the missing allocations still start when there \
              is room."

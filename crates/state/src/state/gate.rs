@@ -20,8 +20,8 @@ pub enum Gate {
     /// Other regions come first.
     Turn,
     Paused,
-    /// The version only changes the counts of a revision that is rolled out, and its deployment has failed. What is
-    /// missing still starts when there is room.
+    /// The deployment has failed, but the version only scales a revision that has worked, or returns to one by an
+    /// automatic revert. What is missing still starts when there is room.
     Short,
     Failed,
     /// The deployment has failed while other regions came first.
@@ -69,6 +69,26 @@ impl State {
             && !deployment.keeps_surplus()
     }
 
+    /// True if a failed deployment leaves nothing for an operator to do: it [only lacked room](Self::only_lacked_room),
+    /// or it is an automatic revert that has replaced all of the broken revision.
+    pub fn mends_itself(&self, deployment: &Deployment) -> bool {
+        let key = deployment.job_key();
+        let has_reverted = |job: &Job| {
+            deployment.is_of(job)
+                && self.is_sound_revert(job, deployment)
+                && self
+                    .allocs_of_job(&key)
+                    .all(|alloc| alloc.terminal() || alloc.is_of(job) || alloc.job.same_revision(job))
+        };
+        self.only_lacked_room(deployment) || self.job(&key).is_some_and(|job| has_reverted(job))
+    }
+
+    fn is_sound_revert(&self, job: &Job, deployment: &Deployment) -> bool {
+        !deployment.has_unhealthy()
+            && !deployment.keeps_surplus()
+            && self.revisions(job).is_automatic_revert()
+    }
+
     /// `deployment` is the [open one](State::open_deployment), or one that is about to be created.
     pub fn gate(&self, job: &Job, group: &TaskGroup, deployment: Option<&Deployment>) -> Gate {
         let progress = deployment.and_then(|deployment| deployment.task_groups.get(&group.name));
@@ -83,7 +103,8 @@ impl State {
             // With canaries it has tried to replace an older revision, although none was stable.
             Some((DeploymentStatus::Failed, _))
                 if self.revisions(job).changes_only_counts()
-                    && !deployment.is_some_and(Deployment::keeps_surplus) =>
+                    && !deployment.is_some_and(Deployment::keeps_surplus)
+                    || deployment.is_some_and(|deployment| self.is_sound_revert(job, deployment)) =>
             {
                 Gate::Short
             }

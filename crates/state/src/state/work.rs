@@ -55,7 +55,14 @@ impl State {
             let may_be_replaced = |alloc: &Allocation| {
                 alloc.is_of(job) && alloc.next_allocation.is_nil() && !alloc.is_last_attempt()
             };
-            !self.allocs_of_job(&key).any(|alloc| alloc.occupies() || reschedules && may_be_replaced(alloc))
+            let is_lost = |alloc: &Allocation| {
+                self.has_rule(Rule::LostWorkAwaitsItsTimer)
+                    && alloc.leaving() == Some(model::alloc::Leaving::Lost)
+                    && open().any(|timer| timer.wait_until_ns <= alloc.modify_time_ns)
+            };
+            !self
+                .allocs_of_job(&key)
+                .any(|alloc| alloc.occupies() || (reschedules || is_lost(alloc)) && may_be_replaced(alloc))
         };
         job.kind.runs_to_completion()
             && self.has_rule(Rule::FinishedWorkAwaitsNoTimer)

@@ -50,6 +50,7 @@ excuses! {
     LateNode: "hold for the nodes that report in time",
     LateSinceEarlierRestore: "A node that has missed one restore is also late for a backup from before its return",
     FailedCount: "the others start when there is room",
+    FailedRevert: "an automatic revert that has failed without an unhealthy allocation",
     CanaryBesideIt: "A canary runs beside the allocation that it will replace",
     SurgeBesideIt: "a moving allocation runs beside its replacement",
     UnreachableNode: "A replacement does not wait for a node that cannot be reached",

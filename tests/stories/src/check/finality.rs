@@ -150,6 +150,8 @@ impl Checker {
                     && is_of(job, alloc)
                     && previous.is_some_and(|previous| older(previous))
                     && !Excuse::FailedCount.covers(fills())
+                    && !Excuse::FailedRevert
+                        .covers(has(DeploymentStatus::Failed) && self.finality.is_reverted_to(job))
             }
         };
         if replaces {

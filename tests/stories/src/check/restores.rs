@@ -167,7 +167,13 @@ impl Checker {
                 self.allocs.values().map(|alloc| alloc.job.clone()).chain(state.job_versions(&plan.job));
             let was_given_up = known.filter(|version| version.id == job.id).any(|version| {
                 since.contains(&version.job_modify_index)
-                    && version.task_groups[0].tasks == job.task_groups[0].tasks
+                    && self
+                        .restores
+                        .saved
+                        .get(&job.id)
+                        .into_iter()
+                        .chain([job])
+                        .any(|own| version.task_groups[0].tasks == own.task_groups[0].tasks)
             });
             if self.restores.precious.contains(&alloc.id)
                 && !Excuse::SecondOfItsName.covers(has_double)

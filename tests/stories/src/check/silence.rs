@@ -77,9 +77,9 @@ impl Checker {
             let works = machine.connected()
                 && machine.node.trouble.is_empty()
                 && machine.node.clock_skew_seconds() == 0
-                && machine.processes.values().all(|process| {
-                    process.ended() || !super::is_wanted(&process.alloc) || has_its_address(machine, process)
-                });
+                && state
+                    .allocs_of_node(machine.id)
+                    .all(|alloc| !super::is_wanted(alloc) || has_its_address(machine, alloc));
             let name = format!("node {} {}", node.name, node.create_index);
             let excuse = (works && !node.ready()).then_some(Excuse::AwaitsOperator);
             let Some(lasted_ns) = self.silence.note(&name, excuse, works, now_ns) else { continue };
@@ -158,7 +158,7 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
         let working = own.filter(|process| {
             process.answers(&machine.node.name)
                 && state.alloc(process.alloc.id).is_some_and(|alloc| super::is_wanted(alloc))
-                && has_its_address(machine, process)
+                && has_its_address(machine, &process.alloc)
                 && !keeps_crashing(process)
                 && !flaps(process)
         });
@@ -173,7 +173,11 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
             alloc.job_id == job.id
                 && alloc.task_group == group.name
                 && (super::is_wanted(alloc)
-                    || super::has_failed(alloc) && is_of(job, alloc) && alloc.next_allocation.is_nil())
+                    || super::has_failed(alloc)
+                        && (is_of(job, alloc)
+                            || alloc.desired_status == model::DesiredStatus::Run
+                                && allows(group, &machine.node))
+                        && alloc.next_allocation.is_nil())
         });
         let is_wanted =
             has_one || state.node(machine.id).is_some_and(|node| node.ready() && allows(group, node));
@@ -181,9 +185,8 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
     })
 }
 
-fn has_its_address(machine: &Machine, process: &Process) -> bool {
-    process
-        .alloc
+fn has_its_address(machine: &Machine, alloc: &model::Allocation) -> bool {
+    alloc
         .resources
         .ports
         .iter()

@@ -77,7 +77,9 @@ impl Checker {
             } else if !on_every_node(job) && self.has_rival_after_disconnect(alloc) {
                 Some(Excuse::Reconnection)
             } else {
-                (is_surplus(job, alloc) || kept_instead.next().is_some()).then_some(Excuse::LowerCount)
+                let is_removed = planned.is_out_of_service(&place(alloc));
+                (is_surplus(job, alloc) || is_removed && kept_instead.next().is_some())
+                    .then_some(Excuse::LowerCount)
             };
             let mut place = place(alloc);
             if let Some(successor) = successor {

@@ -81,7 +81,7 @@ impl Checker {
 
 impl GroupPlan<'_> {
     /// True for a place of this group in which nothing serves after the plan.
-    fn is_out_of_service(&self, at: &Place) -> bool {
+    pub(super) fn is_out_of_service(&self, at: &Place) -> bool {
         let GroupPlan { state, job, group, .. } = *self;
         let serves = |alloc: &Allocation| match is_of(job, alloc) {
             true => is_healthy(state, alloc),

@@ -34,8 +34,20 @@ impl<'a> GroupReconciler<'a> {
         let places_new = place.request().is_some_and(|wanted| wanted.older_version.is_none());
         // An update in place must not free the place of a version that has just gone wrong.
         let answers_for = |alloc: &Allocation| self.outset.owns(alloc) || self.in_place.contains(&alloc.id);
-        place.is_unproven =
-            places_new || last.is_some_and(|alloc| answers_for(alloc) && !self.is_proven(alloc));
+        // Until a node that has returned reports, nothing is known to work where its allocation's stand-in has ended.
+        let has_lost_stand_in =
+            matches!(occupant, Occupant::Awaited(alloc) if !alloc.next_allocation.is_nil());
+        place.is_unproven = places_new
+            || has_lost_stand_in
+            || last.is_some_and(|alloc| answers_for(alloc) && !self.is_proven(alloc));
+        // A later deployment of a version does not wait for a place that the version has given up before.
+        let is_past = |alloc: &Allocation| {
+            self.outset.input.rolled_out && alloc.is_of(self.outset.job) && !self.outset.owns(alloc)
+        };
+        if let (Role::Counted, Occupant::Failed(alloc), Course::GivenUp(_)) = (role, occupant, &place.course)
+        {
+            self.changes.total -= i64::from(is_past(alloc));
+        }
         let without_room = self.outset.input.without_room.get(&self.outset.group.name);
         place.lacks_room = place.request().is_some()
             && role == Role::Counted

@@ -53,6 +53,13 @@ impl Tx<'_> {
             }
             DeploymentAction::Pause => {
                 self.set_paused(&deployment, DeploymentStatus::Paused, PAUSED);
+                let lacks_room = self
+                    .state
+                    .evals_of_job(&deployment.job_key())
+                    .any(|eval| eval.status == model::EvalStatus::Blocked);
+                if lacks_room && self.has_rule(Rule::PausesAreEvaluated) {
+                    self.evaluate_deployment(&deployment, eval_id);
+                }
                 return Ok(Answer::Deployment { eval_id: EvalId::NIL, reverted });
             }
             DeploymentAction::Unblock => {

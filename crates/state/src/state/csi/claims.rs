@@ -74,12 +74,21 @@ impl State {
         let key = claim.key(&alloc.namespace);
         let kinds = self.kinds_of_claims(&key).filter(|((.., read_only), _)| !read_only);
         let mut writers = kinds.flat_map(|(_, holders)| self.claims_of(holders));
+        // The servers placed such a writer before a restore, so they were giving up the attachment that the backup has.
+        let is_outdated = |writer: &Allocation| {
+            self.has_rule(crate::Rule::LateMountsAreReleased)
+                && (attachment.create_index..self.restored_index()).contains(&writer.create_index)
+                && alloc.client_status == model::ClientStatus::Pending
+                && !alloc.terminal()
+        };
         let ahead = writers.find(|(writer, writes)| {
             writer.node_id == alloc.node_id
                 && !writer.terminal()
                 && !attachment.suits(writes)
                 && (writer.id == alloc.id || writes.goes_with(claim, true))
-                && (attachment.create_index == 0 || writer.create_index <= alloc.create_index)
+                && (attachment.create_index == 0
+                    || writer.create_index <= alloc.create_index
+                    || is_outdated(writer))
         });
         ahead.map(|(writer, _)| writer.id)
     }
