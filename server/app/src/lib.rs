@@ -135,6 +135,9 @@ pub enum CommandError {
     /// The command was not applied, and a retry will not help.
     #[error("{0}")]
     Refused(String),
+    /// The leader could not write the command. Another server may lead in a moment.
+    #[error("{}", ProposeError::DiskFull)]
+    DiskFull,
     /// A node was not registered, because its id is known with another secret.
     #[error("{}", state::Refusal::WrongNodeSecret)]
     WrongNodeSecret,
@@ -148,6 +151,9 @@ impl From<CommandError> for ApiError {
             CommandError::Backlog => ApiError::try_later(error.to_string()),
             CommandError::Unknown(why) => ApiError::OutcomeUnknown(why),
             CommandError::Refused(text) => ApiError::Internal(text),
+            CommandError::DiskFull => {
+                ApiError::Internal(error.to_string()).with_code(model::ErrorCode::NotCarriedOut)
+            }
             CommandError::WrongNodeSecret => ApiError::Refused(error.to_string()),
         }
     }
@@ -267,6 +273,7 @@ impl App {
         let committed = self.raft.propose(envelope).await.map_err(|error| match error {
             ProposeError::NotLeader => CommandError::NotLeader,
             ProposeError::Full => CommandError::Busy,
+            ProposeError::DiskFull => CommandError::DiskFull,
             ProposeError::Unknown(why) => CommandError::Unknown(why),
             nothing_happened => CommandError::Refused(nothing_happened.to_string()),
         })?;

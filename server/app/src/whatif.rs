@@ -179,7 +179,13 @@ impl Simulation<'_> {
             .is_some_and(|stored| stored.hold.is_none() && stored.same_specification(&job))
         {
             job.depends_on.clear();
-            job.task_groups.iter_mut().for_each(|group| group.depends_on.clear());
+            for group in &mut job.task_groups {
+                group.depends_on.clear();
+                // Nothing becomes healthy here, so a paced update would end after its first step.
+                if let Some(update) = group.update.as_mut().filter(|update| update.max_parallel > 0) {
+                    update.max_parallel = i32::MAX.into();
+                }
+            }
         }
         let eval = self.app.jobs().new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
         self.apply(Command::RegisterJob {

@@ -157,3 +157,20 @@ fn a_command_fails_when_its_output_cannot_be_written() {
     let said = String::from_utf8_lossy(&ended.stderr);
     assert!(ended.status.code() == Some(1) && said.contains("Error writing the output"), "{ended:?}");
 }
+
+#[tokio::test]
+async fn whatif_shows_all_steps_of_an_update() {
+    let site = Site::start(1).await;
+    let web = service("web").count(3).with(update("max_parallel = 1"));
+    site.deploy(&web).await;
+    site.write("web", &web.changed().text());
+    let (_, said) = site.command("operator whatif -job web").await;
+    assert_eq!(said.matches("is being updated").count(), 3, "{said}");
+}
+
+#[tokio::test]
+async fn job_wait_does_not_succeed_for_a_periodic_job_that_fits_no_node() {
+    let site = Site::start(0).await;
+    site.run(&of_type("sysbatch", "sweep").with_on_job(block("periodic", r#"crons = ["0 0 1 1 *"]"#))).await;
+    site.prints("job wait -timeout=5s sweep", 1, "launches other jobs").await;
+}

@@ -24,7 +24,9 @@ impl From<Refusal> for ApiError {
 fn code_of(refusal: &Refusal) -> Option<ErrorCode> {
     match refusal {
         JobExists | JobMissing { .. } | JobChanged { .. } => Some(ErrorCode::JobIndexConflict),
-        UnknownVersion { .. } | UnknownVersionToTag { .. } => Some(ErrorCode::UnknownJobVersion),
+        UnknownVersion { .. } | UnknownVersionToTag { .. } | UnknownTag { .. } => {
+            Some(ErrorCode::UnknownJobVersion)
+        }
         _ => None,
     }
 }

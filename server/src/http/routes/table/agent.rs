@@ -129,8 +129,8 @@ pub(super) const ROWS: &[Row] = rows! {
     /// The answer stays open, and has one JSON object on each line. With `index`, it begins at that index. If the
     /// server no longer holds all events from there on, the answer has the header `X-Drover-Events-Lost`.
     ///
-    /// Rights: The topics `Job`, `Allocation`, `Evaluation`, `Deployment` and `Service` need `read-job` in the
-    /// namespace. `Node`, `HostVolume`, `CSIVolume` and `CSIPlugin` need the right to read those objects, `Variable`
+    /// Rights: The topics `Job`, `Allocation`, `Evaluation`, `Deployment`, `Service` and `Attention` need `read-job`
+    /// in the namespace. `Node`, `HostVolume`, `CSIVolume` and `CSIPlugin` need the right to read those objects, `Variable`
     /// shows the paths that the token may list, and all others need a management token. A stream that is refused
     /// has the status 200 and ends without a line.
     ///

@@ -69,6 +69,8 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Lists the servers, nodes, volumes and jobs that do not do their work or wait for an operator, as far as the token
     /// may read them. Without `namespace`, it covers all namespaces. Nomad does not have this endpoint.
     ///
+    /// Rights: A job needs `read-job`, a volume `csi-read-volume`, a node `node:read`, and the rest `operator:read`.
+    ///
     /// - 400: The namespace does not exist.
     Get "/v1/operator/attention" Write [InHandler] => explain::attention(),
         query("namespace").answers(&[Json(api::attention::AttentionList::schema)]);
