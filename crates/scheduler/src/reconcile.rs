@@ -89,7 +89,7 @@ impl GroupChanges {
         GroupChanges { name: name.to_owned(), ..GroupChanges::default() }
     }
 
-    fn stop(&mut self, alloc: &Allocation, why: Leaving) {
+    pub(crate) fn stop(&mut self, alloc: &Allocation, why: Leaving) {
         self.stops.push(PlannedStop::new(alloc, why, None));
     }
 

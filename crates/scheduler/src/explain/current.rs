@@ -37,7 +37,11 @@ pub fn current<'a>(state: &State, job: &Job, sorted: &[&'a Arc<Allocation>]) -> 
         sorted.iter().copied().filter(|alloc| alloc.job_create_index == job.create_index).collect();
     let (alive, ended) = own.split_at(own.partition_point(|alloc| !alloc.terminal()));
     let mut newest = BTreeMap::new();
-    for &alloc in ended {
+    // The canary of a version that was given up is newer than the allocation that has kept the place.
+    for &alloc in ended
+        .iter()
+        .filter(|alloc| !alloc.is_canary() || alloc.is_of(job) || alloc.desired_status == DesiredStatus::Run)
+    {
         newest.entry(alloc.place()).or_insert(alloc);
     }
     let mut filters = BTreeMap::new();

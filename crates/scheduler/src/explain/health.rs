@@ -105,7 +105,7 @@ impl Health {
             Health::ScaledDown
         } else if starting == 0 && runs_everywhere(job) && failed_placement(state, job).is_some() {
             Health::Needs(ConditionKind::Unplaced)
-        } else if job.status == JobStatus::Dead {
+        } else if job.status == JobStatus::Dead && job.kind != model::JobType::Service {
             Health::Complete
         } else {
             Health::Pending

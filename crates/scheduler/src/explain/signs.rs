@@ -71,9 +71,12 @@ fn add_gaps<'a>(state: &'a State, job: &'a Job, now_ns: i64, signs: &mut Vec<Sig
     let mut working: BTreeMap<&str, BTreeSet<_>> = BTreeMap::new();
     let mut all_work = true;
     // A closed gate is as the job has asked, unless something is wrong with its update.
-    let is_stuck = !signs.is_empty();
+    let is_stuck =
+        !signs.is_empty() || state.open_deployment(job).is_some_and(model::Deployment::has_unhealthy);
     for alloc in state.allocs_of_job(&job.key()).filter(|alloc| !alloc.terminal()) {
         match Defect::of(state, alloc) {
+            // A canary often gets no requests, so it does not stand in for the allocation beside it.
+            None if alloc.is_canary() && !everywhere => {}
             None => working.entry(&alloc.task_group).or_default().extend([position(alloc)]),
             Some(_) => all_work = false,
         }

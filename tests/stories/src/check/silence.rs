@@ -127,7 +127,7 @@ impl Checker {
 }
 
 impl Ledger {
-    /// A stopped job asks for nothing, even if it is started again within the second.
+    /// A job that is stopped or scaled to 0 asks for nothing, even if it is started again within the second.
     pub(super) fn note_stop(&mut self, job: &str) {
         self.truth.retain(|name, _| !name.starts_with(&format!("job {job} ")));
     }
@@ -151,9 +151,7 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
             .processes
             .values()
             .filter(|process| process.alloc.job_id == job.id && process.alloc.task_group == group.name);
-        let keeps_crashing = |process: &Process| {
-            process.crashes_ns.last().is_some_and(|at_ns| now_ns - at_ns < 17 * SECOND_NS)
-        };
+        let keeps_crashing = |process: &Process| matches!(process.crashes_ns[..], [.., _, at_ns] if now_ns - at_ns < 17 * SECOND_NS);
         let flaps = |process: &Process| process.illness == Some(crate::process::Illness::Flaps);
         let working = own.filter(|process| {
             process.answers(&machine.node.name)
@@ -175,7 +173,8 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
                 && (super::is_wanted(alloc)
                     || super::has_failed(alloc)
                         && (is_of(job, alloc)
-                            || alloc.desired_status == model::DesiredStatus::Run
+                            || alloc.job_create_index == job.create_index
+                                && alloc.desired_status == model::DesiredStatus::Run
                                 && allows(group, &machine.node))
                         && alloc.next_allocation.is_nil())
         });

@@ -23,6 +23,7 @@ impl<'a> Survey<'a> {
         }
         if presence == Presence::Gone || migrates {
             self.changes.updates.stop += u64::from(!alloc.terminal() && !migrates);
+            self.end_wait_for_replacement(alloc, staying);
             // A sysbatch job runs once per version, whether it succeeded or failed.
             let done = alloc.is_last_attempt() || alloc.awaits_rescheduling();
             if self.job.kind == JobType::Sysbatch && alloc.is_of(self.job) && done {
@@ -61,6 +62,18 @@ impl<'a> Survey<'a> {
                 let is_unproven = self.outset.owns(alloc) && self.count_own(alloc);
                 self.leave(alloc, Course::Serves, is_unproven);
             }
+        }
+    }
+
+    /// A rolling restart waits for the replacement of an allocation that has failed in its turn. None will come on a
+    /// node that the present version excludes.
+    fn end_wait_for_replacement(&mut self, alloc: &Allocation, staying: &mut Staying<'a>) {
+        if alloc.awaits_rescheduling()
+            && alloc.left_bad_turn()
+            && self.outset.stored_gate.advances()
+            && self.input.state.node(alloc.node_id).is_some_and(|node| !staying.filter(self.group).node(node))
+        {
+            self.changes.stop(alloc, Leaving::NotNeeded);
         }
     }
 
