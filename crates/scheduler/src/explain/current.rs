@@ -1,7 +1,8 @@
 //! Selects the allocations that show how a job is doing now, as opposed to those of its past.
 
+use std::cell::LazyCell;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{Allocation, ClientStatus, DesiredStatus, Job, TaskRunState, TaskState};
@@ -87,8 +88,17 @@ pub fn current<'a>(state: &State, job: &Job, sorted: &[&'a Arc<Allocation>]) -> 
 /// Of the [`current`] allocations, the one that shows best what is wrong.
 pub fn worst<'a>(current: &[&'a Arc<Allocation>]) -> Option<&'a Arc<Allocation>> {
     // The stand-in of an allocation that cannot be reached does its work, and a restart in its turn is planned.
+    let served = LazyCell::new(|| {
+        let mut places = BTreeSet::new();
+        places.extend(
+            current.iter().filter(|alloc| runs(alloc) && !alloc.is_canary()).map(|alloc| alloc.place()),
+        );
+        places
+    });
     let troubled = current.iter().copied().filter(|alloc| {
-        is_broken(alloc) && alloc.next_allocation.is_nil()
+        is_broken(alloc)
+            && alloc.next_allocation.is_nil()
+            && (alloc.terminal() || alloc.is_canary() || !served.contains(&alloc.place()))
             || is_restarting(alloc) && !alloc.restart().has_turn()
     });
     troubled.max_by_key(|alloc| (is_broken(alloc), alloc.create_index))

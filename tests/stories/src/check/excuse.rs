@@ -49,6 +49,7 @@ excuses! {
     AutomaticRevert: "An automatic revert has no canaries",
     LateNode: "hold for the nodes that report in time",
     LateSinceEarlierRestore: "A node that has missed one restore is also late for a backup from before its return",
+    CollectedBeforeLateNode: "A late node can also bring back a job that has been collected since",
     FailedCount: "the others start when there is room",
     FailedRevert: "an automatic revert that has failed without an unhealthy allocation",
     CanaryBesideIt: "A canary runs beside the allocation that it will replace",

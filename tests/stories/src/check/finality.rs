@@ -96,6 +96,7 @@ impl Checker {
                     id.to_owned(),
                 );
             }
+            self.restores.collected.insert(id.to_owned());
             return;
         };
         if ledger.jobs.get(id).is_none_or(|before| version(before) != version(job)) {
@@ -121,7 +122,7 @@ impl Checker {
     pub(super) fn note_finality(&mut self, state: &State, before: Option<&Allocation>, alloc: &Allocation) {
         let Some(job) = state.job(&alloc.job_key()) else { return };
         if matches!(job.kind, JobType::Batch | JobType::Sysbatch) {
-            return self.work_is_done_once(before, alloc);
+            return self.work_is_done_once(state, before, alloc);
         }
         let has = |status| self.deployments_of(job).any(|deployment| deployment.status == status);
         let held = match (has(DeploymentStatus::Failed), has(DeploymentStatus::Paused)) {
@@ -162,7 +163,7 @@ impl Checker {
         }
     }
 
-    fn work_is_done_once(&mut self, before: Option<&Allocation>, alloc: &Allocation) {
+    fn work_is_done_once(&mut self, state: &State, before: Option<&Allocation>, alloc: &Allocation) {
         let (work, ledger) = ((version(&alloc.job), place(alloc)), &mut self.finality);
         if before.is_none() {
             ledger.started.insert(alloc.job_id.clone());
@@ -175,6 +176,7 @@ impl Checker {
             if ledger.done.contains(&work)
                 && !Excuse::OperatorRepeatsWork.covers(forced)
                 && !Excuse::EndedWhileReplaced.covers(raced)
+                && !Excuse::CollectedBeforeLateNode.covers(self.restores.has_revived(state, alloc))
             {
                 self.broken("FailedStaysFailed", "finished work runs again", describe(alloc));
             } else if ledger.finished.contains(&alloc.job_id) && alloc.previous_allocation.is_nil() {

@@ -95,15 +95,19 @@ impl Checker {
                     .any(|other| !other.previous_allocation.is_nil() && super::verdict(other) != Some(true));
             // A surge waits for room, and for a healthy replacement.
             let surges = allocs_of(state, job.key()).any(|alloc| alloc.surges() && is_wanted(alloc));
-            // The group is larger than its count until the promotion, and the drain waits for all of it.
+            // The group is larger than its count until a promotion or a restore's decision, and the drain waits for all of it.
             let leaves_gap = |other: &Allocation| {
                 other.task_group == alloc.task_group && !is_canary(other) && has_failed(other)
             };
             let lacks_surplus = (is_blocked(state, job)
                 || allocs_of(state, job.key()).any(|other| leaves_gap(other)))
-                && self.deployments_of(job).any(|deployment| {
-                    deployment.task_groups.values().any(|group| group.desired_canaries > 0 && !group.promoted)
-                });
+                && (job.kept_version().is_some()
+                    || self.deployments_of(job).any(|deployment| {
+                        deployment
+                            .task_groups
+                            .values()
+                            .any(|group| group.desired_canaries > 0 && !group.promoted)
+                    }));
             if whole && !Excuse::DrainLacksHealthy.covers(may_wait || surges || lacks_surplus) {
                 facts.push((STANDS, format!("{} v{} {running:?}", job.id, job.version)));
             }

@@ -17,6 +17,8 @@ const PROMISE: &str = "RestoreKeepsServing";
 pub(super) struct Ledger {
     /// The jobs for which an operator has given an order.
     pub(super) ordered: BTreeSet<String>,
+    /// The jobs that have been removed.
+    pub(super) collected: BTreeSet<String>,
     saved: BTreeMap<String, Arc<Job>>,
     /// The batch work that a node has reported as done, with the index of its version.
     done: BTreeSet<(Place, u64)>,
@@ -33,6 +35,14 @@ impl Ledger {
     pub(super) fn came_too_late(&self, state: &State, alloc: &Allocation) -> bool {
         let mut unseen = self.unseen.iter().filter_map(|id| state.alloc(*id));
         unseen.any(|other| place(other) == place(alloc) && other.occupies())
+    }
+
+    /// True if a late node has brought this allocation's job back, without the earlier work of its place.
+    pub(super) fn has_revived(&self, state: &State, alloc: &Allocation) -> bool {
+        let others = || super::allocs_of(state, alloc.job_key()).filter(|other| other.id != alloc.id);
+        self.collected.contains(&alloc.job_id)
+            && others().any(|other| self.unseen.contains(&other.id))
+            && others().all(|other| place(other) != place(alloc))
     }
 
     pub(super) fn excuses(&self, one: &Allocation, other: &Allocation) -> bool {
