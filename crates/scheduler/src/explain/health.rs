@@ -87,7 +87,10 @@ impl Health {
         let rollout = deployment
             .filter(|one| one.job_version == job.version)
             .and_then(|one| Health::of_rollout(state, one));
-        if queued > 0 && failed_placement(state, job).is_some() {
+        // Placements on other nodes can bring the summary's count of a system job to 0 while one node still lacks room.
+        let is_blocked =
+            || state.evals_of_job(&job.key()).any(|eval| eval.status == model::EvalStatus::Blocked);
+        if (queued > 0 || runs_everywhere(job) && is_blocked()) && failed_placement(state, job).is_some() {
             Health::Needs(ConditionKind::Unplaced)
         } else if worst.is_some_and(is_broken) {
             if running > 0 {

@@ -93,6 +93,7 @@ fn arrival(state: &State, job: &Job) -> Option<Notice> {
         !alloc.terminal()
             && alloc.verdict() != Some(true)
             && alloc.restart().judged == 0
+            && alloc.next_allocation.is_nil()
             && state.alloc(alloc.previous_allocation).is_some_and(|old| old.terminal() && old.is_moving())
             && state.node(alloc.node_id).is_some_and(|node| node.feature_level() >= FeatureLevel::PROMISES)
             && (alloc.verdict().is_none()

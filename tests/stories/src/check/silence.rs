@@ -43,7 +43,18 @@ impl Checker {
             state.jobs().filter(|(_, job, _)| matches!(job.kind, JobType::Service | JobType::System))
         {
             let groups = job.task_groups.iter().filter(|_| !job.stop);
-            let works = groups.clone().all(|group| is_whole(state, job, group, machines, now_ns))
+            // A crash loop counts even while a stand-in or a canary answers beside it.
+            let has_loop = machines
+                .iter()
+                .filter(|machine| machine.connected())
+                .flat_map(|machine| machine.processes.values())
+                .any(|process| {
+                    keeps_crashing(process, now_ns)
+                        && process.alloc.job_id == job.id
+                        && state.alloc(process.alloc.id).is_some_and(|alloc| super::is_wanted(alloc))
+                });
+            let works = !has_loop
+                && groups.clone().all(|group| is_whole(state, job, group, machines, now_ns))
                 && (job.stop
                     || !accidents.contains(&job.id)
                     || !state.allocs_of_job(&job.key()).any(|alloc| super::is_wanted(alloc)));
@@ -151,13 +162,14 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
             .processes
             .values()
             .filter(|process| process.alloc.job_id == job.id && process.alloc.task_group == group.name);
-        let keeps_crashing = |process: &Process| matches!(process.crashes_ns[..], [.., _, at_ns] if now_ns - at_ns < 17 * SECOND_NS);
+
         let flaps = |process: &Process| process.illness == Some(crate::process::Illness::Flaps);
         let working = own.filter(|process| {
             process.answers(&machine.node.name)
+                && machine.last_away_ns < now_ns
                 && state.alloc(process.alloc.id).is_some_and(|alloc| super::is_wanted(alloc))
                 && has_its_address(machine, &process.alloc)
-                && !keeps_crashing(process)
+                && !keeps_crashing(process, now_ns)
                 && !flaps(process)
         });
         working.map(|process| process.alloc.name.clone()).collect::<Vec<_>>()
@@ -182,6 +194,10 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
             has_one || state.node(machine.id).is_some_and(|node| node.ready() && allows(group, node));
         !is_wanted || answering(machine).len() as i64 >= group.count
     })
+}
+
+fn keeps_crashing(process: &Process, now_ns: i64) -> bool {
+    matches!(process.crashes_ns[..], [.., _, at_ns] if now_ns - at_ns < 17 * SECOND_NS)
 }
 
 fn has_its_address(machine: &Machine, alloc: &model::Allocation) -> bool {
