@@ -125,6 +125,8 @@ pub enum Rule {
     LostWorkAwaitsItsTimer,
     /// A pause evaluates a job that lacks room, because its older version may fit. Before, that waited for another change.
     PausesAreEvaluated,
+    /// Lost work that turns out to be finished is evaluated. Before, an evaluation that was under way could stay blocked.
+    LateFinishesAreEvaluated,
 }
 
 impl Rule {
@@ -184,7 +186,8 @@ impl Rule {
             | FixedTimesComeOnce
             | NewJobsWithDataStay
             | LostWorkAwaitsItsTimer
-            | PausesAreEvaluated => FeatureLevel::RELEASE_0_4,
+            | PausesAreEvaluated
+            | LateFinishesAreEvaluated => FeatureLevel::RELEASE_0_4,
         }
     }
 }

@@ -116,7 +116,12 @@ impl Tx<'_> {
             && (alloc.job.kind == JobType::Service || stops_itself());
         let known_again = old.client_status == ClientStatus::Unknown
             && (self.has_rule(Rule::UnaskedEndsAreEvaluated) || !alloc.terminal());
-        undone || given_up || known_again
+        let is_done_after_all = old.client_status == ClientStatus::Lost
+            && old.leaving() != alloc.leaving()
+            && alloc.leaving() == Some(Leaving::Finished)
+            && self.has_rule(Rule::LateFinishesAreEvaluated)
+            && self.state.evals_of_job(&alloc.job_key()).any(|eval| !eval.terminal());
+        undone || given_up || known_again || is_done_after_all
     }
 
     /// Records desired transitions. Terminal allocations get them too, as a record of why they ended.
