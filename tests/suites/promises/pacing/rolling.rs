@@ -77,12 +77,24 @@ async fn a_crash_stops_the_round_until_the_value_is_mended() {
     site.await_attention(true).await;
     let allocs = site.list("/v1/job/web/allocations").await;
     assert_eq!(allocs.iter().filter(|alloc| alloc["TaskStates"]["t"]["Restarts"] == 0).count(), 1);
-    site.prints("job scale web 1", 1, "keeps web.g[0], which has stopped a rolling restart").await;
     set(&site, "good").await;
     site.prints("job wait web", 0, "has reached").await;
     assert_eq!(site.words("starts").iter().filter(|value| *value == "good").count(), 2);
     // The crash loop is listed for some minutes more, but no longer the round.
     assert_eq!(site.gauge("nomad.attention.job", "restart").await, None);
+}
+
+#[tokio::test]
+async fn a_lower_count_that_would_keep_the_crashing_allocation_is_refused() {
+    let site = Site::start(1).await;
+    set(&site, "old").await;
+    let patient = block("restart", r#"attempts = 100, delay = "300ms", interval = "1h""#);
+    // Either allocation can get the first turn, so only the one that the count keeps may crash.
+    let web = reader(&site, "[ $V$NOMAD_ALLOC_INDEX = bad0 ] && exit 1; exec sleep 3600");
+    site.deploy(&web.count(2).with(update(r#"min_healthy_time = "500ms""#)).with(patient)).await;
+    set(&site, "bad").await;
+    site.until_explained("web", "has stopped").await;
+    site.prints("job scale web 1", 1, "keeps web.g[0], which has stopped a rolling restart").await;
 }
 
 #[tokio::test]
