@@ -148,6 +148,10 @@ impl Checker {
                     alloc.job_create_index == job.create_index && alloc.job_version < job.version
                 };
                 let previous = self.allocs.get(&alloc.previous_allocation);
+                let failed_without_unhealthy = self.deployments_of(job).any(|deployment| {
+                    deployment.status == DeploymentStatus::Failed
+                        && deployment.task_groups.values().all(|group| group.unhealthy_allocs == 0)
+                });
                 // A count that has failed still fills its gaps, with the program of the version before it.
                 let fills = || has(DeploymentStatus::Failed) && self.finality.counts.contains(&version(job));
                 job.kind == JobType::Service
@@ -155,7 +159,7 @@ impl Checker {
                     && previous.is_some_and(|previous| older(previous))
                     && !Excuse::FailedCount.covers(fills())
                     && !Excuse::FailedRevert
-                        .covers(has(DeploymentStatus::Failed) && self.finality.is_reverted_to(job))
+                        .covers(failed_without_unhealthy && self.finality.is_reverted_to(job))
             }
         };
         if replaces {
