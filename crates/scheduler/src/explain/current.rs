@@ -2,14 +2,14 @@
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{Allocation, ClientStatus, DesiredStatus, Job, TaskRunState, TaskState};
 use sorting::SliceOrder;
 use state::State;
 
-use crate::feasible::NodeFilter;
+use crate::places::{Place, Places, Role};
 
 /// True for a job that has allocations on every feasible node.
 pub fn runs_everywhere(job: &Job) -> bool {
@@ -31,58 +31,27 @@ pub fn sort_living_first(allocs: &mut [&Arc<Allocation>]) {
     allocs.order_by_cached_key(|alloc| (alloc.terminal(), Reverse(alloc.create_index), alloc.index()));
 }
 
-/// The allocations that are alive, and those that ended by themselves and have no successor. `sorted` is in the order
-/// of [`sort_living_first`].
+/// The allocations that are alive, and those that ended by themselves and still stand for a place of the scheduler's
+/// table. `sorted` is in the order of [`sort_living_first`].
 pub fn current<'a>(state: &State, job: &Job, sorted: &[&'a Arc<Allocation>]) -> Vec<&'a Arc<Allocation>> {
-    let own: Vec<_> =
-        sorted.iter().copied().filter(|alloc| alloc.job_create_index == job.create_index).collect();
-    let (alive, ended) = own.split_at(own.partition_point(|alloc| !alloc.terminal()));
-    let mut newest = BTreeMap::new();
-    // The canary of a version that was given up is newer than the allocation that has kept the place.
-    for &alloc in ended
-        .iter()
-        .filter(|alloc| !alloc.is_canary() || alloc.is_of(job) || alloc.desired_status == DesiredStatus::Run)
-    {
-        newest.entry(alloc.place()).or_insert(alloc);
-    }
-    let mut filters = BTreeMap::new();
-    // A system job has no place on a node that is down, or that its present version rules out.
-    let mut has_place = |alloc: &Allocation| {
-        let Some((group, node)) = job.group(&alloc.task_group).zip(state.node(alloc.node_id)) else {
-            return false;
+    let places = LazyCell::new(|| Places::of(state, job));
+    let stands = |alloc: &Allocation| {
+        // The table has a place of a system job for each node, whether that node could run the job or not.
+        let is_owed = |place: &Place| {
+            let is_up = || state.node(alloc.node_id).is_some_and(|node| !node.is_down());
+            !runs_everywhere(job) || place.request().is_none() && (job.kind.runs_to_completion() || is_up())
         };
-        !node.is_down()
-            && (alloc.is_of(job)
-                || filters
-                    .entry(&group.name)
-                    .or_insert_with(|| NodeFilter::new(state, job, group))
-                    .node(node))
+        has_ended_itself(alloc)
+            && places.of_alloc(alloc).is_some_and(|place| place.role == Role::Counted && is_owed(place))
     };
-    // A lower count may keep a name beyond the count, in place of one that an older version has left.
-    let mut present: BTreeMap<_, i64> = BTreeMap::new();
-    for alloc in alive.iter().filter(|alloc| alloc.is_of(job) && !alloc.is_canary() && !runs_everywhere(job))
-    {
-        *present.entry(alloc.task_group.as_str()).or_default() += 1;
-    }
-    let is_full = |name: &str| {
-        present.get(name).zip(job.group(name)).is_some_and(|(present, group)| *present >= group.count)
-    };
-    newest.retain(|_, alloc| {
-        let wanted = !job.stop
-            && (alloc.is_of(job) || !is_full(&alloc.task_group))
-            && alloc.is_counted_by(job)
-            && alloc.leaving() != Some(model::alloc::Leaving::NotNeeded);
-        let ended_itself = alloc.desired_status == DesiredStatus::Run
-            || (alloc.client_status == ClientStatus::Failed && !runs_everywhere(job));
-        alloc.next_allocation.is_nil()
-            && wanted
-            && ended_itself
-            && (job.kind != model::JobType::System || has_place(alloc))
-    });
-    for alloc in alive {
-        newest.remove(&alloc.place());
-    }
-    alive.iter().copied().chain(newest.into_values()).collect()
+    let own = sorted.iter().copied().filter(|alloc| alloc.job_create_index == job.create_index);
+    own.filter(|alloc| !alloc.terminal() || stands(alloc)).collect()
+}
+
+/// True unless the servers have ended it, or have given it a successor.
+fn has_ended_itself(alloc: &Allocation) -> bool {
+    alloc.next_allocation.is_nil()
+        && (alloc.desired_status == DesiredStatus::Run || alloc.client_status == ClientStatus::Failed)
 }
 
 /// Of the [`current`] allocations, the one that shows best what is wrong.
@@ -109,9 +78,10 @@ pub(super) fn troubled<'a>(state: &'a State, job: &Job) -> Vec<&'a Arc<Allocatio
     let mut all: Vec<_> = state.allocs_of_job(&job.key()).collect();
     sort_living_first(&mut all);
     let mut troubled = current(state, job, &all);
-    // An old allocation of the same name hides a failed canary, so the present version is also looked at alone.
-    all.retain(|alloc| alloc.job_version == job.version);
-    troubled.extend(current(state, job, &all));
+    // A failed canary explains its deployment, although the count does not miss it.
+    troubled.extend(
+        all.iter().filter(|alloc| alloc.is_canary() && alloc.is_of(job) && alloc.awaits_rescheduling()),
+    );
     troubled.retain(|alloc| is_broken(alloc) || is_restarting(alloc));
     troubled.order_by_key(|alloc| (!is_broken(alloc), Reverse(alloc.create_index), alloc.index(), alloc.id));
     troubled.dedup_by_key(|alloc| alloc.id);

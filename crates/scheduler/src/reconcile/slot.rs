@@ -22,8 +22,8 @@ pub(super) enum Occupant<'a> {
     Failed(&'a Allocation),
     /// It was taken away and has no successor yet.
     Vacated(&'a Allocation),
-    /// The slot's batch work is done.
-    Finished,
+    /// It was the last attempt of the slot's batch work.
+    Finished(&'a Allocation),
     /// The slot has never had an allocation, or none that matters any more.
     Empty,
 }
@@ -45,7 +45,7 @@ impl<'a> Occupant<'a> {
             Occupant::Present(own) | Occupant::Away(own, _) | Occupant::Awaited(own) => (own, Outlook::Stays),
             Occupant::Failed(own) => (own, Outlook::Ends),
             Occupant::Vacated(own) => (own, Outlook::Gone),
-            Occupant::Empty | Occupant::Finished => return None,
+            Occupant::Empty | Occupant::Finished(_) => return None,
         })
     }
 }
@@ -80,7 +80,7 @@ pub(super) struct Slot<'a> {
     live: Vec<(&'a Allocation, Presence)>,
     failed: Vec<&'a Allocation>,
     vacated: Option<&'a Allocation>,
-    finished: bool,
+    finished: Option<&'a Allocation>,
 }
 
 impl<'a> Slot<'a> {
@@ -116,7 +116,7 @@ impl<'a> Slot<'a> {
             return;
         }
         if batch && alloc.is_last_attempt() {
-            self.finished = true;
+            self.finished = self.finished.filter(|other| other.has_succeeded()).or(Some(alloc));
         } else if alloc.awaits_rescheduling() {
             self.failed.push(alloc);
         } else if !alloc.leaving().is_some_and(Leaving::leaves_no_gap) {
@@ -170,9 +170,9 @@ impl<'a> Slot<'a> {
         group: &TaskGroup,
     ) -> (Occupant<'a>, Needless) {
         let mut needless = Needless::default();
-        if self.finished {
+        if let Some(last) = self.finished {
             self.live.iter().for_each(|(alloc, _)| needless.add_live(input, alloc, Leaving::NotNeeded));
-            return (Occupant::Finished, needless);
+            return (Occupant::Finished(last), needless);
         }
         self.live.order_by_key(|(alloc, _)| alloc.create_index);
         let surging = self.set_surging_aside(&mut needless);

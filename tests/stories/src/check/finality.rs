@@ -100,9 +100,7 @@ impl Checker {
             return;
         };
         if ledger.jobs.get(id).is_none_or(|before| version(before) != version(job)) {
-            if job.task_groups.iter().any(|group| group.count == 0) {
-                self.silence.note_stop(id);
-            }
+            self.silence.note_version(job);
             let before = ledger.jobs.insert(id.to_owned(), job.clone());
             if before.iter().chain(ledger.stable.get(id)).any(|other| revision(other) == revision(job)) {
                 ledger.counts.insert(version(job));

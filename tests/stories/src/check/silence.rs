@@ -21,6 +21,8 @@ pub(super) struct Ledger {
     truth: BTreeMap<String, (bool, i64)>,
     /// Those that have needed attention in their present shortfall.
     told: BTreeSet<String>,
+    /// By the id of a job: its groups that fell short a second ago.
+    short_groups: BTreeMap<String, Vec<String>>,
     /// The leader's tenure, and when it began, ns.
     tenure: (u64, i64),
 }
@@ -53,11 +55,14 @@ impl Checker {
                         && process.alloc.job_id == job.id
                         && state.alloc(process.alloc.id).is_some_and(|alloc| super::is_wanted(alloc))
                 });
+            let short = groups.filter(|group| !is_whole(state, job, group, machines, now_ns));
+            let short: Vec<_> = short.map(|group| group.name.clone()).collect();
             let works = !has_loop
-                && groups.clone().all(|group| is_whole(state, job, group, machines, now_ns))
+                && short.is_empty()
                 && (job.stop
                     || !accidents.contains(&job.id)
                     || !state.allocs_of_job(&job.key()).any(|alloc| super::is_wanted(alloc)));
+            self.silence.short_groups.insert(job.id.clone(), short);
             let name = format!("job {} {}", job.id, job.create_index);
             let excuse = match works {
                 true => self.awaits_operator(state, job, machines).then_some(Excuse::AwaitsOperator),
@@ -138,7 +143,18 @@ impl Checker {
 }
 
 impl Ledger {
-    /// A job that is stopped or scaled to 0 asks for nothing, even if it is started again within the second.
+    /// A shortfall ends with a version that wants nothing of the groups which fall short.
+    pub(super) fn note_version(&mut self, job: &Job) {
+        let is_unwanted = |name: &String| job.group(name).is_none_or(|group| group.count == 0);
+        let short = self.short_groups.get(&job.id).filter(|short| !short.is_empty());
+        if short.is_some_and(|short| short.iter().all(is_unwanted))
+            || job.task_groups.iter().all(|group| group.count == 0)
+        {
+            self.note_stop(&job.id);
+        }
+    }
+
+    /// A job that is stopped asks for nothing, even if it is started again within the second.
     pub(super) fn note_stop(&mut self, job: &str) {
         self.truth.retain(|name, _| !name.starts_with(&format!("job {job} ")));
     }

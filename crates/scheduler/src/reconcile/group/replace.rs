@@ -31,6 +31,9 @@ impl<'a> GroupReconciler<'a> {
             if role == Role::Surplus { self.rollout.gate.max(Gate::Canaries) } else { self.rollout.gate };
         let last = occupant.outlook().map(|(alloc, _)| alloc);
         let mut place = Place::new(index, role, last, self.course(Vacancy { index, gate }, occupant, role));
+        if let Occupant::Finished(alloc) = occupant {
+            place.alloc_id = alloc.id;
+        }
         let places_new = place.request().is_some_and(|wanted| wanted.older_version.is_none());
         // An update in place must not free the place of a version that has just gone wrong.
         let answers_for = |alloc: &Allocation| self.outset.owns(alloc) || self.in_place.contains(&alloc.id);
@@ -91,7 +94,7 @@ impl<'a> GroupReconciler<'a> {
                 Course::starts(PlacementRequest { index: at.index, ..PlacementRequest::default() })
             }
             Occupant::Empty => held,
-            Occupant::Finished => Course::Done,
+            Occupant::Finished(_) => Course::Done,
         }
     }
 
