@@ -72,8 +72,11 @@ impl End {
     }
 }
 
-fn asked() -> usize {
-    std::env::var("DROVER_ALLOCS").map_or(ALLOCS, |text| text.parse().unwrap())
+/// How many allocations run in all, and at a time. Docker 20.10 can lock up for good when containers leave a network at
+/// the same moment (moby issue 46661), and all later tests with it. So only a longer run has many containers at once.
+fn asked(kit: TestDriver) -> (usize, usize) {
+    let usual = if kit.driver == DOCKER.driver { (10, 2) } else { (ALLOCS, WAVE) };
+    std::env::var("DROVER_ALLOCS").map_or(usual, |text| (text.parse().unwrap(), WAVE))
 }
 
 /// Descriptors (counted by target) and children that the agent has in addition to `before`.
@@ -86,9 +89,9 @@ fn beyond(agent: &AgentProcess, before: &[String]) -> Vec<String> {
 async fn leave_nothing(kit: TestDriver, ends: &[End]) {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.process(&server);
-    let (mut before, count) = (None, asked());
-    for wave in (0..count).step_by(WAVE) {
-        let numbers = wave..count.min(wave + WAVE);
+    let (mut before, (count, at_once)) = (None, asked(kit));
+    for wave in (0..count).step_by(at_once) {
+        let numbers = wave..count.min(wave + at_once);
         let mut begun = Vec::new();
         for number in numbers {
             let end = ends[number % ends.len()];
