@@ -38,7 +38,16 @@ pub(crate) fn save_signed(
     path: &Path,
     most: u64,
 ) -> Result<(), FetchError> {
-    let reader = get(request, signature, url)?.into_with_config().limit(u64::MAX).reader();
+    // Many servers call the compression of a `.tar.gz` its encoding. Its checksum and its unpacking need it as it is.
+    let ends = |text: &str| ["gz", "gzip"].iter().any(|end| text.ends_with(end));
+    let source = crate::source::read(&request.source, &request.options, request.mode)?;
+    let is_archive = ends(url.path()) || ends(source.option("archive")) && url.path() == source.url.path();
+    let (head, body) = get(request, signature, url)?.into_parts();
+    let encoding = head.headers.get("content-encoding").map(|name| name.as_bytes().to_ascii_lowercase());
+    let mut reader: Box<dyn Read> = Box::new(body.into_with_config().limit(u64::MAX).reader());
+    if matches!(encoding.as_deref(), Some(b"gzip" | b"x-gzip")) && !is_archive {
+        reader = Box::new(flate2::read::MultiGzDecoder::new(reader));
+    }
     let written = io::copy(&mut reader.take(most.saturating_add(1)), &mut File::create(path)?)?;
     if written > most {
         return Err(FetchError::new(format!("the download is longer than {most} bytes")));
@@ -47,7 +56,11 @@ pub(crate) fn save_signed(
 }
 
 /// Follows redirects itself, because each address may need another proxy and other credentials.
-fn get(request: &Request, mut signature: &[(&str, String)], first: Url) -> Result<ureq::Body, FetchError> {
+fn get(
+    request: &Request,
+    mut signature: &[(&str, String)],
+    first: Url,
+) -> Result<ureq::http::Response<ureq::Body>, FetchError> {
     let (began, allowed) = (Instant::now(), Duration::from_millis(request.limits.http_ms));
     let mut url = first.clone();
     for _ in 0..=REDIRECTS_MAX {
@@ -67,7 +80,7 @@ fn get(request: &Request, mut signature: &[(&str, String)], first: Url) -> Resul
             Some(next) => {
                 next.map_err(|error| FetchError::new(format!("a redirect cannot be read: {error}")))?
             }
-            None if answer.status().is_success() => return Ok(answer.into_body()),
+            None if answer.status().is_success() => return Ok(answer),
             None => return Err(FetchError::Status(answer.status().as_u16())),
         };
     }

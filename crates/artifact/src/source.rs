@@ -156,9 +156,9 @@ impl Source {
 
     /// The last segment of the URL's path, decoded.
     pub(crate) fn last_segment(&self) -> String {
-        let last = self.url.path_segments().and_then(|mut parts| parts.next_back().map(str::to_owned));
-        let last = last.unwrap_or_default();
-        percent_encoding::percent_decode_str(&last).decode_utf8_lossy().into_owned()
+        // Object stores escape the slashes in the name of an object.
+        let path = percent_encoding::percent_decode_str(self.url.path()).decode_utf8_lossy();
+        path.rsplit('/').next().unwrap_or_default().to_owned()
     }
 }
 

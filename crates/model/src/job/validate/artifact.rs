@@ -25,12 +25,12 @@ impl Artifact {
     }
 }
 
-/// Validates a `type:hex` checksum, unless it is interpolated on the node.
+/// Validates a `type:hex` checksum, unless it is interpolated on the node or is the address of a list.
 fn checksum_fault(sum: &str) -> Option<String> {
     if sum.is_empty() {
         return Some("checksum value cannot be empty".to_owned());
     }
-    if sum.contains("${") {
+    if sum.contains("${") || sum.strip_prefix("file:").is_some_and(|list| list.contains("://")) {
         return None;
     }
     let Some((kind, digits)) = sum.split_once(':') else {
