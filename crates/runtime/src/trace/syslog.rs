@@ -1,10 +1,11 @@
-//! Sends log lines to the machine's syslog, one datagram each. A syslog that is away or stuck loses lines.
+//! Sends log lines to the machine's syslog, as datagrams or else on a stream. A syslog that is away or stuck loses lines.
 
 use std::io::{self, Write};
-use std::os::unix::net::UnixDatagram;
+use std::os::unix::net::{UnixDatagram, UnixStream};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use nix::sys::socket;
 use tracing::{Level, Metadata};
 use tracing_subscriber::fmt::MakeWriter;
 
@@ -22,7 +23,7 @@ const LINE_BYTES_MAX: usize = 8_000;
 /// Where lines go, and as what.
 #[derive(Debug, Clone)]
 pub struct SyslogTarget {
-    /// A Unix socket for datagrams.
+    /// A Unix socket.
     pub socket: PathBuf,
     /// A number from [`parse_facility`].
     pub facility: usize,
@@ -37,19 +38,45 @@ pub(super) struct Syslog {
     /// Not connected, so that lines also reach a syslog that starts later or again.
     socket: UnixDatagram,
     target: SyslogTarget,
+    /// For a syslog that takes no datagrams.
+    stream: parking_lot::Mutex<Option<UnixStream>>,
 }
 
 impl Syslog {
     /// Adds a warning if nothing listens at the target.
     pub(super) fn open(target: &SyslogTarget, warnings: &mut Vec<String>) -> io::Result<Self> {
-        if let Err(error) = UnixDatagram::unbound()?.connect(&target.socket) {
+        if let Err(error) = UnixDatagram::unbound()?.connect(&target.socket)
+            && !wants_stream(&error)
+        {
             warnings
                 .push(format!("syslog gets no lines until {} takes them: {error}", target.socket.display()));
         }
         let socket = UnixDatagram::unbound()?;
         socket.set_write_timeout(Some(SEND_LIMIT))?;
-        Ok(Syslog { socket, target: target.clone() })
+        Ok(Syslog { socket, target: target.clone(), stream: Default::default() })
     }
+
+    /// Never waits. After a part of a line, the connection is given up, so that the next line does not continue it.
+    fn send_on_stream(&self, mut line: Vec<u8>) -> io::Result<()> {
+        line.iter_mut().filter(|byte| matches!(byte, b'\n' | 0)).for_each(|byte| *byte = b' ');
+        line.push(b'\n');
+        let mut kept = self.stream.lock();
+        if kept.as_mut().is_none_or(|stream| stream.write_all(&line).is_err()) {
+            *kept = None;
+            let flags = socket::SockFlag::SOCK_NONBLOCK | socket::SockFlag::SOCK_CLOEXEC;
+            let fresh = socket::socket(socket::AddressFamily::Unix, socket::SockType::Stream, flags, None)?;
+            socket::connect(
+                std::os::fd::AsRawFd::as_raw_fd(&fresh),
+                &socket::UnixAddr::new(&self.target.socket)?,
+            )?;
+            kept.insert(fresh.into()).write_all(&line)?;
+        }
+        Ok(())
+    }
+}
+
+fn wants_stream(error: &io::Error) -> bool {
+    error.raw_os_error() == Some(nix::errno::Errno::EPROTOTYPE as i32)
 }
 
 impl<'a> MakeWriter<'a> for Syslog {
@@ -69,7 +96,7 @@ pub(super) struct Line<'a>(&'a Syslog, Level);
 
 impl Write for Line<'_> {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let Syslog { socket, target } = self.0;
+        let Syslog { socket, target, .. } = self.0;
         // These are Nomad's severities, on which the filters of operators depend.
         let severity = match self.1 {
             Level::ERROR => 3,
@@ -80,7 +107,11 @@ impl Write for Line<'_> {
         };
         let head = format!("<{}>drover[{}]: ", target.facility * 8 + severity, std::process::id());
         let text = line[..line.len().min(LINE_BYTES_MAX)].trim_ascii_end();
-        let sent = socket.send_to(&[head.as_bytes(), text].concat(), &target.socket);
+        let message = [head.as_bytes(), text].concat();
+        let sent = match socket.send_to(&message, &target.socket) {
+            Err(error) if wants_stream(&error) => self.0.send_on_stream(message),
+            other => other.map(drop),
+        };
         // After a failure no line waits until one gets through, so a stuck syslog does not slow the agent.
         socket.set_nonblocking(sent.is_err())?;
         Ok(line.len())
@@ -88,5 +119,24 @@ impl Write for Line<'_> {
 
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stream_socket_gets_one_line_for_each_message() {
+        let dir = tempfile::tempdir().unwrap();
+        let (target, mut warnings) =
+            (SyslogTarget { socket: dir.path().join("log"), facility: 1 }, Vec::new());
+        let listener = std::os::unix::net::UnixListener::bind(&target.socket).unwrap();
+        Syslog::open(&target, &mut warnings).unwrap().make_writer().write_all(b"one\ntwo\n").unwrap();
+        let got = io::read_to_string(listener.accept().unwrap().0).unwrap();
+        assert!(
+            warnings.is_empty() && got.starts_with("<13>drover[") && got.ends_with(": one two\n"),
+            "{got}"
+        );
     }
 }
