@@ -4,7 +4,8 @@
 
 use std::fs::File;
 use std::io::Write;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, MetadataExt};
+use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use sorting::SliceOrder;
@@ -15,6 +16,8 @@ use crate::wire::LogSpec;
 /// A line whose end has not arrived begins in a file only if that has this much room, or a sixteenth of its size.
 /// Holding the line back instead would hide a prompt or a progress bar. A longer line makes its file larger.
 const RESERVE_BYTES: u64 = 64 << 10;
+/// How often a stream that is written checks that its file still has its name.
+const LOOK_EVERY: Duration = Duration::from_millis(250);
 
 /// How far a stream has been written.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,6 +40,7 @@ pub struct Rotation {
     open_line: u64,
     file: Option<File>,
     has_dropped: bool,
+    looked: Instant,
 }
 
 impl Rotation {
@@ -78,6 +82,7 @@ impl Rotation {
             open_line: 0,
             file: None,
             has_dropped: false,
+            looked: Instant::now(),
         };
         rotation.reopen();
         rotation
@@ -107,6 +112,15 @@ impl Rotation {
 
     /// Appends output, and begins a new file where one is full.
     pub fn write(&mut self, mut bytes: &[u8]) {
+        if self.looked.elapsed() >= LOOK_EVERY {
+            self.looked = Instant::now();
+            if self.has_lost_its_name() == Some(true) {
+                // Readers that follow the log have the old file open, and go on at the next number.
+                self.number += 1;
+                self.reopen();
+                self.remove_old();
+            }
+        }
         while !bytes.is_empty() {
             if self.file.is_none() {
                 self.reopen();
@@ -132,6 +146,16 @@ impl Rotation {
             self.open_line = after_feed.map_or(self.open_line + now.len() as u64, |bytes| bytes as u64);
             bytes = later;
         }
+    }
+
+    /// True if someone has deleted or moved the open file.
+    fn has_lost_its_name(&self) -> Option<bool> {
+        let open = self.file.as_ref()?.metadata().ok()?.ino();
+        let named = self.logs.open().ok()?.entry(format!("{}.{}", self.stem, self.number));
+        Some(named.map_or_else(
+            |error| error.kind() == std::io::ErrorKind::NotFound,
+            |found| found.metadata().ino() != open,
+        ))
     }
 
     /// How many of these bytes belong into the current file.
