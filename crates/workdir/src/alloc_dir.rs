@@ -117,7 +117,9 @@ impl AllocDir {
             self.unmount()?;
             tracing::trace!(root = %self.path.display(), "unmounted");
             // The control directory goes last, so that the next agent knows what an interrupted removal has left.
-            root.names()?.filter(|name| name != CONTROL).try_for_each(|name| root.remove_all(name))?;
+            crate::remove::all_of(
+                root.names()?.filter(|name| name != CONTROL).map(|name| root.remove_all(name)),
+            )?;
         } else if root.names()?.next().is_some() {
             return Ok(());
         }

@@ -1,6 +1,7 @@
 //! Removing files and trees below an open directory. No link is followed, and no mount is entered.
 
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use nix::errno::Errno;
@@ -11,6 +12,11 @@ use crate::dir::existing;
 
 /// Deeper directories are first moved to the top, so that no tree exhausts the stack or the descriptors.
 const LEVELS_AT_ONCE: u32 = 32;
+
+/// Takes every step, also after a failure, and returns the first error.
+pub(crate) fn all_of(steps: impl Iterator<Item = io::Result<()>>) -> io::Result<()> {
+    steps.reduce(Result::and).unwrap_or(Ok(()))
+}
 
 impl Dir {
     /// Removes an entry that is no directory. A missing one is not an error.
@@ -26,39 +32,50 @@ impl Dir {
     ///
     /// # Errors
     ///
-    /// `EBUSY` at a mount point. What is mounted there stays whole.
+    /// The first of them, after all else is gone. That is `EBUSY` at a mount point, and what is mounted there stays whole.
     pub fn remove_all(&self, name: impl AsRef<Path>) -> io::Result<()> {
         let name = name.as_ref();
         if self.remove_unless_filled(name)? {
             return Ok(());
         }
-        let (top, mut moved) = (self.entry(name)?.into_dir()?, 0);
+        let (top, mut moved) = (self.open_to_clear(name)?, 0);
         loop {
             let before = moved;
-            top.clear(&top, 0, &mut moved)?;
+            let cleared = top.clear(&top, 0, &mut moved);
             if moved == before {
-                return self.unlink(name, UnlinkatFlags::RemoveDir);
+                return cleared.and_then(|()| self.unlink(name, UnlinkatFlags::RemoveDir));
             }
         }
     }
 
     fn clear(&self, top: &Dir, level: u32, moved: &mut u64) -> io::Result<()> {
-        for name in self.names()? {
-            if self.remove_unless_filled(name.as_ref())? {
-                continue;
-            }
-            if level < LEVELS_AT_ONCE {
-                self.entry(&name)?.into_dir()?.clear(top, level + 1, moved)?;
-                self.unlink(name.as_ref(), UnlinkatFlags::RemoveDir)?;
-                continue;
-            }
-            *moved += 1;
-            while top.entry(moved.to_string()).is_ok() {
-                *moved += 1;
-            }
-            self.rename(&name, top, moved.to_string())?;
+        all_of(self.names()?.map(|name| self.clear_entry(name.as_ref(), top, level, moved)))
+    }
+
+    fn clear_entry(&self, name: &Path, top: &Dir, level: u32, moved: &mut u64) -> io::Result<()> {
+        if self.remove_unless_filled(name)? {
+            return Ok(());
         }
-        Ok(())
+        let inner = self.open_to_clear(name)?;
+        if level < LEVELS_AT_ONCE {
+            inner.clear(top, level + 1, moved)?;
+            return self.unlink(name, UnlinkatFlags::RemoveDir);
+        }
+        let mut free = *moved + 1;
+        while top.entry(free.to_string()).is_ok() {
+            free += 1;
+        }
+        self.rename(name, top, free.to_string()).map(|()| *moved = free)
+    }
+
+    /// Go's cache, for one, has directories that even their owner may not change.
+    fn open_to_clear(&self, name: &Path) -> io::Result<Dir> {
+        let found = self.entry(name)?;
+        if found.metadata().is_dir() && found.metadata().mode() & 0o700 != 0o700 {
+            // If the directory is another user's, the removal fails next and says so.
+            let _ = found.set_mode(0o700);
+        }
+        found.into_dir()
     }
 
     /// Returns false for a directory that has entries.
@@ -93,6 +110,20 @@ mod tests {
         let top = Dir::open_trusted(home.path()).unwrap();
         (0..600).fold(top.dir("").unwrap(), |dir, _| dir.keep_dir("1", 0o700).unwrap());
         top.remove_all("1").unwrap();
+        assert_eq!(top.names().unwrap().count(), 0);
+    }
+
+    #[test]
+    fn an_owner_who_is_not_root_removes_read_only_directories() {
+        // This changes only the test's thread, and nothing unless it is root.
+        nix::unistd::setfsuid(65_534.into());
+        let home = tempfile::tempdir().unwrap();
+        let top = Dir::open_trusted(home.path()).unwrap();
+        top.write("cache/module/file", b"", crate::Owner::agent(0o400)).unwrap();
+        for (path, mode) in [("cache/module", 0), ("cache", 0o555)] {
+            top.find(path).unwrap().set_mode(mode).unwrap();
+        }
+        top.remove_all("cache").unwrap();
         assert_eq!(top.names().unwrap().count(), 0);
     }
 
