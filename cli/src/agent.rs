@@ -117,6 +117,11 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     };
     let listening =
         runtime::task::spawn(vital("signals", on_signals(signals, asked, reloader, trace, shutdown.clone())));
+    if config.client.drain_on_shutdown.is_some() && !config.leave_on_interrupt {
+        tracing::warn!(
+            "drain_on_shutdown needs leave_on_interrupt to act on SIGINT, which Drover's unit for systemd sends"
+        );
+    }
     let reason = shutdown.triggered().await;
     systemd::tell(systemd::STOPPING);
     tracing::info!(?reason, "agent is shutting down");
@@ -130,13 +135,9 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     {
         let deadline_ns =
             if drain.force { -1 } else { i64::try_from(drain.deadline.as_nanos()).unwrap_or(i64::MAX) };
-        client
-            .drain(DrainStrategy {
-                deadline_ns,
-                ignore_system_jobs: drain.ignore_system_jobs,
-                ..Default::default()
-            })
-            .await;
+        let drain =
+            DrainStrategy { deadline_ns, ignore_system_jobs: drain.ignore_system_jobs, ..Default::default() };
+        systemd::with_more_time(client.drain(drain)).await;
     }
     running.stop(leaves).await;
     if let Ok(trace) = listening.await {

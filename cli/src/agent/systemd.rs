@@ -15,6 +15,17 @@ pub(super) fn reloading() -> String {
     format!("RELOADING=1\nMONOTONIC_USEC={}", now.as_micros())
 }
 
+/// Asks for more time until `work` is done. systemd would otherwise kill the agent after `TimeoutStopSec`.
+pub(super) async fn with_more_time(work: impl Future<Output = ()>) {
+    let mut work = std::pin::pin!(work);
+    loop {
+        tell("EXTEND_TIMEOUT_USEC=60000000");
+        if tokio::time::timeout(Duration::from_secs(10), &mut work).await.is_ok() {
+            return;
+        }
+    }
+}
+
 /// Does nothing unless a service manager listens.
 pub(super) fn tell(state: &str) {
     let Some(name) = std::env::var_os("NOTIFY_SOCKET").filter(|name| !name.is_empty()) else { return };

@@ -62,7 +62,8 @@ async fn the_agent_tells_systemd_when_it_is_ready_reloads_and_stops() {
         let length = systemd.recv(&mut message).unwrap();
         String::from_utf8_lossy(&message[..length]).into_owned()
     };
-    site.cluster.add_client_with("", &[("NOTIFY_SOCKET", site.file("notify"))]).unwrap();
+    let drains = "drain_on_shutdown { deadline = \"1m\" }\n}\nleave_on_interrupt = true\nleave_on_terminate = true\nlimits {\n";
+    site.cluster.add_client_with(drains, &[("NOTIFY_SOCKET", site.file("notify"))]).unwrap();
     assert_eq!(next(), "READY=1");
     let pid = nix::unistd::Pid::from_raw(i32::try_from(site.cluster.pid(1).unwrap()).unwrap());
     nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGHUP).unwrap();
@@ -70,4 +71,5 @@ async fn the_agent_tells_systemd_when_it_is_ready_reloads_and_stops() {
     assert_eq!(next(), "READY=1");
     site.cluster.stop(1).await.unwrap();
     assert_eq!(next(), "STOPPING=1");
+    assert_eq!(next(), "EXTEND_TIMEOUT_USEC=60000000");
 }
