@@ -178,7 +178,7 @@ impl ClientAgent {
         *self.inner.server.borrow()
     }
 
-    /// True once a server has told this process whether ACLs are on.
+    /// True once a server has told this agent whether ACLs are on.
     pub fn has_heard_from_a_server(&self) -> bool {
         self.inner.responder.access.has_learned()
     }

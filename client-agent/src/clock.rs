@@ -1,4 +1,16 @@
-//! Wall time of the agent, read in one place.
+//! Wall time of the agent, read in one place. It is the servers' time, so that a wrong clock moves no deadline.
+
+use std::time::Duration;
+
+use model::condition::CLOCK_OFF_SECONDS;
+use parking_lot::Mutex;
+
+const SECOND_NS: u64 = 1_000_000_000;
+/// Clocks that drift apart differ by less than this between two messages of a server.
+const DRIFT_MAX_NS: u64 = 60 * SECOND_NS;
+
+/// When this machine has booted by the servers' clock, ns since 1970. Setting its own clock does not change that.
+static BOOT_NS: Mutex<Option<i64>> = Mutex::new(None);
 
 /// Now, ns since 1970.
 pub(crate) fn now_ns() -> i64 {
@@ -6,7 +18,43 @@ pub(crate) fn now_ns() -> i64 {
     if let Some(now_ns) = simulated::now_ns() {
         return now_ns;
     }
+    let own_ns = machine_ns();
+    own_ns.saturating_add(correction_at(own_ns))
+}
+
+/// Now by this machine's own clock, ns since 1970.
+pub(crate) fn machine_ns() -> i64 {
     runtime::Clock::system().now_ns()
+}
+
+/// What has to be added to a time of this machine, ns. 0 unless its clock is off.
+pub(crate) fn correction_ns() -> i64 {
+    correction_at(machine_ns())
+}
+
+fn correction_at(own_ns: i64) -> i64 {
+    let difference = BOOT_NS.lock().map(|boot_ns| boot_ns.saturating_add(uptime_ns()).saturating_sub(own_ns));
+    difference.filter(|ns| ns.unsigned_abs() >= CLOCK_OFF_SECONDS.unsigned_abs() * SECOND_NS).unwrap_or(0)
+}
+
+/// Takes the servers' time, ns since 1970. A server that has none to give sends 0.
+pub(crate) fn set(servers_ns: i64) {
+    if servers_ns != 0 {
+        *BOOT_NS.lock() = Some(servers_ns.saturating_sub(uptime_ns()));
+    }
+}
+
+/// Like [`set`] during a session. A time that neither this machine nor the last one bears out is the server's own fault.
+pub(crate) fn follow(servers_ns: i64) {
+    if [machine_ns(), now_ns()].iter().any(|known_ns| known_ns.abs_diff(servers_ns) < DRIFT_MAX_NS) {
+        set(servers_ns);
+    }
+}
+
+/// Unlike an `Instant`, this counts the time in which the machine was suspended.
+fn uptime_ns() -> i64 {
+    let uptime = nix::time::ClockId::CLOCK_BOOTTIME.now().map(Duration::from).unwrap_or_default();
+    i64::try_from(uptime.as_nanos()).unwrap_or(0)
 }
 
 /// RFC 3339 with nanoseconds, UTC.

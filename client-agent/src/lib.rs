@@ -37,6 +37,7 @@ mod node {
     pub(crate) mod fingerprint;
     pub(crate) mod identity;
     pub(crate) mod live;
+    pub(crate) mod marks;
     pub(crate) mod plugin_program;
     pub(crate) mod secret_plugins;
     pub(crate) mod signing;
@@ -100,6 +101,7 @@ mod alloc {
     pub mod reconcile;
     mod record;
     pub(crate) mod registry;
+    mod removal;
     mod rolling_restart;
     pub(crate) mod runner;
     mod service_registrations;

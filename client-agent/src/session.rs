@@ -27,9 +27,10 @@ use tokio_util::sync::CancellationToken;
 use crate::alloc::allocations;
 use crate::alloc::outbox::Outbox;
 use crate::api::http::responder::Responder;
-use crate::clock::now_ns;
+use crate::clock::{self, now_ns};
 use crate::node::access::Access;
 use crate::node::live::LiveNode;
+use crate::node::marks::Marks;
 use crate::node::signing::Signing;
 use crate::node::store::Store;
 use crate::peers::consul::Consul;
@@ -43,6 +44,8 @@ use status::StatusSender;
 const SEND_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause after a rejection that every server would repeat.
 const FATAL_PAUSE: Duration = Duration::from_secs(30);
+/// Pause of a copy. It is shorter, because an operator who admits the copy waits for it.
+const COPY_PAUSE: Duration = Duration::from_secs(5);
 
 /// Messages on their way to the server.
 type Outgoing = mpsc::Sender<v1::AgentMessage>;
@@ -78,6 +81,7 @@ pub(crate) struct Session {
     pub(crate) server: watch::Sender<Option<SocketAddr>>,
     pub(crate) cancel: CancellationToken,
     pub(crate) secret: String,
+    pub(crate) marks: Marks,
     /// The cluster that this node belongs to; empty before the first session.
     pub(crate) cluster_id: String,
     pub(crate) allocations: mpsc::Sender<allocations::Message>,
@@ -118,6 +122,9 @@ impl Session {
             match self.enter(address).await {
                 Ok(established) => {
                     backoff.reset();
+                    clock::set(established.welcome.time_ns);
+                    self.store.put_clock_correction(clock::correction_ns());
+                    self.marks.admitted();
                     self.access.learn(established.welcome.access.clone());
                     self.answers.ask_per_task(established.welcome.access.is_some());
                     servers.learn(&established.welcome.servers);
@@ -136,6 +143,13 @@ impl Session {
                     tracing::warn!(server = %address, why, "session ended");
                     // The first pause is short. It only keeps the agents of a lost server from arriving together.
                     return backoff.next_delay();
+                }
+                Err(HelloError::Copy(advice)) => {
+                    self.marks.refused();
+                    // The receiver closes only when the agent shuts down.
+                    let _ = self.allocations.send(allocations::Message::Refused).await;
+                    tracing::error!(server = %address, advice, "another agent is this node; operator action is required");
+                    return COPY_PAUSE;
                 }
                 Err(error) if error.fatal() => {
                     tracing::error!(server = %address, %error, "node registration rejected; operator action is required");
@@ -158,7 +172,7 @@ impl Session {
             (&self.transport, address),
             &self.node.now(),
             self.node.region(),
-            &self.secret,
+            (&self.secret, self.marks.claim()),
             &self.cluster_id,
             tokens,
         )
@@ -207,6 +221,13 @@ impl Session {
                         Some(ServerBody::Input(frame)) => requests.input(frame),
                         Some(ServerBody::Told(told)) => self.answers.take(told),
                         Some(ServerBody::ClockSkewSeconds(seconds)) => self.node.set_clock_skew(seconds),
+                        Some(ServerBody::TimeNs(servers_ns)) => {
+                            clock::follow(servers_ns);
+                            self.store.put_clock_correction(clock::correction_ns());
+                            // The store keeps what it could not write, and the node reports the trouble.
+                            let store = self.store.clone();
+                            runtime::task::spawn(async move { store.flush().await });
+                        }
                         Some(ServerBody::Signed(signed)) => self.signing.take(signed),
                         Some(ServerBody::Refused(refused)) => {
                             tracing::error!(reason = refused.reason, "the server ended the session");
@@ -289,7 +310,7 @@ async fn heartbeat(outgoing: Outgoing, ttl_ms: u64) {
         ticks.tick().await;
         sequence += 1;
         if outgoing
-            .send(message(AgentBody::Heartbeat(v1::Heartbeat { sequence, time_ns: now_ns() })))
+            .send(message(AgentBody::Heartbeat(v1::Heartbeat { sequence, time_ns: clock::machine_ns() })))
             .await
             .is_err()
         {

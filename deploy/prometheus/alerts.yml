@@ -29,7 +29,7 @@ groups:
         annotations:
           summary: Node {{ $labels.node }} has taken no work for an hour.
       - alert: DroverNodeIsImpaired
-        expr: max by (node, kind) (last_over_time(nomad_attention_node{kind=~"cannot write|address changed|clock is off"}[2m]))
+        expr: max by (node, kind) (last_over_time(nomad_attention_node{kind=~"copied|unknown|cannot write|address changed|clock is off"}[2m]))
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -93,6 +93,16 @@ def with_dig(page: str, options: Namespace, scratch: Path) -> Place:
 
 
 @contextmanager
+def with_postgres(page: str, options: Namespace, scratch: Path) -> Place:
+    is_installed = require(page, "PostgreSQL", "sh", "-c", 'test -x "$(pg_config --bindir)/postgres"')
+    if not (is_installed and require(page, "root", "test", str(os.geteuid()), "=", "0")):
+        yield None
+        return
+    with empty_directory(page, options, scratch) as place:
+        yield place
+
+
+@contextmanager
 def beside_nomad(page: str, options: Namespace, scratch: Path) -> Place:
     nomad, need = os.environ.get("NOMAD_BIN", ""), "a Nomad binary, named by NOMAD_BIN"
     if not (require(page, need, "test", "-n", nomad) and require(page, "root", "test", str(os.geteuid()), "=", "0")):

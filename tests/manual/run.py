@@ -12,7 +12,16 @@ from pathlib import Path
 
 import output
 from page import Block, blocks
-from places import ROOT, beside_nomad, checkout_with_docker, empty_directory, machines, small_cluster, with_dig
+from places import (
+    ROOT,
+    beside_nomad,
+    checkout_with_docker,
+    empty_directory,
+    machines,
+    small_cluster,
+    with_dig,
+    with_postgres,
+)
 from rig.wait import attempts
 from terminal import Stuck, Terminal
 
@@ -45,6 +54,7 @@ PAGES = {
     "docs/guides/secrets.md": empty_directory,
     "docs/guides/volumes.md": empty_directory,
     "docs/guides/services.md": with_dig,
+    "docs/guides/database.md": with_postgres,
     "docs/operate/access-control.md": empty_directory,
     "docs/operate/drains.md": small_cluster,
     "docs/operate/troubleshooting.md": small_cluster,

@@ -22,6 +22,7 @@ mod mistakes;
 mod monitors;
 mod odd_jobs;
 mod operators;
+mod own_network;
 mod quotas;
 mod recorded;
 mod reload;

@@ -5,6 +5,8 @@
 
 mod node;
 
+pub(crate) use node::named as nodes_named;
+
 pub(crate) use node::NODE_NOTE;
 pub use node::node;
 use node::node_id_if_named;

@@ -88,6 +88,8 @@ pub(super) fn strip_drovers(job: &mut Value) -> BTreeSet<&'static str> {
     found.extend(take(&mut job["ParameterizedJob"], "MaxRunning").map(|_| "parameterized.max_running"));
     for group in each(job, "TaskGroups") {
         found.extend(take(group, "DependsOn").map(|_| "depends_on"));
+        found.extend(take(group, "Protected").map(|_| "protected"));
+        found.extend(each(group, "Tasks").filter_map(|task| take(task, "PreStop")).map(|_| "pre_stop"));
         found.extend(take(&mut group["Migrate"], "Surge").map(|_| "migrate.surge"));
         for template in each(group, "Tasks")
             .flat_map(|task| each(task, "Templates"))

@@ -39,7 +39,8 @@ pub(super) fn refuse(config: &Config) -> Result<(), AgentError> {
 fn of_a_task(alloc_dir: &Path) -> Option<PathBuf> {
     let entries =
         |dir: &Path| std::fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
-    entries(alloc_dir).find_map(|alloc| {
+    // Drover makes such pipes too, but only it makes this directory.
+    entries(alloc_dir).filter(|alloc| !alloc.join(".drover").is_dir()).find_map(|alloc| {
         let mark = entries(&alloc).map(|task| task.join("secrets/.nomad-mount")).find(|mark| mark.exists());
         mark.or_else(|| {
             entries(&alloc.join("alloc/logs")).find(|file| file.to_string_lossy().ends_with(".stdout.fifo"))

@@ -29,17 +29,20 @@ pub async fn end_tasks(
     alloc_dir: &Path,
     engines: impl IntoIterator<Item = DockerSettings>,
 ) -> Result<(), EndTasksError> {
-    // No agent has ever run here. `Identity::load` would make a new node.
-    if !state_dir.join(identity::ID_FILE).exists() {
+    let (ids, roots): (Vec<_>, Vec<_>) = AllocDir::all(alloc_dir).into_iter().unzip();
+    // `Identity::load` would make a new node.
+    let has_id = state_dir.join(identity::ID_FILE).exists();
+    if !has_id && ids.is_empty() {
         return Ok(());
     }
-    let _lock = take_lock(state_dir).await?;
-    let node = Identity::load(state_dir, None).map_err(StartError::Identity)?;
-    for (_, root) in AllocDir::all(alloc_dir) {
-        supervised::end_all(&root).await;
+    let _lock = if state_dir.exists() { Some(take_lock(state_dir).await?) } else { None };
+    let node = has_id.then(|| Identity::load(state_dir, None)).transpose().map_err(StartError::Identity)?;
+    let node = node.map(|node| node.id).unwrap_or_default();
+    for root in &roots {
+        supervised::end_all(root).await;
     }
     for engine in engines.into_iter().filter(|engine| engine.enabled) {
-        Docker::new(engine, state_dir, node.id, 0).end_node().await.map_err(EndTasksError::Containers)?;
+        Docker::new(engine, state_dir, node, 0).end_node(&ids).await.map_err(EndTasksError::Containers)?;
     }
     let failed = |source| StartError::Directory { path: alloc_dir.to_owned(), source };
     Ok(unmount_all(alloc_dir).map_err(failed)?)

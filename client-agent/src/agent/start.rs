@@ -23,7 +23,7 @@ use crate::api::http::responder::Responder;
 use crate::api::metrics::ClientMetrics;
 use crate::api::stats::recent::Recent;
 use crate::api::stats::sampler;
-use crate::clock::now_ns;
+use crate::clock::{self, now_ns};
 use crate::node::access::Access;
 use crate::node::consul_in_use;
 use crate::node::csi::Csi;
@@ -32,6 +32,7 @@ use crate::node::disk_watch;
 use crate::node::fingerprint;
 use crate::node::identity::{Identity, host_id};
 use crate::node::live::{DynamicMeta, LiveNode};
+use crate::node::marks::Marks;
 use crate::node::secret_plugins::SecretPlugins;
 use crate::node::store::Store;
 use crate::node::store::rows::Restored;
@@ -61,6 +62,10 @@ pub(super) async fn begin(
     let lock = take_lock(&options.state_dir).await?;
     let identity = Identity::load(&options.state_dir, options.id_from_host.then(host_id).flatten())?;
     let (store, mut restored) = open_store(&options).await?;
+    let marks = Marks::renew(&options.state_dir);
+    if let Some(correction_ns) = store.clock_correction_ns() {
+        clock::set(clock::machine_ns().saturating_add(correction_ns));
+    }
     distrust_lost_tasks(&options, &mut restored);
     let (node, drivers) = find_node(&options, identity.id, std::mem::take(&mut restored.dynamic_meta)).await;
     // Before any task starts again, and before the servers hear of the node.
@@ -89,9 +94,19 @@ pub(super) async fn begin(
     );
     tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());
     let cluster_id = std::mem::take(&mut restored.cluster_id);
-    let allocations = allocations::begin(&allocs, &tracker, restored);
-    let session =
-        session(&options, &allocs, &responder, contact, allocations.clone(), identity.secret, cluster_id);
+    let allocations = match marks.has_moved() {
+        true => allocations::begin_when_admitted(&allocs, &tracker, restored),
+        false => allocations::begin(&allocs, &tracker, restored),
+    };
+    let session = session(
+        &options,
+        &allocs,
+        &responder,
+        contact,
+        allocations.clone(),
+        (identity.secret, marks),
+        cluster_id,
+    );
     let servers = watch::Sender::new(options.servers.clone());
     let server = session.server.subscribe();
     tracker.spawn(vital("session", session.run(servers.subscribe(), directory)));
@@ -291,7 +306,7 @@ fn session(
     responder: &Arc<Responder>,
     contact: watch::Sender<Option<i64>>,
     allocations: mpsc::Sender<allocations::Message>,
-    secret: String,
+    (secret, marks): (String, Marks),
     cluster_id: String,
 ) -> Session {
     let tasks = &allocs.tasks;
@@ -315,6 +330,7 @@ fn session(
         server: watch::Sender::default(),
         cancel: tasks.cancel.clone(),
         secret,
+        marks,
         cluster_id,
         allocations,
     }

@@ -3,6 +3,9 @@
 //! `reconcile.rs` decides the actions; this module carries them out.
 
 mod inventory;
+mod moved;
+
+pub(crate) use moved::begin_when_admitted;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,6 +42,8 @@ pub(crate) type Session = mpsc::Sender<v1::AgentMessage>;
 pub(crate) enum Message {
     /// The epoch of a session that begins.
     Epoch(String),
+    /// Another agent is the node, so no task may start until a server says otherwise.
+    Refused,
     /// Asks for the parts of the inventory.
     Inventory(oneshot::Sender<Vec<Inventory>>),
     /// A complete set.
@@ -145,6 +150,7 @@ impl Allocations {
                 () = self.context.tasks.cancel.cancelled() => return,
                 message = inbox.recv() => match message {
                     Some(Message::Epoch(epoch)) => self.enter_epoch(epoch),
+                    Some(Message::Refused) => self.doubt_all().await,
                     // The session may have ended.
                     Some(Message::Inventory(reply)) => drop(reply.send(self.inventory())),
                     Some(Message::Desired(set, session)) => self.desired(set, &session).await,
@@ -177,6 +183,13 @@ impl Allocations {
         self.entries.values_mut().for_each(|entry| entry.alloc_modify_index = 0);
         self.context.outbox.repeat_all();
         self.context.tasks.inputs.csi.enter_epoch();
+    }
+
+    async fn doubt_all(&mut self) {
+        self.entries.values_mut().for_each(|entry| entry.alloc_modify_index = 0);
+        for id in Vec::from_iter(self.entries.keys().copied()) {
+            self.send_command(id, AllocCommand::Doubt).await;
+        }
     }
 
     async fn desired(&mut self, set: Desired, session: &Session) {
@@ -248,31 +261,29 @@ impl Allocations {
     fn remove_leftovers(&self, id: AllocId, report: Option<AllocUpdate>) {
         let (drivers, outbox) = (self.context.tasks.drivers.clone(), Arc::clone(&self.context.outbox));
         let (networks, csi) = (self.context.networks.clone(), Arc::clone(&self.context.tasks.inputs.csi));
-        let root = AllocDir::of(&self.context.alloc_dir, id);
-        self.tracker.spawn(async move {
-            drivers.end_all(id, &root).await;
-            // Nomad names its network namespaces in the same way.
-            if root.is_own() {
-                networks.clear(id, &root).await;
-            }
-            if csi.mounts.holders().contains(&id) {
-                // The mounts stay in use for as long as a container's paths are pinned.
-                root.tasks().iter().for_each(|task| drop(task.release_pins()));
-                if !csi.mounts.unmount(id).await {
-                    return;
+        let (root, context) = (AllocDir::of(&self.context.alloc_dir, id), Arc::clone(&self.context));
+        self.tracker.spawn(
+            async move {
+                drivers.end_all(id, &root).await;
+                // Nomad names its network namespaces in the same way.
+                if root.is_own() {
+                    networks.clear(id, &root).await;
                 }
-            }
-            match report {
-                Some(update) => outbox.put(update, String::new()),
-                None => {
-                    let remove = move || csi.dirs.remove_socket_dirs(id).and(root.remove());
-                    let removed = runtime::task::spawn_blocking(remove).await;
-                    if let Ok(Err(error)) = removed {
-                        tracing::warn!(alloc = %id, %error, "cannot remove a leftover allocation directory");
+                if csi.mounts.holders().contains(&id) {
+                    // The mounts stay in use for as long as a container's paths are pinned.
+                    root.tasks().iter().for_each(|task| drop(task.release_pins()));
+                    if !csi.mounts.unmount(id).await {
+                        return;
                     }
                 }
+                match report {
+                    Some(update) => outbox.put(update, String::new()),
+                    // What stays is logged, and removed later.
+                    None => drop(super::removal::remove_directory(&context, id).await),
+                }
             }
-        }.boxed());
+            .boxed(),
+        );
     }
 
     /// Removes unknown allocations' tasks and directories, once, after the first complete set.

@@ -12,6 +12,8 @@ pub(crate) type Reply = oneshot::Sender<Result<(), String>>;
 pub(crate) enum AllocCommand {
     /// The servers sent a new version of the allocation.
     Update(Arc<Allocation>),
+    /// Start no task until the servers have sent the allocation again.
+    Doubt,
     /// Stop all tasks.
     Stop { no_shutdown_delay: bool },
     /// Stop all tasks, then delete the allocation's files and record.

@@ -27,6 +27,8 @@ const FAILURES_MAX: u32 = 5;
 /// Time for tasks that have ended with the network to report that, so that their restart policy decides.
 const EXIT_GRACE: Duration = Duration::from_secs(2);
 
+const LOST: &str = "The allocation's network was lost, and is made again";
+
 pub(super) struct NetworkLease {
     context: Arc<AllocContext>,
     root: AllocDir,
@@ -38,6 +40,8 @@ pub(super) struct NetworkLease {
     failures: u32,
     /// When to restart the tasks that started before a time, ns since 1970. They are in the lost namespace.
     cut_off: Option<(Instant, i64)>,
+    /// The reason that those tasks are given.
+    why_cut_off: &'static str,
     released: bool,
 }
 
@@ -50,7 +54,16 @@ pub(super) enum Change {
 impl NetworkLease {
     pub(super) fn new(context: Arc<AllocContext>, root: AllocDir) -> Self {
         let current = watch::Sender::new(None);
-        NetworkLease { context, root, current, keeper: None, failures: 0, cut_off: None, released: false }
+        NetworkLease {
+            context,
+            root,
+            current,
+            keeper: None,
+            failures: 0,
+            cut_off: None,
+            why_cut_off: LOST,
+            released: false,
+        }
     }
 
     pub(super) fn current(&self) -> AllocNetwork {
@@ -83,6 +96,17 @@ impl NetworkLease {
         }
         self.current.send_modify(|current| *current = Some(current.take().unwrap_or_default()));
         needed
+    }
+
+    /// Follows ports that have moved to the node's new address. The tasks restart, because they may have bound the old one.
+    pub(super) fn readdress(&mut self, alloc: Arc<Allocation>) {
+        self.why_cut_off = "The node has a new address";
+        if !network::needed(&alloc) {
+            self.cut_off = Some((Instant::now() + EXIT_GRACE, now_ns()));
+        } else if self.keeper.is_some() {
+            let (context, root, own) = (Arc::clone(&self.context), self.root.clone(), Arc::clone(&alloc));
+            self.provide_after(alloc, async move { context.networks.remove(&own, &root).await });
+        }
     }
 
     /// Waits for something to [`Self::apply`]. Cancel-safe.
@@ -118,7 +142,7 @@ impl NetworkLease {
                 self.provide_after(alloc, sleep(RETRY_PAUSE));
             }
             Change::CutOff(before_ns) => {
-                let why = "The allocation's network was lost, and is made again";
+                let why = std::mem::replace(&mut self.why_cut_off, LOST);
                 for (task, state) in tasks.states() {
                     if state.started_at_ns < before_ns && tasks.is_up(task) {
                         // A task that has ended meanwhile needs no restart.

@@ -71,6 +71,12 @@ impl AllocRecord {
         }
     }
 
+    pub(super) async fn doubt(&mut self) {
+        self.row.confirmed_in.clear();
+        self.confirmed.send_replace(false);
+        self.save().await;
+    }
+
     pub(super) fn stopping(&self) -> bool {
         self.row.forget || self.row.alloc.desired_status != DesiredStatus::Run
     }

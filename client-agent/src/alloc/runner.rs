@@ -181,6 +181,7 @@ impl AllocRunner {
                 started_on: None,
                 templates: None,
                 unmounts_since: None,
+                handover: None,
                 vault: None,
                 api: None,
                 plugin: None,
@@ -323,8 +324,13 @@ impl AllocRunner {
                 if alloc.client_status == ClientStatus::Unknown {
                     self.status.force_resend();
                 }
+                let is_readdressed = alloc.resources.ports != self.record.alloc().resources.ports;
                 self.record.update(alloc).await;
+                if is_readdressed && !self.ends() {
+                    self.network.readdress(self.record.alloc());
+                }
             }
+            AllocCommand::Doubt => self.record.doubt().await,
             AllocCommand::Stop { no_shutdown_delay } => self.record.stop(no_shutdown_delay).await,
             AllocCommand::Forget => self.record.mark_for_removal().await,
             AllocCommand::Signal { task, signal, reply } => {
@@ -397,9 +403,8 @@ impl AllocRunner {
     /// Deletes the files and the record.
     async fn remove(&self, removed: &mpsc::Sender<AllocId>) {
         let alloc = self.record.alloc();
-        if let Err(error) = self.remove_directory().await {
-            log_alloc!(warn, alloc, %error, "cannot remove the allocation directory");
-        }
+        // What stays is logged, and removed later.
+        let _ = self.remove_directory().await;
         self.context.tasks.store.remove_alloc(alloc.id);
         self.context.unlist(alloc.id);
         self.context.outbox.remove(alloc.id);
@@ -413,9 +418,6 @@ impl AllocRunner {
         // Supervisors that still wait for an acknowledgement keep the directory in use.
         self.context.tasks.drivers.end_all(alloc.id, &root).await;
         log_alloc!(trace, alloc, "driver resources released");
-        let sockets = self.context.tasks.inputs.csi.dirs.clone();
-        let remove = move || sockets.remove_socket_dirs(alloc.id).and(root.remove());
-        let removed = runtime::task::spawn_blocking(remove).await;
-        removed.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+        super::removal::remove_directory(&self.context, alloc.id).await
     }
 }

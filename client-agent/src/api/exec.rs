@@ -73,7 +73,10 @@ fn command_of(query: &Query) -> Result<ExecCommand, FsError> {
         Ok(tty) => tty,
         Err(why) => return refuse(500, format!("tty value is not a boolean: {why}")),
     };
-    Ok(ExecCommand { command, tty })
+    Ok(ExecCommand {
+        command,
+        streams: if tty { drivers::Streams::Terminal } else { drivers::Streams::Pipes },
+    })
 }
 
 /// The command of one of the task's actions, interpolated as its configuration is.

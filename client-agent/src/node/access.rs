@@ -12,6 +12,8 @@ use workdir::durable_file;
 
 /// Exists while the servers have ACLs on, so that an agent that starts without them stays closed.
 const MARKER: &str = "acls-enabled";
+/// Exists while they are known to have them off. Without either file, the agent stays closed too.
+const OFF_MARKER: &str = "acls-disabled";
 
 pub(crate) struct Access {
     marker: PathBuf,
@@ -26,17 +28,19 @@ impl Access {
         Access {
             session: Mutex::new(marker.exists().then(SessionAccess::default)),
             marker,
-            has_learned: false.into(),
+            has_learned: state_dir.join(OFF_MARKER).exists().into(),
         }
     }
 
     /// Takes over what a server said at the start of a session.
     pub(crate) fn learn(&self, session: Option<SessionAccess>) {
-        let stored = match (self.marker.exists(), &session) {
-            (false, Some(_)) => durable_file::write(&self.marker, b"", 0o600),
-            (true, None) => std::fs::remove_file(&self.marker),
+        let keep = |file: &Path, is_wanted: bool| match (file.exists(), is_wanted) {
+            (false, true) => durable_file::write(file, b"", 0o600),
+            (true, false) => std::fs::remove_file(file),
             _ => Ok(()),
         };
+        let stored = keep(&self.marker.with_file_name(OFF_MARKER), session.is_none())
+            .and(keep(&self.marker, session.is_some()));
         if let Err(error) = stored {
             tracing::warn!(%error, "cannot store whether the servers have ACLs on");
         }
@@ -44,7 +48,7 @@ impl Access {
         self.has_learned.store(true, Ordering::Release);
     }
 
-    /// True once this process has had a session.
+    /// True once this process has had a session, or the last one has said that ACLs are off.
     pub(crate) fn has_learned(&self) -> bool {
         self.has_learned.load(Ordering::Acquire)
     }

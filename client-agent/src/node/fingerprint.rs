@@ -56,6 +56,13 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
     node.cgroup_parent = options.cgroup_parent.clone();
     put(attributes, "nomad.version", &options.compat_version);
     put(attributes, model::node::FEATURE_LEVEL_ATTRIBUTE, model::FeatureLevel::KNOWN);
+    if options.max_kill_timeout_ns != model::node::USUAL_MAX_KILL_TIMEOUT_NS {
+        put(
+            attributes,
+            model::node::MAX_KILL_TIMEOUT_ATTRIBUTE,
+            model::go_duration::format(options.max_kill_timeout_ns),
+        );
+    }
     for provider in secret_plugins::BUILT_IN {
         put(attributes, &secret_plugins::attribute(provider), "1.0.0");
     }

@@ -202,6 +202,20 @@ impl Store {
         self.put(Kind::Meta.key(b"cluster_id"), id.as_bytes().to_vec());
     }
 
+    /// Stores what has to be added to the machine's clock, ns, for the time until the next agent reaches a server.
+    pub(crate) fn put_clock_correction(&self, ns: i64) {
+        let seconds = ns / 1_000_000_000;
+        self.set([(Kind::Meta.key(b"clock_correction"), (seconds != 0).then(|| encode(&seconds)))]);
+    }
+
+    /// See [`Store::put_clock_correction`].
+    pub(crate) fn clock_correction_ns(&self) -> Option<i64> {
+        let seconds: i64 =
+            model::codec::decode(self.0.memory.lock().rows.get(&Kind::Meta.key(b"clock_correction"))?)
+                .ok()?;
+        Some(seconds.saturating_mul(1_000_000_000))
+    }
+
     /// Stores the index of the last applied desired set.
     pub(crate) fn put_last_index(&self, index: u64) {
         self.put(Kind::Meta.key(b"last_index"), index.to_be_bytes().to_vec());

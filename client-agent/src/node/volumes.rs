@@ -13,7 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use model::codec::encode;
-use model::node::volume::MKDIR;
+use model::node::volume::{MKDIR, RECLAIMED};
 use model::node::{DynamicVolume, HostVolume};
 use model::{AllocId, Node};
 use tokio::sync::Mutex;
@@ -72,7 +72,11 @@ impl Volumes {
     pub(crate) async fn put(&self, mut volume: DynamicVolume) -> Result<(), String> {
         let records = self.records.lock().await;
         admit(&self.node.now(), &volume)?;
+        let is_reclaimed = std::mem::take(&mut volume.state) == RECLAIMED;
         match volume.plugin_id.as_str() {
+            // An empty directory in its place would let a database begin from nothing.
+            MKDIR if is_reclaimed => exists(&volume)
+                .map_err(|why| format!("volume {:?} is not on this machine: {why}", volume.name))?,
             "" => exists(&volume)?,
             MKDIR => mkdir::create(&self.settings.volumes_dir, &mut volume)?,
             _ => self.settings.create(&mut volume).await?,

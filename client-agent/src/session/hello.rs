@@ -35,6 +35,9 @@ pub(super) enum HelloError {
     Confused,
     #[error("refused: {reason}")]
     Refused { reason: String, fatal: bool, servers: Vec<String> },
+    /// Holds the advice for an operator.
+    #[error("{0}")]
+    Copy(String),
     #[error("the server belongs to cluster {theirs:?}, this node to {ours:?}")]
     OtherCluster { ours: String, theirs: String },
     #[error("{0}")]
@@ -68,7 +71,7 @@ pub(super) async fn greet(
     (transport, address): (&Transport, SocketAddr),
     node: &Node,
     region: &str,
-    secret: &str,
+    (secret, claim): (&str, model::node::holder::Claim),
     cluster_id: &str,
     tokens: Vec<String>,
 ) -> Result<Established, HelloError> {
@@ -86,6 +89,7 @@ pub(super) async fn greet(
         region: region.to_owned(),
         has_inventory: true,
         takes_changes: true,
+        claim: encode(&claim).into(),
     };
     let first = super::message(AgentBody::Hello(hello));
     outgoing.try_send(first).map_err(|_| HelloError::Confused)?;
@@ -107,6 +111,7 @@ pub(super) async fn greet(
             }
             Ok(Established { welcome, outgoing, incoming })
         }
+        Some(ServerBody::Refused(refused)) if refused.is_copy => Err(HelloError::Copy(refused.reason)),
         Some(ServerBody::Refused(refused)) => Err(HelloError::Refused {
             reason: refused.reason,
             fatal: refused.fatal,

@@ -169,7 +169,12 @@ pub(crate) fn restart_signaled(now_ns: i64, reason: &str) -> TaskEvent {
 
 /// A message about disk migration or disk usage.
 pub(crate) fn disk(now_ns: i64, message: &str) -> TaskEvent {
-    let mut event = detail(event(EventKind::EphemeralDisk, now_ns, message.into()), "message", message);
+    told(EventKind::EphemeralDisk, now_ns, message)
+}
+
+/// An event that is only a message.
+pub(crate) fn told(kind: EventKind, now_ns: i64, message: &str) -> TaskEvent {
+    let mut event = detail(event(kind, now_ns, message.into()), "message", message);
     event.message = message.to_owned();
     event
 }

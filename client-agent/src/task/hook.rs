@@ -118,7 +118,7 @@ impl Preparation {
         let templates = templates::render(&self, driver.as_ref()).await?;
         self.done("templates");
         let config = self.config(driver.as_ref())?;
-        identities::hand_to(&self.site, &config.user)
+        identities::hand_to(&self.context.node.now(), &self.site, &config.user)
             .map_err(|why| HookFailure::of_step("identity", &why))?;
         directories::open_to_user(&config, driver.abilities().root).map_err(|error| {
             HookFailure::of_step(

@@ -56,7 +56,7 @@ pub(crate) async fn provide(context: &TaskContext, site: &TaskSite) -> Result<()
 }
 
 /// Writes the files of the identities that were last signed. False if one that the task sees has expired.
-pub(crate) fn provide_kept(site: &TaskSite) -> Result<bool, String> {
+pub(crate) fn provide_kept(node: &model::Node, site: &TaskSite) -> Result<bool, String> {
     let kept = kept(&site.dirs);
     let now = now_ns() / 1_000_000_000;
     let is_seen = |name: &str| {
@@ -65,21 +65,31 @@ pub(crate) fn provide_kept(site: &TaskSite) -> Result<bool, String> {
     if kept.is_empty() || kept.iter().any(|old| (1..=now).contains(&old.expires_at) && is_seen(&old.name)) {
         return Ok(false);
     }
-    write_again(&site.dirs, &site.task, kept).map(|()| true)
+    write_again(node, &site.dirs, &site.task, kept).map(|()| true)
 }
 
 /// Gives the files to the user whom a reference in the task's `user` stands for. Templates can decide that, and they
 /// are rendered after the files were first written.
-pub(crate) fn hand_to(site: &TaskSite, user: &str) -> Result<(), String> {
+pub(crate) fn hand_to(node: &model::Node, site: &TaskSite, user: &str) -> Result<(), String> {
     if user == site.task.user || !needed(&site.task) {
         return Ok(());
     }
-    write_again(&site.dirs, &Task { user: user.to_owned(), ..Task::clone(&site.task) }, kept(&site.dirs))
+    write_again(
+        node,
+        &site.dirs,
+        &Task { user: user.to_owned(), ..Task::clone(&site.task) },
+        kept(&site.dirs),
+    )
 }
 
-fn write_again(dirs: &TaskDirs, task: &Task, kept: Vec<SavedIdentity>) -> Result<(), String> {
+fn write_again(
+    node: &model::Node,
+    dirs: &TaskDirs,
+    task: &Task,
+    kept: Vec<SavedIdentity>,
+) -> Result<(), String> {
     let signed = |SavedIdentity { name, token, expires_at }| SignedIdentity { name, token, expires_at };
-    write(dirs, task, kept.into_iter().map(signed).collect(), Due::All)
+    write(node, dirs, task, kept.into_iter().map(signed).collect(), Due::All)
         .map_err(|error| format!("cannot write the identities: {error}"))
 }
 
@@ -99,11 +109,18 @@ async fn sign(
     due: Due<'_>,
 ) -> Result<(), String> {
     let signed = context.signing.sign(alloc, &task.name).await?;
-    write(dirs, task, signed, due).map_err(|error| format!("cannot write the identities: {error}"))
+    write(&context.node.now(), dirs, task, signed, due)
+        .map_err(|error| format!("cannot write the identities: {error}"))
 }
 
 /// A server always signs all identities of a task. Those that are not due keep their old tokens.
-fn write(dirs: &TaskDirs, task: &Task, signed: Vec<SignedIdentity>, due: Due<'_>) -> io::Result<()> {
+fn write(
+    node: &model::Node,
+    dirs: &TaskDirs,
+    task: &Task,
+    signed: Vec<SignedIdentity>,
+    due: Due<'_>,
+) -> io::Result<()> {
     let (mut all, pid) = match due {
         Due::All => (Vec::new(), None),
         Due::Only(due, pid) => {
@@ -116,7 +133,7 @@ fn write(dirs: &TaskDirs, task: &Task, signed: Vec<SignedIdentity>, due: Due<'_>
             continue;
         }
         if let Some(path) = wanted(task).find(|identity| identity.name == name).and_then(file_of) {
-            let (place, owner) = (dirs.place("", &path)?, owner(task));
+            let (place, owner) = (dirs.place("", &path)?, owner(task, node));
             if let Some(pid) = pid {
                 dirs.write_through_overlay(pid, &place, token.as_bytes(), owner)?;
             }
@@ -128,12 +145,19 @@ fn write(dirs: &TaskDirs, task: &Task, signed: Vec<SignedIdentity>, due: Due<'_>
 }
 
 /// Only the task's user may read its files, if the agent can tell who that is and may give them away.
-fn owner(task: &Task) -> Owner {
+fn owner(task: &Task, node: &model::Node) -> Owner {
     let name = task.user.split(':').next().unwrap_or_default();
     // Other names may have another number in an image than on the machine.
     let is_known = !matches!(task.driver.as_str(), "docker" | "podman") || matches!(name, "root" | "nobody");
     let by_name = || Some(User::from_name(name).ok()??.uid.as_raw()).filter(|_| is_known);
-    match name.parse().ok().or_else(by_name).filter(|_| geteuid().is_root()) {
+    // In a user namespace, even a number stands for another one.
+    let engine_has = |what| {
+        node.attributes.get(&format!("driver.{}.{what}", task.driver)).is_some_and(|has| has == "true")
+    };
+    let is_shifted = engine_has("userns")
+        || engine_has("rootless")
+        || task.config.get("userns").is_some_and(|mode| mode != "host");
+    match name.parse().ok().or_else(by_name).filter(|_| geteuid().is_root() && !is_shifted) {
         Some(uid) => Owner { mode: 0o600, uid: Some(uid), gid: None },
         None => Owner::agent(0o644),
     }
@@ -239,4 +263,17 @@ fn next_renewal(
     let next_ns = wanted(task).filter_map(due_ns).min()?.max(now_ns);
     let due = wanted(task).filter(|identity| due_ns(identity).is_some_and(|at| at <= next_ns));
     Some((Duration::from_nanos(next_ns.abs_diff(now_ns)).max(PAUSE_MIN), due.cloned().collect()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_number_in_a_user_namespace_is_not_the_machines() {
+        let task = Task { driver: "docker".into(), user: "1000".into(), ..Task::default() };
+        let attributes = [("driver.docker.userns".to_owned(), "true".to_owned())].into();
+        assert_eq!(owner(&task, &model::Node { attributes, ..Default::default() }).mode, 0o644);
+        assert_eq!(owner(&task, &Default::default()).uid, geteuid().is_root().then_some(1000));
+    }
 }

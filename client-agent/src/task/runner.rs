@@ -12,6 +12,7 @@ macro_rules! log {
 
 mod conditions;
 mod csi_plugin;
+mod handover;
 mod leave;
 mod recover;
 mod restart_and_signal;
@@ -127,6 +128,8 @@ pub(crate) struct TaskRunner {
     pub(crate) templates: Option<Templates>,
     /// Since when the kill signal of a CSI plugin waits for unmounts.
     pub(crate) unmounts_since: Option<Instant>,
+    /// The `pre_stop` command for which the kill signal waits.
+    pub(crate) handover: Option<handover::Handover>,
     /// Kept across restarts, until the task is dead.
     pub(crate) vault: Option<Arc<Token>>,
     /// For a CSI plugin; kept across restarts, until the task is dead.

@@ -16,6 +16,7 @@ mod pending;
 pub(crate) mod remote;
 mod render;
 mod site;
+mod stray_bytes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -188,6 +188,7 @@ impl NodeAgent for Service {
                 match inner.refuse.clone() {
                     Some(refused) => ServerBody::Refused(refused),
                     None => ServerBody::Welcome(v1::Welcome {
+                        time_ns: 0,
                         epoch: String::new(),
                         cluster_id: inner.cluster.clone(),
                         heartbeat_ttl_ms: 150,

@@ -26,6 +26,25 @@ shape! {
         "Deadline" deadline: Ns,
         /// If true, the allocations of system jobs stay.
         "IgnoreSystemJobs" ignore_system_jobs: bool,
+        /// Jobs whose protected groups the drain treats like any others. Nomad does not have this.
+        "Unprotect" unprotect: Option<Vec<DrainedJob>> = empty,
+    }
+    /// A job that a drain names.
+    DrainedJob {
+        /// The id of the job.
+        "ID" id: String,
+        /// The job's namespace. The default is that of the request.
+        "Namespace" namespace: String,
+    }
+    /// What becomes of the copies of a node.
+    NodeCopiesRequest {
+        /// The id of a copy that becomes the node. Without one, the servers forget all copies.
+        "Admit" admit: String,
+    }
+    /// The node that a machine was before it was reinstalled.
+    NodeReclaimRequest {
+        /// The id of that node.
+        "FormerNodeID" former_node_id: String,
     }
     /// Whether a node gets new allocations.
     NodeUpdateEligibilityRequest {

@@ -44,7 +44,7 @@ shape! {
         /// The names that are denied.
         "Denied" denied: Option<Vec<String>>,
     }
-    /// The drivers and network modes that a namespace's jobs may use.
+    /// What a namespace's jobs may use.
     Capabilities as "NamespaceCapabilities" {
         /// Network modes that are refused.
         "DisabledNetworkModes" disabled_network_modes: Option<Vec<String>>,
@@ -54,6 +54,11 @@ shape! {
         "EnabledNetworkModes" enabled_network_modes: Option<Vec<String>>,
         /// If not empty, the only drivers that are allowed.
         "EnabledTaskDrivers" enabled_task_drivers: Option<Vec<String>>,
+        /// The highest priority that a job may have. Nomad does not have this.
+        "MaxPriority" max_priority: Option<i64> = empty,
+        /// Who may set `protected` in a group: `anyone` (the default), `operators` or `nobody`. Operators are tokens with
+        /// `node:write`. Nomad does not have this.
+        "ProtectedBy" protected_by: Option<String> = empty,
     }
 }
 
@@ -105,6 +110,8 @@ impl From<&model::namespace::Capabilities> for Capabilities {
             disabled_task_drivers: list(&capabilities.disabled_task_drivers),
             enabled_network_modes: list(&capabilities.enabled_network_modes),
             enabled_task_drivers: list(&capabilities.enabled_task_drivers),
+            max_priority: Some(capabilities.max_priority).filter(|highest| *highest != 0),
+            protected_by: Some(capabilities.protected_by.clone()).filter(|who| !who.is_empty()),
         }
     }
 }
@@ -116,6 +123,8 @@ impl From<Capabilities> for model::namespace::Capabilities {
             disabled_task_drivers: capabilities.disabled_task_drivers.unwrap_or_default(),
             enabled_network_modes: capabilities.enabled_network_modes.unwrap_or_default(),
             enabled_task_drivers: capabilities.enabled_task_drivers.unwrap_or_default(),
+            max_priority: capabilities.max_priority.unwrap_or_default(),
+            protected_by: capabilities.protected_by.unwrap_or_default(),
         }
     }
 }

@@ -90,6 +90,8 @@ shape! {
         "IdentitySigningKeyID" identity_signing_key_id: String,
         /// The index at which the node last reported on its allocations.
         "LastAllocUpdateIndex" last_alloc_update_index: u64,
+        /// Other agents that have shown the node's id, and were refused. Nomad does not have this.
+        "KnownCopies" known_copies: Option<Vec<NodeCopy>> = empty,
         /// The latest drain, if there was one.
         "LastDrain" last_drain: Option<LastDrain>,
         /// The index at which the node last missed its heartbeat.
@@ -122,6 +124,13 @@ shape! {
         "StatusUpdatedAt" status_updated_at: i64,
         /// True if the agent's HTTP API uses TLS.
         "TLSEnabled" tls_enabled: bool,
+    }
+    /// An agent that has a copy of a node's data directory.
+    NodeCopy {
+        /// The address that it advertises, and the one from which it has connected if that differs.
+        "Address" address: String,
+        /// The id of its present run.
+        "ID" id: String,
     }
     /// A drain in progress.
     DrainStrategy {
@@ -243,6 +252,12 @@ impl From<&model::Node> for Node {
             reserved_resources: ReservedResources::from(node),
             drain: node.drain.is_some(),
             drain_strategy: node.drain.as_ref().map(DrainStrategy::from),
+            known_copies: (!node.copies.is_empty()).then(|| {
+                node.copies
+                    .iter()
+                    .map(|copy| NodeCopy { address: copy.address.clone(), id: copy.run.to_string() })
+                    .collect()
+            }),
             last_drain: node.last_drain.as_ref().map(LastDrain::from),
             last_missed_heartbeat_index: node.last_missed_heartbeat_index,
             last_alloc_update_index: node.last_alloc_update_index,

@@ -2,7 +2,8 @@
 //!
 //! Services migrate at the pace of their `migrate` block, counted across the cluster. Batch and sysbatch work may run until
 //! the deadline, and system jobs stop last. At the deadline everything that remains is stopped. CSI
-//! plugins wait for the allocations with volumes, also then. The moves of a rebalancing share that pace.
+//! plugins wait for the allocations with volumes, also then. A protected group has no deadline, and moves only if it
+//! finds room. The moves of a rebalancing share that pace.
 
 mod group;
 mod health;
@@ -14,6 +15,7 @@ use std::collections::BTreeSet;
 use model::id::{AllocId, JobKey, NodeId};
 use model::{Allocation, JobType, Node};
 use scheduler::places::Places;
+use scheduler::protected;
 use sorting::Inserted;
 use state::{MoveSteps, State};
 
@@ -68,7 +70,18 @@ impl Drainer {
             let mut left: Vec<&Allocation> = state.left_on(node).collect();
             let plugins = plugins::take_needed(&mut left, drain, now_ns);
             needed.extend(plugins.iter().map(|alloc| alloc.id));
-            if drain.forced(now_ns) {
+            // It was marked while it was spared, has found no room after all, and needs an evaluation to stop.
+            let unspared = left.iter().filter(|alloc| is_stuck(state, alloc) && !drain.spares(alloc));
+            drains.allocs.extend(unspared.map(|alloc| alloc.id));
+            if drain.forced(now_ns) && left.iter().any(|alloc| drain.spares(alloc)) {
+                // System jobs stay for as long as it does, because it may need them.
+                for alloc in left.iter().filter(|alloc| stays(alloc) && alloc.job.kind != JobType::System) {
+                    match drain.spares(alloc) {
+                        true => jobs.extend((alloc.job.kind == JobType::Service).then(|| alloc.job_key())),
+                        false => drains.allocs.push(alloc.id),
+                    }
+                }
+            } else if drain.forced(now_ns) {
                 drains.allocs.extend(left.iter().filter(|alloc| stays(alloc)).map(|alloc| alloc.id));
                 // A tool may turn the machine off once the drain is complete. A node that is away reports no end.
                 let has_ended = left.is_empty() || node.is_unreachable();
@@ -111,7 +124,7 @@ fn of_service(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -
     let cancelled: BTreeSet<AllocId> = steps.cancel[known..].iter().copied().inserted();
     let is_drained = |alloc: &Allocation| state.is_on_draining_node(alloc);
     let is_due = |alloc: &Allocation| {
-        is_drained(alloc)
+        is_drained(alloc) && protected::obstacle(state, job, alloc).is_none()
             || !cancelled.contains(&alloc.id) && moves::target(state, job, alloc) == moves::Target::Free
     };
     let places = Places::at(state, job, now_ns);
@@ -122,6 +135,17 @@ fn of_service(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -
         leaving.partition(|id| state.alloc(*id).is_some_and(|alloc| is_drained(alloc)));
     steps.begin.extend(asked);
     drained
+}
+
+/// True for a protected allocation that is marked to migrate, and that no evaluation is about to look at.
+fn is_stuck(state: &State, alloc: &Allocation) -> bool {
+    !alloc.terminal()
+        && alloc.desired_transition.should_migrate()
+        && alloc.is_protected()
+        && alloc.client_status != model::ClientStatus::Unknown
+        && state
+            .evals_of_job(&alloc.job_key())
+            .all(|eval| eval.status != model::EvalStatus::Pending || eval.wait_until_ns > 0)
 }
 
 /// True for an allocation that has not been asked to leave its node.

@@ -97,7 +97,21 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
                 thresholds.node_ns,
             )
             && state.allocs_of_node(node.id).next().is_none()
+            && !has_awaited_volume(state, node)
     });
     collect.nodes = gone.map(|node| node.id).take(COLLECT_MAX).collect();
     collect
+}
+
+/// True if a job lacks a node and asks for one of this node's dynamic volumes. `node reclaim` needs their definitions.
+fn has_awaited_volume(state: &State, node: &model::Node) -> bool {
+    node.dynamic_volumes.values().any(|volume| {
+        let name = volume.name.split('[').next();
+        let blocked = state
+            .evals()
+            .filter(|eval| eval.status == model::EvalStatus::Blocked && eval.namespace == volume.namespace);
+        let mut groups =
+            blocked.filter_map(|eval| state.job(&eval.job_key())).flat_map(|job| job.task_groups.iter());
+        groups.any(|group| group.volumes.values().any(|request| request.source.split('[').next() == name))
+    })
 }

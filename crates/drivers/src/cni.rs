@@ -8,6 +8,7 @@ pub mod configuration;
 pub(crate) mod forwarding;
 pub mod namespace;
 mod plugin;
+mod stale_ports;
 
 use std::path::PathBuf;
 
@@ -126,6 +127,7 @@ impl Settings {
         for why in self.delete(&attachment, alloc.id).await {
             tracing::debug!(alloc = %alloc.id, why, "CNI plugin failed to clear the network before its use");
         }
+        self.free_ports(&attachment, ports, root).await;
         let loopback = serde_json::Map::from_iter([("type".to_owned(), "loopback".into())]);
         let loopback = Call { interface: "lo", ..self.call(Command::Add, &attachment, alloc.id, &loopback) };
         let mut attached = plugin::run(loopback).await.map(drop);
@@ -144,6 +146,21 @@ impl Settings {
             .and_then(|bytes| root.open_control()?.write(FILE, &bytes, Owner::agent(0o600)))
             .map_err(|error| format!("cannot save the network state: {error}"))?;
         Ok(assigned(&attachment.result))
+    }
+
+    /// Releases what has one of these ports and no network any more.
+    async fn free_ports(&self, attachment: &Attachment, ports: &[AllocatedPort], root: &AllocDir) {
+        let Some(alloc_dir) = root.path().parent().filter(|_| attachment.network.maps_ports()) else {
+            return;
+        };
+        for other in stale_ports::holders(&attachment.network.name, ports).await {
+            if !namespace::is_bound(other)
+                && !noted(&AllocDir::of(alloc_dir, other)).is_some_and(|own| own.stands())
+            {
+                tracing::warn!(alloc = %other, "removing the firewall rules of an allocation that has no network");
+                self.release(&Attachment { namespace: PathBuf::new(), ..attachment.clone() }, other).await;
+            }
+        }
     }
 
     /// Releases the allocation's attachment, if it has one.

@@ -274,8 +274,7 @@ impl Driver for Docker {
 
     fn end_all(&self, alloc: AllocId) -> BoxFuture<'_, ()> {
         async move {
-            let (removal, alloc) = (Removal::of(&self.engine, self.node_id), alloc.to_string());
-            let chosen = move |found: &ListedContainer| found.alloc == alloc;
+            let (removal, chosen) = (Removal::of_alloc(&self.engine, alloc), |_: &ListedContainer| true);
             // If the engine has never responded, there are no containers to remove later.
             if removal.now(&chosen).await.is_err() && self.seen.load(Ordering::Relaxed) {
                 removal.later(chosen);
@@ -303,9 +302,17 @@ impl Driver for Docker {
 }
 
 impl Docker {
-    /// Stops and removes every container of this node, after a short grace period.
-    pub async fn end_node(&self) -> Result<(), String> {
-        let found = match self.engine.containers(&self.node_id.to_string(), "").await {
+    /// Stops and removes every container of this node or of these allocations, after a short grace period.
+    pub async fn end_node(&self, allocs: &[AllocId]) -> Result<(), String> {
+        self.end_found(&self.node_id.to_string(), "").await?;
+        for alloc in allocs {
+            self.end_found("", &alloc.to_string()).await?;
+        }
+        Ok(())
+    }
+
+    async fn end_found(&self, node: &str, alloc: &str) -> Result<(), String> {
+        let found = match self.engine.containers(node, alloc).await {
             Ok(found) => found,
             Err(bollard::errors::Error::SocketNotFoundError(_)) => return Ok(()),
             Err(error) => return Err(explain(&error)),

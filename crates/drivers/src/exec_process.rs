@@ -18,6 +18,8 @@ use tokio::process::{Child, ChildStdin, Command};
 
 pub use finish::finish;
 
+use crate::Streams;
+
 /// How long output may still come after its command has ended.
 pub const DRAIN: std::time::Duration = std::time::Duration::from_secs(1);
 
@@ -45,7 +47,7 @@ pub struct ExecSpec {
     pub env: Vec<(String, std::ffi::OsString)>,
     /// The process whose PID namespace to join; `None` for the agent's.
     pub processes_of: Option<i32>,
-    pub tty: bool,
+    pub streams: Streams,
 }
 
 /// A started command, wherever it runs.
@@ -157,7 +159,9 @@ impl Inlet for Terminal {
 }
 
 pub fn spawn(spec: ExecSpec) -> Result<ExecProcess, String> {
-    let start = |spec: &ExecSpec| if spec.tty { with_terminal(spec) } else { with_pipes(spec) };
+    let start = |spec: &ExecSpec| {
+        if spec.streams == Streams::Terminal { with_terminal(spec) } else { with_pipes(spec) }
+    };
     let started = match spec.processes_of {
         None => start(&spec),
         Some(pid) => std::thread::scope(|scope| {
@@ -195,20 +199,21 @@ fn group(child: &Child) -> Option<Pid> {
 fn with_pipes(spec: &ExecSpec) -> Result<ExecProcess, String> {
     let mut command = Command::new(&spec.program);
     command.args(&spec.args).env_clear().envs(spec.env.clone());
-    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let stream = if spec.streams == Streams::None { Stdio::null } else { Stdio::piped };
+    command.stdin(stream()).stdout(stream()).stderr(stream());
     command.process_group(0).kill_on_drop(true);
     let mut child = command.spawn().map_err(|error| reason(&error))?;
-    let (Some(stdout), Some(stderr)) = (child.stdout.take(), child.stderr.take()) else {
-        return Err("its output cannot be read".to_owned());
-    };
+    let (stdout, stderr) = (or_empty(child.stdout.take()), or_empty(child.stderr.take()));
     let inlet = Box::new(Pipe(child.stdin.take()));
     let group = group(&child);
-    Ok(ExecProcess {
-        child: Box::new(Process { child, group }),
-        inlet,
-        stdout: Box::new(stdout),
-        stderr: Some(Box::new(stderr)),
-    })
+    Ok(ExecProcess { child: Box::new(Process { child, group }), inlet, stdout, stderr: Some(stderr) })
+}
+
+fn or_empty(pipe: Option<impl AsyncRead + Send + Unpin + 'static>) -> Box<dyn AsyncRead + Send + Unpin> {
+    match pipe {
+        Some(pipe) => Box::new(pipe),
+        None => Box::new(tokio::io::empty()),
+    }
 }
 
 fn with_terminal(spec: &ExecSpec) -> Result<ExecProcess, String> {
@@ -242,7 +247,7 @@ mod tests {
                 args: Vec::new(),
                 env: Vec::new(),
                 processes_of: None,
-                tty: true,
+                streams: Streams::Terminal,
             };
             let mut cat = spawn(spec).unwrap();
             cat.inlet.write_all(input.as_bytes()).await.unwrap();

@@ -246,7 +246,16 @@ pub trait TaskHandle: Send + Sync {
 pub struct ExecCommand {
     /// Program and arguments.
     pub command: Vec<String>,
-    pub tty: bool,
+    pub streams: Streams,
+}
+
+/// What a command's input and output are.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Streams {
+    Pipes,
+    Terminal,
+    /// It has no input, and its output is discarded. So it can go on writing after the agent has ended.
+    None,
 }
 
 /// Resource usage as reported by a driver.

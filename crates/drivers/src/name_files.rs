@@ -44,8 +44,9 @@ impl NameFile {
     /// The files in which an isolated process differs from the machine.
     pub(crate) fn of_process(task: &TaskConfig) -> Vec<Self> {
         let (dns, mut files) = (Dns::of_task(task), Vec::new());
-        if dns != Dns::default() {
-            files.push(NameFile::resolv_conf(&dns, task.network != TaskNetwork::Host));
+        let own_network = task.network != TaskNetwork::Host;
+        if dns != Dns::default() || own_network && Dns::of_machine(true) != Dns::of_machine(false) {
+            files.push(NameFile::resolv_conf(&dns, own_network));
         }
         if let TaskNetwork::Shared(network) = &task.network
             && !network.hostname.is_empty()

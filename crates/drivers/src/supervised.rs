@@ -30,7 +30,7 @@ use crate::name_files::NameFile;
 
 use cgroup_hierarchies::Hierarchies;
 pub use orphan::end_all;
-pub use start::is_lost;
+pub use start::{has_rebooted, is_lost};
 
 const UNSEEN_NETWORK: &str =
     "only containers can join this network: the agent does not see the machine's processes";

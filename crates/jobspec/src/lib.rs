@@ -21,6 +21,7 @@ mod options;
 mod output;
 mod parse;
 mod position;
+pub mod saved;
 mod schema;
 mod suggest;
 mod syntax;

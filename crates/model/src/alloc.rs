@@ -263,3 +263,24 @@ pub struct AllocUpdate {
     /// Time of the report, ns since 1970.
     pub modify_time_ns: i64,
 }
+
+impl AllocUpdate {
+    /// Keeps an agent whose clock is ahead from postponing what follows from its report. Agents of 0.4 count in the time
+    /// of their server, but that server may be wrong too.
+    pub fn limit_times(&mut self, now_ns: i64) {
+        let latest_ns = now_ns.saturating_add(crate::condition::CLOCK_OFF_SECONDS * 1_000_000_000);
+        if self.modify_time_ns <= latest_ns {
+            return;
+        }
+        let ahead_ns = std::mem::replace(&mut self.modify_time_ns, now_ns).saturating_sub(now_ns);
+        for task in self.task_states.values_mut() {
+            let of_events = task.events.iter_mut().map(|event| &mut event.time_ns);
+            let times = of_events.chain([
+                &mut task.started_at_ns,
+                &mut task.last_restart_ns,
+                &mut task.finished_at_ns,
+            ]);
+            times.filter(|time_ns| **time_ns > ahead_ns).for_each(|time_ns| *time_ns -= ahead_ns);
+        }
+    }
+}

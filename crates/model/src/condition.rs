@@ -36,6 +36,8 @@ pub struct Condition {
 named!(
     /// The most urgent comes first, and a cause before its effects.
     ConditionKind {
+        /// A second machine has a node's id.
+        Copied = "copied",
         Down = "down",
         Disconnected = "disconnected",
         /// A server does not answer the leader.
@@ -46,6 +48,8 @@ named!(
         #[default]
         Failed = "failed",
         Degraded = "degraded",
+        /// The driver of a task is off or does not answer, so the task may or may not run.
+        Unknown = "unknown",
         AddressChanged = "address changed",
         ClockOff = "clock is off",
         /// A template of a task lacks its data.
@@ -75,7 +79,8 @@ named!(
 impl ConditionKind {
     /// True for what may come back by itself. The others end with an operator's decision or a run, and clear at once.
     pub fn may_recur(self) -> bool {
-        self <= ConditionKind::WaitsForVolume || self == ConditionKind::NotRunning
+        (ConditionKind::Down..=ConditionKind::WaitsForVolume).contains(&self)
+            || self == ConditionKind::NotRunning
     }
 }
 

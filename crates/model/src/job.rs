@@ -45,7 +45,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-pub use action::{Action, DispatchPayload, Schedule, ScheduleCron};
+pub use action::{Action, DispatchPayload, PreStop, Schedule, ScheduleCron};
 pub use affinity::{Affinity, Spread, SpreadTarget};
 pub use connect::Connect;
 pub use constraint::{Constraint, Operand};

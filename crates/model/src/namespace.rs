@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::eval::named;
 use crate::id::DEFAULT_NAMESPACE;
 use crate::job::Job;
 use crate::name_rules::{check_description, check_name};
+use crate::reported::Named;
 
 /// The most bytes of the names and values of a namespace's claims. A token has to fit into a header.
 const CLAIM_BYTES_MAX: usize = 4 << 10;
@@ -29,7 +31,7 @@ pub struct Namespace {
     pub modify_index: u64,
 }
 
-/// The drivers and network modes that a namespace's jobs may use. An empty `enabled_` list allows all.
+/// What a namespace's jobs may use. An empty `enabled_` list allows all.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Capabilities {
@@ -37,7 +39,22 @@ pub struct Capabilities {
     pub disabled_task_drivers: Vec<String>,
     pub enabled_network_modes: Vec<String>,
     pub disabled_network_modes: Vec<String>,
+    /// The highest priority of a job; 0 for the servers' limit.
+    pub max_priority: i64,
+    /// Who may set `protected`: one of the words of [`Protectors`], or empty.
+    pub protected_by: String,
 }
+
+named!(
+    /// Who may register a protected group in a namespace.
+    Protectors {
+        #[default]
+        Anyone = "anyone",
+        /// Tokens with `node:write`, whose drains it holds up.
+        Operators = "operators",
+        Nobody = "nobody",
+    }
+);
 
 impl Namespace {
     /// The namespace that every cluster has.
@@ -58,6 +75,16 @@ impl Namespace {
         if let Err(fault) = check_description(&self.description) {
             faults.push(fault.to_string());
         }
+        if let Some(Capabilities { max_priority, protected_by, .. }) = &self.capabilities {
+            if *max_priority < 0 {
+                faults.push("max_priority cannot be negative".to_owned());
+            }
+            if !protected_by.is_empty() && <Protectors as Named>::from_name(protected_by).is_none() {
+                faults.push(format!(
+                    "protected_by must be \"anyone\", \"operators\" or \"nobody\", not {protected_by:.64?}"
+                ));
+            }
+        }
         if self.extra_claims().any(|(name, _)| name.is_empty()) {
             faults.push("an extra claim has no name".to_owned());
         }
@@ -66,6 +93,15 @@ impl Namespace {
             faults.push(format!("the extra claims have more than {CLAIM_BYTES_MAX} bytes"));
         }
         faults
+    }
+
+    pub fn protectors(&self) -> Protectors {
+        self.capabilities.as_ref().and_then(|own| Named::from_name(&own.protected_by)).unwrap_or_default()
+    }
+
+    /// True if it has a rule that servers before release 0.4 would drop.
+    pub fn limits_precedence(&self) -> bool {
+        self.capabilities.as_ref().is_some_and(|own| own.max_priority != 0 || !own.protected_by.is_empty())
     }
 
     /// The optional and the required claims.
@@ -84,7 +120,7 @@ impl Namespace {
         ))
     }
 
-    /// Errors for the drivers and network modes that a job uses but the namespace forbids.
+    /// Errors for all that a job uses but the namespace forbids.
     pub fn forbidden(&self, job: &Job) -> Vec<String> {
         let Some(capabilities) = &self.capabilities else { return Vec::new() };
         let refused = |enabled: &[String], disabled: &[String], used: &str| {
@@ -116,6 +152,19 @@ impl Namespace {
                 Some(format!("used {what}s [{list}] are not allowed in namespace \"{}\"", self.name))
             }
         };
-        word("task driver", &drivers).into_iter().chain(word("group network mode", &modes)).collect()
+        let (name, highest) = (&self.name, capabilities.max_priority);
+        let priority = (highest > 0 && job.priority > highest).then(|| {
+            format!(
+                "priority {} is above the max_priority of namespace {name:?}, which is {highest}",
+                job.priority
+            )
+        });
+        let protected = (self.protectors() == Protectors::Nobody
+            && job.task_groups.iter().any(|group| group.protected))
+        .then(|| format!("protected groups are not allowed in namespace {name:?}"));
+        [word("task driver", &drivers), word("group network mode", &modes), priority, protected]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 }

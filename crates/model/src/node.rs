@@ -3,6 +3,7 @@
 pub mod class;
 mod consul;
 pub mod drain;
+pub mod holder;
 pub mod resources;
 pub mod target;
 pub mod version;
@@ -85,6 +86,10 @@ impl NodeEvent {
 /// replicas would differ.
 pub const FEATURE_LEVEL_ATTRIBUTE: &str = "drover.feature_level";
 
+/// The attribute with `client.max_kill_timeout`. It is absent if that is [`USUAL_MAX_KILL_TIMEOUT_NS`].
+pub const MAX_KILL_TIMEOUT_ATTRIBUTE: &str = "drover.max_kill_timeout";
+pub const USUAL_MAX_KILL_TIMEOUT_NS: i64 = 30_000_000_000;
+
 /// Maximum number of events kept per node.
 pub const NODE_EVENTS_MAX: usize = 10;
 
@@ -94,6 +99,12 @@ pub struct Node {
     pub id: NodeId,
     /// SHA-256 of its secret, hex; the secret itself is stored nowhere but on the node.
     pub secret_hash: String,
+    /// The agent that is this node. `None` until one of release 0.4 has registered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub holder: Option<Box<holder::NodeAgent>>,
+    /// Other agents that have shown its id and secret, and were refused.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub copies: Vec<holder::NodeAgent>,
     pub datacenter: String,
     pub name: String,
     /// Set by the operator, unlike `computed_class`.
@@ -183,6 +194,14 @@ impl Node {
     pub fn feature_level(&self) -> FeatureLevel {
         let reported = self.attributes.get(FEATURE_LEVEL_ATTRIBUTE).and_then(|text| text.parse().ok());
         reported.map_or(FeatureLevel::FIRST, FeatureLevel)
+    }
+
+    /// The longest `kill_timeout` that it grants, ns. `None` if its agent is too old to say.
+    pub fn max_kill_timeout_ns(&self) -> Option<i64> {
+        match self.attributes.get(MAX_KILL_TIMEOUT_ATTRIBUTE) {
+            Some(text) => crate::go_duration::parse(text).ok(),
+            None => (self.feature_level() >= FeatureLevel::RELEASE_0_4).then_some(USUAL_MAX_KILL_TIMEOUT_NS),
+        }
     }
 
     /// True if the driver is detected and healthy.

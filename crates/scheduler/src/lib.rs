@@ -7,6 +7,7 @@ pub mod explain;
 pub mod feasible;
 pub mod kind;
 pub mod places;
+pub mod protected;
 pub mod rank;
 pub mod rebalance;
 pub mod reconcile;

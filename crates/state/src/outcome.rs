@@ -107,6 +107,12 @@ pub enum Refusal {
     NodePoolHasNodes { name: String },
     #[error("can not set node's scheduling eligibility to eligible while it is draining")]
     NodeIsDraining,
+    #[error("another agent has just become this node")]
+    NodeIsHeld,
+    #[error("the node has no such copy; a copy gets a new id each time that it starts")]
+    UnknownCopy,
+    #[error("the former node still sends heartbeats")]
+    FormerNodeIsUp,
     #[error("eval broker is enabled; eval broker must be paused to delete evals")]
     EvalBrokerEnabled,
     #[error("eval not found")]

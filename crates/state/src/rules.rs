@@ -127,6 +127,12 @@ pub enum Rule {
     PausesAreEvaluated,
     /// Lost work that turns out to be finished is evaluated. Before, an evaluation that was under way could stay blocked.
     LateFinishesAreEvaluated,
+    /// A node stores which agent holds it. Before, each agent with its id and secret was the node.
+    NodesHaveOneHolder,
+    /// The ports of services move to a node's new address. Before, they stayed on the old one.
+    PortsFollowTheAddress,
+    /// A system job that lacks room is evaluated when a node takes no more work. Before, it went on waiting for that node.
+    SystemJobsAwaitOnlyReadyNodes,
 }
 
 impl Rule {
@@ -187,6 +193,9 @@ impl Rule {
             | NewJobsWithDataStay
             | LostWorkAwaitsItsTimer
             | PausesAreEvaluated
+            | SystemJobsAwaitOnlyReadyNodes
+            | NodesHaveOneHolder
+            | PortsFollowTheAddress
             | LateFinishesAreEvaluated => FeatureLevel::RELEASE_0_4,
         }
     }

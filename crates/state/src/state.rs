@@ -303,6 +303,11 @@ impl State {
         allocs.filter(move |alloc| !alloc.client_status.terminal() && !ignored(alloc))
     }
 
+    /// True if a drain wants the allocation gone, and may stop it only for a replacement.
+    pub fn is_spared_by_drain(&self, alloc: &Allocation) -> bool {
+        self.node(alloc.node_id).and_then(|node| node.drain.as_ref()).is_some_and(|drain| drain.spares(alloc))
+    }
+
     pub fn is_on_draining_node(&self, alloc: &Allocation) -> bool {
         self.node(alloc.node_id).is_some_and(|node| node.drain.is_some())
     }

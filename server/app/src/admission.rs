@@ -3,6 +3,8 @@
 //! Checks run in Nomad's order, because the first failure determines the response. Rules that need only the job
 //! itself are in `model::job::validate` and are called from here. Sentinel policies come last; see `policies`.
 
+pub(crate) mod stopping;
+
 use acl::{Capability, Right, Scope};
 use api::jobs::RegisterRequest;
 use gotext::budget::{self, Amount};
@@ -65,6 +67,7 @@ impl Jobs<'_> {
         self.admit_canonical(caller, &mut job)?;
         caller.may_submit(&job, Capability::RegisterJob, request.policy_override)?;
         caller.may_mount(&job)?;
+        stopping::may_protect(&self.app.state(), caller, &job)?;
         self.app.access().accepts_jobs_from(caller)?;
         caller.accessor_id().clone_into(&mut job.nomad_token_id);
         job.origin = self.origin(caller, Cause::Run);
@@ -314,6 +317,7 @@ impl Jobs<'_> {
     pub(super) fn warnings(self, job: &Job) -> Vec<String> {
         let mut warnings = job.warnings(self.oversubscribes());
         warnings.extend(former_version_warning(job, runtime::COMPAT_VERSION));
+        warnings.extend(stopping::cut_timeouts(&self.app.state(), job));
         warnings
     }
 

@@ -114,7 +114,10 @@ impl App {
             return Err(CommandError::Refused("node secret does not match".to_owned()));
         }
         let updates: Result<_, _> = updates.iter().map(|update| model::codec::decode(update)).collect();
-        let updates = updates.map_err(|error| CommandError::Refused(error.to_string()))?;
+        let mut updates: Vec<model::AllocUpdate> =
+            updates.map_err(|error| CommandError::Refused(error.to_string()))?;
+        let now_ns = self.clock.now_ns();
+        updates.iter_mut().for_each(|update| update.limit_times(now_ns));
         let committed = self.propose(Command::UpdateAllocs { node_id, updates, seed: self.seed() }).await?;
         match committed.outcome {
             Outcome::Refused(refusal) => Err(CommandError::Refused(refusal.to_string())),

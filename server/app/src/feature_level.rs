@@ -16,7 +16,7 @@ impl App {
     ///
     /// # Errors
     /// [`CommandError::Refused`], with the servers that hold the level back.
-    pub(crate) async fn require_level(&self, level: FeatureLevel, what: &str) -> Result<(), CommandError> {
+    pub async fn require_level(&self, level: FeatureLevel, what: &str) -> Result<(), CommandError> {
         if self.state().has_level(level) {
             return Ok(());
         }
@@ -37,6 +37,9 @@ impl App {
 
     /// Refuses a job with a setting that the cluster's level would accept and then not honour.
     pub(super) async fn require_level_for(&self, job: &Job) -> Result<(), CommandError> {
+        if let Some(key) = job.key_of_release_0_4() {
+            self.require_level(FeatureLevel::RELEASE_0_4, key).await?;
+        }
         if job.depends_on_meta() {
             self.require_level(FeatureLevel::RELEASE_0_3, "meta in depends_on").await?;
         }

@@ -12,6 +12,7 @@ mod autoscaling;
 pub mod backlog;
 mod backup_keys;
 pub mod consul;
+pub mod copies;
 pub mod csi;
 pub mod dispatch;
 pub mod error;

@@ -1,6 +1,7 @@
 //! Node registration, from whichever server holds the node's session.
 
 use model::Node;
+use model::condition::{ConditionKind, Subject};
 use proto::v1::{RegisterNodeRequest, WriteReply};
 use sha2::{Digest, Sha256};
 use state::{Command, Outcome, Refusal};
@@ -60,6 +61,21 @@ impl App {
             Outcome::Refused(refusal) => Err(CommandError::Refused(refusal.to_string())),
             _ => Ok(committed.index),
         }
+    }
+
+    /// This server's clock, ns since 1970. 0 if the leader has found it to be off.
+    pub fn time_for_agents(&self) -> i64 {
+        let (state, me) = (self.state(), self.raft.server_id());
+        let is_me = |subject: &Subject| {
+            self.raft
+                .members()
+                .into_iter()
+                .any(|member| member.id == me && *subject == Subject::Server(member.name))
+        };
+        let is_off = state.server_conditions().any(|(subject, condition)| {
+            condition.kind == ConditionKind::ClockOff && condition.well_since_ns == 0 && is_me(subject)
+        });
+        if is_off { 0 } else { self.clock.now_ns() }
     }
 
     /// A gRPC client for the leader. `None` if no leader is known or this server leads.

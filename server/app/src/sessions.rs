@@ -67,6 +67,8 @@ struct PendingRequest {
 #[derive(Clone)]
 struct Session {
     number: u64,
+    /// The run of its agent; nil for an agent of 0.3.
+    run: uuid::Uuid,
     wake: Arc<Notify>,
     signer: Option<Arc<SessionSigner>>,
     ended: CancellationToken,
@@ -89,6 +91,7 @@ impl Sessions {
     pub fn enter(
         app: &Arc<App>,
         node: NodeId,
+        run: uuid::Uuid,
         signer: Option<Arc<SessionSigner>>,
         to_agent: AgentQueue,
     ) -> SessionGuard {
@@ -96,8 +99,10 @@ impl Sessions {
         let wake = Arc::new(Notify::new());
         let mut inner = app.sessions.inner.lock();
         let ended = CancellationToken::new();
-        let session = Session { number, wake: wake.clone(), ended: ended.clone(), signer, to_agent };
-        inner.by_node.insert(node, session);
+        let session = Session { number, run, wake: wake.clone(), ended: ended.clone(), signer, to_agent };
+        if let Some(other) = inner.by_node.insert(node, session).filter(|other| other.run != run) {
+            other.ended.cancel();
+        }
         inner.unreported.insert(node, SessionEvent::Heartbeat);
         app.sessions.entered.notify_one();
         SessionGuard { app: app.clone(), node, number, wake, ended }
@@ -140,6 +145,11 @@ impl Sessions {
     /// True when the node's session is with this server.
     pub fn holds(&self, node: NodeId) -> bool {
         self.inner.lock().by_node.contains_key(&node)
+    }
+
+    /// The run of the agent whose session is with this server.
+    pub(crate) fn run_of(&self, node: NodeId) -> Option<uuid::Uuid> {
+        self.inner.lock().by_node.get(&node).map(|session| session.run)
     }
 
     pub fn count(&self) -> usize {

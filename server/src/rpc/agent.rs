@@ -69,11 +69,12 @@ impl AgentService {
         timers::SESSIONS.add(1);
         let (sender, receiver) = mpsc::channel(QUEUE);
         let (app, cancel, refusals) = (self.app.clone(), self.cancel.clone(), self.refusals.clone());
+        let from = request.extensions().get::<transport::Peer>().map(|peer| peer.ip);
         let messages = request.into_inner();
         runtime::task::spawn(async move {
             let ended = tokio::select! {
                 () = cancel.cancelled() => Ok(()),
-                ended = run_session(app, &refusals, messages, sender) => ended,
+                ended = run_session(app, &refusals, from, messages, sender) => ended,
             };
             if let Err(status) = ended {
                 tracing::debug!(%status, "agent session failed");
@@ -97,12 +98,13 @@ const CONSUL_TAKEN: &str = "the cluster has taken a Consul";
 async fn run_session(
     app: Arc<App>,
     refusals: &RefusalLog,
+    from: Option<std::net::IpAddr>,
     mut messages: Streaming<AgentMessage>,
     to_agent: AgentQueue,
 ) -> Result<(), Status> {
     let found_consul = app.uses_found_consul();
     // Boxed, so that thousands of open sessions keep no room for their openings.
-    let opened = Box::pin(open(&app, refusals, &mut messages, &to_agent)).await?;
+    let opened = Box::pin(open(&app, refusals, from, &mut messages, &to_agent)).await?;
     let Some((agent, signer, session_guard)) = opened else { return Ok(()) };
     let pushing = push_desired(&app, &agent, &session_guard, &to_agent, found_consul);
     let subscriptions = Subscriptions::default();
@@ -124,6 +126,7 @@ async fn run_session(
 async fn open(
     app: &Arc<App>,
     refusals: &RefusalLog,
+    from: Option<std::net::IpAddr>,
     messages: &mut Streaming<AgentMessage>,
     to_agent: &AgentQueue,
 ) -> Result<Option<(Agent, Option<Arc<SessionSigner>>, SessionGuard)>, Status> {
@@ -135,7 +138,7 @@ async fn open(
     let epoch = app.raft.epoch();
     // After a backup is restored into a new cluster, agents keep their old cluster id.
     let known_cluster = Some(hello.cluster_id.clone()).filter(|id| !id.is_empty());
-    let agent = match admit(app, hello.clone()).await {
+    let agent = match admit(app, hello.clone(), from).await {
         Ok(agent) => agent,
         Err(refused) => {
             refusals.write(&hello, &refused.reason, app.clock.ticks());
@@ -168,9 +171,11 @@ async fn open(
         answers: true,
         signs: true,
         wants_inventory: owed.is_some(),
+        time_ns: app.time_for_agents(),
     };
     send(to_agent, ToAgent::Welcome(welcome)).await?;
-    let session_guard = Sessions::enter(app, agent.node_id, signer.clone(), to_agent.clone());
+    let run = agent.entry.as_ref().map(|entry| entry.run).unwrap_or_default();
+    let session_guard = Sessions::enter(app, agent.node_id, run, signer.clone(), to_agent.clone());
     if app.raft.epoch() != epoch {
         return Err(Status::unavailable("a snapshot was restored meanwhile"));
     }

@@ -13,9 +13,9 @@ use proto::peer_connection;
 use proto::status::RpcError;
 use proto::v1::server_server::Server;
 use proto::v1::{
-    AliveBatch, AliveReply, ConverseInput, Header, HttpChunk, HttpRequest, InventoryRequest, Payload,
-    RegisterNodeRequest, RootKeyMaterial, RootKeyRequest, RootKeyStored, UpdateAllocsRequest, UploadInput,
-    VolumeCall, WriteReply,
+    AgentPing, AgentPong, AliveBatch, AliveReply, ConverseInput, CopyRequest, Header, HttpChunk, HttpRequest,
+    InventoryRequest, Payload, RegisterNodeRequest, RootKeyMaterial, RootKeyRequest, RootKeyStored,
+    UpdateAllocsRequest, UploadInput, VolumeCall, WriteReply,
 };
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
@@ -134,6 +134,8 @@ impl Server for PeerService {
         take_inventory(InventoryRequest) -> WriteReply;
         fetch_root_key(RootKeyRequest) -> RootKeyMaterial;
         call_about_volume(VolumeCall) -> Payload;
+        ping_agent(AgentPing) -> AgentPong;
+        note_copy(CopyRequest) -> WriteReply;
         store_root_key(RootKeyMaterial) -> RootKeyStored;
     }
 }
@@ -246,6 +248,20 @@ impl PeerService {
         let secrets = self.app.keystore.get(&request.into_inner().key_id);
         let file = secrets.map(|secrets| secrets.file().to_vec().into()).unwrap_or_default();
         Ok(Response::new(RootKeyMaterial { file }))
+    }
+
+    async fn ping_agent(&self, request: Request<AgentPing>) -> Result<Response<AgentPong>, Status> {
+        let AgentPing { node_id, except_run } = request.into_inner();
+        let (node, run) =
+            (node_id.parse().map_err(malformed("node id"))?, except_run.parse().map_err(malformed("run"))?);
+        Ok(Response::new(AgentPong { answers: self.app.agent_answers_here(node, run).await }))
+    }
+
+    async fn note_copy(&self, request: Request<CopyRequest>) -> Result<Response<WriteReply>, Status> {
+        let CopyRequest { node_id, copy } = request.into_inner();
+        let (node, copy) =
+            (node_id.parse().map_err(malformed("node id"))?, decode(&copy).map_err(malformed("copy"))?);
+        Ok(Response::new(reply(self.app.note_copy_here(node, copy).await)))
     }
 
     async fn call_about_volume(&self, request: Request<VolumeCall>) -> Result<Response<Payload>, Status> {

@@ -201,6 +201,7 @@ impl<'a> Session<'a> {
             | FromServer::Input(_)
             | FromServer::Told(_)
             | FromServer::ClockSkewSeconds(_)
+            | FromServer::TimeNs(_)
             | FromServer::Signed(_) => {}
         }
         true

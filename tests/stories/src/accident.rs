@@ -7,6 +7,7 @@
 //! | `loop JOB N` | It crashes every 15 seconds, and is restarted. |
 //! | `lose-secret JOB` | The job's tasks run on, and none can start. |
 //! | `jam NODE` | The node's driver starts nothing, and reports no error. |
+//! | `driver-off NODE` | Its agent has no driver, and its tasks run on. |
 //! | `fill NODE` | Its disk is full. |
 //! | `skew NODE SECONDS` | Its clock is ahead. |
 //! | `readdress NODE` | It has another address. That stays. |
@@ -40,8 +41,12 @@ impl World {
 
     pub(crate) fn mend_all(&mut self) {
         self.accidents.clear();
+        self.switch_copies_off();
         for machine in &mut self.machines {
             machine.processes.values_mut().for_each(|process| process.illness = None);
+            for driver in machine.node.drivers.values_mut() {
+                machine.has_changed |= !std::mem::replace(&mut driver.healthy, true);
+            }
             machine.has_changed |= machine.node.attributes.remove(CLOCK_SKEW).is_some();
             machine.has_changed |= !std::mem::take(&mut machine.node.trouble).is_empty();
         }
@@ -53,6 +58,7 @@ impl World {
         };
         machine.has_changed = true;
         match verb {
+            "driver-off" => machine.node.drivers.values_mut().for_each(|driver| driver.healthy = false),
             "fill" => machine.node.trouble = "The disk is full".into(),
             "skew" => drop(machine.node.attributes.insert(CLOCK_SKEW.into(), seconds.to_string())),
             _ => {

@@ -12,6 +12,7 @@ mod hangs;
 mod holds;
 mod moves;
 mod outcomes;
+mod protected;
 mod restarts;
 mod restores;
 mod room;
@@ -72,7 +73,7 @@ pub(crate) struct Checker {
     breach: Option<Breach>,
     /// A plugin that fails may hold up any allocation, so the promises about time and pace do not apply.
     pub(crate) volumes_only: bool,
-    /// The story is judged by NothingFailsInSilence alone. The other checks know nothing of its steps.
+    /// The story is judged only by the promises that hold in accidents. The other checks know nothing of its steps.
     pub(crate) has_accidents: bool,
     silence: silence::Ledger,
     allocs: BTreeMap<AllocId, Arc<Allocation>>,
@@ -102,7 +103,9 @@ impl Checker {
     }
 
     pub(crate) fn broken(&mut self, promise: &'static str, rule: &'static str, subject: String) {
-        if self.has_accidents && promise != silence::PROMISE {
+        if self.has_accidents
+            && ![silence::PROMISE, "NoDoubles", "OneWriter", protected::PROMISE].contains(&promise)
+        {
             return;
         }
         if !Excuse::FailingPlugin.covers(self.volumes_only && !WITH_VOLUMES.contains(&promise)) {
@@ -176,11 +179,11 @@ impl Checker {
     }
 
     pub(crate) fn after_second(&mut self, state: &State, machines: &[Machine], now_ns: i64) {
+        self.note_absent_nodes(state, machines);
+        self.no_doubles(machines, now_ns);
         if self.has_accidents {
             return;
         }
-        self.note_absent_nodes(state, machines);
-        self.no_doubles(machines, now_ns);
         if !state.awaits_nodes() {
             self.nothing_hangs(state, machines, now_ns);
             self.waits_end_in_time(state, now_ns);

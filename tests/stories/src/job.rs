@@ -141,6 +141,7 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
                 VolumeRequest { kind, source, access_mode, attachment_mode, read_only, ..Default::default() };
             group.volumes.insert("data".into(), request);
         }
+        "protected" => group.protected = true,
         "checked" => {
             let checks = vec![ServiceCheck::default()].into();
             group.tasks[0].services.push(Service { name: "x".into(), checks, ..Service::default() });

@@ -99,6 +99,9 @@ impl World {
     }
 
     fn send(&mut self, command: Command, sender: Sender) {
+        if let Command::ApplyPlan { plan, .. } = &command {
+            self.checker.protected_stays(&self.state, plan);
+        }
         // The server has a majority confirm it just before it writes a node's status.
         // No decision reads a condition, and a draw for one would change the delays of the kept stories.
         let is_prompt = matches!(sender, Sender::Order(Some(Topic::Node(_) | Topic::Conditions)));

@@ -15,6 +15,7 @@ mod accident;
 mod check;
 mod ending;
 mod federation;
+mod identity;
 mod invent;
 mod job;
 mod leader;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::node::holder::Claim;
 use model::node::{DriverInfo, NodeNetwork, NodeResources};
 use model::{AllocId, DesiredStatus, Node, NodeId};
 use state::Command;
@@ -27,6 +28,9 @@ pub(crate) struct Machine {
     pub(crate) ended: BTreeMap<AllocId, Process>,
     /// The node has changed or a backup was restored, and the agent has not registered since.
     pub(crate) has_changed: bool,
+    pub(crate) claim: Claim,
+    /// The agents that have started on copies of its disk.
+    pub(crate) copies: Vec<Claim>,
 }
 
 impl Machine {
@@ -77,6 +81,8 @@ impl Machine {
             processes,
             ended: BTreeMap::new(),
             has_changed: false,
+            claim: crate::identity::started(&Claim::default(), id.0),
+            copies: Vec::new(),
         }
     }
 
@@ -91,15 +97,21 @@ impl Machine {
 
 impl World {
     pub(crate) fn register_machine(&mut self, at: usize) {
-        let (node, seed) = (Box::new(self.machines[at].node.clone()), self.seed());
+        let holder = (!self.machines[at].old_agent).then(|| Box::new(self.holder_entry(at)));
+        let (node, seed) = (Box::new(Node { holder, ..self.machines[at].node.clone() }), self.seed());
         self.apply(Command::RegisterNode { node, seed });
     }
 
     /// One second of a machine.
     pub(crate) fn run_machine(&mut self, at: usize) {
+        self.try_copies(at);
         let known = self.state.node(self.machines[at].id).is_some();
         let connected = self.machines[at].connected();
-        if !known || !connected {
+        if !known
+            || !connected
+            || !self.machines[at].node.driver_healthy("raw_exec")
+                && self.machines[at].last_away_ns + crate::SECOND_NS >= self.now_ns
+        {
             self.machines[at].last_away_ns = self.now_ns;
         }
         if connected && (std::mem::take(&mut self.machines[at].has_changed) || !known) {
@@ -113,9 +125,11 @@ impl World {
         let Machine { processes, node, old_agent, silent_since_ns, .. } = &mut self.machines[at];
         let busy: Vec<AllocId> =
             processes.iter().filter(|(_, process)| !process.ended()).map(|(id, _)| *id).collect();
-        for process in processes.values_mut().filter(|process| !process.ended()) {
+        // Without its driver, the agent neither starts, ends nor sees a task.
+        let has_driver = node.driver_healthy("raw_exec");
+        for process in processes.values_mut().filter(|process| has_driver && !process.ended()) {
             let lacks_secret = self.accidents.contains(&process.alloc.job_id);
-            process.suffer(self.now_ns, node.clock_skew_seconds() * crate::SECOND_NS, lacks_secret);
+            process.suffer(self.now_ns, lacks_secret);
             let waits = unmounted.contains(&process.alloc.id)
                 || lacks_secret
                 || self.accidents.contains(&node.name)
@@ -133,8 +147,10 @@ impl World {
         if connected && news && !self.is_late() {
             let Machine { id, processes, node, old_agent, .. } = &mut self.machines[at];
             let changed = processes.values_mut().filter(|process| process.has_news());
-            let updates: Vec<_> =
-                changed.map(|process| process.report(self.now_ns, &node.name, *old_agent)).collect();
+            let updates: Vec<_> = changed
+                .map(|process| process.report(self.now_ns, &node.name, *old_agent))
+                .map(|update| as_the_leader_takes(update, node, self.now_ns))
+                .collect();
             let (node_id, seed) = (*id, self.seed());
             self.checker.before_reports(&updates);
             self.apply(Command::UpdateAllocs { node_id, updates, seed });
@@ -170,4 +186,19 @@ impl World {
             .extract_if(.., |_, process| process.ended() && !(process.listed && process.unreported));
         machine.ended.extend(over.filter(|(_, process)| process.listed));
     }
+}
+
+/// An agent counts in the servers' time. Here one whose clock is ahead fails to, and the leader has to correct that.
+fn as_the_leader_takes(mut update: model::AllocUpdate, node: &Node, now_ns: i64) -> model::AllocUpdate {
+    let ahead_ns = node.clock_skew_seconds() * crate::SECOND_NS;
+    if ahead_ns > 0 {
+        update.modify_time_ns += ahead_ns;
+        for task in update.task_states.values_mut() {
+            let own = [&mut task.started_at_ns, &mut task.last_restart_ns, &mut task.finished_at_ns];
+            let times = task.events.iter_mut().map(|event| &mut event.time_ns).chain(own);
+            times.filter(|time_ns| **time_ns != 0).for_each(|time_ns| *time_ns += ahead_ns);
+        }
+        update.limit_times(now_ns);
+    }
+    update
 }

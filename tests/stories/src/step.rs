@@ -44,9 +44,11 @@ impl World {
                 let forced_ns = self.state.job(&JobKey::new("default", name)).map_or(0, |old| old.forced_ns);
                 self.register(Job { forced_ns, ..job(name, words) });
             }
-            "hang" | "flap" | "loop" | "lose-secret" | "jam" | "fill" | "skew" | "readdress" => {
+            "hang" | "flap" | "loop" | "lose-secret" | "jam" | "fill" | "skew" | "readdress"
+            | "driver-off" => {
                 self.have_accident(verb, name, words.next().map_or(0, number));
             }
+            "clone" | "restart" | "lose-state" | "reclaim" => self.change_identity(verb, name),
             "mend-all" => self.mend_all(),
             "rebalance" => drop(self.rebalance()),
             "save" => self.backup = Some(self.state.clone()),

@@ -28,6 +28,7 @@ const BY_PATH: &[&str] = &[
     "client-agent/src/node/devices/files.rs",
     "client-agent/src/node/fingerprint.rs",
     "client-agent/src/node/identity.rs",
+    "client-agent/src/node/marks.rs",
     "client-agent/src/node/plugin_program.rs",
     "client-agent/src/node/store/database.rs",
     "client-agent/src/node/tokens.rs",

@@ -20,6 +20,7 @@ use super::described::Described;
 
 /// The endpoints that work and have no example, with what the reference says instead.
 const WITHOUT_EXAMPLE: &[(&str, &str)] = &[
+    ("put /v1/node/{node}/reclaim", "There is no example, because it takes a machine that was reinstalled."),
     (
         "delete /v1/operator/raft/peer",
         "It needs a second server. `drover operator raft remove-peer` sends it.",

@@ -96,6 +96,7 @@ fn requests() -> Vec<(&'static str, Value)> {
         ("PUT /v1/client/gc", none()),
         ("GET /v1/client/gc", none()),
         ("PUT /v1/system/gc", none()),
+        ("PUT /v1/node/{node}/copies", json!({})),
         ("PUT /v1/node/{node}/purge", none()),
     ]
 }

@@ -33,11 +33,11 @@ impl Drop for Disk {
     }
 }
 
-async fn await_log(site: &Site, node: usize, text: &str) {
+pub(super) async fn await_log(site: &Site, node: usize, text: &str) {
     eventually(text, async || site.cluster.log(node).contains(text).then_some(()).ok_or("not logged")).await;
 }
 
-async fn await_lines(site: &Site, file: &str, lines: &[&str]) {
+pub(super) async fn await_lines(site: &Site, file: &str, lines: &[&str]) {
     eventually(file, async || (site.words(file) == lines).then_some(()).ok_or(site.words(file))).await;
 }
 

@@ -1,12 +1,14 @@
 //! `node`: interact with nodes.
 
 mod config;
+mod copies;
 mod drain;
 mod eligibility;
 mod identity;
 mod intro;
 mod meta;
 mod pool;
+mod reclaim;
 pub(super) mod status;
 
 use crate::command::shared::agent_self;
@@ -25,6 +27,8 @@ pub(super) fn command() -> Command {
         pool::command(),
         identity::command(),
         intro::command(),
+        copies::command(),
+        reclaim::command(),
     ];
     Command::group("node", "Interact with nodes", subcommands).completes(Completion::Ids(&["nodes"]))
 }

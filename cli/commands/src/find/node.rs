@@ -76,7 +76,7 @@ async fn with_prefix(client: &ApiClient, prefix: &str) -> Result<Vec<NodeStub>, 
     nodes(client, &[("prefix", even(prefix))]).await
 }
 
-async fn named(client: &ApiClient, name: &str) -> Result<Vec<NodeStub>, HttpError> {
+pub(crate) async fn named(client: &ApiClient, name: &str) -> Result<Vec<NodeStub>, HttpError> {
     let mut found = match nodes(client, &[("filter", &format!("Name == {name:?}"))]).await {
         // A filter cannot express every name.
         Err(HttpError::Status { code: 400, .. }) => nodes(client, &[]).await?,

@@ -164,9 +164,16 @@ fn open_and_read(path: &Path) -> Result<(sled::Db, (Rows, Restored)), StoreError
 
 /// sled writes when it opens a database, so one on a full disk is read from a copy in memory.
 fn read_copy(path: &Path) -> Result<(Rows, Restored), StoreError> {
-    let scratch = tempfile::tempdir_in("/dev/shm")?;
+    let scratch = private_directory()?;
     copy_tree(path, &scratch.path().join(STATE))?;
     Ok(open_and_read(&scratch.path().join(STATE))?.1)
+}
+
+/// The rows have the jobs of all teams, and by default every user may enter a temporary directory.
+pub(super) fn private_directory() -> io::Result<tempfile::TempDir> {
+    tempfile::Builder::new()
+        .permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700))
+        .tempdir_in("/dev/shm")
 }
 
 fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {

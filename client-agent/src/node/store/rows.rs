@@ -183,6 +183,7 @@ impl Restored {
                         u64::from_be_bytes((**value).try_into().map_err(|_| StoreError::Key)?);
                 }
                 Kind::Meta if rest == b"dynamic_meta" => restored.dynamic_meta = decode(value)?,
+                Kind::Meta if rest == b"clock_correction" => {}
                 Kind::Meta => return Err(StoreError::Key),
                 Kind::Job => drop(restored.jobs.insert(decode(rest)?, Arc::new(decode(value)?))),
                 Kind::Alloc => {

@@ -39,6 +39,9 @@ pub(crate) struct TaskRow {
     /// The directory `secrets` may have been emptied since the task was furnished.
     pub(crate) secrets_lost: bool,
     pub(crate) rolling: RollingCounts,
+    /// The last generation whose `pre_stop` has begun, and until when it may run, ns since 1970; 0 once it has ended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) handover: Option<(u64, i64)>,
 }
 
 /// What a task contributes to the rolling restarts of its allocation. The counts only grow.

@@ -77,3 +77,9 @@ async fn a_store_that_has_failed_is_written_anew_and_only_then_keeps_its_life() 
     assert_eq!(restored.allocs[&id].tasks["t"].generation, 4);
     assert_ne!(store.life(), life);
 }
+
+#[test]
+fn no_other_user_enters_the_copy_for_a_full_disk() {
+    let copy = super::database::private_directory().unwrap();
+    assert_eq!(std::os::unix::fs::MetadataExt::mode(&copy.path().metadata().unwrap()) & 0o777, 0o700);
+}

@@ -21,7 +21,7 @@ async fn sign_or_reuse(preparation: &Preparation) -> Result<(), String> {
         if let Ok(provided) = timeout(kept::PATIENCE, &mut signing).await {
             return provided;
         }
-        if identities::provide_kept(&preparation.site)? {
+        if identities::provide_kept(&preparation.context.node.now(), &preparation.site)? {
             preparation.reuses("identities");
             return Ok(());
         }

@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
-use drivers::{Driver, Recovered, TaskHandle};
+use drivers::{Driver, Recovered, TaskHandle, supervised};
+use model::EventKind;
 use model::injected_faults::{self, Bug};
 use supervisor::ExitResult;
 
-use super::{RunnerCancelled, TaskRunner};
+use super::{Control, RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
 use crate::node::store::task_row::Phase;
+use crate::task::event;
 use crate::task::hook::directories::open_to_user;
 
 impl TaskRunner {
@@ -17,6 +19,7 @@ impl TaskRunner {
         let stored = self.row.clone();
         let ended = match self.driver() {
             Some(driver) => self.find_process(driver.as_ref()).await,
+            None if self.may_run_unseen() => return self.await_driver().await,
             None => None,
         };
         if self.row.phase == Phase::Running && self.handle.is_none() {
@@ -40,6 +43,29 @@ impl TaskRunner {
             self.acknowledge(handle).await;
         }
         Ok(())
+    }
+
+    fn may_run_unseen(&self) -> bool {
+        matches!(self.row.phase, Phase::Intended | Phase::Running)
+            && !supervised::has_rebooted(&self.dirs.control, self.row.generation)
+    }
+
+    /// Only the next agent can have the driver. Until then the task keeps its state, and so its resources. A kill is stored
+    /// for that agent to carry out.
+    async fn await_driver(&mut self) -> Result<(), RunnerCancelled> {
+        let driver = self.task().driver;
+        log!(error, self, driver, "the task may still run, but its driver is off");
+        self.hold_cores();
+        let text = format!(
+            "The driver {driver} is off, so it is unknown whether the task runs. Turn the driver on again"
+        );
+        self.note(event::told(EventKind::Driver, now_ns(), &text)).await?;
+        loop {
+            if let Control::Kill(reason) = self.control.recv().await.ok_or(RunnerCancelled)? {
+                self.row.kill(&reason, self.kill_timeout_ns(), now_ns());
+                self.save().await?;
+            }
+        }
     }
 
     /// Returns the handle of a process whose end is now in the row. The driver is asked even if no start is recorded,
@@ -69,7 +95,7 @@ impl TaskRunner {
                 }
                 self.row.address = handle.address().or(self.row.address.take());
                 if self.row.phase != Phase::Running || generation > known {
-                    self.row.adopt(generation, started_at_ns);
+                    self.row.adopt(generation, started_at_ns.saturating_add(crate::clock::correction_ns()));
                 }
                 if has_ended {
                     self.note_exit(&handle.wait().await);

@@ -34,7 +34,7 @@ impl TaskRunner {
             };
             tokio::select! {
                 exit = handle.wait() => {
-                    (self.hold, self.unmounts_since, self.handle) = (None, None, None);
+                    (self.hold, self.unmounts_since, self.handle, self.handover) = (None, None, None, None);
                     self.plugin_has_ended();
                     self.note_exit(&exit);
                     self.save().await?;
@@ -44,6 +44,9 @@ impl TaskRunner {
                 Some(()) = spared => {
                     self.unmounts_since = None;
                     self.send_kill_signal(handle.as_ref()).await;
+                }
+                Some(how) = async { Some(self.handover.as_mut()?.await.unwrap_or_default()) } => {
+                    self.end_handover(&how, handle.as_ref()).await?;
                 }
                 health = csi_plugin::next(&mut probes) => self.plugin_is(health).await?,
                 Ok(()) = held.changed(), if self.hold.is_none() => self.rebind(handle.as_ref()).await,
@@ -91,7 +94,7 @@ impl TaskRunner {
                 self.leave(reason != KillReason::Shutdown).await
             }
             Control::EndProcess { generation } => {
-                if generation == self.row.generation {
+                if generation == self.row.generation && !self.begin_handover().await? {
                     self.end_process(handle).await;
                 }
                 Ok(())

@@ -23,7 +23,11 @@ impl Scripts {
     /// Returns the script's exit code (-1 on timeout) or the reason why it did not start.
     pub(super) async fn run(self, script: ChangeScript) -> (ChangeScript, Result<i64, String>) {
         let command = std::iter::once(&script.command).chain(script.args.iter()).cloned().collect();
-        let outcome = match self.driver.exec(self.task, ExecCommand { command, tty: false }).await {
+        let outcome = match self
+            .driver
+            .exec(self.task, ExecCommand { command, streams: drivers::Streams::Pipes })
+            .await
+        {
             Ok(process) => {
                 let ended = tokio::time::timeout(timeout(&script), finish(process, 0)).await;
                 Ok(ended.map_or(-1, |(code, _)| code))

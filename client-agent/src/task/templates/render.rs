@@ -104,6 +104,7 @@ pub(super) fn render(
         return Ok(outcome);
     }
     let bytes = rendered.text.map_err(|error| failed(format!("{name}: execute: {error}")))?;
+    let bytes = super::stray_bytes::put_back(&text, bytes);
     if stage == Stage::InMemory {
         return Ok(Outcome { text: Some(bytes), ..outcome });
     }
@@ -163,7 +164,7 @@ fn text(template: &Template, site: &Site, tree: &Dir) -> Result<(String, String)
             // An absolute path may also be meant below the task's directory.
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
             Err(error) => return Err(format!("failed to read template: {seen}: {error}")),
-            Ok(bytes) => return decoded(seen, bytes),
+            Ok(bytes) => return Ok((seen, super::stray_bytes::to_text(&bytes))),
         }
     }
     let place = site.locate(&template.source_path)?;
@@ -177,10 +178,5 @@ fn text(template: &Template, site: &Site, tree: &Dir) -> Result<(String, String)
         let place = format!("/{}", place.display());
         format!("failed to read template: failed to open source file {place:?}: open {place}: {why}")
     })?;
-    decoded(seen, bytes)
-}
-
-fn decoded(seen: String, bytes: Vec<u8>) -> Result<(String, String), String> {
-    let text = String::from_utf8(bytes).map_err(|_| format!("the template {seen} is not valid UTF-8"))?;
-    Ok((seen, text))
+    Ok((seen, super::stray_bytes::to_text(&bytes)))
 }

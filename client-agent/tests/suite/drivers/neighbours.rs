@@ -70,6 +70,48 @@ async fn a_node_removes_only_its_own_containers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn containers_end_although_their_node_has_lost_its_id() {
+    if !image::made() {
+        return;
+    }
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let agent = home.process(&server);
+    let id = place(&home, &server, "forgotten").await;
+    agent.kill();
+    std::fs::remove_dir_all(home.state()).unwrap();
+    end_tasks(&home.state(), &home.allocs(), [DockerSettings::default()]).await.unwrap();
+    assert_eq!(runs_since(id), "");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_command_that_times_out_in_a_container_takes_its_children_along() {
+    if !image::made() {
+        return;
+    }
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let agent = home.agent(&server).await;
+    let mut task =
+        DOCKER.task("trap 'while pidof tail; do sleep 0.1; done; exit 0' TERM; echo ready; sleep 600 & wait");
+    let args = ["-c", "echo begun >/proc/1/fd/1; tail -f /dev/null; true"].map(String::from).to_vec().into();
+    task.pre_stop = Some(model::job::PreStop {
+        command: "sh".into(),
+        args,
+        timeout: Some(model::wire::Ns(10_000_000_000)),
+    });
+    task.kill_timeout_ns = 30_000_000_000;
+    let id = DOCKER.place(&server, "hung", task).await;
+    until_ready(&home, &server, id).await;
+    server.stop(id);
+    server.until(id, ClientStatus::Complete).await;
+    assert!(
+        super::output(&home, id, "stdout").contains("begun")
+            && !super::told(&server, id, "Exit Code: 0").is_empty()
+    );
+    Remains::of(&home, &[id]).until_idle().await;
+    agent.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_directory_that_drover_has_not_made_stays() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let [foreign, own] = [(); 2].map(|()| home.allocs().join(runtime::Mint::random().uuid().to_string()));

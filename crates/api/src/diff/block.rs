@@ -145,6 +145,7 @@ pub(super) static JOB: Block = Block {
 
 pub(super) static GROUP: Block = Block {
     fields: same!["Count", "PreventRescheduleOnLost", "ShutdownDelay"],
+    optional: &["Protected"],
     maps: &["Meta"],
     objects: child![
         "Constraints" as "Constraint": Comparison::Set(&CONSTRAINT),

@@ -47,6 +47,9 @@ shape! {
         "Networks" networks: List<Network>,
         /// Obsolete and discarded. Use `Disconnect`.
         "PreventRescheduleOnLost" prevent_reschedule_on_lost: Option<bool>,
+        /// If true, the group is never preempted, and a drain stops it only if it can run elsewhere. Nomad does not
+        /// have this.
+        "Protected" protected: Option<bool> = empty,
         /// How the servers replace a failed allocation.
         "ReschedulePolicy" reschedule_policy: Option<Reschedule>,
         /// How the node restarts failed tasks.
@@ -172,6 +175,7 @@ impl TaskGroup {
             stop_after_client_disconnect: self.stop_after_client_disconnect,
             prevent_reschedule_on_lost: self.prevent_reschedule_on_lost.unwrap_or(false),
             max_run_duration: self.max_run_duration,
+            protected: self.protected.unwrap_or(false),
             depends_on: self.depends_on.unwrap_or_default(),
             shutdown_delay_ns: self.shutdown_delay.map(|ns| ns.0),
         }
@@ -242,6 +246,7 @@ impl From<&model::TaskGroup> for TaskGroup {
             stop_after_client_disconnect: group.stop_after_client_disconnect,
             prevent_reschedule_on_lost: Some(group.prevent_reschedule_on_lost),
             max_run_duration: group.max_run_duration,
+            protected: group.protected.then_some(true),
             depends_on: (!group.depends_on.is_empty()).then(|| group.depends_on.clone()),
             shutdown_delay: group.shutdown_delay_ns.map(Ns),
         }

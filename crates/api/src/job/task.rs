@@ -3,8 +3,8 @@
 use model::job::defaults::DEFAULT_KILL_TIMEOUT_NS;
 use model::job::{
     Action, Affinity, Artifact, Constraint, Consul, CsiPluginConfig, DispatchPayload, LifecycleHook,
-    LogConfig, Numa, RequestedDevice, Resources, RestartPolicy, ScalingPolicy, Schedule, Secret, Service,
-    TaskLifecycle, Template, Vault, VolumeMount, WorkloadIdentity,
+    LogConfig, Numa, PreStop, RequestedDevice, Resources, RestartPolicy, ScalingPolicy, Schedule, Secret,
+    Service, TaskLifecycle, Template, Vault, VolumeMount, WorkloadIdentity,
 };
 use model::wire::{Dict, Free, List};
 
@@ -58,6 +58,8 @@ shape! {
         "Meta" meta: Dict,
         /// The name, unique in the group.
         "Name" name: Option<String>,
+        /// A command that runs in the task before each stop or restart. Nomad does not have this.
+        "PreStop" pre_stop: Option<PreStop> = empty,
         /// What the scheduler reserves for the task.
         "Resources" resources: Option<TaskResources>,
         /// How the node restarts this task. What is left out comes from the group.
@@ -154,6 +156,7 @@ impl Task {
             leader: self.leader.unwrap_or(false),
             kind: self.kind.unwrap_or_default(),
             actions: self.actions,
+            pre_stop: self.pre_stop,
             artifacts: self.artifacts,
             templates: self.templates,
             consul: self.consul,
@@ -231,6 +234,7 @@ impl From<&model::Task> for Task {
             shutdown_delay: Some(Ns(task.shutdown_delay_ns)),
             kind: Some(task.kind.clone()),
             actions: task.actions.clone(),
+            pre_stop: task.pre_stop.clone(),
             artifacts: task.artifacts.clone(),
             templates: task.templates.clone(),
             consul: task.consul.clone(),

@@ -15,6 +15,8 @@ pub(super) fn take_needed<'a>(
     let is_plugin = |alloc: &Allocation| alloc.group().is_some_and(|group| group.runs_csi_plugin());
     let mounts = left.iter().any(|alloc| !is_plugin(alloc) && alloc.csi_claims().next().is_some());
     let deadline_ns = drain.force_deadline_ns.max(drain.started_at_ns);
-    let is_overdue = drain.forced(now_ns) && now_ns > deadline_ns.saturating_add(GRACE_NS);
+    let is_overdue = drain.forced(now_ns)
+        && !left.iter().any(|alloc| alloc.is_protected() && alloc.csi_claims().next().is_some())
+        && now_ns > deadline_ns.saturating_add(GRACE_NS);
     left.extract_if(.., |alloc| mounts && !is_overdue && is_plugin(alloc)).collect()
 }

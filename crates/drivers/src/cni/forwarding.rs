@@ -47,8 +47,13 @@ pub(crate) async fn accept(settings: &Settings) -> Result<(), ForwardingError> {
 }
 
 async fn run(program: &str, action: &str, rule: &[&str]) -> io::Result<Output> {
+    iptables(program, &[&[action, CHAIN], rule].concat()).await
+}
+
+/// `program` is `iptables` or `ip6tables`.
+pub(super) async fn iptables(program: &str, args: &[&str]) -> io::Result<Output> {
     let mut command = Command::new(program);
     // The plugins' search path finds the variant of the program that they use.
     command.env_clear().env("PATH", PATH).stdin(Stdio::null()).kill_on_drop(true);
-    command.args(["--wait", LOCK_WAIT_SECONDS, action, CHAIN]).args(rule).output().await
+    command.args(["--wait", LOCK_WAIT_SECONDS]).args(args).output().await
 }

@@ -109,11 +109,10 @@ impl Engine {
     }
 
     /// The containers that Drover has made on this node; of one allocation, or of all when `alloc` is empty.
+    /// An empty `node` stands for any.
     pub(super) async fn containers(&self, node: &str, alloc: &str) -> Result<Vec<ListedContainer>, Error> {
-        let mut labels = vec![format!("{NODE_ID}={node}")];
-        if !alloc.is_empty() {
-            labels.push(format!("{ALLOC_ID}={alloc}"));
-        }
+        let wanted = [(NODE_ID, node), (ALLOC_ID, alloc)].into_iter().filter(|(_, id)| !id.is_empty());
+        let labels: Vec<_> = wanted.map(|(label, id)| format!("{label}={id}")).collect();
         let filters = std::collections::HashMap::from([("label".to_owned(), labels)]);
         let options = ListContainersOptions { all: true, filters: Some(filters), ..Default::default() };
         let found = self.client()?.list_containers(Some(options)).await.or_else(in_dockers_words)?;

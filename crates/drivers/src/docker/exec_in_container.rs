@@ -15,9 +15,11 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::engine::{Engine, explain};
 use crate::exec_process::{ExecChild, ExecProcess, Inlet, InputLine};
-use crate::{ExecCommand, HandleError};
+use crate::{ExecCommand, HandleError, Streams};
 
 const BUFFER_BYTES: usize = 64 << 10;
+/// How far down the children of a command are looked for.
+const GENERATIONS_MAX: usize = 16;
 
 struct Command {
     client: Docker,
@@ -41,16 +43,17 @@ pub(super) async fn start(
 ) -> Result<ExecProcess, HandleError> {
     let failed = |error: bollard::errors::Error| HandleError(explain(&error));
     let client = engine.long_poll_client().map_err(failed)?;
+    let (tty, is_heard) = (exec.streams == Streams::Terminal, exec.streams != Streams::None);
     let options = CreateExecOptions {
-        attach_stdin: Some(true),
+        attach_stdin: Some(is_heard),
         attach_stdout: Some(true),
         attach_stderr: Some(true),
-        tty: Some(exec.tty),
+        tty: Some(tty),
         cmd: Some(exec.command),
         ..CreateExecOptions::default()
     };
     let id = client.create_exec(container, options).await.map_err(failed)?.id;
-    let options = StartExecOptions { detach: false, tty: exec.tty, output_capacity: None };
+    let options = StartExecOptions { detach: false, tty, output_capacity: None };
     let StartExecResults::Attached { output, input } =
         client.start_exec(&id, Some(options)).await.map_err(failed)?
     else {
@@ -58,8 +61,11 @@ pub(super) async fn start(
     };
     let (stdout_end, stdout) = duplex(BUFFER_BYTES);
     let (stderr_end, stderr) = duplex(BUFFER_BYTES);
-    let carrying = runtime::task::spawn(carry(output, stdout_end, stderr_end));
-    let tty = exec.tty;
+    let carrying = runtime::task::spawn(carry(
+        output.filter(move |piece| std::future::ready(is_heard || piece.is_err())).boxed(),
+        stdout_end,
+        stderr_end,
+    ));
     let inlet =
         Input { client: client.clone(), id: id.clone(), tty, line: InputLine::default(), to: Some(input) };
     let child = Command { client, id, carrying: AbortOnDropHandle::new(carrying) };
@@ -110,11 +116,26 @@ impl ExecChild for Command {
             let Ok(found) = client.inspect_exec(&id).await else { return };
             let pid = found.pid.and_then(|pid| i32::try_from(pid).ok()).filter(|pid| *pid > 1);
             if let Some(pid) = pid.filter(|_| found.running == Some(true)) {
-                // The command may already have exited.
-                let _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
+                kill_with_descendants(pid);
             }
         });
     }
+}
+
+/// The engine starts each command in a session of its own. A child that has left the session is found by its parent.
+fn kill_with_descendants(pid: i32) {
+    let (mut family, mut known) = (std::collections::BTreeSet::from([pid]), 0);
+    for _ in 0..GENERATIONS_MAX {
+        if std::mem::replace(&mut known, family.len()) == family.len() {
+            break;
+        }
+        let found = supervisor::process::find(|stat| stat.session == pid || family.contains(&stat.parent));
+        family.extend(found.iter().map(|process| process.pid));
+    }
+    // Any of them may already have exited.
+    family.into_iter().for_each(|pid| {
+        let _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
+    });
 }
 
 impl Drop for Command {

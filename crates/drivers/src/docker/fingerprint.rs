@@ -42,6 +42,11 @@ async fn ask(engine: &Engine, settings: &Settings) -> Result<BTreeMap<String, St
     if settings.is_podman {
         return Ok(super::podman::attributes(version.version.unwrap_or_default(), &info));
     }
+    let shifts_users = info
+        .security_options
+        .iter()
+        .flatten()
+        .any(|option| matches!(option.as_str(), "name=userns" | "name=rootless"));
     let mut runtimes: Vec<String> = info.runtimes.unwrap_or_default().into_keys().collect();
     runtimes.order();
     let mut attributes = BTreeMap::from([
@@ -52,6 +57,9 @@ async fn ask(engine: &Engine, settings: &Settings) -> Result<BTreeMap<String, St
     ]);
     for plugin in BRIDGE_PLUGINS {
         attributes.insert(format!("plugins.cni.version.{plugin}"), PLUGIN_VERSION.to_owned());
+    }
+    if shifts_users {
+        attributes.insert(format!("driver.{NAME}.userns"), "true".to_owned());
     }
     if settings.allow_privileged {
         attributes.insert(format!("driver.{NAME}.privileged.enabled"), "true".to_owned());

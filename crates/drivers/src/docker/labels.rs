@@ -19,7 +19,7 @@ pub(super) const ROLE: &str = "drover.role";
 
 /// True for a container that Drover has made on this node. Nomad can set the labels of allocation and node too.
 pub(super) fn are_own(labels: &HashMap<String, String>, node: &str) -> bool {
-    labels.get(NODE_ID).is_some_and(|id| id == node)
+    labels.get(NODE_ID).is_some_and(|id| id == node || node.is_empty())
         && (labels.contains_key(START) || labels.contains_key(ROLE))
 }
 

@@ -170,7 +170,9 @@ impl Docker {
         let answer = if task.generation == 0 { inspect().await } else { with_retry(inspect).await };
         let found = match answer {
             Ok(found) => found,
-            Err(error) if status(&error).is_some() || task.generation == 0 => return Recovered::NotStarted,
+            Err(error) if status(&error) == Some(404) || task.generation == 0 => {
+                return Recovered::NotStarted;
+            }
             Err(error) => {
                 log_task!(warn, task, error = explain(&error), "the Docker engine is unreachable");
                 return self.attached(task, &name, None, task.generation, task.started_at_ns);

@@ -10,21 +10,27 @@ use super::engine::{Engine, ListedContainer, explain};
 /// Pause between retries.
 const RETURN_PAUSE: Duration = Duration::from_secs(5);
 
-/// The containers of one node.
+/// The containers of one node, or of one allocation.
 #[derive(Clone)]
 pub(super) struct Removal {
     engine: Engine,
     node: String,
+    alloc: String,
 }
 
 impl Removal {
     pub(super) fn of(engine: &Engine, node: NodeId) -> Self {
-        Removal { engine: engine.clone(), node: node.to_string() }
+        Removal { engine: engine.clone(), node: node.to_string(), alloc: String::new() }
+    }
+
+    /// An agent that has lost its state has a new id, so its old containers have the label of another node.
+    pub(super) fn of_alloc(engine: &Engine, alloc: model::AllocId) -> Self {
+        Removal { engine: engine.clone(), node: String::new(), alloc: alloc.to_string() }
     }
 
     /// Removes the chosen containers. Fails without removing any if the engine is unreachable.
     pub(super) async fn now(&self, chosen: impl Fn(&ListedContainer) -> bool) -> Result<(), Error> {
-        let found = self.engine.containers(&self.node, "").await?;
+        let found = self.engine.containers(&self.node, &self.alloc).await?;
         for container in found.into_iter().filter(chosen) {
             if let Err(error) = self.engine.remove(&container.id).await {
                 let error = explain(&error);

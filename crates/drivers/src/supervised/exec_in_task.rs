@@ -40,5 +40,11 @@ pub(super) fn run(
     }
     let env = as_variables(&launch).map_err(|error| missing(error.to_string()))?;
     let args = vec!["supervisor".to_owned(), BESIDE.to_owned()];
-    crate::exec_process::spawn(ExecSpec { program: exe.to_owned(), args, env, processes_of, tty: exec.tty })
+    crate::exec_process::spawn(ExecSpec {
+        program: exe.to_owned(),
+        args,
+        env,
+        processes_of,
+        streams: exec.streams,
+    })
 }

@@ -50,7 +50,8 @@ pub async fn end_all(alloc: &AllocDir) {
     for dirs in alloc.tasks() {
         let control_dir = dirs.control.clone();
         if !files::held(&control_dir).unwrap_or(false) {
-            if let Some(start) = vanished(&control_dir) {
+            // In a copy of the directory, the record names a supervisor that lives and belongs to the first agent.
+            if let Some(start) = vanished(&control_dir).filter(|start| !start.supervisor.runs()) {
                 end_remains(&start);
             }
             continue;

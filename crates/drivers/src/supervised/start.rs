@@ -56,6 +56,11 @@ pub fn is_lost(dir: &Path, generation: u64) -> bool {
     matches!(read_on_disk(dir, generation), Ok(OnDisk::Vanished(_) | OnDisk::Rebooted(_)))
 }
 
+/// True if this generation was started before the machine last was.
+pub fn has_rebooted(dir: &Path, generation: u64) -> bool {
+    matches!(read_on_disk(dir, generation), Ok(OnDisk::Rebooted(_)))
+}
+
 /// Starts a task, or attaches to it if an earlier attempt has started it.
 pub(super) async fn start(
     exe: &Path,

@@ -139,6 +139,7 @@ pub(crate) const GROUP: Schema = Schema {
         duration("stop_after_client_disconnect", "StopAfterClientDisconnect").null(),
         duration("max_client_disconnect", "MaxClientDisconnect").null(),
         duration("max_run_duration", "MaxRunDuration").null(),
+        flag("protected", "Protected").null().extension(),
         flag("prevent_reschedule_on_lost", "PreventRescheduleOnLost").null(),
     ],
     blocks: &[

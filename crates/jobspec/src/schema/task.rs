@@ -78,6 +78,11 @@ const ARTIFACT: Schema = Schema {
     ..EMPTY
 };
 
+const PRE_STOP: Schema = Schema {
+    attributes: &[text("command", "Command"), texts("args", "Args"), duration("timeout", "Timeout").null()],
+    ..EMPTY
+};
+
 const CHANGE_SCRIPT: Schema = Schema {
     attributes: &[
         text("command", "Command").null(),
@@ -176,6 +181,7 @@ pub(crate) const TASK: Schema = Schema {
     blocks: &[
         sub("scaling", "ScalingPolicies", Form::TaskScaling),
         sub("lifecycle", "Lifecycle", Form::One(&LIFECYCLE)),
+        sub("pre_stop", "PreStop", Form::One(&PRE_STOP)).extension(),
         sub("config", "Config", Form::Free),
         sub("constraint", "Constraints", Form::Constraint),
         sub("affinity", "Affinities", Form::Affinity),

@@ -165,7 +165,9 @@ impl<'a> Scanner<'a> {
             None => (false, after),
         };
         let (marker, behind) = name.split_at(name_length(name));
-        let line_end = match behind.as_bytes() {
+        // No editor shows a space at the end of a line.
+        let spaces = behind.bytes().take_while(|byte| matches!(byte, b' ' | b'\t')).count();
+        let line_end = match &behind.as_bytes()[spaces..] {
             [b'\n', ..] => 1,
             [b'\r', b'\n', ..] => 2,
             _ => return false,
@@ -174,7 +176,7 @@ impl<'a> Scanner<'a> {
             return false;
         }
         let marker = marker.to_owned();
-        let length = 2 + usize::from(flush) + marker.len() + line_end;
+        let length = 2 + usize::from(flush) + marker.len() + spaces + line_end;
         self.emit(Kind::OpenHeredoc { flush }, length);
         self.modes.push(Mode::Heredoc { marker, line_start: true });
         true

@@ -31,6 +31,8 @@ crate::keywords! {
         Started = "Started",
         TaskHookFailed = "Task hook failed",
         TaskHookMessage = "Task hook message",
+        /// The command of `pre_stop` has begun or ended.
+        PreStop = "Pre-Stop",
         TaskSetup = "Task Setup",
         Template = "Template",
         /// The templates of a running task have all their data again.

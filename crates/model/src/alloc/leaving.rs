@@ -77,6 +77,11 @@ impl Leaving {
 }
 
 impl Allocation {
+    /// True if its group is never preempted, and is spared by drains.
+    pub fn is_protected(&self) -> bool {
+        self.group().is_some_and(|group| group.protected)
+    }
+
     /// Why it leaves or has left; `None` if nothing has told it to, and its work is not finished.
     pub fn leaving(&self) -> Option<Leaving> {
         self.leaving.or_else(|| self.leaving_before_level_5())

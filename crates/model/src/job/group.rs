@@ -52,6 +52,9 @@ pub struct TaskGroup {
     pub prevent_reschedule_on_lost: bool,
     /// How long an allocation may run.
     pub max_run_duration: Option<Ns>,
+    /// It is never preempted, and a drain stops it only if it can run elsewhere.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub protected: bool,
     /// Pause between deregistration and the stop of tasks, ns.
     pub shutdown_delay_ns: Option<i64>,
 }

@@ -12,6 +12,14 @@ use crate::FeatureLevel;
 const BRIDGE_PLUGINS: [&str; 5] = ["bridge", "firewall", "host-local", "loopback", "portmap"];
 
 impl Job {
+    /// A key that servers before release 0.4 would drop, if the job has one.
+    pub fn key_of_release_0_4(&self) -> Option<&'static str> {
+        self.task_groups.iter().find_map(|group| {
+            let hands_over = group.tasks.iter().any(|task| task.pre_stop.is_some());
+            group.protected.then_some("protected").or(hands_over.then_some("pre_stop"))
+        })
+    }
+
     /// Adds each group's implied constraints, unless they are already present.
     pub fn add_implied_constraints(&mut self) {
         for group in &mut self.task_groups {
@@ -71,6 +79,9 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
     }
     if group.has_rolling_templates() {
         wanted.push(constraint("${attr.drover.feature_level}", ">=", FeatureLevel::PACING.to_string()));
+    }
+    if group.tasks.iter().any(|task| task.pre_stop.is_some()) {
+        wanted.push(constraint("${attr.drover.feature_level}", ">=", FeatureLevel::RELEASE_0_4.to_string()));
     }
     wanted
 }

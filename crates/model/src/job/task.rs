@@ -39,6 +39,9 @@ pub struct Task {
     pub kill_timeout_ns: i64,
     /// The signal that stops the task; empty for SIGINT.
     pub kill_signal: String,
+    /// Runs in the task before each kill signal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pre_stop: Option<super::PreStop>,
     pub log_config: LogConfig,
     /// Pause between deregistration and stop, ns.
     pub shutdown_delay_ns: i64,

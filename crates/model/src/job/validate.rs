@@ -206,6 +206,11 @@ impl TaskGroup {
         if self.tasks.is_empty() {
             faults.add("Missing tasks for task group");
         }
+        if self.protected && kind.runs_on_every_node() {
+            faults.add(format!(
+                "Job type \"{kind}\" does not allow protected, because it could never leave a node"
+            ));
+        }
         if let Some(duration) = self.max_run_duration {
             if !kind.runs_to_completion() {
                 faults.add(format!("Job type \"{kind}\" does not allow max_run_duration"));

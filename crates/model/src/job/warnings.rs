@@ -13,6 +13,7 @@ impl Job {
     /// The job's warnings. `memory_max` has no effect unless the cluster enables `memory_oversubscription`.
     pub fn warnings(&self, memory_oversubscription: bool) -> Vec<String> {
         let mut warnings = self.bare_word_warnings();
+        warnings.extend(self.bare_number_warnings());
         for task in self.task_groups.iter().flat_map(|group| &group.tasks) {
             let named = task.identities.iter().any(|identity| identity.name == VAULT_IDENTITY);
             if named && task.vault.is_none() {

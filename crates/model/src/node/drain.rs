@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::eval::named;
 use crate::job::Job;
+use crate::{Allocation, JobKey};
 
 named!(
     DrainStatus {
@@ -29,9 +30,20 @@ pub struct DrainStrategy {
     pub force_deadline_ns: i64,
     /// When the drain began, ns since 1970.
     pub started_at_ns: i64,
+    /// The jobs whose protected groups it treats like any others.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unprotected: Vec<JobKey>,
 }
 
 impl DrainStrategy {
+    /// True if it stops this allocation only for a replacement on another node.
+    pub fn spares(&self, alloc: &Allocation) -> bool {
+        self.deadline_ns >= 0
+            && !alloc.terminal()
+            && alloc.is_protected()
+            && !self.unprotected.contains(&alloc.job_key())
+    }
+
     /// True if the remaining allocations must be stopped now.
     pub fn forced(&self, now_ns: i64) -> bool {
         self.deadline_ns < 0 || (self.force_deadline_ns > 0 && self.force_deadline_ns <= now_ns)

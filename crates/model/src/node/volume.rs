@@ -9,6 +9,8 @@ use crate::{AllocId, Allocation, NodeId, TaskGroup, codec};
 
 /// The plugin that every node has.
 pub const MKDIR: &str = "mkdir";
+/// The state in which a server sends a node a volume whose data must be there already.
+pub const RECLAIMED: &str = "reclaimed";
 const READER: &str = "single-node-reader-only";
 const WRITER: &str = "single-node-writer";
 const SINGLE_WRITER: &str = "single-node-single-writer";

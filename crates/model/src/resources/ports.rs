@@ -171,6 +171,23 @@ pub fn network_name<'a>(ask: &'a PortAsk, node: &'a Node) -> Cow<'a, str> {
     target::resolve(named, node).unwrap_or(named.into())
 }
 
+/// An allocation's ports, moved from addresses that the node has lost to those that it now has in the same host
+/// networks. `None` if none moves.
+pub fn readdressed(ports: &[AllocatedPort], group: &TaskGroup, node: &Node) -> Option<Vec<AllocatedPort>> {
+    let successor = |port: &AllocatedPort| {
+        let is_lost =
+            !port.host_ip.is_empty() && host_networks(node).all(|network| network.ip != port.host_ip);
+        let mut asks = asked(group).flat_map(|ask| ask.reserved_ports.iter().chain(&ask.dynamic_ports));
+        let ask = asks.find(|ask| is_lost && ask.label == port.label)?;
+        // A node without a network falls back to its loopback address, which no other node could reach.
+        let reach = |ip: &str| ip.parse::<std::net::IpAddr>().ok().map(|ip| (ip.is_ipv4(), ip.is_loopback()));
+        let network = addresses(node, ask).find(|network| reach(&network.ip) == reach(&port.host_ip))?;
+        Some(AllocatedPort { host_ip: network.ip.clone(), ..port.clone() })
+    };
+    let moved: Vec<_> = ports.iter().map(|port| successor(port).unwrap_or_else(|| port.clone())).collect();
+    (moved != ports).then_some(moved)
+}
+
 fn addresses<'a>(node: &'a Node, ask: &'a PortAsk) -> impl Iterator<Item = &'a NodeNetwork> {
     let wanted = network_name(ask, node);
     host_networks(node).filter(move |network| network.aliases.iter().any(|alias| *alias == wanted))

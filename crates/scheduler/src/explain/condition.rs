@@ -4,7 +4,7 @@ use model::condition::{Condition, ConditionKind, Subject, skew_in_words};
 use model::{Job, Node, NodeStatus};
 use state::State;
 
-use super::defect::lost_address;
+use super::defect::{lost_address, unseen_task};
 use super::wording::quoted;
 use super::{Health, reason};
 
@@ -50,12 +50,28 @@ pub(super) fn is_worse(stored: &Condition, evident: ConditionKind) -> bool {
 pub fn node_fault(state: &State, node: &Node) -> Option<(ConditionKind, String)> {
     let (name, skew) = (&node.name, node.clock_skew_seconds());
     let mut live = state.allocs_of_node(node.id).filter(|alloc| !alloc.terminal());
-    Some(if node.is_unreachable() {
+    Some(if let Some(copy) = node.copies.last() {
+        let silence =
+            if node.is_unreachable() { " The client itself has stopped sending heartbeats." } else { "" };
+        (ConditionKind::Copied, node.copy_advice(&copy.address) + silence)
+    } else if node.is_unreachable() {
         let kind =
             if node.status == NodeStatus::Down { ConditionKind::Down } else { ConditionKind::Disconnected };
         (kind, format!("Client {name} has stopped sending heartbeats."))
     } else if !node.trouble.is_empty() {
         (ConditionKind::CannotWrite, format!("Client {name} starts no tasks. {}.", quoted(&node.trouble)))
+    } else if let Some(task) = state
+        .allocs_of_node(node.id)
+        .filter(|alloc| alloc.occupies())
+        .find_map(|alloc| unseen_task(state, alloc))
+    {
+        (
+            ConditionKind::Unknown,
+            format!(
+                "Client {name} has tasks of the driver {}, which is off or does not answer.",
+                task.driver
+            ),
+        )
     } else if let Some(address) = live.find_map(|alloc| lost_address(state, alloc)) {
         let reason =
             format!("Client {name} no longer has the address {address}, which allocations still use.");

@@ -64,10 +64,8 @@ pub fn worst<'a>(current: &[&'a Arc<Allocation>]) -> Option<&'a Arc<Allocation>>
         );
         places
     });
-    let troubled = current.iter().copied().filter(|alloc| {
-        is_broken(alloc)
-            && alloc.next_allocation.is_nil()
-            && (alloc.terminal() || alloc.is_canary() || !served.contains(&alloc.place()))
+    let troubled = current.iter().copied().filter(|alloc| alloc.next_allocation.is_nil()).filter(|alloc| {
+        is_broken(alloc) && (alloc.terminal() || alloc.is_canary() || !served.contains(&alloc.place()))
             || is_restarting(alloc) && !alloc.restart().has_turn()
     });
     troubled.max_by_key(|alloc| (is_broken(alloc), alloc.create_index))

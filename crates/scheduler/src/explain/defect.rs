@@ -12,6 +12,8 @@ pub(super) enum Defect<'a> {
     Absent,
     /// This task does not run, and holds up the allocation.
     Task(&'a str, &'a TaskState),
+    /// The driver of this task is off or does not answer.
+    Unseen(&'a model::Task),
     /// Its ports are on an address that its node no longer has.
     Address(&'a str),
     Check(FailingCheck<'a>),
@@ -26,6 +28,9 @@ impl<'a> Defect<'a> {
         }
         if alloc.task_states.values().any(is_paused) {
             return None;
+        }
+        if let Some(task) = unseen_task(state, alloc) {
+            return Some(Defect::Unseen(task));
         }
         if let Some((name, task)) = idle_task(alloc) {
             return Some(Defect::Task(name, task));
@@ -44,6 +49,7 @@ impl<'a> Defect<'a> {
         match self {
             Defect::Task(_, task) if awaits_template(task) => ConditionKind::CannotStart,
             Defect::Absent | Defect::Task(..) => ConditionKind::NotRunning,
+            Defect::Unseen(_) => ConditionKind::Unknown,
             Defect::Address(_) => ConditionKind::AddressChanged,
             Defect::Check(_) => ConditionKind::Unhealthy,
         }
@@ -60,8 +66,10 @@ impl<'a> Defect<'a> {
             Defect::Absent => match alloc.awaits.first().and_then(|id| state.alloc(*id)) {
                 Some(before) => {
                     let waiting = before.task_states.iter().find(|(_, task)| awaits_template(task));
+                    let waiting = waiting.map(|(name, task)| Defect::Task(name, task));
                     let cause = waiting
-                        .map(|(name, task)| format!(" {}", Defect::Task(name, task).reason(state, before)));
+                        .or_else(|| unseen_task(state, before).map(Defect::Unseen))
+                        .map(|defect| format!(" {}", defect.reason(state, before)));
                     format!(
                         "{who} starts when its predecessor on {} has ended.{}",
                         before.node_name,
@@ -79,6 +87,11 @@ impl<'a> Defect<'a> {
                 let last = task.events.last().map(|event| format!(" {}.", quoted(&event.display_message)));
                 format!("Task {name} of {who} {what}.{}", last.unwrap_or_default())
             }
+            Defect::Unseen(task) => format!(
+                "It is unknown whether task {} of {who} runs, because its driver {} is off or does not answer. It keeps \
+                 its resources until the driver is back.",
+                task.name, task.driver
+            ),
             Defect::Address(address) => format!(
                 "{who} has its ports on {address}, which the node no longer has. `drover alloc stop {}` replaces it.",
                 alloc.id.short()
@@ -112,6 +125,13 @@ pub(super) fn lost_address<'a>(state: &State, alloc: &'a Allocation) -> Option<&
     let networks = &state.node(alloc.node_id)?.resources.networks;
     let mut addresses = alloc.resources.ports.iter().map(|port| port.host_ip.as_str());
     addresses.find(|address| !address.is_empty() && networks.iter().all(|network| network.ip != *address))
+}
+
+/// A task that ran when its driver last answered.
+pub(super) fn unseen_task<'a>(state: &State, alloc: &'a Allocation) -> Option<&'a model::Task> {
+    let node = state.node(alloc.node_id)?;
+    let ran = |name| alloc.task_states.get(name).is_some_and(|task| task.state == TaskRunState::Running);
+    alloc.group()?.tasks.iter().find(|task| !node.driver_healthy(&task.driver) && ran(&task.name))
 }
 
 /// A main task or a sidecar that does not run, or the prestart task that it waits for.

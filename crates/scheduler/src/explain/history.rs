@@ -22,9 +22,8 @@ pub(super) fn crash_loop(state: &State, alloc: &Allocation, now_ns: i64) -> Opti
     if attempts < ATTEMPTS_MIN {
         return None;
     }
-    let skew_ns = state.node(alloc.node_id)?.clock_skew_seconds().saturating_mul(1_000_000_000);
     let restarts = task.events.iter().rev().filter(|event| follows_crash(event));
-    let restarts = restarts.map(|event| event.time_ns.saturating_sub(skew_ns));
+    let restarts = restarts.map(|event| event.time_ns);
     let replacements = alloc.reschedule_events.iter().rev().map(|event| event.time_ns);
     let mut ages = restarts.chain(replacements).map(|time_ns| now_ns.abs_diff(time_ns));
     if ages.next()? > LAST_CRASH_NS || ages.next()? > CRASH_BEFORE_NS {

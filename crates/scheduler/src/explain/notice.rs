@@ -88,6 +88,7 @@ fn defect(state: &State, alloc: &Allocation) -> Option<Notice> {
     };
     let (kind, outlook) = match defect.kind() {
         ConditionKind::CannotStart => ("template", Outlook::Attention),
+        ConditionKind::Unknown => ("driver", Outlook::Attention),
         ConditionKind::AddressChanged => ("address", Outlook::Attention),
         ConditionKind::Unhealthy if alloc.verdict().is_none() || alloc.restart().has_turn() => {
             ("check", Outlook::Passing)

@@ -17,7 +17,10 @@ pub fn may_stall(state: &State, job: &Job) -> bool {
     let is_paced = |group: &TaskGroup| group.asks_for_surge() || group.has_rolling_templates();
     !job.stop
         && !job.is_queued()
-        && (job.hold.is_some() || job.task_groups.iter().any(is_paced) || arrival(state, job).is_some())
+        && (job.hold.is_some()
+            || job.task_groups.iter().any(is_paced)
+            || arrival(state, job).is_some()
+            || spared(state, job).next().is_some())
 }
 
 /// The notices about a stored job that its deployment, its volumes and the drains do not give.
@@ -30,6 +33,7 @@ pub fn paced(state: &State, job: &Job) -> Vec<Notice> {
         notices.extend(moves(state, job));
     }
     notices.extend(arrival(state, job));
+    notices.extend(refused_drain(state, job));
     let rounds = std::cell::LazyCell::new(|| state.rounds(job));
     for group in &job.task_groups {
         let own = group.has_rolling_templates().then(|| rounds.get(group.name.as_str())).flatten();
@@ -37,6 +41,25 @@ pub fn paced(state: &State, job: &Job) -> Vec<Notice> {
         notices.extend(group.surge_warning().map(|text| Notice::new("move", Note, text)));
     }
     notices
+}
+
+/// The protected allocations of a service that a drain has yet to move.
+fn spared<'a>(state: &'a State, job: &Job) -> impl Iterator<Item = &'a Allocation> + use<'a> {
+    let has_any = job.kind == JobType::Service && job.task_groups.iter().any(|group| group.protected);
+    let allocs = has_any.then(|| state.allocs_of_job(&job.key())).into_iter().flatten();
+    allocs.map(|alloc| &**alloc).filter(|alloc| !alloc.is_moving() && state.is_spared_by_drain(alloc))
+}
+
+fn refused_drain(state: &State, job: &Job) -> Option<Notice> {
+    let mut allocs = spared(state, job).take(TOLD_MAX);
+    let (alloc, why) =
+        allocs.find_map(|alloc| Some((alloc, crate::protected::obstacle(state, job, alloc)?)))?;
+    let text = format!(
+        "The drain of {} leaves {} running, also past its deadline, because the group is protected and {why}. \
+         `drover node drain` stops it with -unprotect or -force.",
+        alloc.node_name, alloc.name
+    );
+    Some(Notice::new("drain", Attention, text))
 }
 
 fn moves(state: &State, job: &Job) -> Vec<Notice> {

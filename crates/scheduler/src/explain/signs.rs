@@ -125,7 +125,7 @@ fn of_alloc<'a>(
     let defect = Defect::of(state, alloc)?;
     let kind = defect.kind();
     let patience_ns = match kind {
-        ConditionKind::CannotStart => PATIENCE_NS,
+        ConditionKind::CannotStart | ConditionKind::Unknown => PATIENCE_NS,
         // A prestart task may be most of the work.
         _ if alloc.job.kind.runs_to_completion() && alloc.client_status == ClientStatus::Running => {
             return None;

@@ -81,7 +81,7 @@ impl<'a> Survey<'a> {
         for alloc in allocs {
             survey.look_at(alloc, staying);
         }
-        survey.keep_failures();
+        survey.keep_failures(staying);
         // The canaries of an earlier version go first.
         survey.outdated.order_by_key(|alloc| (!alloc.is_canary(), reliance(alloc)));
         survey.changes.canaries = outset.canaries(survey.canaries_of_new_deployment());

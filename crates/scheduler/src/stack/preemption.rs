@@ -61,6 +61,7 @@ pub(super) fn victims<'a>(
             && !cluster.is_removed(alloc.id)
             && alloc.job_key() != own_job
             && alloc.job.priority + preempt::PRIORITY_GAP <= cluster.job().priority
+            && !alloc.is_protected()
     };
     let evictable: Vec<&Allocation> =
         cluster.state().allocs_of_node(node.id).map(|alloc| &**alloc).filter(may_evict).collect();

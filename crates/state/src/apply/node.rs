@@ -4,6 +4,7 @@ use model::id::NodeId;
 use model::injected_faults::{self, Bug};
 use model::node::class::computed_class;
 use model::node::{Eligibility, NODE_EVENTS_MAX, NodeEvent};
+use model::resources::ports::readdressed;
 use model::{Allocation, ClientStatus, Node, NodeStatus, TaskGroup};
 use sorting::Inserted;
 
@@ -21,9 +22,19 @@ impl Tx<'_> {
             return Outcome::Refused(Refusal::WrongNodeSecret);
         }
         let mut fresh = self.state.registered(old.as_deref(), node);
-        if old.as_ref().is_some_and(|old| unchanged(old, &fresh)) {
+        let holders = old.as_ref().and_then(|old| old.holder.as_ref()).zip(fresh.holder.as_ref());
+        if holders.is_some_and(|(old, new)| ![new.run, new.follows].contains(&old.run)) {
+            return Outcome::Refused(Refusal::NodeIsHeld);
+        }
+        if let Some(old) = old.as_deref().filter(|old| unchanged(old, &fresh)) {
+            // An agent that has only restarted gives the scheduler nothing to do.
+            if old.holder != fresh.holder {
+                self.put_node(Node { holder: fresh.holder, ..old.clone() });
+            }
             return Outcome::Done;
         }
+        let is_readdressed =
+            old.as_ref().is_some_and(|old| old.resources.networks != fresh.resources.networks);
         fresh.owes_inventory |= old.is_none() && self.state.asks_strangers(self.now_ns);
         fresh.status_updated_at = self.now_ns / 1_000_000_000;
         let message = match &old {
@@ -47,12 +58,37 @@ impl Tx<'_> {
         let (id, was_ending) = (fresh.id, old.is_some_and(|old| old.shutdown_drain.is_some()));
         let is_news = was_ending != fresh.shutdown_drain.is_some();
         self.put_node(fresh);
+        if is_readdressed && self.has_rule(Rule::PortsFollowTheAddress) {
+            self.move_ports(id);
+        }
         if is_news {
             self.follow_shutdown(id, seed);
         }
         // A node that was down may still run allocations that were marked lost, and a new node needs system jobs.
         self.evaluate_node(id, seed);
         Outcome::Done
+    }
+
+    /// The agent restarts the tasks for their new address. That would waste batch work, and older agents do not do it.
+    fn move_ports(&mut self, id: NodeId) {
+        let node =
+            self.state.node(id).filter(|node| node.feature_level() >= model::FeatureLevel::RELEASE_0_4);
+        let Some(node) = node.cloned() else { return };
+        let lasting = self
+            .state
+            .allocs_of_node(id)
+            .filter(|alloc| !alloc.terminal() && !alloc.job.kind.runs_to_completion());
+        for old in lasting.cloned().collect::<Vec<_>>() {
+            let Some(ports) = old.group().and_then(|group| readdressed(&old.resources.ports, group, &node))
+            else {
+                continue;
+            };
+            let mut alloc = Allocation { modify_time_ns: self.now_ns, ..Allocation::clone(&old) };
+            alloc.resources.ports = ports.into();
+            if self.state.node_takes(&node, &[alloc.id].into(), [&alloc.resources].into_iter()).is_ok() {
+                self.put_alloc(alloc, true);
+            }
+        }
     }
 
     pub(super) fn set_node_status(
@@ -167,7 +203,10 @@ impl Tx<'_> {
 impl State {
     /// True if registering `node` would change nothing: it is known by this secret, ready, and described the same.
     pub fn has_registered(&self, node: &Node) -> bool {
-        self.node(node.id).is_some_and(|old| unchanged(old, &self.registered(Some(old), node)))
+        self.node(node.id).is_some_and(|old| {
+            let fresh = self.registered(Some(old), node);
+            old.holder == fresh.holder && unchanged(old, &fresh)
+        })
     }
 
     /// What older servers would drop is left out below its feature level.
@@ -175,6 +214,9 @@ impl State {
         let mut fresh = with_kept_fields(old, node);
         if self.has_rule(Rule::NodesShowTheirVersion) {
             fresh.show_version();
+        }
+        if !self.has_rule(Rule::NodesHaveOneHolder) {
+            fresh.holder = None;
         }
         if !self.has_rule(Rule::VolumesAreStored) {
             (fresh.csi_controllers, fresh.csi_nodes) = Default::default();
@@ -197,6 +239,7 @@ fn with_kept_fields(old: Option<&Node>, node: &Node) -> Node {
         eligibility: Eligibility::Eligible,
         owes_inventory: old.is_some_and(|old| old.owes_inventory),
         events: Vec::new(),
+        copies: Vec::new(),
         create_index: 0,
         ..node.clone()
     };
@@ -207,17 +250,20 @@ fn with_kept_fields(old: Option<&Node>, node: &Node) -> Node {
     fresh.last_missed_heartbeat_index = old.last_missed_heartbeat_index;
     fresh.last_alloc_update_index = old.last_alloc_update_index;
     fresh.events.clone_from(&old.events);
+    fresh.copies.clone_from(&old.copies);
+    fresh.holder = fresh.holder.or_else(|| old.holder.clone());
     fresh.create_index = old.create_index;
     let claims = old.volume_claims.iter().filter(|claim| node.dynamic_volumes.contains_key(&claim.volume));
     fresh.volume_claims = claims.cloned().collect();
     fresh
 }
 
-/// True if a repeated registration differs only in timestamps, so that no write is needed.
+/// True if a repeated registration differs only in timestamps, or in its agent.
 fn unchanged(old: &Node, fresh: &Node) -> bool {
     let plain = |node: &Node| Node {
         status_updated_at: 0,
         modify_index: 0,
+        holder: None,
         drivers: node
             .drivers
             .iter()

@@ -38,7 +38,7 @@ impl Tx<'_> {
         self.evaluate_for_node(id, jobs, seed)
     }
 
-    /// Tells the system jobs that are being deployed that the node takes no more allocations.
+    /// Tells the system jobs that are being deployed, or wait for room, that the node takes no more allocations.
     pub(super) fn evaluate_system_rollouts(&mut self, id: NodeId, seed: Seed) {
         self.evaluate_for_node(id, self.system_rollouts(), seed);
     }
@@ -47,6 +47,9 @@ impl Tx<'_> {
         let deploying = |key: &&JobKey| {
             self.has_rule(Rule::NodesEvaluateWhatTheyConcern)
                 && self.state.jobs.tally(key).deployments_active > 0
+                || self.has_rule(Rule::SystemJobsAwaitOnlyReadyNodes)
+                    && self.state.job(key).is_some_and(|job| job.kind == JobType::System)
+                    && self.state.evals_of_job(key).any(|eval| eval.status == model::EvalStatus::Blocked)
         };
         let keys = self.state.jobs.on_every_node.iter().filter(deploying);
         keys.map(|key| (key.clone(), self.state.job(key).cloned())).inserted()

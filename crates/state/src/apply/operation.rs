@@ -5,6 +5,7 @@ mod csi_volumes;
 mod deployment_actions;
 mod drain;
 mod evals;
+mod machines;
 mod moves;
 mod namespaces_and_pools;
 mod quota;
@@ -48,6 +49,9 @@ impl Tx<'_> {
             }
             Operation::EvaluateNode { node_id, seed } => self.evaluate_node_now(*node_id, *seed),
             Operation::PurgeNode { node_id, seed } => self.purge_node(*node_id, *seed),
+            Operation::NoteCopy { node_id, copy } => self.note_copy(*node_id, copy),
+            Operation::SettleCopies { node_id, admit } => self.settle_copies(*node_id, *admit),
+            Operation::ReclaimNode { node_id, former, seed } => self.reclaim_node(*node_id, *former, *seed),
             Operation::DeleteEvals { ids } => self.delete_evals(ids),
             Operation::ChangeDeployment { id, action, eval_id } => {
                 self.change_deployment(*id, action, *eval_id)

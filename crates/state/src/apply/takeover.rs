@@ -25,7 +25,16 @@ impl Tx<'_> {
         for node in self.state.nodes().chain(joined).cloned().collect::<Vec<_>>() {
             let status = replaced.node(node.id).unwrap_or(&node).status;
             self.ensure_node_pool(&node.node_pool);
-            self.state.store_node(Arc::new(Node { owes_inventory: true, status, ..Node::clone(&node) }));
+            // The backup's mark may be older than any that the node's agent still has.
+            let agents = replaced.node(node.id).map(|newer| (newer.holder.clone(), newer.copies.clone()));
+            let (holder, copies) = agents.unwrap_or_default();
+            self.state.store_node(Arc::new(Node {
+                owes_inventory: true,
+                status,
+                holder,
+                copies,
+                ..Node::clone(&node)
+            }));
         }
         // A backup from the middle of a takeover has left that one's work undone.
         let saved_index = self

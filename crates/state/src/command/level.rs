@@ -13,6 +13,9 @@ impl Command {
         match self {
             Command::OperateJob { operation } => operation.needs_level(),
             Command::Operate { operation } => operation.needs_level(),
+            Command::RegisterJob { job, .. } if job.key_of_release_0_4().is_some() => {
+                FeatureLevel::RELEASE_0_4
+            }
             Command::RegisterJob { job, .. } if job.depends_on_meta() => FeatureLevel::RELEASE_0_3,
             Command::RegisterJob { job, .. } if job.is_paced() => FeatureLevel::PACING,
             Command::RegisterJob { job, .. } if job.runs_csi_plugin() => FeatureLevel::STORAGE,
@@ -56,7 +59,17 @@ impl JobOperation {
 impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
-            Operation::TakeConsul | Operation::SetConditions { .. } => FeatureLevel::RELEASE_0_4,
+            Operation::TakeConsul
+            | Operation::SetConditions { .. }
+            | Operation::NoteCopy { .. }
+            | Operation::SettleCopies { .. }
+            | Operation::ReclaimNode { .. } => FeatureLevel::RELEASE_0_4,
+            Operation::PutNamespace { namespace } if namespace.limits_precedence() => {
+                FeatureLevel::RELEASE_0_4
+            }
+            Operation::DrainNode { drain: Some(drain), .. } if !drain.unprotected.is_empty() => {
+                FeatureLevel::RELEASE_0_4
+            }
             Operation::TakeInventory { .. }
             | Operation::ChangeVolume { change: VolumeChange::SetSnapshotOwner { .. } }
             | Operation::EndWaitForNodes { .. }

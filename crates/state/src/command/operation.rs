@@ -54,6 +54,12 @@ pub enum Operation {
     EvaluateNode { node_id: NodeId, seed: Seed },
     /// Removes a node regardless of its status.
     PurgeNode { node_id: NodeId, seed: Seed },
+    /// Lists an agent that was refused as a copy of a node.
+    NoteCopy { node_id: NodeId, copy: model::node::holder::NodeAgent },
+    /// Makes the copy with this run the node's holder. Without one, it empties the list of copies.
+    SettleCopies { node_id: NodeId, admit: Option<uuid::Uuid> },
+    /// Gives up the allocations of a machine's `former` node, passes its claims on volumes on, and removes it.
+    ReclaimNode { node_id: NodeId, former: NodeId, seed: Seed },
     /// Deletes evaluations. The broker must be paused.
     DeleteEvals { ids: Vec<EvalId> },
     /// Changes an active deployment.

@@ -54,7 +54,7 @@ impl Cause {
             Operation::AdvanceDrains { nodes, .. } if nodes.is_empty() => Cause::AllocTransition,
             Operation::DrainNode { .. } | Operation::AdvanceDrains { .. } => Cause::NodeDrain,
             Operation::AskMoves { .. } | Operation::AdvanceMoves { .. } => Cause::AllocTransition,
-            Operation::PurgeNode { .. } => Cause::NodeRemoval,
+            Operation::PurgeNode { .. } | Operation::ReclaimNode { .. } => Cause::NodeRemoval,
             _ => Cause::Other,
         }
     }

@@ -1,16 +1,22 @@
-//! Handlers that drain, evaluate and purge nodes, and set their eligibility.
+//! Handlers that drain, evaluate and purge nodes, set their eligibility, and say which machine is which node.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use api::actions::{NodeChanged, NodeUpdateDrainRequest, NodeUpdateEligibilityRequest, NodeUpdated};
+use api::actions::{
+    NodeChanged, NodeCopiesRequest, NodeReclaimRequest, NodeUpdateDrainRequest, NodeUpdateEligibilityRequest,
+    NodeUpdated,
+};
 use model::DrainStrategy;
-use model::id::{EvalId, NodeId};
+use model::id::{EvalId, JobKey, NodeId};
 use model::node::Eligibility;
+use sorting::Inserted;
 use state::{Answer, Command, Operation};
 
 use crate::http::HttpApp;
 use crate::http::lookup;
 use app::error::ApiError;
+use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 use app::operations::{Operated, operated};
 
@@ -20,8 +26,32 @@ pub(crate) async fn drain(app: &Arc<HttpApp>, request: &Request, id: &str) -> Re
     let drain = body.drain_spec.map(|spec| DrainStrategy {
         deadline_ns: spec.deadline.0,
         ignore_system_jobs: spec.ignore_system_jobs,
+        unprotected: spec
+            .unprotect
+            .iter()
+            .flatten()
+            .map(|job| {
+                JobKey::new(
+                    namespace_or_default(
+                        Some(job.namespace.as_str()).filter(|name| !name.is_empty()).or(request.namespace()),
+                    ),
+                    &job.id,
+                )
+            })
+            .collect(),
         ..DrainStrategy::default()
     });
+    if let Some(drain) = drain.as_ref().filter(|drain| !drain.unprotected.is_empty()) {
+        let state = app.state();
+        let protected = state.allocs_of_node(node_id).filter(|alloc| alloc.is_protected());
+        let mut jobs: BTreeSet<_> = protected.map(|alloc| alloc.job_key()).inserted();
+        if let Some(job) = drain.unprotected.iter().find(|job| !jobs.remove(job)) {
+            let (id, namespace) = (job.id(), job.namespace());
+            return Err(ApiError::BadRequest(format!(
+                "job {id:.128?} of namespace {namespace:.128?} is named twice, or has no protected allocation on this node"
+            )));
+        }
+    }
     let done = app
         .operate(Operation::DrainNode {
             node_id,
@@ -68,6 +98,44 @@ pub(crate) async fn purge(app: &Arc<HttpApp>, request: &Request, id: &str) -> Re
     let node_id = NodeId(lookup::id(id, "node")?);
     let done = app.operate(Operation::PurgeNode { node_id, seed: app.seed() }).await?;
     Ok(updated(request, &done))
+}
+
+pub(crate) async fn copies(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    let body: NodeCopiesRequest = api::json::from_slice(&request.body)?;
+    let node_id = NodeId(lookup::id(id, "node")?);
+    let admit = (!body.admit.is_empty()).then(|| lookup::id(&body.admit, "copy")).transpose()?;
+    if let Some(run) = admit
+        && app.holder_answers(node_id, run, true).await
+    {
+        let text = "the node's present agent still answers; stop it and run it once with -end-tasks, or both machines would run the same tasks";
+        return Err(ApiError::Refused(text.to_owned()));
+    }
+    Ok(changed(request, &app.operate(Operation::SettleCopies { node_id, admit }).await?))
+}
+
+pub(crate) async fn reclaim(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    let body: NodeReclaimRequest = api::json::from_slice(&request.body)?;
+    let find = |id| {
+        app.state()
+            .node(NodeId(lookup::id(id, "node")?))
+            .cloned()
+            .ok_or(ApiError::from(state::Refusal::UnknownNode))
+    };
+    let (node, former) = (find(id)?, find(&body.former_node_id)?);
+    app.require_level(model::FeatureLevel::RELEASE_0_4, "node reclaim").await?;
+    if !former.is_unreachable() {
+        return Err(state::Refusal::FormerNodeIsUp.into());
+    }
+    if node.is_unreachable() || node.feature_level() < model::FeatureLevel::RELEASE_0_4 {
+        return Err(ApiError::Refused(
+            "the new node has to be connected, and of release 0.4 or later".to_owned(),
+        ));
+    }
+    if let Some(refusal) = super::volumes::pass_on(app, request, &former, &node).await? {
+        return Ok(refusal);
+    }
+    let operation = Operation::ReclaimNode { node_id: node.id, former: former.id, seed: app.seed() };
+    Ok(changed(request, &app.operate(operation).await?))
 }
 
 /// The target node. As in Nomad, an id in the body overrides the path.

@@ -5,6 +5,8 @@ mod change;
 mod claims;
 mod definition;
 
+pub(super) use change::pass_on;
+
 use std::sync::Arc;
 
 use acl::{Capability, Right};

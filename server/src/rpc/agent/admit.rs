@@ -1,15 +1,21 @@
 //! Checks who opens a session, and registers its node if that changes anything.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use model::Node;
 use model::codec::decode;
 use model::id::NodeId;
+use model::node::holder::{Claim, ClaimVerdict, MARKS_MAX, NodeAgent};
 use proto::v1::{Hello, Refused};
 
+use app::copies::ClaimError;
 use app::metrics::timers;
 use app::nodes::secret_hash;
 use app::{App, CommandError};
+
+/// The most characters of an address that is stored for an agent.
+const ADDRESS_MAX: usize = 260;
 
 /// The agent of a session, once its secret has been checked.
 pub(super) struct Agent {
@@ -20,10 +26,12 @@ pub(super) struct Agent {
     pub(super) node_pool: String,
     /// False for an agent of 0.2, which needs whole desired sets.
     pub(super) takes_changes: bool,
+    /// Its entry as the node's holder. `None` for an agent of 0.3.
+    pub(super) entry: Option<Box<NodeAgent>>,
 }
 
-pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
-    let refuse = |reason: String, fatal: bool| Refused { reason, fatal, servers: Vec::new() };
+pub(super) async fn admit(app: &Arc<App>, hello: Hello, from: Option<IpAddr>) -> Result<Agent, Refused> {
+    let refuse = |reason: String, fatal: bool| Refused { reason, fatal, ..Refused::default() };
     let node_id: NodeId = hello.node_id.parse().map_err(|error| refuse(format!("node id: {error}"), true))?;
     if hello.secret.len() < 16 {
         return Err(refuse("the node secret must have at least 16 characters".to_owned(), true));
@@ -33,20 +41,54 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused
     // Not fatal: the agent has to be back within seconds of a restore, before its tasks are replaced.
     check_cluster(app, &hello.cluster_id, node_id, &secret_hash).map_err(|reason| refuse(reason, false))?;
     let node: Node = decode(&hello.node).map_err(|error| refuse(error.to_string(), true))?;
-    let node = Node { id: node_id, secret_hash: secret_hash.clone(), ..node };
+    let mut node = Node { id: node_id, secret_hash: secret_hash.clone(), holder: None, ..node };
+    let claim = (!hello.claim.is_empty()).then(|| decode::<Claim>(&hello.claim)).transpose();
+    let claim = claim.map_err(|error| refuse(error.to_string(), true))?;
+    if claim.as_ref().is_some_and(|claim| claim.run.is_nil() || claim.marks.len() > MARKS_MAX) {
+        return Err(refuse("the agent's marks are malformed".to_owned(), true));
+    }
     // Not fatal: the agent finds a token that is placed in its directory later.
     app.identities()
         .check_introduction(&node, &hello.tokens)
         .await
         .map_err(|reason| refuse(reason, false))?;
-    if app.state().node(node_id).is_some_and(|known| known.secret_hash == secret_hash) {
-        app.sessions.knocked(node_id);
+    let known = app.state().node(node_id).cloned();
+    // The leader refuses a wrong secret.
+    if known.as_ref().is_none_or(|known| known.secret_hash == secret_hash) {
+        // A copy that keeps trying must not keep a lost node from being missed.
+        if known.is_some()
+            && claim.as_ref().is_none_or(|claim| claim.verdict(known.as_deref()) != ClaimVerdict::Copy)
+        {
+            app.sessions.knocked(node_id);
+        }
+        if let Some(claim) = &claim {
+            let judged = app.judge_claim(node_id, claim, &address(&node, from)).await;
+            let refusal = |error: ClaimError| Refused {
+                is_copy: matches!(error, ClaimError::Copy(_)),
+                ..refuse(error.to_string(), false)
+            };
+            node.holder = Some(Box::new(judged.map_err(refusal)?));
+        }
     }
+    let entry = node.holder.clone();
     let (name, node_pool) = (node.name.clone(), node.node_pool.clone());
     let _timing = timers::REGISTER_NODE.start();
     match app.register_node(node).await {
-        Ok(()) => Ok(Agent { node_id, secret_hash, name, node_pool, takes_changes: hello.takes_changes }),
+        Ok(()) => {
+            Ok(Agent { node_id, secret_hash, name, node_pool, takes_changes: hello.takes_changes, entry })
+        }
         Err(error) => Err(not_registered(&error)),
+    }
+}
+
+/// A copy has its original's configuration too, and so may advertise the same address.
+fn address(node: &Node, from: Option<IpAddr>) -> String {
+    let advertised: String =
+        node.http_addr.chars().filter(char::is_ascii_graphic).take(ADDRESS_MAX).collect();
+    let own = advertised.parse::<std::net::SocketAddr>().ok().map(|address| address.ip());
+    match from.map(|ip| ip.to_canonical()).filter(|ip| Some(*ip) != own) {
+        Some(ip) => format!("{advertised} (from {ip})"),
+        None => advertised,
     }
 }
 
@@ -54,7 +96,7 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused
 /// other errors (a full disk, an unknown outcome) clear up sooner.
 pub fn not_registered(error: &CommandError) -> Refused {
     let reason = error.to_string();
-    Refused { fatal: *error == CommandError::WrongNodeSecret, reason, servers: Vec::new() }
+    Refused { fatal: *error == CommandError::WrongNodeSecret, reason, ..Refused::default() }
 }
 
 /// Sends a new agent of another region to that region's servers. An agent that has a cluster stays with it, and one
@@ -72,7 +114,7 @@ fn check_region(app: &App, hello: &Hello) -> Result<(), Refused> {
     }
     let next = if servers.is_empty() { "which knows no server of" } else { "which names the servers of" };
     let reason = format!("this is region {own}, {next} the agent's region {theirs}");
-    Err(Refused { reason, fatal: false, servers })
+    Err(Refused { reason, servers, ..Refused::default() })
 }
 
 /// Rejects an agent of another cluster, because this cluster would stop all its tasks.

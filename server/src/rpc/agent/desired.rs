@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::FutureExt;
-use model::id::NodeId;
 use proto::desired::{Desired, Writer};
 use proto::v1::server_message::Body as ToAgent;
 use tonic::Status;
@@ -29,7 +28,7 @@ pub(super) async fn push_desired(
     let mut writer = Writer::new(agent.takes_changes);
     loop {
         let woken = session_guard.wake.notified();
-        let (set, traceparent) = desired(app, agent.node_id)?;
+        let (set, traceparent) = desired(app, agent)?;
         if app.uses_found_consul() != found_consul {
             return Err(Status::unavailable(super::CONSUL_TAKEN));
         }
@@ -48,9 +47,16 @@ pub(super) async fn push_desired(
 }
 
 /// Returns a node's desired set, and the trace context of its last change.
-fn desired(app: &App, node: NodeId) -> Result<(Desired, String), Status> {
+fn desired(app: &App, agent: &Agent) -> Result<(Desired, String), Status> {
     let _timing = timers::DESIRED_SET.start();
-    let state = app.state();
+    let (state, node) = (app.state(), agent.node_id);
+    // Another agent has become the node, or the session is older than the feature level. The next one finds out.
+    let holder = state.node(node).and_then(|node| node.holder.as_ref()).map(|holder| holder.run);
+    if state.has_rule(state::Rule::NodesHaveOneHolder)
+        && agent.entry.as_ref().is_some_and(|own| Some(own.run) != holder)
+    {
+        return Err(Status::unavailable("the agent does not hold the node"));
+    }
     // The node was purged or collected, or a backup was restored. Only a new session makes it known again.
     state
         .node(node)

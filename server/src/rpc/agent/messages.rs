@@ -25,6 +25,8 @@ use app::sessions::AgentQueue;
 
 /// A session is closed after this many heartbeat TTLs without a message.
 const SILENCE_TTLS: u32 = 10;
+/// An agent is told the time again after this many heartbeats.
+const TIME_EVERY: u64 = 120;
 /// Messages that may wait in each of a session's two queues.
 const WAITING: usize = 4;
 
@@ -88,6 +90,13 @@ impl Handler<'_> {
             let queue = match message.body {
                 Some(FromAgent::Heartbeat(heartbeat)) => {
                     skew.note(heartbeat.time_ns, self.app.now());
+                    if self.agent.entry.is_some()
+                        && (skew.seconds != told || heartbeat.sequence % TIME_EVERY == 0)
+                    {
+                        let _ = self
+                            .to_agent
+                            .try_send(app::sessions::message(ToAgent::TimeNs(self.app.time_for_agents())));
+                    }
                     // Reading must not wait, so the next heartbeat tries again if the queue is full.
                     if skew.seconds != told
                         && let Ok(room) = self.to_agent.try_reserve()
@@ -171,7 +180,14 @@ impl Handler<'_> {
 async fn re_register(app: &Arc<App>, agent: &Agent, node: &[u8]) -> Result<(), Status> {
     let node: Node = decode(node).map_err(malformed("node"))?;
     let (name, node_pool) = (agent.name.clone(), agent.node_pool.clone());
-    let node = Node { id: agent.node_id, secret_hash: agent.secret_hash.clone(), name, node_pool, ..node };
+    let node = Node {
+        id: agent.node_id,
+        secret_hash: agent.secret_hash.clone(),
+        name,
+        node_pool,
+        holder: agent.entry.clone(),
+        ..node
+    };
     app.register_node(node).await.map_err(|error| Status::unavailable(error.to_string()))
 }
 

@@ -90,7 +90,14 @@ impl Checker {
         }
         for machine in machines {
             let Some(node) = state.node(machine.id) else { continue };
+            let is_blind = !machine.node.driver_healthy("raw_exec")
+                && state.allocs_of_node(machine.id).any(|alloc| {
+                    alloc.occupies()
+                        && alloc.task_states.values().any(|task| task.state == model::TaskRunState::Running)
+                });
             let works = machine.connected()
+                && machine.copies.is_empty()
+                && !is_blind
                 && machine.node.trouble.is_empty()
                 && machine.node.clock_skew_seconds() == 0
                 && state
@@ -106,6 +113,11 @@ impl Checker {
                 self.broken(PROMISE, "a node falls short in silence", name);
             }
         }
+    }
+
+    /// An operator has ended a node's condition, so whatever else is wrong with it has its own minute.
+    pub(crate) fn copies_are_forgotten(&mut self, node: &str) {
+        self.silence.truth.retain(|name, _| !name.starts_with(&format!("node {node} ")));
     }
 
     fn is_silent(&mut self, name: &str, is_told: bool, lasted_ns: i64, now_ns: i64) -> bool {
@@ -182,6 +194,7 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
         let flaps = |process: &Process| process.illness == Some(crate::process::Illness::Flaps);
         let working = own.filter(|process| {
             process.answers(&machine.node.name)
+                && machine.node.driver_healthy("raw_exec")
                 && machine.last_away_ns < now_ns
                 && state.alloc(process.alloc.id).is_some_and(|alloc| super::is_wanted(alloc))
                 && has_its_address(machine, &process.alloc)
@@ -203,11 +216,14 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
                         && (is_of(job, alloc)
                             || alloc.job_create_index == job.create_index
                                 && alloc.desired_status == model::DesiredStatus::Run
+                                && machine.node.driver_healthy("raw_exec")
                                 && allows(group, &machine.node))
                         && alloc.next_allocation.is_nil())
         });
-        let is_wanted =
-            has_one || state.node(machine.id).is_some_and(|node| node.ready() && allows(group, node));
+        let is_wanted = has_one
+            || state
+                .node(machine.id)
+                .is_some_and(|node| node.ready() && node.driver_healthy("raw_exec") && allows(group, node));
         !is_wanted || answering(machine).len() as i64 >= group.count
     })
 }

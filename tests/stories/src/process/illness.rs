@@ -13,15 +13,15 @@ pub(crate) enum Illness {
 }
 
 impl Process {
-    /// One second. `skew_ns` is how far the machine's clock is ahead.
-    pub(crate) fn suffer(&mut self, now_ns: i64, skew_ns: i64, lacks_secret: bool) {
+    /// One second.
+    pub(crate) fn suffer(&mut self, now_ns: i64, lacks_secret: bool) {
         let is_deaf = match self.illness {
             Some(Illness::Hangs) => true,
             Some(Illness::Flaps) => now_ns / SECOND_NS % 20 >= 2,
             _ => false,
         };
         self.unreported |= std::mem::replace(&mut self.is_deaf, is_deaf) != is_deaf;
-        let event = |kind| TaskEvent::new(kind, now_ns + skew_ns, String::new());
+        let event = |kind| TaskEvent::new(kind, now_ns, String::new());
         if lacks_secret != self.history.missing_data().is_some() {
             self.history.push(event(if lacks_secret {
                 EventKind::TemplateDataMissing

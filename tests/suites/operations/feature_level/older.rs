@@ -124,6 +124,14 @@ impl Server for Release {
         cannot_lead()
     }
 
+    async fn ping_agent(&self, _: Request<proto::v1::AgentPing>) -> Answer<proto::v1::AgentPong> {
+        cannot_lead()
+    }
+
+    async fn note_copy(&self, _: Request<proto::v1::CopyRequest>) -> Answer<WriteReply> {
+        cannot_lead()
+    }
+
     async fn register_node(&self, _: Request<RegisterNodeRequest>) -> Answer<WriteReply> {
         cannot_lead()
     }

@@ -27,6 +27,8 @@ const CAPABILITIES: Keys = &[
     ("disabled_task_drivers", "DisabledTaskDrivers", Holds::Value),
     ("enabled_network_modes", "EnabledNetworkModes", Holds::Value),
     ("disabled_network_modes", "DisabledNetworkModes", Holds::Value),
+    ("max_priority", "MaxPriority", Holds::Value),
+    ("protected_by", "ProtectedBy", Holds::Value),
 ];
 const ALLOWANCE: Keys = &[
     ("default", "Default", Holds::Value),

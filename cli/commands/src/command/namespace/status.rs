@@ -27,7 +27,7 @@ pub(crate) async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, F
         let names = names.unwrap_or_default();
         if names.is_empty() { without.to_owned() } else { names.join(",") }
     };
-    console.line(output::key_values(&[
+    let mut rows = vec![
         ("Name", namespace.name.clone()),
         ("Description", namespace.description.clone()),
         ("Quota", namespace.quota.clone()),
@@ -35,7 +35,10 @@ pub(crate) async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, F
         ("Disabled Drivers", all(may.disabled_task_drivers, "")),
         ("Enabled Network Modes", all(may.enabled_network_modes, "*")),
         ("Disabled Network Modes", all(may.disabled_network_modes, "")),
-    ]));
+    ];
+    rows.extend(may.max_priority.map(|highest| ("Max Priority", highest.to_string())));
+    rows.extend(may.protected_by.map(|who| ("Protected By", who)));
+    console.line(output::key_values(&rows));
     let meta: Vec<_> = namespace.meta.iter().flatten().collect();
     if !meta.is_empty() {
         console.line(format!("\n{}\n{}", console.heading("Metadata"), output::key_values(&meta)));

@@ -9,7 +9,7 @@ use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::ApiClient;
 use crate::output;
-use api::actions::{DrainSpec, NodeUpdateDrainRequest};
+use api::actions::{DrainSpec, DrainedJob, NodeUpdateDrainRequest};
 use api::allocations::Allocation;
 use api::nodes::Node;
 use serde_json::Value;
@@ -33,12 +33,14 @@ flags! {
         disable: bool,
         /// Time after which remaining allocations are stopped. Default 1h
         deadline: Option<String> = value("duration"),
-        /// Stop all allocations without waiting for replacements. Tasks still get their time to shut down
+        /// Stop all allocations, also protected ones, without waiting for replacements. Tasks still get their time to shut down
         force: bool,
         /// Drain without a deadline
         no_deadline: bool,
         /// Keep system jobs running
         ignore_system: bool,
+        /// Stop this job of -namespace although it is protected. May be repeated
+        unprotect: Vec<String> = value("job"),
         /// With -disable: the node stays ineligible
         keep_ineligible: bool,
         /// Message stored with the drain
@@ -77,6 +79,9 @@ async fn run(args: &NodeDrain, console: Console) -> Result<u8, Failure> {
     if !args.enable && !args.disable {
         return watch(&client, console, &id).await;
     }
+    if args.enable {
+        stranded::foretell(&client, console, &id).await;
+    }
     // Confirm a prefix match, so that the wrong node is not drained by accident.
     if args.node.as_deref().is_some_and(|prefix| prefix != id) && !args.own && !args.yes {
         let verb = if args.enable { "enable" } else { "disable" };
@@ -100,6 +105,12 @@ async fn run(args: &NodeDrain, console: Console) -> Result<u8, Failure> {
         drain_spec: args.enable.then_some(DrainSpec {
             deadline: api::time::Ns(deadline),
             ignore_system_jobs: args.ignore_system,
+            unprotect: (!args.unprotect.is_empty()).then(|| {
+                args.unprotect
+                    .iter()
+                    .map(|id| DrainedJob { id: id.clone(), namespace: String::new() })
+                    .collect()
+            }),
         }),
     };
     client

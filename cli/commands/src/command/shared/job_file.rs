@@ -144,14 +144,29 @@ pub(crate) fn has(job: &Value, name: &str) -> bool {
 }
 
 fn limited(from: impl Read, name: &str) -> Result<String, Failure> {
-    let mut text = String::new();
-    from.take(SIZE_LIMIT + 1)
-        .read_to_string(&mut text)
-        .map_err(|e| failed(format!("reading {name}: {e}")))?;
+    let mut text = Vec::new();
+    from.take(SIZE_LIMIT + 1).read_to_end(&mut text).map_err(|e| failed(format!("reading {name}: {e}")))?;
     if text.len() as u64 > SIZE_LIMIT {
         return Err(failed(format!("{name} is larger than {SIZE_LIMIT} bytes")));
     }
-    Ok(super::spec::without_mark(text))
+    let text = jobspec::saved::text_of_file(&text)
+        .map_err(|error| failed(format!("reading {name}: line {} is not valid UTF-8", error.line)))?;
+    let mut text = super::spec::without_mark(text);
+    warn_of_returns(&text, name);
+    // The marker that ends a heredoc needs the end of its line.
+    if text.contains("<<") && !text.trim_end_matches([' ', '\t']).ends_with(['\n', '}', '"']) {
+        text.push('\n');
+    }
+    Ok(text)
+}
+
+/// A script or a key with carriage returns fails much later, and with a message that does not name them.
+pub(crate) fn warn_of_returns(text: &str, name: &str) {
+    if let Some(line) = jobspec::saved::heredoc_line_with_return(text) {
+        Console::plain().error(format!(
+            "Warning: {name} has Windows line ends, so the heredoc at line {line} keeps a carriage return on each line"
+        ));
+    }
 }
 
 fn failed(why: String) -> Failure {

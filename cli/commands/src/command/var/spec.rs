@@ -57,6 +57,7 @@ pub(super) fn read(reference: &str, flag: Option<&str>) -> Result<VariableDecryp
         _ => return Err(format!("Unable to determine format of {path}; Use the -in flag to specify it.")),
     };
     let text = spec::text(path).map_err(|why| format!("Error reading {path:?}: {why}"))?;
+    crate::command::shared::job_file::warn_of_returns(&text, path);
     parse(&text, syntax, path).map_err(|why| format!("Failed to parse variable data: {why}"))
 }
 

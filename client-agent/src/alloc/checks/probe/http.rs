@@ -15,6 +15,7 @@ use super::super::status::Status;
 use super::{OUTPUT_BYTES, ProbeResult, connect, tls};
 use crate::peers::services::CheckSpec;
 
+const HEADERS_MAX: usize = 1_000;
 /// As in Go's client.
 const REDIRECTIONS_MAX: usize = 10;
 
@@ -65,8 +66,14 @@ async fn send(
         "https" => Box::new(tls::wrap(plain, spec, b"http/1.1").await?),
         _ => Box::new(plain),
     };
+    // A check asks whether the service answers, not whether its headers are tidy.
+    let mut lenient = http1::Builder::new();
+    lenient
+        .allow_spaces_after_header_name_in_responses(true)
+        .allow_obsolete_multiline_headers_in_responses(true);
+    lenient.ignore_invalid_headers_in_responses(true).max_headers(HEADERS_MAX);
     let (mut sender, connection) =
-        http1::handshake(TokioIo::new(stream)).await.map_err(|error| error.to_string())?;
+        lenient.handshake(TokioIo::new(stream)).await.map_err(|error| error.to_string())?;
     let connection = AbortOnDropHandle::new(runtime::task::spawn(async move {
         // Connection errors surface in the request.
         let _ = connection.await;
@@ -122,6 +129,10 @@ fn request(
     let headers = request.headers_mut();
     let host = HeaderValue::from_str(authority).map_err(|error| error.to_string())?;
     headers.insert(http::header::HOST, host);
+    headers.insert(
+        http::header::USER_AGENT,
+        HeaderValue::from_static(concat!("Drover/", env!("CARGO_PKG_VERSION"))),
+    );
     for (name, values) in &spec.check.header.0 {
         let name = HeaderName::try_from(name.as_str()).map_err(|error| error.to_string())?;
         headers.remove(&name);

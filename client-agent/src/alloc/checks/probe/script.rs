@@ -31,7 +31,7 @@ pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> Result<Probe
     let task = task_config(&tasks.inputs, &site, driver.abilities());
     let scope = Scope::whole(&tasks.inputs, &site, driver.abilities().root, &Budget::default());
     let command = scope.command(&tasks.inputs.node, &spec.check.command, &spec.check.args)?;
-    let process = driver.exec(task, ExecCommand { command, tty: false }).await;
+    let process = driver.exec(task, ExecCommand { command, streams: drivers::Streams::Pipes }).await;
     let (code, output) = finish(process.map_err(|error| error.to_string())?, OUTPUT_BYTES).await;
     let status = match code {
         0 => Status::Success,

@@ -63,6 +63,12 @@ impl Task {
             }
         }
         let mut names = BTreeSet::new();
+        if self.pre_stop.as_ref().is_some_and(|block| block.command.is_empty() || block.timeout_ns() <= 0) {
+            faults.add("pre_stop needs a command, and a timeout above zero");
+        }
+        if self.pre_stop.is_some() && self.driver == "qemu" {
+            faults.add("pre_stop cannot run in a virtual machine; set graceful_shutdown instead");
+        }
         for action in &self.actions {
             if !names.insert(&action.name) {
                 faults.add(format!("Action {} defined multiple times", action.name));

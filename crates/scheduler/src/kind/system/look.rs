@@ -93,7 +93,7 @@ impl<'a> Survey<'a> {
 
     /// An evaluation replaces a system job's failed allocations, except those that stop a deployment. A blocked one does
     /// not replace those that failed while it waited: each failure frees room and would wake it again.
-    pub(super) fn keep_failures(&mut self) {
+    pub(super) fn keep_failures(&mut self, staying: &mut Staying<'a>) {
         let eval = self.input.eval;
         let failures: Vec<_> = self.before.iter().map(|(slot, alloc)| (*slot, *alloc)).collect();
         for (slot, alloc) in failures.into_iter().filter(|(_, alloc)| alloc.awaits_rescheduling()) {
@@ -103,7 +103,11 @@ impl<'a> Survey<'a> {
                 eval.triggered_by == Trigger::QueuedAllocs && alloc.modify_index > eval.create_index
             });
             let updated = !alloc.is_of(self.job) && self.outset.stored_gate.advances();
-            if forced || !(self.outset.owns(alloc) || is_unasked && !updated) || !self.held.insert(slot) {
+            if forced || !(self.outset.owns(alloc) || is_unasked && !updated) {
+                self.await_node(alloc, staying);
+                continue;
+            }
+            if !self.held.insert(slot) {
                 continue;
             }
             let is_own = self.outset.owns(alloc);
@@ -112,6 +116,16 @@ impl<'a> Survey<'a> {
             let is_to_blame = is_own && self.outset.stored_gate == Gate::Failed;
             let why = if is_to_blame { NoAttempt::DeploymentFailed } else { NoAttempt::SystemJob };
             self.changes.add(Place { is_unproven, ..place_of(alloc, Course::GivenUp(why)) });
+        }
+    }
+
+    /// Keeps the place of a failed allocation that would be replaced if its node took new work.
+    fn await_node(&mut self, alloc: &Allocation, staying: &mut Staying<'a>) {
+        let slot = (alloc.node_id, alloc.index().unwrap_or(0));
+        let is_empty = slot.1 < self.group.count.unsigned_abs() && !self.held.contains(&slot);
+        let node = self.input.state.node(alloc.node_id).filter(|node| is_empty && !node.ready());
+        if node.is_some_and(|node| staying.filter(self.group).node(node)) {
+            self.changes.add(place_of(alloc, Course::GivenUp(NoAttempt::SystemJob)));
         }
     }
 

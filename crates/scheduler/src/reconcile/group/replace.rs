@@ -116,12 +116,15 @@ impl<'a> GroupReconciler<'a> {
             && self.outset.input.state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable())
     }
 
-    /// A migration stops the allocation even if its replacement does not fit. It trades a running version only for one
-    /// that has been seen to work, because no deployment limits how many migrate.
+    /// A migration stops an unprotected allocation even if its replacement does not fit. It trades a running version only
+    /// for one that has been seen to work, because no deployment limits how many migrate.
     fn migrate(&mut self, at: Vacancy, alloc: &Allocation) -> Course {
         let (job, group) = (self.outset.job, self.outset.group);
+        let input = self.outset.input;
+        // The drainer has seen room for a protected allocation, but another job may have taken it since.
+        let is_spared = alloc.leaving() == Some(Leaving::Drain) && input.state.is_spared_by_drain(alloc);
         // A surging allocation is told to migrate only when its replacement is healthy.
-        if let Some(why) = alloc.leaving() {
+        if let Some(why) = alloc.leaving().filter(|_| !is_spared) {
             self.changes.stop(alloc, why);
         }
         if self.is_interrupted(alloc) {
@@ -130,6 +133,7 @@ impl<'a> GroupReconciler<'a> {
         }
         self.changes.updates.migrate += 1;
         let mut wanted = PlacementRequest { urgency: Urgency::Migration, ..self.successor(at, alloc) };
+        wanted.instead_of = is_spared.then(|| input.stop_of(alloc, Leaving::Drain));
         wanted.prefer = alloc.asked_move().map(|asked| asked.to).or(wanted.prefer);
         if self.outset.max_parallel.is_some() && !self.trusted && needs_replacing(alloc, job, group) {
             wanted.older_version = self.version_of(alloc);

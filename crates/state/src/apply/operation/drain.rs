@@ -119,7 +119,7 @@ impl Tx<'_> {
                 continue;
             };
             let mut alloc = (*old).clone();
-            if drain.forced(self.now_ns) {
+            if drain.forced(self.now_ns) && !drain.spares(&alloc) {
                 self.tell_to_migrate(&mut alloc);
             } else {
                 self.begin_move(&mut alloc);

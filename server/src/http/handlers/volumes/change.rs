@@ -8,7 +8,7 @@ use api::volumes::{HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten};
 use http::{Method, StatusCode};
 use model::job::warnings::warnings_text;
 use model::node::DynamicVolume;
-use model::node::volume::MKDIR;
+use model::node::volume::{MKDIR, RECLAIMED};
 use state::{State, Table};
 use tokio::time::Instant;
 
@@ -64,6 +64,35 @@ pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
         .with_header("x-nomad-index", index))
 }
 
+/// Has a reinstalled machine offer the volumes of its `former` node, with their ids. Returns the agent's answer if it
+/// refuses one. A second call goes on where the first has ended.
+pub(crate) async fn pass_on(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    former: &model::Node,
+    node: &model::Node,
+) -> Result<Option<Response>, ApiError> {
+    for volume in former.dynamic_volumes.values() {
+        request.caller.require(Right::In(&volume.namespace, &[Capability::HostVolumeRegister]))?;
+    }
+    for volume in former.dynamic_volumes.values() {
+        let volume = DynamicVolume { node_id: node.id.text(), ..volume.clone() };
+        let answer = ask(
+            app,
+            request,
+            Method::PUT,
+            "/v1/client/volume",
+            &DynamicVolume { state: RECLAIMED.to_owned(), ..volume.clone() },
+        )
+        .await?;
+        if answer.status != StatusCode::OK {
+            return Ok(Some(answer));
+        }
+        registered(app, |state| state.node(node.id)?.host_volumes.get(&volume.name).map(drop)).await?;
+    }
+    Ok(None)
+}
+
 /// The volume in the body, and whether the body overrides policies.
 fn asked(request: &Request, needed: Capability) -> Result<(DynamicVolume, bool), ApiError> {
     let body: HostVolumeRequest = api::json::from_slice(&request.body)?;
@@ -95,6 +124,7 @@ async fn put(
         warnings_text(&app.policies().judge_volume(&request.caller, &volume, policy_override).await?);
     // An index before the node's registration: Nomad's command line waits for a change after this one.
     let (index, now_ns) = (app.state().index(), app.clock.now_ns());
+    volume.state.clear();
     (volume.modify_index, volume.modify_time_ns) = (index, now_ns);
     if volume.id.is_empty() {
         (volume.id, volume.create_index, volume.create_time_ns) = (app.mint.id(), index, now_ns);

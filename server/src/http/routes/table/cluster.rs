@@ -1,6 +1,9 @@
 //! Routes for namespaces, node pools, nodes, services, search and variables.
 
-use api::actions::{NodeChanged, NodeUpdateDrainRequest, NodeUpdateEligibilityRequest, NodeUpdated};
+use api::actions::{
+    NodeChanged, NodeCopiesRequest, NodeReclaimRequest, NodeUpdateDrainRequest, NodeUpdateEligibilityRequest,
+    NodeUpdated,
+};
 use api::allocations::Allocation;
 use api::jobs::JobStub;
 use api::namespaces::Namespace;
@@ -111,6 +114,21 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 500: The node is unknown.
     Put "/v1/node/:node/evaluate" Write [NODE_WRITE] => node_actions::evaluate(node),
         no_query().answers(&[Json(NodeUpdated::schema)]);
+    /// Admit or forget the copies of a node
+    ///
+    /// A forgotten copy stays refused, and is listed again if it connects. Nomad does not have this.
+    ///
+    /// - 500: The node or the copy is unknown, or the node's present agent still answers.
+    Put "/v1/node/:node/copies" Write [NODE_WRITE] => node_actions::copies(node),
+        no_query().takes(NodeCopiesRequest::schema).answers(&[Json(NodeChanged::schema)]);
+    /// Give a reinstalled machine the volumes of its former node
+    ///
+    /// The servers then replace the former node's allocations, also those with `replace = false`, and remove it. The
+    /// token needs `host-volume-register` for each volume. Nomad does not have this.
+    ///
+    /// - 500: A node is unknown, the former one is still up, or a volume's directory is missing.
+    Put "/v1/node/:node/reclaim" Write [NODE_WRITE] => node_actions::reclaim(node),
+        no_query().takes(NodeReclaimRequest::schema).answers(&[Json(NodeChanged::schema)]);
     /// Remove a node
     ///
     /// The servers forget the node and replace its allocations. An agent that still runs registers again.

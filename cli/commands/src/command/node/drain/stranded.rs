@@ -1,10 +1,11 @@
-//! Names the jobs whose allocations a drain has stopped, and for which no other node has a place.
+//! Names the jobs that a drain would stop, has stopped or has to leave, and for which no other node has a place.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use api::allocations::Allocation;
 use api::explain::JobExplanation;
+use api::whatif::{Unplaced, WhatIf};
 use sorting::Inserted;
 use tokio::time::Instant;
 
@@ -17,6 +18,36 @@ const LOOK_EVERY: Duration = Duration::from_secs(5);
 
 /// A namespace, a job and one of its groups.
 type Group = (String, String, String);
+
+/// Names the groups that would find no other node, before the drain begins.
+pub(super) async fn foretell(client: &ApiClient, console: Console, node: &str) {
+    let answer =
+        client.put::<_, WhatIf>("/v1/operator/whatif", &[], &serde_json::json!({ "Drain": node })).await;
+    let outlook = match answer {
+        Ok((outlook, _)) => outlook,
+        // Nomad has no such route.
+        Err(error) if error.is_not_found() => return,
+        Err(error) => {
+            return console.error(format!("Cannot tell beforehand what the drain would strand: {error}"));
+        }
+    };
+    let stopped = outlook.moves.iter().filter(|one| one.from == node && one.to.is_empty());
+    let stopped: BTreeSet<_> = stopped.map(|one| (&one.namespace, &one.job_id, &one.group)).inserted();
+    for Unplaced { namespace, job_id, group, .. } in &outlook.unplaced {
+        if stopped.contains(&(namespace, job_id, group)) {
+            console.error(format!(
+                "Warning: No other node can run group {group:?} of job {job_id:?} in namespace {namespace:?}. The drain \
+                 stops it unless it is protected"
+            ));
+        }
+    }
+    if outlook.hidden_unplaced > 0 {
+        console.error(format!(
+            "Warning: Allocations of jobs that this token cannot read would lack a node: {}",
+            outlook.hidden_unplaced
+        ));
+    }
+}
 
 pub(super) struct Stranded<'a> {
     client: &'a ApiClient,
@@ -51,7 +82,7 @@ impl<'a> Stranded<'a> {
     async fn tell(&mut self) -> Result<(), HttpError> {
         let path = format!("/v1/node/{}/allocations", self.node);
         let (allocs, _) = self.client.get_typed::<Vec<Allocation>>(&path, &[]).await?;
-        let left = allocs.into_iter().filter(lacks_a_successor);
+        let left = allocs.into_iter().filter(|alloc| lacks_a_successor(alloc) || is_protected(alloc));
         let groups = left.map(|alloc| (alloc.namespace, alloc.job_id, alloc.task_group));
         let groups: BTreeSet<Group> = groups.filter(|group| !self.told.contains(group)).inserted();
         for group in groups {
@@ -70,6 +101,13 @@ impl<'a> Stranded<'a> {
             Err(error) if error.is_not_found() => return Ok(None),
             answer => answer?.0,
         };
+        if let Some(notice) = job
+            .notices
+            .iter()
+            .find(|notice| notice.kind == "drain" && notice.outlook == api::explain::Outlook::Attention)
+        {
+            return Ok(Some(format!("Warning: {}", visible(&notice.text))));
+        }
         let short =
             job.groups.iter().find(|group| group.name == *name && group.alive + group.done < group.wanted);
         Ok(short.map(|group| {
@@ -88,4 +126,10 @@ fn lacks_a_successor(alloc: &Allocation) -> bool {
         && alloc.desired_status != model::DesiredStatus::Run
         && alloc.next_allocation.is_empty()
         && !kind.is_some_and(|kind| model::JobType::from(kind).runs_on_every_node())
+}
+
+fn is_protected(alloc: &Allocation) -> bool {
+    let mut groups = alloc.job.iter().flat_map(|job| job.task_groups.iter().flatten());
+    alloc.desired_status == model::DesiredStatus::Run
+        && groups.any(|group| group.protected == Some(true) && group.name.as_ref() == Some(&alloc.task_group))
 }

@@ -1,0 +1,140 @@
+//! Decides whether an agent is its node or a copy of it. See `docs/internals/node-identity.md`.
+
+use std::time::Duration;
+
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
+use model::NodeId;
+use model::node::holder::{COPIES_MAX, Claim, ClaimVerdict, NEW_ID_ADVICE, NodeAgent};
+use proto::v1::{AgentPing, CopyRequest};
+use state::{Command, Operation, Rule};
+use tokio::time::{Instant, sleep, timeout};
+use transport::Lane;
+use uuid::Uuid;
+
+use crate::sessions::AgentRequest;
+use crate::{App, CommandError};
+
+/// How long a holder has to answer. An agent waits three seconds for its welcome.
+const ANSWER_LIMIT: Duration = Duration::from_secs(2);
+const ASK_AGAIN: Duration = Duration::from_millis(400);
+
+#[derive(Debug, thiserror::Error)]
+pub enum ClaimError {
+    /// Holds the advice for an operator.
+    #[error("{0}")]
+    Copy(String),
+    /// The agent should try again.
+    #[error("{0}")]
+    Undecided(String),
+}
+
+impl App {
+    /// The entry with which an agent that knows the node's secret registers.
+    pub async fn judge_claim(
+        &self,
+        id: NodeId,
+        claim: &Claim,
+        address: &str,
+    ) -> Result<NodeAgent, ClaimError> {
+        let stored = || self.state().node(id).cloned();
+        let mut node = stored();
+        // `apply` refuses an entry that follows another holder than the present one, so only a refusal needs the barrier.
+        if claim.verdict(node.as_deref()) == ClaimVerdict::Copy
+            || !self.state().has_rule(Rule::NodesHaveOneHolder)
+        {
+            self.raft.read_barrier().await.map_err(|error| ClaimError::Undecided(error.to_string()))?;
+            node = stored();
+        }
+        let is_copy = match claim.verdict(node.as_deref()) {
+            _ if !self.state().has_rule(Rule::NodesHaveOneHolder) => false,
+            ClaimVerdict::Holder => false,
+            ClaimVerdict::Successor => match &node {
+                Some(node) => {
+                    self.holder_answers(id, claim.run, !claim.is_restart && !node.is_unreachable()).await
+                }
+                None => false,
+            },
+            ClaimVerdict::Copy => true,
+        };
+        if !is_copy {
+            return Ok(claim.as_holder(node.as_deref(), address));
+        }
+        let Some(node) = node else {
+            return Err(ClaimError::Copy(format!(
+                "This agent was refused as a copy of a node that is gone. {NEW_ID_ADVICE}"
+            )));
+        };
+        let copy = claim.as_copy(&node, address);
+        // More copies than the list holds would push each other out, with a write each time.
+        let has_room = node.copies.len() < COPIES_MAX || !copy.follows.is_nil() || claim.refused.is_nil();
+        if has_room
+            && node.copies.iter().all(|known| known.run != claim.run)
+            && let Err(error) = self.note_copy(id, copy).await
+        {
+            tracing::debug!(node = %id, %error, "cannot list a copy; its next attempt does");
+        }
+        Err(ClaimError::Copy(node.copy_advice(address)))
+    }
+
+    /// True if an agent other than the run `except` answers for the node at any server. Heartbeats would not prove that,
+    /// because those of an agent that has just ended are still on their way. If this `waits`, a holder that is between two
+    /// sessions has time to return.
+    pub async fn holder_answers(&self, node: NodeId, except: Uuid, waits: bool) -> bool {
+        let until = Instant::now() + ANSWER_LIMIT - ASK_AGAIN;
+        let ask_once = async |id: u64, address: &str| {
+            if id == self.raft.server_id() {
+                return self.agent_answers_here(node, except).await;
+            }
+            let Ok(mut server) = self.peers.client(address, Lane::Liveness) else { return false };
+            let ping = AgentPing { node_id: node.text(), except_run: except.to_string() };
+            server.ping_agent(ping).await.is_ok_and(|pong| pong.into_inner().answers)
+        };
+        let asking = FuturesUnordered::new();
+        for member in self.raft.members() {
+            asking.push(
+                async move {
+                    while !ask_once(member.id, &member.rpc_addr).await {
+                        if !waits || Instant::now() > until {
+                            return false;
+                        }
+                        sleep(ASK_AGAIN).await;
+                    }
+                    true
+                }
+                .boxed(),
+            );
+        }
+        timeout(ANSWER_LIMIT, asking.any(std::future::ready)).await.unwrap_or(false)
+    }
+
+    /// Like [`App::holder_answers`] for this server's sessions. Any answer counts, so agents of 0.3 give one too.
+    pub async fn agent_answers_here(&self, node: NodeId, except: Uuid) -> bool {
+        let request = AgentRequest {
+            method: "GET",
+            target: "/v1/client/ping",
+            body: Default::default(),
+            conversation: false,
+        };
+        let answer = async { self.sessions.ask(node, request).await?.frames.recv().await };
+        self.sessions.run_of(node).is_some_and(|run| run != except)
+            && matches!(timeout(ANSWER_LIMIT, answer).await, Ok(Some(_)))
+    }
+
+    async fn note_copy(&self, node: NodeId, copy: NodeAgent) -> Result<u64, CommandError> {
+        let Some(mut leader) = self.leader_client(Lane::Requests) else {
+            return self.note_copy_here(node, copy).await;
+        };
+        let reply = leader
+            .note_copy(CopyRequest { node_id: node.text(), copy: model::codec::encode(&copy).into() })
+            .await;
+        crate::nodes::from_reply(
+            reply.map_err(|status| CommandError::Unknown(status.message().to_owned()))?.into_inner(),
+        )
+    }
+
+    /// Lists a copy on this server, which must be the leader.
+    pub async fn note_copy_here(&self, node_id: NodeId, copy: NodeAgent) -> Result<u64, CommandError> {
+        Ok(self.propose(Command::Operate { operation: Operation::NoteCopy { node_id, copy } }).await?.index)
+    }
+}

@@ -1,0 +1,38 @@
+//! ProtectedStays: no plan evicts a protected allocation, or stops it for a drain and places no successor.
+
+use model::Plan;
+use model::alloc::Leaving;
+use state::State;
+
+use super::{Checker, describe, is_wanted};
+
+pub(super) const PROMISE: &str = "ProtectedStays";
+
+impl Checker {
+    /// `state` is the one from which the plan was made.
+    pub(crate) fn protected_stays(&mut self, state: &State, plan: &Plan) {
+        let protected = |id| {
+            state
+                .alloc(id)
+                .filter(|alloc| alloc.group().is_some_and(|group| group.protected) && is_wanted(alloc))
+        };
+        for alloc in
+            plan.placements.iter().flat_map(|placement| &placement.preempted).filter_map(|id| protected(*id))
+        {
+            self.broken(PROMISE, "a protected allocation is evicted", describe(alloc));
+        }
+        let drained = plan.stops.iter().filter(|stop| stop.why == Some(Leaving::Drain));
+        for alloc in drained.filter_map(|stop| protected(stop.alloc_id)) {
+            let is_gentle = state
+                .node(alloc.node_id)
+                .and_then(|node| node.drain.as_ref())
+                .is_some_and(|drain| drain.deadline_ns >= 0);
+            if is_gentle
+                && alloc.next_allocation.is_nil()
+                && plan.placements.iter().all(|new| new.previous != alloc.id)
+            {
+                self.broken(PROMISE, "a drain strands a protected allocation", describe(alloc));
+            }
+        }
+    }
+}
