@@ -11,6 +11,8 @@ const DRIFT_MAX_NS: u64 = 60 * SECOND_NS;
 
 /// When this machine has booted by the servers' clock, ns since 1970. Setting its own clock does not change that.
 static BOOT_NS: Mutex<Option<i64>> = Mutex::new(None);
+/// No server has confirmed the correction that an earlier agent has stored.
+static IS_ASSUMED: Mutex<bool> = Mutex::new(false);
 
 /// Now, ns since 1970.
 pub(crate) fn now_ns() -> i64 {
@@ -41,7 +43,19 @@ fn correction_at(own_ns: i64) -> i64 {
 pub(crate) fn set(servers_ns: i64) {
     if servers_ns != 0 {
         *BOOT_NS.lock() = Some(servers_ns.saturating_sub(uptime_ns()));
+        *IS_ASSUMED.lock() = false;
     }
+}
+
+/// Takes an earlier agent's correction, until a server gives its time.
+pub(crate) fn assume(correction_ns: i64) {
+    set(machine_ns().saturating_add(correction_ns));
+    *IS_ASSUMED.lock() = correction_ns != 0;
+}
+
+/// A time that has passed even if the machine's clock was set right while no agent ran, for a deadline that ends work.
+pub(crate) fn surely_passed_ns() -> i64 {
+    if *IS_ASSUMED.lock() { now_ns().min(machine_ns()) } else { now_ns() }
 }
 
 /// Like [`set`] during a session. A time that neither this machine nor the last one bears out is the server's own fault.

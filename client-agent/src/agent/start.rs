@@ -64,7 +64,7 @@ pub(super) async fn begin(
     let (store, mut restored) = open_store(&options).await?;
     let marks = Marks::renew(&options.state_dir);
     if let Some(correction_ns) = store.clock_correction_ns() {
-        clock::set(clock::machine_ns().saturating_add(correction_ns));
+        clock::assume(correction_ns);
     }
     distrust_lost_tasks(&options, &mut restored);
     let (node, drivers) = find_node(&options, identity.id, std::mem::take(&mut restored.dynamic_meta)).await;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::record::AllocRecord;
 use super::task_set::TaskSet;
-use crate::clock::now_ns;
+use crate::clock::surely_passed_ns;
 
 /// Records that the limit has passed, before any task is killed. Returns the time left while the timer runs. The limit
 /// is read on every call because an in-place update can change it.
@@ -16,7 +16,7 @@ pub(super) async fn enforce(record: &mut AllocRecord, tasks: &TaskSet) -> Option
     if record.kill_reason().is_some() || tasks.all_dead() {
         return None;
     }
-    let left_ns = limit.0.saturating_sub(now_ns().saturating_sub(record.row().began_ns));
+    let left_ns = limit.0.saturating_sub(surely_passed_ns().saturating_sub(record.row().began_ns));
     if left_ns > 0 {
         return Some(Duration::from_nanos(left_ns.unsigned_abs()));
     }

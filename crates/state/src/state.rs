@@ -308,6 +308,13 @@ impl State {
         self.node(alloc.node_id).and_then(|node| node.drain.as_ref()).is_some_and(|drain| drain.spares(alloc))
     }
 
+    /// True for a protected allocation that the drainer has told to move, and that runs on for lack of room.
+    pub fn waits_to_be_drained(&self, alloc: &model::Allocation) -> bool {
+        !alloc.terminal()
+            && alloc.leaving() == Some(model::alloc::Leaving::Drain)
+            && self.is_spared_by_drain(alloc)
+    }
+
     pub fn is_on_draining_node(&self, alloc: &Allocation) -> bool {
         self.node(alloc.node_id).is_some_and(|node| node.drain.is_some())
     }

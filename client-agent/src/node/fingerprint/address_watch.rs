@@ -22,7 +22,7 @@ pub(crate) async fn watch(options: watch::Receiver<Options>, live: Arc<LiveNode>
         let devices: Vec<_> = devices.into_iter().collect();
         let known = live.now();
         // An address that only comes, such as a floating one, is not the node's. But a lost one may return.
-        has_lost_one |= lacks_an_address(&known, &devices);
+        has_lost_one |= lacks_an_address(&known, &devices) || own_device(&known).is_none();
         if !has_lost_one {
             continue;
         }
@@ -33,6 +33,15 @@ pub(crate) async fn watch(options: watch::Receiver<Options>, live: Arc<LiveNode>
             live.change(|node| follow(&options, &devices, node));
         }
     }
+}
+
+/// `None` if the agent has started before its device had an address.
+fn own_device(node: &Node) -> Option<String> {
+    node.resources
+        .networks
+        .first()
+        .filter(|network| !network.ip.is_empty())
+        .map(|network| network.device.clone())
 }
 
 fn lacks_an_address(node: &Node, devices: &[(String, Vec<IpNet>)]) -> bool {
@@ -46,7 +55,9 @@ fn lacks_an_address(node: &Node, devices: &[(String, Vec<IpNet>)]) -> bool {
 
 /// Changes nothing while the device has no address, or a pulled cable would move the node to its loopback address.
 fn follow(options: &Options, devices: &[(String, Vec<IpNet>)], node: &mut Node) {
-    let own = node.resources.networks.first().map(|network| network.device.clone());
+    let own = own_device(node)
+        .or_else(|| options.network_interface.clone())
+        .or_else(runtime::network::default_device);
     if devices.iter().any(|(device, addresses)| Some(device) == own.as_ref() && addresses.iter().any(usable))
     {
         let options = Options { network_interface: own, ..options.clone() };

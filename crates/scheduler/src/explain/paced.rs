@@ -47,7 +47,9 @@ pub fn paced(state: &State, job: &Job) -> Vec<Notice> {
 fn spared<'a>(state: &'a State, job: &Job) -> impl Iterator<Item = &'a Allocation> + use<'a> {
     let has_any = job.kind == JobType::Service && job.task_groups.iter().any(|group| group.protected);
     let allocs = has_any.then(|| state.allocs_of_job(&job.key())).into_iter().flatten();
-    allocs.map(|alloc| &**alloc).filter(|alloc| !alloc.is_moving() && state.is_spared_by_drain(alloc))
+    allocs.map(|alloc| &**alloc).filter(|alloc| {
+        !alloc.is_moving() && state.is_spared_by_drain(alloc) || state.waits_to_be_drained(alloc)
+    })
 }
 
 fn refused_drain(state: &State, job: &Job) -> Option<Notice> {

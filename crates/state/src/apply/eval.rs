@@ -49,8 +49,10 @@ impl Tx<'_> {
             if eval.blocked_eval.is_nil() {
                 // Everything was placed, so blocked evaluations are obsolete.
                 let reason = format!("evaluation \"{}\" successful", eval.id);
-                // An evaluation for one node does not affect those blocked on other nodes.
-                let covered = |old: &Evaluation| !eval.waits_for_node() || same_wait(old, &eval);
+                // The scheduler looks at all nodes, also for an evaluation that one of them has caused.
+                let covers_all = self.has_rule(Rule::SystemJobsAwaitOnlyReadyNodes);
+                let covered =
+                    |old: &Evaluation| covers_all || !eval.waits_for_node() || same_wait(old, &eval);
                 self.cancel_blocked(&key, &reason, |old| old.previous_eval != eval.id && covered(old));
             }
         }

@@ -20,7 +20,7 @@ pub(crate) fn may_protect(state: &State, caller: &Caller, job: &Job) -> Result<(
                 && !caller.rights.has(Right::Cluster(Scope::Node, Capability::Write)) =>
         {
             let (group, namespace) = (&group.name, &job.namespace);
-            Err(ApiError::Refused(format!(
+            Err(ApiError::Forbidden(format!(
                 "group {group:?} is protected, which needs node:write in namespace {namespace:?}"
             )))
         }

@@ -23,6 +23,19 @@ pub(super) struct DrainRequest<'a> {
 }
 
 impl Tx<'_> {
+    /// Takes back the order to move from the protected allocations that still wait for room. Returns whether there were any.
+    fn recall_spared(&mut self, id: NodeId) -> bool {
+        let waiting = self.state.allocs_of_node(id).filter(|alloc| self.state.waits_to_be_drained(alloc));
+        let waiting: Vec<_> = waiting.cloned().collect();
+        for old in &waiting {
+            let mut alloc =
+                model::Allocation { modify_time_ns: self.now_ns, ..model::Allocation::clone(old) };
+            (alloc.desired_transition, alloc.leaving) = Default::default();
+            self.put_alloc(alloc, true);
+        }
+        !waiting.is_empty()
+    }
+
     pub(super) fn drain_node(
         &mut self,
         id: NodeId,
@@ -37,6 +50,7 @@ impl Tx<'_> {
             (Some(_), Some(_)) => "Node drain strategy updated",
             (_, None) => "Node drain disabled",
         };
+        let has_recalled = asked.drain.is_none() && self.recall_spared(id);
         let mut node = Node { drain: self.strategy(&old, asked.drain), ..(*old).clone() };
         let back = asked.drain.is_none() && asked.mark_eligible;
         if asked.drain.is_some() {
@@ -54,7 +68,7 @@ impl Tx<'_> {
             self.evaluate_system_rollouts(id, seed);
         }
         // The node's change event wakes the drainer, so the jobs on the node need no evaluation yet.
-        let eval_ids = if awake { self.evaluate_node(id, seed) } else { Vec::new() };
+        let eval_ids = if awake || has_recalled { self.evaluate_node(id, seed) } else { Vec::new() };
         Ok(Answer::Node { eval_ids, node_modify_index: self.index })
     }
 

@@ -37,7 +37,7 @@ pub(super) async fn foretell(client: &ApiClient, console: Console, node: &str) {
         if stopped.contains(&(namespace, job_id, group)) {
             console.error(format!(
                 "Warning: No other node can run group {group:?} of job {job_id:?} in namespace {namespace:?}. The drain \
-                 stops it unless it is protected"
+                 stops it unless its running version is protected"
             ));
         }
     }
@@ -82,6 +82,24 @@ impl<'a> Stranded<'a> {
     async fn tell(&mut self) -> Result<(), HttpError> {
         let path = format!("/v1/node/{}/allocations", self.node);
         let (allocs, _) = self.client.get_typed::<Vec<Allocation>>(&path, &[]).await?;
+        for alloc in allocs
+            .iter()
+            .filter(|alloc| is_protected(alloc) && alloc.client_status == model::ClientStatus::Running)
+        {
+            let is_batch = alloc
+                .job
+                .as_ref()
+                .and_then(|job| job.kind.as_deref())
+                .is_some_and(|kind| model::JobType::from(kind).runs_to_completion());
+            if is_batch
+                && self.told.insert((alloc.namespace.clone(), alloc.job_id.clone(), alloc.task_group.clone()))
+            {
+                self.console.error(format!(
+                    "Warning: {} is protected, so a drain waits for its end, also past the deadline.",
+                    visible(&alloc.name)
+                ));
+            }
+        }
         let left = allocs.into_iter().filter(|alloc| lacks_a_successor(alloc) || is_protected(alloc));
         let groups = left.map(|alloc| (alloc.namespace, alloc.job_id, alloc.task_group));
         let groups: BTreeSet<Group> = groups.filter(|group| !self.told.contains(group)).inserted();
