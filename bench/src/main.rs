@@ -8,6 +8,7 @@
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 mod acl;
+mod answers;
 mod counts;
 mod failover;
 mod latency;
@@ -154,6 +155,8 @@ enum Benchmark {
     Ui(swarm::ui::Plan),
     /// Access control: processor time per request with ACLs on and off.
     Acl(acl::Plan),
+    /// Answers: processor time for reads, event streams and registrations, beside another build.
+    Answers(answers::Plan),
     /// Regions: the round trips of a request through another region, and the delay of replication.
     Regions(regions::Plan),
     /// Sentinel policies: processor time per registration with twenty policies and with none.
@@ -199,6 +202,7 @@ async fn main() -> anyhow::Result<()> {
         Benchmark::Pages { addr, jobs } => report.add(pages::run(&addr, &jobs).await?),
         Benchmark::Ui(plan) => report.add(swarm::ui::run(&plan).await?),
         Benchmark::Acl(plan) => report.add(acl::run(&plan).await?),
+        Benchmark::Answers(plan) => report.add(answers::run(&plan).await?),
         Benchmark::Regions(plan) => report.add(regions::run(&plan).await?),
         Benchmark::Policies(plan) => report.add(policies::run(&plan).await?),
         Benchmark::Volumes(plan) => report.add(volumes::run(&plan).await?),

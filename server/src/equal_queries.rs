@@ -11,12 +11,13 @@ use std::sync::{Arc, LazyLock};
 
 use acl::Rights;
 use bytes::Bytes;
-use http::{HeaderMap, Method, StatusCode};
+use gotext::budget::{self, Stop};
+use http::Method;
 use parking_lot::Mutex;
 use runtime::metrics::{Events, Gauge, Metrics};
 use tokio::sync::OnceCell;
 
-use app::message::{Body, Request, Response, SharedGzip};
+use app::message::{Request, Response};
 
 static WAITING: LazyLock<Gauge> =
     LazyLock::new(|| Metrics::global().gauge("nomad.http.blocking.waiting", &[]));
@@ -65,14 +66,8 @@ struct Group {
 struct Run {
     /// The run reads a state at least as new as this.
     state_index: u64,
-    result: OnceCell<ControlFlow<SharedResponse, Unchanged>>,
-}
-
-struct SharedResponse {
-    status: StatusCode,
-    headers: HeaderMap,
-    body: Bytes,
-    gzip: SharedGzip,
+    /// No response is kept if it is a stream, or if the caller who made it has left and so ended its filter.
+    result: OnceCell<ControlFlow<Mutex<Option<Response>>, Unchanged>>,
 }
 
 impl EqualQueries {
@@ -97,12 +92,12 @@ impl EqualQueries {
 
 impl Place<'_> {
     /// The result of the group's latest run if that read a newer state than `last`, or else that of `query`, which must
-    /// read a state with at least the index `newest` and answer with a whole body.
+    /// read a state with at least the index `newest`. It is told whether other queries wait for its answer.
     pub(crate) async fn run_once(
         &self,
         last: Unchanged,
         newest: u64,
-        query: impl FnOnce() -> ControlFlow<Response, Unchanged>,
+        query: impl Fn(bool) -> ControlFlow<Response, Unchanged>,
     ) -> ControlFlow<Response, Unchanged> {
         let run = {
             let mut latest = self.latest.lock();
@@ -111,8 +106,18 @@ impl Place<'_> {
             }
             latest.clone()
         };
-        match run.result.get_or_init(|| async { query().map_break(SharedResponse::new) }).await {
-            ControlFlow::Break(answer) => ControlFlow::Break(answer.response()),
+        let mut own = None;
+        let for_all = async || {
+            // The group holds one reference, and each of its queries one.
+            query(Arc::strong_count(&self.latest) > 2).map_break(|response| {
+                ANSWERS.add(1);
+                Mutex::new(own.insert(response).twin().filter(|_| budget::check() != Err(Stop::Cancelled)))
+            })
+        };
+        match run.result.get_or_init(for_all).await {
+            ControlFlow::Break(shared) => own
+                .or_else(|| shared.lock().as_mut()?.twin())
+                .map_or_else(|| query(false), ControlFlow::Break),
             ControlFlow::Continue(unchanged) => ControlFlow::Continue(*unchanged),
         }
     }
@@ -133,22 +138,5 @@ impl Drop for Place<'_> {
 impl Hash for Key {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         (&self.target, &self.body, &self.caller).hash(hasher);
-    }
-}
-
-impl SharedResponse {
-    fn new(Response { status, headers, body, .. }: Response) -> Self {
-        ANSWERS.add(1);
-        let Body::Full(body) = body else { unreachable!("a blocking query answers with a whole body") };
-        SharedResponse { status, headers, body, gzip: SharedGzip::default() }
-    }
-
-    fn response(&self) -> Response {
-        Response {
-            status: self.status,
-            headers: self.headers.clone(),
-            body: Body::Full(self.body.clone()),
-            shared_gzip: Some(self.gzip.clone()),
-        }
     }
 }

@@ -13,6 +13,7 @@ pub mod serve;
 pub mod blocking;
 pub mod filter_types;
 mod http_app;
+mod list;
 pub mod lookup;
 pub mod page;
 pub mod routes;

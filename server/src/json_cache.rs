@@ -13,6 +13,7 @@ use state::JobSummary;
 
 use app::error::ApiError;
 use app::job_summary::summary_of;
+use app::message::SharedGzip;
 
 /// Capacity of each of the two generations, in bytes.
 pub const GENERATION_BYTES: usize = 16 << 20;
@@ -34,12 +35,19 @@ enum Form {
 struct Fragment {
     job: Weak<model::Job>,
     summary: Option<Weak<JobSummary>>,
-    text: Bytes,
+    json: Encoded,
+}
+
+/// Compact JSON, with a place for its compressed form if many callers get it.
+#[derive(Clone)]
+pub struct Encoded {
+    pub text: Bytes,
+    pub gzip: Option<SharedGzip>,
 }
 
 impl Fragment {
     fn size(&self) -> usize {
-        self.text.len() + ENTRY_OVERHEAD
+        self.json.text.len() + ENTRY_OVERHEAD
     }
 
     /// False once the job or summary has been dropped, since the entry can then never be hit.
@@ -82,7 +90,7 @@ impl CacheKey {
 
 impl JsonCache {
     /// A job as `GET /v1/job/:id` shows it.
-    pub fn job(&self, job: &Arc<model::Job>) -> Result<Bytes, ApiError> {
+    pub fn job(&self, job: &Arc<model::Job>) -> Result<Encoded, ApiError> {
         self.job_or(job, || encoded(&Job::from(&**job)))
     }
 
@@ -91,9 +99,12 @@ impl JsonCache {
         &self,
         job: &Arc<model::Job>,
         encode: impl FnOnce() -> Result<Bytes, ApiError>,
-    ) -> Result<Bytes, ApiError> {
+    ) -> Result<Encoded, ApiError> {
         let key = CacheKey::of(Form::Job, job, None);
-        self.get(key, || Ok(Fragment { job: Arc::downgrade(job), summary: None, text: encode()? }))
+        self.get(key, || {
+            let json = Encoded { text: encode()?, gzip: Some(SharedGzip::default()) };
+            Ok(Fragment { job: Arc::downgrade(job), summary: None, json })
+        })
     }
 
     /// A job as lists show it.
@@ -106,8 +117,13 @@ impl JsonCache {
         let key = CacheKey::of(Form::Stub { meta }, job, Some(summary));
         self.get(key, || {
             let text = encoded(&JobStub::new(job, summary_of(job, summary), meta))?;
-            Ok(Fragment { job: Arc::downgrade(job), summary: Some(Arc::downgrade(summary)), text })
+            Ok(Fragment {
+                job: Arc::downgrade(job),
+                summary: Some(Arc::downgrade(summary)),
+                json: Encoded { text, gzip: None },
+            })
         })
+        .map(|json| json.text)
     }
 
     pub fn size(&self) -> CacheSize {
@@ -119,25 +135,25 @@ impl JsonCache {
         &self,
         key: CacheKey,
         make: impl FnOnce() -> Result<Fragment, ApiError>,
-    ) -> Result<Bytes, ApiError> {
+    ) -> Result<Encoded, ApiError> {
         if let Some(text) = self.0.lock().find(key) {
             return Ok(text);
         }
         // Encode outside the lock. Concurrent callers produce the same bytes.
         let made = make()?;
-        let text = made.text.clone();
+        let text = made.json.clone();
         self.0.lock().keep(key, made);
         Ok(text)
     }
 }
 
 impl Generations {
-    fn find(&mut self, key: CacheKey) -> Option<Bytes> {
+    fn find(&mut self, key: CacheKey) -> Option<Encoded> {
         if let Some(found) = self.young.get(&key) {
-            return Some(found.text.clone());
+            return Some(found.json.clone());
         }
         let found = self.old.remove(&key)?;
-        let text = found.text.clone();
+        let text = found.json.clone();
         self.keep(key, found);
         Some(text)
     }
@@ -164,7 +180,7 @@ pub fn encoded<S: Serialize>(shown: &S) -> Result<Bytes, ApiError> {
 }
 
 /// Joins encoded values into a JSON array.
-pub fn list(fragments: &[Bytes]) -> Bytes {
+pub fn list(fragments: &[Bytes]) -> Vec<u8> {
     let length = fragments.iter().map(|fragment| fragment.len() + 1).sum::<usize>() + 2;
     let mut list = Vec::with_capacity(length);
     list.push(b'[');
@@ -175,5 +191,5 @@ pub fn list(fragments: &[Bytes]) -> Bytes {
         list.extend_from_slice(fragment);
     }
     list.push(b']');
-    list.into()
+    list
 }

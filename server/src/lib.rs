@@ -4,12 +4,14 @@
 
 mod audit;
 mod csi_view;
+mod encoded_events;
 mod equal_queries;
 pub mod http;
 pub mod json_cache;
 pub mod open_pages;
 mod options;
 pub mod rpc;
+mod scrapes;
 
 use std::net::SocketAddr;
 use std::sync::Arc;

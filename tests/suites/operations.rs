@@ -2,6 +2,7 @@
 //! acknowledged write may be lost.
 
 mod acl;
+mod answers;
 mod autopilot;
 mod autoscaling;
 mod backup;

@@ -78,7 +78,8 @@ pub(crate) async fn until(what: &str, mut done: impl FnMut() -> bool) -> anyhow:
     Ok(())
 }
 
-fn cpu_of(pid: u32) -> Option<f64> {
+/// The processor time of a process so far, seconds.
+pub(crate) fn cpu_of(pid: u32) -> Option<f64> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     // The process name may contain spaces; the fields after it do not.
     let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();

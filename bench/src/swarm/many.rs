@@ -2,6 +2,7 @@
 
 mod keep;
 mod moves;
+mod work;
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -39,6 +40,9 @@ pub(crate) struct Plan {
     /// Let the agents report three events for each task, as real ones do.
     #[arg(long)]
     task_events: bool,
+    /// Leave out the snapshot and the restarts, after which a follower has no sessions.
+    #[arg(long)]
+    only_moves: bool,
     /// Instead of the later steps, let the servers come to rest for this many seconds, and measure them for as long.
     #[arg(long)]
     idle: Option<u64>,
@@ -67,7 +71,9 @@ impl Plan {
         let options =
             Options { agents: self.load.agents, task_events: self.task_events, ..Options::default() };
         let mut fleet = Fleet::with(cluster, self.servers, options).await?;
+        let work = work::Work::so_far(&fleet).await?;
         report.add(run(&fleet, &self.load).await?);
+        report.add([work.for_each(&fleet, self.load.allocs() as u64, "placed").await?]);
         if let Some(time) = self.idle.map(Duration::from_secs) {
             tokio::time::sleep(time).await;
             let before = fleet.server_cpu();
@@ -76,12 +82,14 @@ impl Plan {
             report.add([Figure::cost("processor of all servers at rest", share, "% of a core")]);
             return Ok(());
         }
-        report.add(keep(&mut fleet, &self.load).await?);
-        if self.servers > 1 {
-            report.add([keep::catch_up(&mut fleet, &self.load).await?]);
+        if !self.only_moves {
+            report.add(keep(&mut fleet, &self.load).await?);
+            if self.servers > 1 {
+                report.add([keep::catch_up(&mut fleet, &self.load).await?]);
+            }
         }
-        report.add([moves::drain(&fleet).await?]);
-        report.add([moves::lose(&fleet).await?]);
+        report.add(moves::drain(&fleet).await?);
+        report.add(moves::lose(&fleet).await?);
         Ok(())
     }
 }

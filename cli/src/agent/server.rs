@@ -31,7 +31,7 @@ pub(super) fn options(
         snapshot_key_file: Some(&server.snapshot_key_file).filter(|path| !path.is_empty()).map(Into::into),
         snapshot_schedule: server.snapshot_schedule.clone(),
         autoscaling: server.autoscaling.clone(),
-        limits: limits(server),
+        limits: limits(server, &config.limits),
         scheduler: scheduler(server),
         autopilot: autopilot(&config.autopilot),
         root_keys: root_keys(server),
@@ -75,7 +75,7 @@ pub(super) fn options(
     }
 }
 
-fn limits(server: &Server) -> Limits {
+fn limits(server: &Server, of_agent: &config::Limits) -> Limits {
     let (usual, search) = (Limits::default(), &server.search);
     let source_max = bytes(&server.job_max_source_size).and_then(|bytes| bytes.try_into().ok());
     if source_max.is_none() {
@@ -88,6 +88,11 @@ fn limits(server: &Server) -> Limits {
         eval_backlog_max: match server.eval_backlog_limit {
             0 => usual.eval_backlog_max,
             limit => limit as usize,
+        },
+        answer_memory: match of_agent.http_answer_memory_mb {
+            None => usual.answer_memory,
+            Some(0) => usize::MAX / 2,
+            Some(mb) => (mb as usize) << 20,
         },
         source_max: source_max.unwrap_or(usual.source_max),
         event_buffer: server.enable_event_broker.then_some(server.event_buffer_size as usize),

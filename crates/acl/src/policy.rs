@@ -28,6 +28,8 @@ pub struct Block {
     pub level: String,
     /// Those listed, then those that the level stands for.
     pub capabilities: Vec<Capability>,
+    /// Those of them that the block lists by name.
+    pub listed: Vec<Capability>,
     /// The variable paths of a namespace.
     pub paths: Vec<Block>,
 }
@@ -96,8 +98,14 @@ fn block(scope: Scope, body: &Body<'_>, namespace: &str, review: &mut Review) ->
         _ if scope.capabilities().is_empty() => Vec::new(),
         _ => body.texts("capabilities")?,
     };
-    let block =
-        Block { scope, name: body.label.to_owned(), level, capabilities: Vec::new(), paths: Vec::new() };
+    let block = Block {
+        scope,
+        name: body.label.to_owned(),
+        level,
+        capabilities: Vec::new(),
+        listed: Vec::new(),
+        paths: Vec::new(),
+    };
     let written = Written { block: &block, capabilities: &words, namespace };
     if !is_valid_label(scope, body.label) {
         return Err(written.bad_name(body.at));
@@ -108,11 +116,12 @@ fn block(scope: Scope, body: &Body<'_>, namespace: &str, review: &mut Review) ->
         let known = scope.capabilities().iter().find(|known| known.name() == word);
         capabilities.push(*known.ok_or_else(|| written.bad_capability(*at, word))?);
     }
+    let listed = capabilities.clone();
     capabilities.extend(of_level);
     scope.add_implied(&mut capabilities);
     review.block(&block, body, &words);
     let paths = if scope == Scope::Namespace { paths(body, review)? } else { Vec::new() };
-    Ok(Block { capabilities, paths, ..block })
+    Ok(Block { capabilities, listed, paths, ..block })
 }
 
 fn is_valid_label(scope: Scope, label: &str) -> bool {

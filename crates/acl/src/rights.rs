@@ -86,6 +86,13 @@ impl Rights {
         self.test(scope, name, Granted::allows_anything)
     }
 
+    /// The labels of the `namespace` blocks that grant the capability, or for `None` any capability.
+    pub fn namespace_labels(&self, wanted: Option<Capability>) -> Vec<String> {
+        let grants = |granted: Granted| wanted.map_or(granted.allows_anything(), |one| granted.allows(one));
+        let rules = self.rules(Scope::Namespace).into_iter().flat_map(Rules::all);
+        rules.filter(|(_, granted)| grants(**granted)).map(|(label, _)| label.clone()).collect()
+    }
+
     /// True if the services of the namespace may be read.
     pub fn services(&self, namespace: &str) -> bool {
         self.namespace(namespace, &[Capability::ReadJob])

@@ -10,6 +10,10 @@ use std::time::Duration;
 pub struct Acl {
     /// Check the token of every request. Set it on all servers; client agents follow their servers.
     pub enabled: bool,
+    /// Only a management token, or a policy that lists the capability `snapshot-save`, may save a backup. Otherwise
+    /// `operator { policy = "write" }` is enough, as in Nomad. Set it on all servers.
+    #[serde(skip_serializing)]
+    pub explicit_snapshot_save: bool,
     /// The secret of a management token of the authoritative region, with which this region copies from it.
     #[serde(skip_serializing)]
     pub replication_token: String,

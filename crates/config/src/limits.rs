@@ -46,10 +46,18 @@ pub struct Limits {
     /// Attempts a minute of one address to get a token by login, bootstrap or a one-time token; 0 for no limit.
     #[serde(skip_serializing)]
     pub http_max_logins_per_minute: u32,
+    /// Memory that a server's answers under way may hold together, in MiB and at least 32. If unset, a quarter of what the
+    /// machine or the agent's control group has; 0 for no limit.
+    #[serde(skip_serializing)]
+    pub http_answer_memory_mb: Option<u32>,
 }
 
 impl Limits {
     pub(super) fn validate(&self, faults: &mut Vec<ValidateError>) {
+        if let Some(mb @ 1..32) = self.http_answer_memory_mb {
+            let problem = format!("must be 0 or at least 32, got {mb}");
+            faults.push(ValidateError::Range { key: "limits.http_answer_memory_mb", problem });
+        }
         // The upper end is the size of the largest replicated command.
         let allowed = 4096..=8 << 20;
         for (key, bytes) in [
@@ -79,6 +87,7 @@ impl Default for Limits {
             http_max_requests_per_second: 0,
             http_max_open_requests: 0,
             http_max_logins_per_minute: 1200,
+            http_answer_memory_mb: None,
         }
     }
 }

@@ -85,4 +85,10 @@ pub enum EvalError {
     /// The evaluation took more than [`MAX_STEPS`] steps.
     #[error("filter expression takes more than {MAX_STEPS} steps")]
     TooManySteps,
+    /// The items of one list took more than [`crate::MAX_LIST_STEPS`] steps, or its caller has left.
+    #[error(
+        "filter expression takes more than {} steps for this list; simplify it, or ask for smaller pages",
+        crate::MAX_LIST_STEPS
+    )]
+    ListTooCostly,
 }

@@ -4,7 +4,7 @@ use crate::collection::Variable;
 use crate::datum::{Datum, View};
 use crate::equality::{contains, empty, equal, nil};
 use crate::error::EvalError;
-use crate::filter::MAX_STEPS;
+use crate::filter::{FREE_STEPS, MAX_STEPS};
 use crate::lookup::{Found, follow, pointer};
 use crate::shape::{Shape, Shapes};
 use crate::syntax::{Expression, Match, Selector, Test};
@@ -54,6 +54,8 @@ impl<'a> Evaluation<'a> {
     /// Counts visited items, comparisons and what they read.
     pub(crate) fn step(&mut self, count: usize) -> Result<(), EvalError> {
         self.steps = self.steps.saturating_add(count);
+        gotext::budget::steps(count.min(self.steps.saturating_sub(FREE_STEPS)).min(MAX_STEPS))
+            .map_err(|_| EvalError::ListTooCostly)?;
         if self.steps > MAX_STEPS { Err(EvalError::TooManySteps) } else { Ok(()) }
     }
 

@@ -5,6 +5,7 @@ use crate::evaluate::Evaluation;
 use crate::parse;
 use crate::shape::{Shape, Shapes};
 use crate::syntax::Expression;
+use gotext::budget::{self, Amount, Cancel};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -19,6 +20,30 @@ pub const MAX_PATTERNS: usize = 32;
 
 /// Maximum number of steps for one datum: visited items, comparisons, and the lists and texts that they read.
 pub const MAX_STEPS: usize = 1_000_000;
+
+/// Maximum number of steps for a list, beyond the [`FREE_STEPS`] of each item.
+pub const MAX_LIST_STEPS: usize = 3_000_000;
+
+/// An ordinary filter takes fewer steps than this for an item, so it passes on a list of any length.
+pub const FREE_STEPS: usize = 100;
+
+/// So many values of a datum count as one step, because the caller had to make them.
+const VALUES_PER_STEP: usize = 4;
+/// An ordinary datum has fewer values than this, which are free.
+const FREE_VALUES: usize = 2_000;
+
+/// Gives all filters that `work` evaluates on this thread one budget. They fail once it is spent or cancelled.
+pub fn for_one_list<T>(cancel: Option<&Cancel>, work: impl FnOnce() -> T) -> T {
+    budget::within(Amount { bytes: usize::MAX, steps: MAX_LIST_STEPS }, cancel, work).0
+}
+
+fn values_in(datum: &Value) -> usize {
+    1 + match datum {
+        Value::Array(items) => items.iter().map(values_in).sum(),
+        Value::Object(members) => members.values().map(values_in).sum(),
+        _ => 0,
+    }
+}
 
 /// A parsed filter expression.
 #[derive(Debug, Clone)]
@@ -73,6 +98,9 @@ impl Filter {
     /// # Errors
     /// As [`Filter::matches`]; selectors naming a field the struct does not have fail too.
     pub fn matches_as(&self, datum: &Value, shapes: &Shapes, shape: &Shape) -> Result<bool, EvalError> {
+        budget::look_for_cancellation();
+        budget::steps(values_in(datum).saturating_sub(FREE_VALUES) / VALUES_PER_STEP)
+            .map_err(|_| EvalError::ListTooCostly)?;
         Evaluation::new(shapes, datum, shape).decide(&self.expression)
     }
 }

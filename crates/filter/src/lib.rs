@@ -26,5 +26,7 @@ mod syntax;
 
 pub use coerce::CoerceError;
 pub use error::{EvalError, ParseError};
-pub use filter::{Filter, MAX_DEPTH, MAX_LENGTH, MAX_PATTERNS, MAX_STEPS};
+pub use filter::{
+    FREE_STEPS, Filter, MAX_DEPTH, MAX_LENGTH, MAX_LIST_STEPS, MAX_PATTERNS, MAX_STEPS, for_one_list,
+};
 pub use shape::{Shape, ShapeError, Shapes};

@@ -97,6 +97,11 @@ pub fn check() -> Result<(), Stop> {
     METER.with(|meter| meter.stop.get()).map_or(Ok(()), Err)
 }
 
+/// Makes the next request notice a cancellation, for work that takes time but no steps.
+pub fn look_for_cancellation() {
+    METER.with(|meter| meter.next_look.set(0));
+}
+
 /// A copy of a text, or an empty text if the budget refuses it.
 pub fn copy(text: &str) -> String {
     bytes(text.len()).map_or_else(|_| String::new(), |()| text.to_owned())

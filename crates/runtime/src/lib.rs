@@ -7,6 +7,7 @@ pub mod background;
 pub mod backoff;
 pub mod blocking;
 pub mod clock;
+pub mod machine;
 pub mod metrics;
 pub mod mint;
 pub mod network;

@@ -7,6 +7,7 @@ mod maps;
 pub(crate) mod nomad_var;
 mod strings;
 pub(crate) mod time;
+mod value_set;
 
 use crate::builtin::Native;
 use crate::error::Result;

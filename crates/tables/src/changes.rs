@@ -64,6 +64,9 @@ impl Changes {
 
     /// Applies the changes atomically and updates `sum`. After an error `sum` is invalid.
     pub(crate) fn apply(self, database: &Db, sum: &mut Sum) -> Result<(), String> {
+        static WRITTEN: runtime::metrics::Events =
+            runtime::metrics::Events::new("nomad.raft.tables.rows_written");
+        WRITTEN.add(self.0.len() as u64);
         let fail = |error: sled::Error| error.to_string();
         let mut batch = Batch::default();
         for (key, value) in self.0 {

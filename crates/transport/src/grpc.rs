@@ -15,9 +15,10 @@ use tonic::transport::{Channel, Endpoint, Error, Server};
 use crate::{Lane, Patience, Peer, Stream, Transport};
 
 /// Bytes of one call that may be on their way before the receiver has read any.
-const STREAM_WINDOW: u32 = 4 << 20;
-/// The same for a connection. It is much larger, so that calls whose readers have stopped do not block the others.
-const CONNECTION_WINDOW: u32 = 64 * STREAM_WINDOW;
+pub const STREAM_WINDOW: u32 = 1 << 20;
+/// The same for a connection. It is the most that HTTP/2 allows, so that calls whose readers have stopped do not block the
+/// others. A server's budget for answers bounds how many of those there are.
+const CONNECTION_WINDOW: u32 = i32::MAX.unsigned_abs();
 /// HTTP/2's own limit for the answer to a ping, which is never reached.
 const NEVER: Duration = Duration::from_secs(24 * 3_600);
 /// A cache of channels is cleared at this size.

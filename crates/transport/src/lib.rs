@@ -28,7 +28,7 @@ pub use client::ClientTls;
 pub use connector::{Connector, Io};
 pub use dial::dial;
 pub use expiry::Expiry;
-pub use grpc::{Channels, grpc_server};
+pub use grpc::{Channels, STREAM_WINDOW, grpc_server};
 pub use lane::Lane;
 pub use names::{addresses_of, with_port};
 pub use proxy::proxy_for;

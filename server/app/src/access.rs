@@ -13,6 +13,7 @@ mod requester;
 mod resolve;
 pub(crate) mod rule;
 pub mod signed;
+mod team;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,6 +28,7 @@ pub(crate) use reader::Source;
 pub use reader::{Guarded, LIST_VOLUMES, READ_VOLUME};
 pub use requester::{Requester, RequesterKind};
 pub use rule::{Rule, Verdict};
+pub use team::Team;
 
 /// How often an open stream checks its caller. A timer, unlike a watch of the tables, also notices an expiry, a jump of
 /// the clock and the loss of the leader.

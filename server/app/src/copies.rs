@@ -18,6 +18,11 @@ use crate::{App, CommandError};
 /// How long a holder has to answer. An agent waits three seconds for its welcome.
 const ANSWER_LIMIT: Duration = Duration::from_secs(2);
 const ASK_AGAIN: Duration = Duration::from_millis(400);
+/// How long a new agent waits while a server cannot be asked. A holder leaves a silent server within this time.
+const SERVER_PATIENCE: Duration = Duration::from_secs(9);
+
+/// By node, the run of the agent that waits for a silent server, and since when.
+pub(crate) type Doubts = parking_lot::Mutex<std::collections::BTreeMap<NodeId, (Uuid, Instant)>>;
 
 #[derive(Debug, thiserror::Error)]
 pub enum ClaimError {
@@ -51,7 +56,17 @@ impl App {
             ClaimVerdict::Holder => false,
             ClaimVerdict::Successor => match &node {
                 Some(node) => {
-                    self.holder_answers(id, claim.run, !claim.is_restart && !node.is_unreachable()).await
+                    let waits = !claim.is_restart && !node.is_unreachable();
+                    let answers = self.holder_answers(id, claim.run, waits).await;
+                    if answers.is_none()
+                        && waits
+                        && self.doubted_since(id, claim.run).elapsed() < SERVER_PATIENCE
+                    {
+                        return Err(ClaimError::Undecided(
+                            "a server cannot be asked whether this node has another agent".to_owned(),
+                        ));
+                    }
+                    answers == Some(true)
                 }
                 None => false,
             },
@@ -77,35 +92,62 @@ impl App {
         Err(ClaimError::Copy(node.copy_advice(address)))
     }
 
+    fn doubted_since(&self, node: NodeId, run: Uuid) -> Instant {
+        let mut doubts = self.doubts.lock();
+        doubts.retain(|id, (other, since)| {
+            since.elapsed() < SERVER_PATIENCE * 100 && (*id != node || *other == run)
+        });
+        doubts.entry(node).or_insert((run, Instant::now())).1
+    }
+
     /// True if an agent other than the run `except` answers for the node at any server. Heartbeats would not prove that,
     /// because those of an agent that has just ended are still on their way. If this `waits`, a holder that is between two
-    /// sessions has time to return.
-    pub async fn holder_answers(&self, node: NodeId, except: Uuid, waits: bool) -> bool {
+    /// sessions has time to return. `None` if no agent has answered, and a server has not either.
+    pub async fn holder_answers(&self, node: NodeId, except: Uuid, waits: bool) -> Option<bool> {
         let until = Instant::now() + ANSWER_LIMIT - ASK_AGAIN;
         let ask_once = async |id: u64, address: &str| {
             if id == self.raft.server_id() {
-                return self.agent_answers_here(node, except).await;
+                return Some(self.agent_answers_here(node, except).await);
             }
-            let Ok(mut server) = self.peers.client(address, Lane::Liveness) else { return false };
             let ping = AgentPing { node_id: node.text(), except_run: except.to_string() };
-            server.ping_agent(ping).await.is_ok_and(|pong| pong.into_inner().answers)
+            Some(
+                self.peers
+                    .client(address, Lane::Liveness)
+                    .ok()?
+                    .ping_agent(ping)
+                    .await
+                    .ok()?
+                    .into_inner()
+                    .answers,
+            )
         };
-        let asking = FuturesUnordered::new();
+        let mut asking = FuturesUnordered::new();
         for member in self.raft.members() {
             asking.push(
                 async move {
-                    while !ask_once(member.id, &member.rpc_addr).await {
-                        if !waits || Instant::now() > until {
-                            return false;
+                    loop {
+                        let answer = ask_once(member.id, &member.rpc_addr).await;
+                        if answer == Some(true) || !waits || Instant::now() > until {
+                            return answer;
                         }
                         sleep(ASK_AGAIN).await;
                     }
-                    true
                 }
                 .boxed(),
             );
         }
-        timeout(ANSWER_LIMIT, asking.any(std::future::ready)).await.unwrap_or(false)
+        let all = async {
+            let mut verdict = Some(false);
+            while let Some(answer) = asking.next().await {
+                if answer == Some(true) {
+                    return answer;
+                }
+                verdict = verdict.and(answer);
+            }
+            verdict
+        };
+        // A server needs the whole limit to find that its agent is silent.
+        timeout(ANSWER_LIMIT + ASK_AGAIN, all).await.ok().flatten()
     }
 
     /// Like [`App::holder_answers`] for this server's sessions. Any answer counts, so agents of 0.3 give one too.

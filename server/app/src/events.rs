@@ -141,7 +141,7 @@ impl Events {
 }
 
 /// How many groups beyond the first the event's object describes.
-fn further_groups(event: &Event) -> usize {
+pub fn further_groups(event: &Event) -> usize {
     let groups = match event {
         Event::Job { job, .. } | Event::JobRemoved { job, .. } => job.task_groups.len(),
         Event::Eval(eval) => eval.failed_tg_allocs.len() + eval.placed_metrics.len(),

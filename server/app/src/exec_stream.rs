@@ -86,7 +86,7 @@ impl App {
 
 async fn open_local(app: &Arc<App>, request: &Request, node: NodeId) -> Result<ExecStream, ApiError> {
     let (input, mut incoming) = mpsc::channel::<Bytes>(MESSAGES_MAX);
-    let (sender, output) = mpsc::channel(MESSAGES_MAX);
+    let (sender, output) = mpsc::channel(1);
     let (head_sender, head) = tokio::sync::oneshot::channel();
     let (app, target) = (app.clone(), request.target());
     runtime::task::spawn(async move {
@@ -143,7 +143,7 @@ pub async fn open_via_server(
     let head = chunks.message().await.map_err(failed)?;
     let head =
         head.ok_or_else(|| ApiError::Internal("the server closed the exec stream before responding".into()))?;
-    let (sender, output) = mpsc::channel(MESSAGES_MAX);
+    let (sender, output) = mpsc::channel(1);
     runtime::task::spawn(async move {
         loop {
             let next = tokio::select! {

@@ -256,5 +256,6 @@ async fn read_response(
     let rest = chunks.map_ok(|chunk| chunk.body).map_err(std::io::Error::other);
     let first = futures::stream::once(async move { Ok(first.body) });
     response.body = Body::Stream(first.chain(rest).boxed());
+    response.buffered = crate::answer_memory::RELAYED;
     Ok(ForwardResult::Answer(response))
 }

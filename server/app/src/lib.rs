@@ -7,6 +7,7 @@ pub mod access;
 pub mod acl;
 pub mod admission;
 pub(crate) mod allocs;
+pub mod answer_memory;
 pub mod attention;
 mod autoscaling;
 pub mod backlog;
@@ -89,6 +90,7 @@ pub struct App {
     pub metrics: &'static Metrics,
     pub tables: TableWatch,
     pub sessions: Sessions,
+    doubts: copies::Doubts,
     pub peers: peers::Peers,
     health: health::Health,
     federation: regions::Federation,
@@ -96,6 +98,7 @@ pub struct App {
     freshness: access::Freshness,
     parsed_policies: Arc<policies::Cache>,
     pub long_work: long_work::LongWork,
+    pub answer_memory: Arc<answer_memory::AnswerMemory>,
     pub keystore: Arc<Keystore>,
     pub events: Events,
     pub leader: LeaderState,
@@ -171,6 +174,7 @@ impl App {
             metrics: Metrics::global(),
             tables: TableWatch::new(&state),
             sessions: Sessions::default(),
+            doubts: copies::Doubts::default(),
             peers: peers::Peers::new(options.raft.transport.clone()),
             health: health::Health::default(),
             federation: regions::Federation::default(),
@@ -178,6 +182,10 @@ impl App {
             freshness: access::Freshness::default(),
             parsed_policies: Arc::default(),
             long_work: long_work::LongWork::for_this_machine(options.acl.enabled),
+            answer_memory: answer_memory::AnswerMemory::new(
+                options.limits.answer_memory,
+                options.acl.enabled,
+            ),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
             leader: LeaderState {

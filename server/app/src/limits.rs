@@ -19,6 +19,8 @@ pub struct Limits {
     pub source_max: usize,
     /// Number of past commands replayed to a new subscriber. `None` disables the event stream.
     pub event_buffer: Option<usize>,
+    /// Bytes that all answers under way may hold.
+    pub answer_memory: usize,
     pub search: SearchLimits,
 }
 
@@ -44,6 +46,7 @@ impl Default for Limits {
             eval_backlog_max: 100_000,
             source_max: SOURCE_MAX,
             event_buffer: Some(100),
+            answer_memory: (runtime::machine::own_memory() / 4).try_into().unwrap_or(usize::MAX),
             search: SearchLimits { fuzzy: true, text_min: 2, objects_max: usize::MAX, matches_max: 20 },
         }
     }

@@ -1,6 +1,6 @@
-//! Runs long computations for requests beside the threads that answer requests, and shares the room among callers.
+//! Runs long computations for requests beside the threads that answer requests, and shares the room among teams.
 //!
-//! A request first waits behind those of its own caller, and only then for a thread. So however many requests one caller
+//! A request first waits behind those of its own team, and only then for a thread. So however many requests one team
 //! sends, it has half of the threads at most, and as many places in the queue for them.
 
 use std::collections::HashMap;
@@ -12,15 +12,15 @@ use futures::FutureExt;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::access::{Caller, Identity};
+use crate::access::Team;
 use crate::error::ApiError;
 
-/// The threads, and each caller's share of them.
+/// The threads, and each team's share of them.
 pub struct LongWork {
     threads: Arc<Semaphore>,
-    threads_per_caller: usize,
-    /// A share ends with the last request of its caller.
-    shares: Mutex<HashMap<String, Weak<Semaphore>>>,
+    threads_per_team: usize,
+    /// A share ends with the last request of its team.
+    shares: Mutex<HashMap<Team, Weak<Semaphore>>>,
 }
 
 /// The right to one thread. A request copies its input only once it has this, so that waiting takes no memory.
@@ -29,28 +29,28 @@ pub struct Turn {
 }
 
 impl LongWork {
-    /// Without ACLs all requests have the same caller, which therefore gets all threads.
-    pub(crate) fn for_this_machine(acls_enabled: bool) -> Self {
+    /// Without ACLs all requests have the same team, which therefore gets all threads.
+    pub fn for_this_machine(acls_enabled: bool) -> Self {
         let threads = std::thread::available_parallelism().map_or(2, |cores| cores.get().clamp(2, 8));
         LongWork::new(threads, if acls_enabled { threads / 2 } else { threads })
     }
 
-    pub fn new(threads: usize, threads_per_caller: usize) -> Self {
-        LongWork { threads: Arc::new(Semaphore::new(threads)), threads_per_caller, shares: Mutex::default() }
+    pub fn new(threads: usize, threads_per_team: usize) -> Self {
+        LongWork { threads: Arc::new(Semaphore::new(threads)), threads_per_team, shares: Mutex::default() }
     }
 
-    /// Waits for the caller's turn.
-    pub async fn turn(&self, caller: &Caller) -> Turn {
+    /// Waits for the team's turn.
+    pub async fn turn(&self, team: &Team) -> Turn {
         // No semaphore is ever closed.
-        let of_share = self.share_of(caller).acquire_owned().await.ok();
+        let of_share = self.share_of(team).acquire_owned().await.ok();
         Turn { _permits: [self.threads.clone().acquire_owned().await.ok(), of_share] }
     }
 
     /// Runs a future that may compute for long between its waits. It has a turn only while it computes, and must take no
     /// other.
-    pub async fn in_turns<T>(&self, caller: &Caller, mut work: impl Future<Output = T> + Unpin) -> T {
+    pub async fn in_turns<T>(&self, team: &Team, mut work: impl Future<Output = T> + Unpin) -> T {
         loop {
-            let turn = self.turn(caller).await;
+            let turn = self.turn(team).await;
             let step =
                 poll_fn(|context| Poll::Ready(runtime::blocking::in_place(|| work.poll_unpin(context))));
             if let Poll::Ready(result) = step.await {
@@ -61,17 +61,12 @@ impl LongWork {
         }
     }
 
-    fn share_of(&self, caller: &Caller) -> Arc<Semaphore> {
-        let name = match &caller.identity {
-            // A team can start any number of tasks.
-            Identity::Task { workload, .. } => format!("tasks of {}", workload.namespace),
-            _ => caller.accessor_id().to_owned(),
-        };
+    fn share_of(&self, team: &Team) -> Arc<Semaphore> {
         let mut shares = self.shares.lock();
-        shares.get(&name).and_then(Weak::upgrade).unwrap_or_else(|| {
-            let share = Arc::new(Semaphore::new(self.threads_per_caller));
+        shares.get(team).and_then(Weak::upgrade).unwrap_or_else(|| {
+            let share = Arc::new(Semaphore::new(self.threads_per_team));
             shares.retain(|_, other| other.strong_count() > 0);
-            shares.insert(name, Arc::downgrade(&share));
+            shares.insert(team.clone(), Arc::downgrade(&share));
             share
         })
     }

@@ -13,6 +13,7 @@ use model::ErrorCode;
 use serde::Serialize;
 
 use crate::access::{Caller, Identity};
+use crate::answer_memory::Held;
 use crate::multiregion::CopyOrder;
 use crate::upload::Upload;
 
@@ -80,6 +81,10 @@ pub struct Response {
     pub body: Body,
     /// Set if other responses have the same body, which must then not be replaced.
     pub shared_gzip: Option<SharedGzip>,
+    /// For a stream: the bytes that its source keeps while the caller reads nothing.
+    pub buffered: usize,
+    /// Set once the answer counts in the server's budget.
+    pub held: Option<Held>,
 }
 
 /// The compressed form of a body, made by the first response that needs it; `None` if that failed.
@@ -163,7 +168,14 @@ impl Request {
 
 impl Response {
     pub fn empty(status: StatusCode) -> Self {
-        Response { status, headers: HeaderMap::new(), body: Body::Full(Bytes::new()), shared_gzip: None }
+        Response {
+            status,
+            headers: HeaderMap::new(),
+            body: Body::Full(Bytes::new()),
+            shared_gzip: None,
+            buffered: 0,
+            held: None,
+        }
     }
 
     /// An empty response that carries only the index of a write.
@@ -185,10 +197,17 @@ impl Response {
         response
     }
 
+    /// A response whose body is JSON already.
+    pub fn of_json(body: Bytes) -> Self {
+        let mut headers = HeaderMap::with_capacity(6);
+        headers.insert(CONTENT_TYPE, const { HeaderValue::from_static("application/json") });
+        Response { headers, body: Body::Full(body), ..Response::empty(StatusCode::OK) }
+    }
+
     /// A JSON response: compact, or indented by four spaces if `pretty` is set.
     pub fn json<T: Serialize>(value: &T, pretty: bool) -> Self {
         match api::json::to_vec(value, pretty) {
-            Ok(bytes) => Response::typed(StatusCode::OK, "application/json", bytes.into()),
+            Ok(bytes) => Response::of_json(bytes.into()),
             Err(error) => {
                 Response::text(StatusCode::INTERNAL_SERVER_ERROR, format!("encoding the answer: {error}"))
             }
@@ -202,6 +221,17 @@ impl Response {
             Body::Stream(_) => "",
         };
         ErrorCode::of(self.headers.get(ErrorCode::HEADER), text)
+    }
+
+    /// A second response with the same whole body, which is compressed once for both. `None` for a stream.
+    pub fn twin(&mut self) -> Option<Response> {
+        let Body::Full(body) = &self.body else { return None };
+        Some(Response {
+            headers: self.headers.clone(),
+            body: Body::Full(body.clone()),
+            shared_gzip: Some(self.shared_gzip.get_or_insert_default().clone()),
+            ..Response::empty(self.status)
+        })
     }
 
     pub fn with_header(mut self, name: &'static str, value: impl ToString) -> Self {

@@ -15,7 +15,14 @@ use state::State;
 use super::Jobs;
 use super::admission::require_job;
 use crate::access::Caller;
+use crate::answer_memory::SMALL;
 use crate::error::ApiError;
+use crate::whatif::size::allocs_of;
+
+/// The memory that a plan takes for each group, most of it for the diff.
+const GROUP_BYTES: usize = 24 << 10;
+/// The same for each allocation that it may place.
+const PLACEMENT_BYTES: usize = 512;
 
 /// Fills in the timestamps that a real registration would have recorded.
 fn stamp(decision: &mut Decision, now_ns: i64, elapsed: Duration) {
@@ -72,12 +79,20 @@ impl Jobs<'_> {
             ]
             .concat(),
         );
-        let turn = self.app.long_work.turn(caller).await;
+        let turn = self.app.long_work.turn(&caller.team()).await;
         let eval = self.new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
         let context = Context { now_ns: self.app.clock.now_ns(), seed: self.app.seed() };
         // Cloning is O(1), and writes to the clone reach neither the log nor the disk.
         let (state, caller) = ((*self.app.state()).clone(), caller.clone());
-        turn.run(move || plan(state, &caller, &job, eval, &context, request.diff, warnings)).await
+        let size =
+            job.task_groups.len() * GROUP_BYTES + allocs_of(&job, state.nodes().count()) * PLACEMENT_BYTES;
+        let memory =
+            (size > SMALL).then(|| self.app.answer_memory.reserve(&caller.team(), size)).transpose()?;
+        turn.run(move || {
+            let _memory = memory;
+            plan(state, &caller, &job, eval, &context, request.diff, warnings)
+        })
+        .await
     }
 }
 

@@ -30,7 +30,7 @@ pub async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Resul
 async fn ask_here(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
     let gone = || ApiError::Internal("the agent's session ended".into());
     let (head_sender, head) = tokio::sync::oneshot::channel();
-    let (body_sender, body) = tokio::sync::mpsc::channel::<io::Result<Bytes>>(16);
+    let (body_sender, body) = tokio::sync::mpsc::channel::<io::Result<Bytes>>(1);
     let (app, method, target, payload) =
         (app.clone(), request.method.to_string(), request.target(), request.body.clone());
     runtime::task::spawn(async move {
@@ -68,6 +68,10 @@ async fn ask_here(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Res
     let head = head.await.map_err(|_| gone())?;
     let status = u16::try_from(head.status).ok().and_then(|code| StatusCode::from_u16(code).ok());
     let mut response = Response::typed(status.ok_or_else(gone)?, &head.content_type, Bytes::new());
-    response.body = Body::Stream(tokio_stream::wrappers::ReceiverStream::new(body).boxed());
+    response.body = match head.end {
+        true => Body::Full(head.body),
+        false => Body::Stream(tokio_stream::wrappers::ReceiverStream::new(body).boxed()),
+    };
+    response.buffered = crate::answer_memory::RELAYED;
     Ok(response)
 }

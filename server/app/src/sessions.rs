@@ -19,7 +19,7 @@ use crate::App;
 use crate::access::signed::SessionSigner;
 
 /// Frames of one response buffered for a slow reader before the agent gets backpressure.
-const FRAMES: usize = 64;
+const FRAMES: usize = 3;
 
 /// The messages on their way to an agent. They are boxed, because even an empty queue has room for 32 of them.
 pub type AgentQueue = mpsc::Sender<Box<ServerMessage>>;

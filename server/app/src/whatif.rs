@@ -1,11 +1,13 @@
 //! What-if simulation: applies commands to a private copy of the state and runs the real scheduler until it settles.
 
 mod answer;
+pub(crate) mod size;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::whatif::{NewNode, WhatIf, WhatIfRequest};
+use gotext::budget::Cancel;
 use model::id::{AllocId, JobKey, NodeId};
 use model::node::NodeEvent;
 use model::{AllocUpdate, ClientStatus, DrainStrategy, EvalStatus, Evaluation, Node, NodeStatus, Trigger};
@@ -14,7 +16,7 @@ use sorting::SliceOrder;
 use state::{Command, Envelope, Operation, Outcome, State};
 
 use super::{App, Jobs};
-use crate::access::Caller;
+use crate::access::{Caller, Team};
 use crate::error::ApiError;
 
 /// Maximum number of evaluations per request, which bounds the load on the server.
@@ -25,6 +27,8 @@ const NODES_MAX: u32 = 1_000;
 /// A copy of the cluster state, and what the scheduler has done to it so far.
 struct Simulation<'a> {
     app: &'a App,
+    /// Set when the caller has left.
+    cancel: &'a Cancel,
     state: State,
     now_ns: i64,
     /// The time of the request. Timers that are set for later belong to no simulated change.
@@ -39,10 +43,16 @@ struct Simulation<'a> {
 
 impl Jobs<'_> {
     /// Simulates the requested changes without affecting the cluster.
-    pub fn what_if(self, request: WhatIfRequest) -> Result<WhatIf, ApiError> {
+    pub fn what_if(
+        self,
+        team: &Team,
+        mut request: WhatIfRequest,
+        cancel: &Cancel,
+    ) -> Result<WhatIf, ApiError> {
         let (snapshot, now_ns) = (self.app.state(), self.app.clock.now_ns());
         let mut simulation = Simulation {
             app: self.app,
+            cancel,
             state: (*snapshot).clone(),
             now_ns,
             asked_ns: now_ns,
@@ -60,6 +70,9 @@ impl Jobs<'_> {
             let text = "nothing to simulate: set Drain, LostNode, NewNode or Job";
             return Err(ApiError::BadRequest(text.to_owned()));
         }
+        let job =
+            request.job.take().map(|job| self.admit_dry_run(&Caller::UNCHECKED, job, None)).transpose()?;
+        let _memory = simulation.reserve(team, &request, job.as_ref())?;
         if let Some(new) = &request.new_node {
             simulation.add_nodes(new)?;
         }
@@ -68,7 +81,7 @@ impl Jobs<'_> {
         if !request.drain.is_empty() {
             simulation.drain(&request.drain)?;
         }
-        if let Some(job) = request.job {
+        if let Some(job) = job {
             simulation.register(job)?;
         }
         simulation.settle()?;
@@ -169,8 +182,7 @@ impl Simulation<'_> {
         self.apply(Command::Operate { operation }).map(drop)
     }
 
-    fn register(&mut self, job: api::job::Job) -> Result<(), ApiError> {
-        let mut job = self.app.jobs().admit_dry_run(&Caller::UNCHECKED, job, None)?;
+    fn register(&mut self, mut job: model::Job) -> Result<(), ApiError> {
         // As in a plan, the question is whether the job fits once it no longer waits. But without its dependencies, an unchanged
         // job would be a new version.
         if !self
@@ -250,6 +262,9 @@ impl Simulation<'_> {
     }
 
     fn process(&mut self, eval: &Evaluation) -> Result<(), ApiError> {
+        if self.cancel.is_cancelled() {
+            return Err(ApiError::Refused("the caller has left".to_owned()));
+        }
         self.evaluations += 1;
         if self.evaluations > EVALS_MAX {
             let text = format!("simulation too large: more than {EVALS_MAX} evaluations");
@@ -257,6 +272,7 @@ impl Simulation<'_> {
         }
         let context = Context { now_ns: self.now_ns, seed: self.app.seed() };
         let decision = process(&self.state, eval, &context);
+        self.check_allocs(self.placed.len() + decision.plan.placements.len())?;
         for stop in &decision.plan.stops {
             self.stopped.insert(stop.alloc_id, stop.description.clone());
         }

@@ -8,17 +8,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::query::ReadOptions;
-use bytes::Bytes;
-use http::StatusCode;
+use http::{HeaderName, HeaderValue};
 use model::injected_faults::{self, Bug};
 use serde::Serialize;
 use state::{State, Table};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use super::list::List;
 use super::pipeline::router::NO_LEADER_LIMIT;
 use crate::equal_queries::Unchanged;
 use crate::http::HttpApp;
+use crate::json_cache::{Encoded, encoded};
 use app::error::ApiError;
 use app::message::{Request, Response};
 
@@ -62,56 +63,48 @@ impl<T> Found<T> {
     }
 }
 
-impl<T> Found<Vec<T>> {
-    /// Converts each item of a list.
-    pub(super) fn each<U>(self, show: impl FnMut(T) -> U) -> Found<Vec<U>> {
-        self.map(|items| items.into_iter().map(show).collect())
+impl<T: Send + Sync + 'static> Found<Vec<T>> {
+    /// Converts each item of a list when its caller is ready for it.
+    pub(super) fn each<U: Serialize>(self, show: impl Fn(&T) -> U + Send + Sync + 'static) -> Found<List> {
+        self.map(|items| List::new(items, move |item| encoded(&show(item))))
+    }
+}
+
+/// What a query can find.
+pub trait Answer {
+    /// `is_shared` says that equal queries wait for the same body.
+    fn respond(self, app: &Arc<HttpApp>, request: &Request, is_shared: bool) -> Result<Response, ApiError>;
+}
+
+impl<T: Serialize> Answer for T {
+    fn respond(self, _: &Arc<HttpApp>, request: &Request, _: bool) -> Result<Response, ApiError> {
+        Ok(Response::json(&self, request.params.pretty()))
+    }
+}
+
+impl Answer for Encoded {
+    fn respond(self, _: &Arc<HttpApp>, request: &Request, _: bool) -> Result<Response, ApiError> {
+        Ok(match request.params.pretty() {
+            true => Response::of_json(api::json::indent(&self.text).into()),
+            false => Response { shared_gzip: self.gzip, ..Response::of_json(self.text) },
+        })
     }
 }
 
 /// Runs `query` on the newest state until its result is new enough or the wait ends. Responds with JSON and the index
 /// headers. Equal requests of one caller that wait together share a run of `query`, so it must not read their headers.
-pub async fn read<T: Serialize>(
+pub async fn read<T: Answer>(
     app: &Arc<HttpApp>,
     request: &Request,
     tables: &[Table],
     query: impl Fn(&State, &ReadOptions) -> Found<T>,
-) -> Result<Response, ApiError> {
-    let pretty = request.params.pretty();
-    read_as(app, request, tables, query, |value| Response::json(&value, pretty)).await
-}
-
-/// Like [`read`], for a `query` that returns compact JSON.
-pub(super) async fn read_encoded(
-    app: &Arc<HttpApp>,
-    request: &Request,
-    tables: &[Table],
-    query: impl Fn(&State, &ReadOptions) -> Found<Bytes>,
-) -> Result<Response, ApiError> {
-    let pretty = request.params.pretty();
-    let respond = |body: Bytes| {
-        let body = if pretty { api::json::indent(&body).into() } else { body };
-        Response::typed(StatusCode::OK, "application/json", body)
-    };
-    read_as(app, request, tables, query, respond).await
-}
-
-async fn read_as<T>(
-    app: &Arc<HttpApp>,
-    request: &Request,
-    tables: &[Table],
-    query: impl Fn(&State, &ReadOptions) -> Found<T>,
-    show: impl Fn(T) -> Response,
 ) -> Result<Response, ApiError> {
     let options = request.params.read_options()?;
     if !options.stale && !injected_faults::is_active(Bug::ReadWithoutBarrier) {
         barrier(app).await?;
     }
-    let jitter_ns = app.mint.below((options.wait_ns / 16).max(1).unsigned_abs());
-    let wait = Duration::from_nanos(options.wait_ns.unsigned_abs() + jitter_ns);
-    let deadline = Instant::now() + wait;
     // The state and the result are dropped before waiting: thousands of queries may wait for minutes.
-    let run = |must_answer: bool| {
+    let run = |must_answer: bool, is_shared: bool| {
         let state = app.state();
         let found = query(&state, &options);
         // Restored objects keep their old index, but count as changed for clients that saw the earlier state.
@@ -121,7 +114,8 @@ async fn read_as<T>(
         // A missing object may still appear, but an invalid request stays invalid.
         let refused = !matches!(found.value, Ok(_) | Err(ApiError::NotFound(_)));
         if refused || options.index == 0 || index > options.index || must_answer {
-            return ControlFlow::Break(indexed(app, answer(found, &show), index, options.stale));
+            let response = answer(found.and_then(|value| value.respond(app, request, is_shared)));
+            return ControlFlow::Break(indexed(app, response, index, options.stale));
         }
         // An object may be older than its tables, so wait for the tables to advance past this state.
         let tables_index = state.last_index(tables).max(options.index.min(state.index()));
@@ -131,10 +125,13 @@ async fn read_as<T>(
     if reads_services {
         app.until_services_are_current().await;
     }
-    let mut unchanged = match run(wait.is_zero()) {
+    let mut unchanged = match run(options.wait_ns == 0, false) {
         ControlFlow::Break(response) => return Ok(response),
         ControlFlow::Continue(unchanged) => unchanged,
     };
+    let jitter_ns = app.mint.below((options.wait_ns / 16).max(1).unsigned_abs());
+    let wait = Duration::from_nanos(options.wait_ns.unsigned_abs() + jitter_ns);
+    let deadline = Instant::now() + wait;
     let (place, mut leadership) = (app.equal_queries.join(request), app.leadership.clone());
     leadership.mark_unchanged();
     loop {
@@ -153,9 +150,9 @@ async fn read_as<T>(
         }
         let newest = app.state().index();
         let step = match Instant::now() < deadline {
-            true => place.run_once(unchanged, newest, || run(false)).await,
+            true => place.run_once(unchanged, newest, |is_shared| run(false, is_shared)).await,
             // An equal query may have come later, and must wait on.
-            false => run(true),
+            false => run(true, false),
         };
         match step {
             ControlFlow::Break(response) => return Ok(response),
@@ -193,11 +190,8 @@ pub(super) async fn leaderless(mut leadership: watch::Receiver<raft::Leadership>
     }
 }
 
-fn answer<T>(found: Found<T>, show: impl Fn(T) -> Response) -> Response {
-    let mut response = match found.value {
-        Ok(value) => show(value),
-        Err(error) => error.into_response(),
-    };
+fn answer(found: Found<Response>) -> Response {
+    let mut response = found.value.unwrap_or_else(ApiError::into_response);
     if let Some(token) = found.next_token {
         response = response.with_header("x-nomad-nexttoken", token);
     }
@@ -206,11 +200,18 @@ fn answer<T>(found: Found<T>, show: impl Fn(T) -> Response) -> Response {
 
 /// Adds the headers of a read: the index, whether a leader is known, and the milliseconds since the last leader
 /// contact. That time is 0 after a read barrier.
-pub(super) fn indexed(app: &HttpApp, response: Response, index: u64, stale: bool) -> Response {
-    let known_leader = app.leadership.borrow().leader.is_some();
-    let last_contact = if stale { app.raft.last_contact().as_millis() } else { 0 };
+pub(super) fn indexed(app: &HttpApp, mut response: Response, index: u64, stale: bool) -> Response {
+    let known_leader = if app.leadership.borrow().leader.is_some() { "true" } else { "false" };
+    let last_contact = match stale {
+        true => HeaderValue::from(app.raft.last_contact().as_millis() as u64),
+        false => HeaderValue::from_static("0"),
+    };
+    let headers = &mut response.headers;
+    headers.insert(const { HeaderName::from_static("x-nomad-index") }, index.into());
+    headers.insert(
+        const { HeaderName::from_static("x-nomad-knownleader") },
+        HeaderValue::from_static(known_leader),
+    );
+    headers.insert(const { HeaderName::from_static("x-nomad-lastcontact") }, last_contact);
     response
-        .with_header("x-nomad-index", index)
-        .with_header("x-nomad-knownleader", known_leader)
-        .with_header("x-nomad-lastcontact", last_contact)
 }

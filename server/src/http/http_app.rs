@@ -4,11 +4,15 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use app::App;
+use app::long_work::LongWork;
 
+use super::pipeline::turns::CostlyRoutes;
 use crate::HttpOptions;
+use crate::encoded_events::EncodedEvents;
 use crate::equal_queries::EqualQueries;
 use crate::json_cache::JsonCache;
 use crate::open_pages::OpenPages;
+use crate::scrapes::Scrapes;
 
 /// The [`App`], with what only HTTP needs: its options, and the answers that are made once for many readers.
 pub struct HttpApp {
@@ -17,11 +21,20 @@ pub struct HttpApp {
     pub(super) json_cache: JsonCache,
     pub(super) equal_queries: EqualQueries,
     pub(super) pages: OpenPages,
+    /// The turns for encoding large answers. They are short, so they do not wait behind plans and filters.
+    pub(super) encoding: LongWork,
+    pub(super) costly_routes: CostlyRoutes,
+    pub(super) encoded_events: EncodedEvents,
+    pub(super) scrapes: Scrapes,
 }
 
 impl HttpApp {
     pub fn new(app: Arc<App>, http_options: HttpOptions) -> Arc<HttpApp> {
         Arc::new(HttpApp {
+            encoding: LongWork::for_this_machine(app.acls_enabled()),
+            costly_routes: CostlyRoutes::default(),
+            encoded_events: EncodedEvents::default(),
+            scrapes: Scrapes::default(),
             app,
             http_options,
             json_cache: JsonCache::default(),

@@ -1,6 +1,7 @@
 //! What a request passes on its way to a handler: `listener`, `read`, `cors`, `cross_site`, `entry` with `throttle`,
 //! `router` with `destination`, and `guard`. `catch_panic` and `gzip` act on the answer.
 
+pub(crate) mod budget;
 pub mod catch_panic;
 pub mod cors;
 pub mod cross_site;
@@ -14,3 +15,4 @@ pub mod read;
 pub(crate) mod router;
 pub(crate) mod strangers;
 pub mod throttle;
+pub(crate) mod turns;

@@ -14,6 +14,7 @@ use futures::future::BoxFuture;
 use http::Method;
 
 use crate::http::HttpApp;
+use crate::http::pipeline::turns;
 use app::access::Rule;
 use app::error::ApiError;
 use app::message::{Request, Response};
@@ -66,6 +67,7 @@ pub struct Row {
 }
 
 /// A matched row and its path parameters.
+#[derive(Clone)]
 pub struct Route {
     pub row: &'static Row,
     pub args: Args,
@@ -92,6 +94,19 @@ impl Verb {
 impl Row {
     pub fn refuses_with_500(&self) -> bool {
         table::status_500::ROWS.iter().any(|(path, verbs)| *path == self.path && verbs.contains(&self.verb))
+    }
+
+    /// True if the answer may be refused for lack of memory: the request has changed nothing, and saves no backup or disk.
+    pub(super) fn may_be_put_off(&self) -> bool {
+        let reads = self.verb == Verb::Get
+            || matches!(self.access, Access::Read | Access::Any)
+            || self.path.ends_with("/plan");
+        reads && !self.path.ends_with("/snapshot")
+    }
+
+    /// For a read. The others ignore the parameter, and may take a turn of their own.
+    pub(super) fn takes_filter(&self) -> bool {
+        self.verb == Verb::Get || self.path == "/v1/jobs/statuses"
     }
 
     /// True if the route may have side effects, whatever its method.
@@ -164,12 +179,10 @@ impl Route {
 
     /// Calls the handler, and shows of its error what the caller may read.
     pub(super) async fn answer(&self, app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-        let mut answering = (self.row.handler)(app, request, &self.args);
-        // A filter is the caller's program, and runs once for each item.
-        if self.row.access == Access::Read && !request.param("filter").is_empty() {
-            answering = Box::pin(app.long_work.in_turns(&request.caller, answering));
-        }
-        let answer = answering.await;
+        let answer = match self.row.access {
+            Access::Read => turns::read(app, request, self).await,
+            _ => (self.row.handler)(app, request, &self.args).await,
+        };
         let answer = answer.map_err(|error| error.read_by(&request.caller));
         answer.map_err(|error| if self.row.refuses_with_500() { error } else { error.into_mistake() })
     }

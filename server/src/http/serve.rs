@@ -14,9 +14,10 @@ use super::handlers::{client, socket};
 use super::pipeline::cors::Cors;
 use super::pipeline::entry::Entry;
 use super::pipeline::listener::accept;
+use super::pipeline::{budget, gzip, read};
 use super::pipeline::{catch_panic, cross_site, router};
-use super::pipeline::{gzip, read};
 use crate::http::HttpApp;
+use app::answer_memory::keeping;
 use app::error::ApiError;
 use app::message::{Body, Origin, Request, Response};
 
@@ -77,8 +78,9 @@ async fn answer(
 /// Converts a response for axum.
 pub fn outgoing(answer: Response) -> AxumResponse {
     let body = match answer.body {
+        Body::Full(bytes) if answer.held.is_some() => AxumBody::from(keeping(bytes, answer.held)),
         Body::Full(bytes) => AxumBody::from(bytes),
-        Body::Stream(stream) => AxumBody::from_stream(stream),
+        Body::Stream(stream) => AxumBody::from_stream(budget::paced(stream, answer.held)),
     };
     let mut response = AxumResponse::new(body);
     *response.status_mut() = answer.status;

@@ -4,7 +4,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
-use futures::{Stream, StreamExt};
+use futures::{Stream, StreamExt, TryStreamExt};
 use model::NodeId;
 use model::codec::decode;
 use prost::Message;
@@ -25,6 +25,7 @@ use transport::{Peer, Role};
 
 use crate::http::HttpApp;
 use crate::http::forwarded;
+use app::answer_memory::SMALL;
 use app::error::ApiError;
 use app::exec_stream::ExecStream;
 use app::message::{self, Body, Crossing};
@@ -328,7 +329,8 @@ fn head(answer: message::Response) -> (HttpChunk, Body) {
     (HttpChunk { status, headers: headers.collect(), ..HttpChunk::default() }, answer.body)
 }
 
-fn chunks(answer: message::Response) -> Chunks {
+fn chunks(mut answer: message::Response) -> Chunks {
+    let held = answer.held.take();
     let (mut first, body) = head(answer);
     match body {
         Body::Full(body) => {
@@ -337,7 +339,15 @@ fn chunks(answer: message::Response) -> Chunks {
             futures::stream::once(async move { Ok(first) }).boxed()
         }
         Body::Stream(stream) => {
-            let rest = stream.map(|part| match part {
+            // Both ends copy a message whole, whatever the window allows.
+            let slices = stream.map_ok(move |mut part| {
+                let _for_the_whole_stream = &held;
+                let next = move || {
+                    (!part.is_empty()).then(|| std::io::Result::Ok(part.split_to(part.len().min(SMALL))))
+                };
+                futures::stream::iter(std::iter::from_fn(next))
+            });
+            let rest = slices.try_flatten().map(|part| match part {
                 Ok(body) => Ok(HttpChunk { body, ..HttpChunk::default() }),
                 Err(error) => Err(Status::internal(error.to_string())),
             });

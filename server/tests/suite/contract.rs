@@ -21,6 +21,8 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("PUT /v1/volumes/snapshot", "Nomad has it too"),
     ("DELETE /v1/volumes/snapshot", "Nomad has it too"),
     ("PUT /v1/acl/import", "objects that keep the ids of another cluster"),
+    ("PUT /v1/node/:node/copies", "an operator decides between agents with one id"),
+    ("PUT /v1/node/:node/reclaim", "a reinstalled machine gets its node back"),
     ("GET /v1/openapi.json", "the document of this interface"),
     ("GET /v1/operator/replication", "why a region does not copy, and what it would lose"),
     ("GET /v1/consul/v1/*path", "Consul's read API"),

@@ -21,16 +21,16 @@ fn cached_json_equals_a_fresh_encoding() {
         let stub = JobStub::new(&job, summary_of(&job, &summary), meta);
         assert_eq!(fragments.stub(&job, &summary, meta).unwrap(), encoded(&stub).unwrap());
     }
-    let text = fragments.job(&job).unwrap();
+    let text = fragments.job(&job).unwrap().text;
     assert_eq!(text, encoded(&Job::from(&*job)).unwrap());
-    assert_eq!(text.as_ptr(), fragments.job(&job).unwrap().as_ptr(), "it was encoded again");
+    assert_eq!(text.as_ptr(), fragments.job(&job).unwrap().text.as_ptr(), "it was encoded again");
     assert_eq!(
         (Arc::strong_count(&job), Arc::strong_count(&summary)),
         (1, 1),
         "the cache holds a strong reference"
     );
     let changed = Arc::new(model::Job { priority: 7, ..(*job).clone() });
-    assert_ne!(fragments.job(&changed).unwrap(), text);
+    assert_ne!(fragments.job(&changed).unwrap().text, text);
     assert_eq!(&list(&[])[..], b"[]");
     assert_eq!(&list(&["1".into(), "2".into()])[..], b"[1,2]");
 }
@@ -56,7 +56,7 @@ fn replaced_job_versions_are_pruned() {
         let changed = Arc::new(model::Job { priority, ..(*lasting).clone() });
         fragments.stub(&changed, &summary, false).unwrap();
     }
-    assert_eq!(fragments.job(&lasting).unwrap().as_ptr(), text.as_ptr());
+    assert_eq!(fragments.job(&lasting).unwrap().text.as_ptr(), text.text.as_ptr());
     let kept = fragments.size();
     assert!(kept.young_bytes <= 2 * PRUNE_MIN_BYTES && kept.old == 0, "{} bytes", kept.young_bytes);
 }

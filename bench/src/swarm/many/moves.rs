@@ -8,6 +8,7 @@ use futures::{StreamExt, TryStreamExt};
 use model::NodeId;
 use serde_json::json;
 
+use super::work::Work;
 use crate::report::Figure;
 use crate::swarm::fleet::{Fleet, until};
 
@@ -20,7 +21,8 @@ fn tenth(fleet: &Fleet, first: usize) -> impl Iterator<Item = usize> {
 }
 
 /// Drains a tenth of the nodes.
-pub(super) async fn drain(fleet: &Fleet) -> anyhow::Result<Figure> {
+pub(super) async fn drain(fleet: &Fleet) -> anyhow::Result<[Figure; 2]> {
+    let work = Work::so_far(fleet).await?;
     let nodes: BTreeSet<NodeId> = tenth(fleet, 0).map(|number| fleet.swarm.node(number)).collect();
     let moves = Moves::from(fleet, &nodes);
     let leader = fleet.cluster.leader().await?;
@@ -31,12 +33,14 @@ pub(super) async fn drain(fleet: &Fleet) -> anyhow::Result<Figure> {
     futures::stream::iter(&nodes).map(begin).buffer_unordered(AT_ONCE).try_collect::<Vec<_>>().await?;
     until("every drained allocation running elsewhere", || moves.done() >= moves.wanted).await?;
     let what = format!("drain of {} nodes with {} allocations", nodes.len(), moves.wanted);
-    Ok(Figure::cost(what, start.elapsed().as_secs_f64(), "s")
-        .beside(format!("{} living nodes marked down so far", fleet.cluster.nodes_marked_down())))
+    let time = Figure::cost(what, start.elapsed().as_secs_f64(), "s")
+        .beside(format!("{} living nodes marked down so far", fleet.cluster.nodes_marked_down()));
+    Ok([time, work.for_each(fleet, moves.wanted, "drained").await?])
 }
 
 /// Silences another tenth of the nodes. The time counts from the first that is marked down.
-pub(super) async fn lose(fleet: &Fleet) -> anyhow::Result<Figure> {
+pub(super) async fn lose(fleet: &Fleet) -> anyhow::Result<[Figure; 2]> {
+    let work = Work::so_far(fleet).await?;
     let nodes: BTreeSet<NodeId> = tenth(fleet, 1).map(|number| fleet.swarm.node(number)).collect();
     let (moves, down) = (Moves::from(fleet, &nodes), fleet.cluster.nodes_marked_down());
     tenth(fleet, 1).for_each(|number| fleet.swarm.set_silent(number, true));
@@ -44,8 +48,9 @@ pub(super) async fn lose(fleet: &Fleet) -> anyhow::Result<Figure> {
     let start = Instant::now();
     until("every lost allocation running elsewhere", || moves.done() >= moves.wanted).await?;
     let what = format!("loss of {} nodes with {} allocations", nodes.len(), moves.wanted);
-    Ok(Figure::cost(what, start.elapsed().as_secs_f64(), "s")
-        .beside(format!("{} nodes marked down", fleet.cluster.nodes_marked_down() - down)))
+    let time = Figure::cost(what, start.elapsed().as_secs_f64(), "s")
+        .beside(format!("{} nodes marked down", fleet.cluster.nodes_marked_down() - down));
+    Ok([time, work.for_each(fleet, moves.wanted, "lost").await?])
 }
 
 /// Counts the allocations that start from now on.

@@ -5,14 +5,13 @@ use std::path::Path;
 
 use nix::sched::{CpuSet, sched_getaffinity};
 use nix::unistd::{AccessFlags, Pid, access};
+use runtime::machine::least_memory_limit;
 
 use super::{Attributes, put};
 
 const MOUNTPOINT: &str = "/sys/fs/cgroup";
 /// The top of both kinds of hierarchy, as `/proc/self/cgroup` would name it.
 const TOP: &str = "0::/\n1:memory:/";
-/// cgroups v1 reports "unlimited" as a number above this.
-const NO_LIMIT_BYTES: u64 = 1 << 60;
 
 /// Sets the cgroup mode: `v1`, `v2` or `hybrid`.
 pub(super) fn fingerprint(attributes: &mut Attributes) {
@@ -56,7 +55,7 @@ fn tasks_leave() -> bool {
 /// The least memory limit of the control groups that tasks are in, bytes; `None` when there is none.
 pub(super) fn memory_limit() -> Option<u64> {
     let own = || fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-    least_limit(Path::new(MOUNTPOINT), &if tasks_leave() { TOP.to_owned() } else { own() })
+    least_memory_limit(Path::new(MOUNTPOINT), &if tasks_leave() { TOP.to_owned() } else { own() })
 }
 
 /// The numbers of the cores that the agent may run on, at least one.
@@ -85,25 +84,6 @@ fn quota(mountpoint: &Path) -> Option<usize> {
     numbers.next()??.checked_div(numbers.next()??)
 }
 
-/// On v1, a container sees its host path but has its own cgroup mounted at the root. Walking the path's ancestors
-/// covers that case last.
-fn least_limit(mountpoint: &Path, groups: &str) -> Option<u64> {
-    let of_hierarchy = |line: &str| {
-        let mut fields = line.splitn(3, ':').skip(1);
-        let (controllers, path) = (fields.next()?, fields.next()?.trim_start_matches('/'));
-        let (root, file) = match controllers {
-            "" => (mountpoint.to_owned(), "memory.max"),
-            _ if controllers.split(',').any(|name| name == "memory") => {
-                (mountpoint.join("memory"), "memory.limit_in_bytes")
-            }
-            _ => return None,
-        };
-        let limit = |group| fs::read_to_string(root.join(group).join(file)).ok()?.trim().parse::<u64>().ok();
-        Path::new(path).ancestors().filter_map(limit).min()
-    };
-    groups.lines().filter_map(of_hierarchy).filter(|limit| *limit < NO_LIMIT_BYTES).min()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -130,10 +110,10 @@ mod tests {
             fs::create_dir_all(file.parent().unwrap()).unwrap();
             fs::write(file, limit).unwrap();
         }
-        assert_eq!(least_limit(dir.path(), "3:cpu:/a\n4:memory:/docker/1f2e\n"), Some(512));
-        assert_eq!(least_limit(dir.path(), "0::/a/b\n"), Some(256));
-        assert_eq!(least_limit(dir.path(), "0::/other\n"), None);
-        assert_eq!(least_limit(dir.path(), TOP), Some(512), "a unit's limit does not count");
+        assert_eq!(least_memory_limit(dir.path(), "3:cpu:/a\n4:memory:/docker/1f2e\n"), Some(512));
+        assert_eq!(least_memory_limit(dir.path(), "0::/a/b\n"), Some(256));
+        assert_eq!(least_memory_limit(dir.path(), "0::/other\n"), None);
+        assert_eq!(least_memory_limit(dir.path(), TOP), Some(512), "a unit's limit does not count");
         for (text, cores) in [("max 100000\n", None), ("250000 100000\n", Some(2))] {
             fs::write(dir.path().join("cpu.max"), text).unwrap();
             assert_eq!(quota(dir.path()), cores);

@@ -19,7 +19,8 @@ impl Cancel {
         Guard(self.clone())
     }
 
-    pub(super) fn is_cancelled(&self) -> bool {
+    /// For work that counts no steps.
+    pub fn is_cancelled(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 }

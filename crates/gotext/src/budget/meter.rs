@@ -18,7 +18,7 @@ pub(super) struct Meter {
     pub(super) spent: Cell<Amount>,
     pub(super) stop: Cell<Option<Stop>>,
     /// The count of steps at which to look for a cancellation again.
-    next_look: Cell<usize>,
+    pub(super) next_look: Cell<usize>,
 }
 
 impl Meter {

@@ -2,11 +2,11 @@
 
 use gotext::budget;
 
+use super::value_set::ValueSet;
 use crate::builtin::{Native, integer_of, list_of, wrong_type};
 use crate::error::Result;
 use crate::heap::{self, Heap};
 use crate::machine::Machine;
-use crate::operator::contains;
 use crate::value::Value;
 
 pub(super) static FUNCTIONS: [Native; 7] = [
@@ -42,10 +42,12 @@ fn items(heap: &Heap, lists: &[Value]) -> Result<Vec<Value>> {
 fn of_first(heap: &Heap, lists: &[Value], shared: bool) -> Result<Vec<Value>> {
     let mut kept = items(heap, &lists[..1])?;
     for other in &lists[1..] {
-        list_of(*other)?;
-        budget::steps(kept.len())?;
+        let mut set = ValueSet::default();
+        for item in heap.list(list_of(*other)?) {
+            set.insert(heap, *item)?;
+        }
         for item in std::mem::take(&mut kept) {
-            kept.extend((contains(heap, *other, item)? == shared).then_some(item));
+            kept.extend((set.contains(heap, item)? == shared).then_some(item));
         }
     }
     Ok(kept)
@@ -56,9 +58,9 @@ fn difference(machine: &mut Machine<'_>, given: &[Value]) -> Result<Value> {
 }
 
 fn distinct(heap: &mut Heap, items: Vec<Value>) -> Result<Value> {
-    let list = heap.new_list(Vec::new())?;
+    let (list, mut seen) = (heap.new_list(Vec::new())?, ValueSet::default());
     for item in items {
-        if !contains(heap, list, item)? {
+        if seen.insert(heap, item)? {
             heap.append(list_of(list)?, item)?;
         }
     }

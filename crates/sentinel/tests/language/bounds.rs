@@ -134,3 +134,13 @@ fn memory_and_printing_are_bounded() {
         assert_eq!(output(statements), "error: the policy prints more than the limit of 64 KiB");
     }
 }
+
+#[test]
+fn functions_on_two_long_lists_stay_within_the_steps() {
+    let of =
+        |call: &str| output(&format!("import \"collection/lists\" as lists\nprint(length(lists.{call}))"));
+    for (function, length) in [("union", "30000"), ("intersection", "10000"), ("diff", "10000")] {
+        assert_eq!(of(&format!("{function}(range(20000), range(10000, 30000))")), length);
+    }
+    assert_eq!(of(r#"union([1, "a", [0], {"k": 2}], [1.0, "a", [-0.0], {"k": 2.0}, {"k": 3}])"#), "5");
+}

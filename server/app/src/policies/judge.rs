@@ -119,7 +119,7 @@ impl Policies<'_> {
         {
             self.app.keys().fetch_missing_keys().await;
         }
-        let turn = self.app.long_work.turn(caller).await;
+        let turn = self.app.long_work.turn(&caller.team()).await;
         let (cache, state, now_ns) =
             (self.app.parsed_policies.clone(), self.app.state(), self.app.clock.now_ns());
         let (variables, caller) = (self.variables(), caller.clone());

@@ -2,15 +2,28 @@
 
 use std::sync::Arc;
 
-use app::access::{Caller, Identity};
+use app::access::{Caller, Identity, Team};
 use app::long_work::LongWork;
 use futures::FutureExt;
 
-fn holder(accessor_id: &str) -> Caller {
-    let mut caller = Caller::UNCHECKED;
-    let token = model::acl::Token { accessor_id: accessor_id.to_owned(), ..Default::default() };
-    caller.identity = Identity::Token(Arc::new(token));
-    caller
+fn holder(namespace: &str) -> Team {
+    Team::Namespaces(vec![namespace.to_owned()])
+}
+
+#[test]
+fn the_tokens_of_a_namespace_are_one_team() {
+    let team = |rules: &str| {
+        let mut caller = Caller::UNCHECKED;
+        caller.identity = Identity::Token(Arc::default());
+        caller.rights = acl::Rights::of(&[acl::Policy::parse(rules).unwrap()]);
+        caller.team()
+    };
+    assert_eq!(team(r#"namespace "a" { policy = "read" }"#), holder("a"));
+    assert_eq!(
+        team("namespace \"a\" { policy = \"write\" }\nnamespace \"*\" { policy = \"read\" }"),
+        holder("a")
+    );
+    assert_eq!(team(r#"namespace "a" { policy = "deny" }"#), Team::Namespaces(Vec::new()));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]

@@ -1,6 +1,7 @@
 //! Tests of those parts of a server that work without a cluster.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
+mod answer_memory;
 mod backlog;
 mod backups;
 mod events;

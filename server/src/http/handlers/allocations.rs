@@ -13,6 +13,7 @@ use super::jobs::{key_of, last_change};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
+use crate::http::list::List;
 use crate::http::lookup;
 use crate::http::page::{self, Token, seek};
 use app::error::ApiError;
@@ -33,7 +34,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
             |alloc: &Arc<model::Allocation>| Token::created(options, alloc.create_index, alloc.id.text());
         let allocs = state.seek_allocs(&seek::created(options));
         let page = page::take(allocs.filter(wanted).cloned(), options, token, filter_view(&options.filter));
-        page.each(|alloc| AllocStub::new(&alloc, resources, states))
+        page.each(move |alloc| AllocStub::new(alloc, resources, states))
     })
     .await
 }
@@ -104,9 +105,11 @@ pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
         let mine = |alloc: &&Arc<model::Allocation>| {
             all || incarnation.is_none_or(|incarnation| alloc.job_create_index == incarnation)
         };
-        let stubs: Vec<_> =
-            state.allocs_of_job(&key).filter(mine).map(|alloc| AllocStub::from(&**alloc)).collect();
-        Found::new(stubs).unchanged_since(last_change(state, Table::Allocs, incarnation))
+        stubs(state.allocs_of_job(&key).filter(mine)).unchanged_since(last_change(
+            state,
+            Table::Allocs,
+            incarnation,
+        ))
     })
     .await
 }
@@ -114,12 +117,7 @@ pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
 pub(crate) async fn of_eval(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = EvalId(lookup::bare_id(id)?);
     blocking::read(app, request, &TABLES, |state, _| {
-        let stubs: Vec<_> = state
-            .allocs_of_eval(id)
-            .filter(|alloc| request.allows(&alloc.namespace))
-            .map(|alloc| AllocStub::from(&**alloc))
-            .collect();
-        Found::new(stubs)
+        stubs(state.allocs_of_eval(id).filter(|alloc| request.allows(&alloc.namespace)))
     })
     .await
 }
@@ -140,8 +138,7 @@ pub(crate) async fn of_deployment(
             .map(|deployment| deployment.job_key());
         let allocs =
             key.iter().flat_map(|key| state.allocs_of_job(key)).filter(|alloc| alloc.deployment_id == id);
-        let stubs: Vec<_> = allocs.map(|alloc| AllocStub::from(&**alloc)).collect();
-        Found::new(stubs)
+        stubs(allocs)
     })
     .await
 }
@@ -153,9 +150,14 @@ pub(crate) async fn of_node(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
         // Changes on other nodes must not wake the query, because clusters have a watcher for each node.
         let indexes = shown().map(|alloc| index_of_whole(state, alloc));
         let index = indexes.fold(state.table_index(Table::AllocRemovals), u64::max);
-        Found::new(shown().map(|alloc| whole(state, alloc)).collect::<Vec<_>>()).unchanged_since(index)
+        let (allocs, state) = (shown().cloned().collect::<Vec<_>>(), state.clone());
+        Found::new(allocs).each(move |alloc| whole(&state, alloc)).unchanged_since(index)
     })
     .await
+}
+
+fn stubs<'a>(allocs: impl Iterator<Item = &'a Arc<model::Allocation>>) -> Found<List> {
+    Found::new(allocs.cloned().collect::<Vec<_>>()).each(|alloc| AllocStub::from(&**alloc))
 }
 
 /// Whether a list includes allocated resources, and whether it includes task states.

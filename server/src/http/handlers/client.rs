@@ -14,7 +14,7 @@ use proto::fs_request::{FsRequest, error_status};
 use serde::Serialize;
 
 use crate::http::HttpApp;
-use crate::http::pipeline::{destination, guard};
+use crate::http::pipeline::{budget, destination, guard};
 use crate::http::{blocking, lookup};
 use app::access::{Permit, Rule, Verdict};
 use app::error::ApiError;
@@ -242,6 +242,10 @@ pub(crate) async fn without_socket(app: &Arc<HttpApp>, request: &Request) -> Res
 
 /// Opens an exec stream to the allocation in the path.
 pub(crate) async fn open_exec_stream(app: &Arc<HttpApp>, request: &Request) -> Result<ExecStream, ApiError> {
+    budget::count_socket(app, request, open_socket(app, request)).await
+}
+
+async fn open_socket(app: &Arc<HttpApp>, request: &Request) -> Result<ExecStream, ApiError> {
     if request.path.starts_with(super::ui::sockets::PREFIX) {
         return super::ui::sockets::open(app, request).await;
     }

@@ -29,7 +29,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         };
         let found = state.seek_deployments(&seek::created(options));
         let page = page::take(found.filter(wanted).cloned(), options, token, filter_view());
-        page.each(|deployment| Deployment::from(&*deployment))
+        page.each(|deployment| Deployment::from(&**deployment))
     })
     .await
 }

@@ -38,7 +38,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
             |eval: &Arc<model::Evaluation>| Token::created(options, eval.create_index, eval.id.text());
         let evals = state.seek_evals(&seek::created(options));
         let page = page::take(evals.filter(wanted).cloned(), options, token, filter_view());
-        page.each(|eval| Evaluation::from(&*eval))
+        page.each(|eval| Evaluation::from(&**eval))
     })
     .await
 }
@@ -91,8 +91,8 @@ fn related_to(state: &State, eval: &model::Evaluation) -> Vec<EvaluationStub> {
 pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
         let (key, _) = key_of(state, options, id);
-        let evals: Vec<_> = state.evals_of_job(&key).map(|eval| Evaluation::from(&**eval)).collect();
-        Found::new(evals)
+        let evals: Vec<_> = state.evals_of_job(&key).cloned().collect();
+        Found::new(evals).each(|eval| Evaluation::from(&**eval))
     })
     .await
 }

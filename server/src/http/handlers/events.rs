@@ -1,31 +1,30 @@
 //! The handler for `/v1/event/stream`: cluster events as JSON lines.
 
+mod batch;
 mod kind;
 mod line;
 pub mod subscription;
 
-use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::events::{Batch, GAP_HEADER};
+use api::events::GAP_HEADER;
 use bytes::Bytes;
 use futures::StreamExt;
 use http::StatusCode;
-use state::{Cause, Event, State};
-use tokio::time::Instant;
+use tokio::time::{Instant, Interval, MissedTickBehavior};
 
 use crate::http::{HttpApp, blocking};
 use app::error::ApiError;
-use app::events::CommandEvents;
 use app::message::{Body, Request, Response};
-use line::Line;
+use batch::Batch;
 use subscription::Subscription;
 pub(crate) use subscription::checked_topics;
 
 /// Interval between heartbeat lines.
 const HEARTBEAT: Duration = Duration::from_secs(30);
+const EMPTY_LINE: Bytes = Bytes::from_static(b"{}\n");
 
 /// A subscriber and its position in the stream.
 struct Subscriber {
@@ -33,29 +32,27 @@ struct Subscriber {
     subscription: Subscription,
     /// Sequence number of the next command to send.
     number: u64,
-    /// When the next heartbeat is due.
-    next_heartbeat: Instant,
+    /// The line that is partly sent.
+    begun: Option<Batch>,
+    heartbeats: Interval,
 }
 
 impl Subscriber {
-    /// Returns the next line. Heartbeats stay on schedule even while other events are being filtered out.
-    async fn next(&mut self) -> Option<Bytes> {
+    /// Returns the next line or a piece of it. Heartbeats stay on schedule even while other events are being filtered out.
+    async fn next(&mut self) -> Option<io::Result<Bytes>> {
         loop {
-            let next = match Instant::now() < self.next_heartbeat {
-                true => {
-                    tokio::time::timeout_at(self.next_heartbeat, self.app.events.next(self.number)).await.ok()
-                }
-                false => None,
-            };
-            let Some(command) = next else {
-                self.next_heartbeat = Instant::now() + HEARTBEAT;
-                return Some(Bytes::from_static(b"{}\n"));
-            };
-            let command = command?;
-            self.number = command.number + 1;
-            if let Some(line) = encode_matching(&command, &self.app.state(), &self.subscription) {
-                return Some(line);
+            if let Some(batch) = &mut self.begun {
+                let piece = batch.next_piece(&self.app, &self.subscription).await;
+                self.begun.take_if(|batch| batch.is_sent);
+                return Some(piece);
             }
+            let command = tokio::select! {
+                biased;
+                _ = self.heartbeats.tick() => return Some(Ok(EMPTY_LINE)),
+                command = self.app.events.next(self.number) => command?,
+            };
+            self.number = command.number + 1;
+            self.begun = Batch::of(command, &self.subscription);
         }
     }
 }
@@ -87,54 +84,21 @@ pub(crate) async fn stream(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     }
     let index = u64::try_from(index).unwrap_or(0);
     let first = app.events.number_at(index);
+    let mut heartbeats = tokio::time::interval_at(Instant::now() + HEARTBEAT, HEARTBEAT);
+    heartbeats.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let subscriber =
-        Subscriber { app: app.clone(), subscription, number: first, next_heartbeat: Instant::now() };
+        Box::new(Subscriber { app: app.clone(), subscription, number: first, begun: None, heartbeats });
     let lines = futures::stream::unfold(subscriber, |mut subscriber| async move {
-        let line = subscriber.next().await?;
-        Some((Ok(line), subscriber))
+        Some((subscriber.next().await?, subscriber))
     });
-    let mut response = Response::typed(StatusCode::OK, "application/json", Bytes::new());
+    let mut response = Response::of_json(Bytes::new());
     if index > 0 && app.events.has_lost(index) {
         response = response.with_header(GAP_HEADER, true);
     }
-    let lines = lines.map(|line: io::Result<Bytes>| line);
+    let lines = futures::stream::iter([Ok(EMPTY_LINE)]).chain(lines);
     response.body = Body::Stream(match request.params.stale()? {
         true => lines.boxed(),
         false => lines.take_until(blocking::leaderless(app.leadership.clone())).boxed(),
     });
     Ok(response)
-}
-
-/// Encodes the events of a command that match the subscription, if any.
-fn encode_matching(command: &CommandEvents, state: &State, subscription: &Subscription) -> Option<Bytes> {
-    let cause = if let Some(Event::Cause(cause)) = command.events.last() { *cause } else { Cause::Other };
-    // A command may write a job twice, such as its stop and its status. Only the last value was ever visible.
-    let mut jobs = BTreeSet::new();
-    let newest_first = command.events.iter().rev().filter(|event| match event {
-        Event::Job { key, .. } | Event::JobRemoved { key, .. } => jobs.insert(key),
-        _ => true,
-    });
-    let shown = newest_first.filter_map(|event| {
-        let Line { topic, key, namespace, filter_keys, .. } =
-            Line::of(event).filter(|line| subscription.matches(line))?;
-        Some(api::events::Event {
-            filter_keys,
-            index: command.index,
-            key,
-            namespace: namespace.to_owned(),
-            payload: line::payload(event, state, &subscription.rights)?,
-            topic: topic.to_owned(),
-            kind: kind::of(event, topic, cause, command.index),
-        })
-    });
-    let mut events: Vec<_> = shown.collect();
-    events.reverse();
-    if events.is_empty() {
-        return None;
-    }
-    let mut bytes = api::json::to_vec(&Batch { events, index: command.index }, false)
-        .inspect_err(|error| tracing::error!(index = command.index, %error, "failed to encode events; the stream lacks them"))
-        .ok()?;
-    bytes.push(b'\n');
-    Some(bytes.into())
 }

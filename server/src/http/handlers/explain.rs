@@ -69,7 +69,7 @@ pub(crate) async fn attention(app: &Arc<HttpApp>, request: &Request) -> Result<R
     let namespace = request.namespace().filter(|name| !name.is_empty()).unwrap_or("*").to_owned();
     let (listing, rights) = (app.clone(), request.caller.rights.clone());
     // This reads every job, so keep it off the request threads.
-    let turn = app.long_work.turn(&request.caller).await;
+    let turn = app.long_work.turn(&request.caller.team()).await;
     let list = turn.run(move || listing.attention(&rights, &namespace)).await?;
     Ok(Response::json(&list, request.params.pretty()))
 }
@@ -83,10 +83,11 @@ pub(crate) async fn what_if(app: &Arc<HttpApp>, request: &Request) -> Result<Res
             &[acl::Capability::ReadJob],
         ))?;
     }
-    let simulating = app.clone();
+    let (simulating, team, cancel) = (app.clone(), request.caller.team(), gotext::budget::Cancel::default());
+    let _ends_the_simulation = cancel.on_drop();
     // A simulation may run thousands of evaluations, so keep it off the request threads.
-    let turn = app.long_work.turn(&request.caller).await;
-    let mut answered = turn.run(move || simulating.jobs().what_if(body)).await?;
+    let turn = app.long_work.turn(&request.caller.team()).await;
+    let mut answered = turn.run(move || simulating.jobs().what_if(&team, body, &cancel)).await?;
     // Without these counts, a token that reads no job would be told that everything has room.
     let hidden = answered.moves.extract_if(.., |moved| !request.allows(&moved.namespace));
     answered.hidden_moves = hidden.count() as u64;

@@ -13,9 +13,10 @@ use state::{State, Table};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
+use crate::http::list::List;
 use crate::http::page::{self, Token, seek};
 use crate::http::pipeline::destination;
-use crate::json_cache;
+use crate::json_cache::{self, Encoded};
 use app::admission::check_eval_priority;
 use app::error::ApiError;
 use app::job_summary::summary_of;
@@ -26,18 +27,23 @@ use app::multiregion::Stop;
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let meta = request.params.flag("meta")?;
     let tables = [Table::Jobs, Table::JobSummaries];
-    blocking::read_encoded(app, request, &tables, |state, options| {
-        let show = |(job, summary): Listed<'_>| match place_of(state, job) {
-            None => app.json_cache.stub(job, summary, meta),
-            queue_position => json_cache::encoded(&JobStub {
-                queue_position,
-                ..JobStub::new(job, summary_of(job, summary), meta)
-            }),
-        };
-        let stubs = listed(state, request, options).and_then(|jobs| jobs.into_iter().map(show).collect());
-        stubs.map(|stubs: Vec<_>| json_cache::list(&stubs))
+    blocking::read(app, request, &tables, |state, options| {
+        listed(state, request, options).map(|jobs| stubs(app, state, &jobs, meta))
     })
     .await
+}
+
+/// Jobs as lists show them.
+pub(super) fn stubs(app: &Arc<HttpApp>, state: &State, jobs: &[Listed<'_>], meta: bool) -> List {
+    let jobs = jobs.iter().map(|&(job, summary)| (job.clone(), summary.clone(), place_of(state, job)));
+    let app = app.clone();
+    List::new(jobs.collect(), move |(job, summary, place)| match *place {
+        None => app.json_cache.stub(job, summary, meta),
+        queue_position => json_cache::encoded(&JobStub {
+            queue_position,
+            ..JobStub::new(job, summary_of(job, summary), meta)
+        }),
+    })
 }
 
 /// A child's place in its queue. It changes while the job does not, so an answer with one is not cached.
@@ -165,16 +171,13 @@ pub(crate) async fn deregister(
 }
 
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
-    blocking::read_encoded(app, request, &[Table::Jobs], |state, options| {
-        match state.job(&key(options, id)) {
-            Some(job) => match place_of(state, job) {
-                None => Found::of(app.json_cache.job(job)).unchanged_since(job.modify_index),
-                queue_position => {
-                    Found::of(json_cache::encoded(&Job { queue_position, ..Job::from(&**job) }))
-                }
-            },
-            None => Found::missing("job not found"),
-        }
+    blocking::read(app, request, &[Table::Jobs], |state, options| match state.job(&key(options, id)) {
+        Some(job) => match place_of(state, job) {
+            None => Found::of(app.json_cache.job(job)).unchanged_since(job.modify_index),
+            queue_position => Found::of(json_cache::encoded(&Job { queue_position, ..Job::from(&**job) }))
+                .map(|text| Encoded { text, gzip: None }),
+        },
+        None => Found::missing("job not found"),
     })
     .await
 }

@@ -105,7 +105,7 @@ pub(crate) async fn copies(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
     let node_id = NodeId(lookup::id(id, "node")?);
     let admit = (!body.admit.is_empty()).then(|| lookup::id(&body.admit, "copy")).transpose()?;
     if let Some(run) = admit
-        && app.holder_answers(node_id, run, true).await
+        && app.holder_answers(node_id, run, true).await == Some(true)
     {
         let text = "the node's present agent still answers; stop it and run it once with -end-tasks, or both machines would run the same tasks";
         return Err(ApiError::Refused(text.to_owned()));

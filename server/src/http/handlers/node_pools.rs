@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use acl::{Capability, Right, Scope};
-use api::jobs::JobStub;
 use api::node_pools::NodePool;
 use model::job::validate::Faults;
 use model::node_pool;
@@ -17,7 +16,6 @@ use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Token};
 use app::error::ApiError;
-use app::job_summary::summary_of;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 
@@ -35,7 +33,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         });
         let token = |pool: &Arc<model::NodePool>| Token::name(&pool.name);
         let page = page::take(pools.into_iter(), options, token, filter_view);
-        page.each(|pool| NodePool::from(&*pool))
+        page.each(|pool| NodePool::from(&**pool))
     })
     .await
 }
@@ -98,7 +96,7 @@ pub(crate) async fn nodes(app: &Arc<HttpApp>, request: &Request, name: &str) -> 
         let found: Vec<_> = state.nodes().filter(inside).cloned().collect();
         let token = |node: &Arc<model::Node>| Token::name(node.id.text());
         let page = page::take(found.into_iter(), options, token, nodes::filter_view());
-        page.each(|node| shown.stub(&node))
+        page.each(move |node| shown.stub(node))
     })
     .await
 }
@@ -115,7 +113,7 @@ pub(crate) async fn jobs(app: &Arc<HttpApp>, request: &Request, name: &str) -> R
         let found = state.jobs().filter(|(_, job, _)| inside(job)).map(|(_, job, summary)| (job, summary));
         let found: Vec<_> = found.collect();
         let page = page::take(found.into_iter(), options, jobs::token, jobs::filter_view());
-        page.each(|(job, summary)| JobStub::new(job, summary_of(job, summary), meta))
+        page.map(|found| jobs::stubs(app, state, &found, meta))
     })
     .await
 }

@@ -22,7 +22,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     blocking::read(app, request, &TABLES, |state, options| {
         let nodes = state.seek_nodes(&seek::ids(options));
         let page = page::take(nodes.cloned(), options, |node| Token::name(node.id.text()), filter_view());
-        page.each(|node| shown.stub(&node))
+        page.each(move |node| shown.stub(node))
     })
     .await
 }

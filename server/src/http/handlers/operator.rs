@@ -9,6 +9,7 @@ use sorting::SliceOrder;
 
 use crate::http::HttpApp;
 use crate::http::pipeline::router::NO_LEADER_LIMIT;
+use crate::scrapes::Format;
 use app::error::ApiError;
 use app::message::{Request, Response};
 
@@ -51,18 +52,25 @@ pub(crate) async fn raft_configuration(app: &Arc<HttpApp>, request: &Request) ->
 }
 
 pub(crate) async fn metrics(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    publish_gauges(app);
-    match request.params.get("format") {
-        Some("prometheus") if app.options.prometheus => Ok(Response::typed(
-            StatusCode::OK,
-            "text/plain; version=0.0.4",
-            app.metrics.to_prometheus().into(),
-        )),
-        Some("prometheus") => {
-            Ok(Response::text(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Prometheus is not enabled"))
+    let format = match request.param("format") {
+        "prometheus" if app.options.prometheus => Format::Prometheus,
+        "prometheus" => {
+            return Ok(Response::text(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Prometheus is not enabled"));
         }
-        _ => Ok(Response::json(&app.metrics.to_json(&app.clock), request.params.pretty())),
-    }
+        _ => Format::Json { pretty: request.params.pretty() },
+    };
+    let scrape = || {
+        publish_gauges(app);
+        match format {
+            Format::Prometheus => Response::typed(
+                StatusCode::OK,
+                "text/plain; version=0.0.4",
+                app.metrics.to_prometheus().into(),
+            ),
+            Format::Json { pretty } => Response::json(&app.metrics.to_json(&app.clock), pretty),
+        }
+    };
+    Ok(app.scrapes.share(format, scrape).await)
 }
 
 /// Sets the gauges that are cheaper to compute on demand than to maintain.
@@ -72,6 +80,8 @@ fn publish_gauges(app: &HttpApp) {
     gauge("nomad.state.index", state.index() as f64);
     gauge("nomad.state.jobs", state.job_count() as f64);
     gauge("nomad.server.sessions", app.sessions.count() as f64);
+    gauge("nomad.http.answers.memory_used", app.answer_memory.used() as f64);
+    gauge("nomad.http.answers.memory_limit", app.answer_memory.total() as f64);
     let (healthy, failure_tolerance) = app.cluster_health();
     gauge("nomad.raft.is_leader", f64::from(app.leads()));
     gauge("nomad.raft.disk_full", f64::from(app.raft.is_disk_full()));

@@ -22,7 +22,7 @@ pub(crate) async fn job_file(app: &Arc<HttpApp>, request: &Request) -> Result<Re
     let cancel = Cancel::default();
     // This future is dropped when its caller leaves.
     let _ends_the_parse = cancel.on_drop();
-    let turn = app.long_work.turn(&request.caller).await;
+    let turn = app.long_work.turn(&request.caller.team()).await;
     let job = turn.run(move || parse(&app, body, &cancel)).await?;
     Ok(Response::json(&job, request.params.pretty()))
 }

@@ -39,7 +39,7 @@ pub(crate) async fn delete(app: &HttpApp, _: &Request, name: &str) -> Result<Res
 
 pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let (policy, trying, caller) = (submitted(app, request, name)?, app.clone(), request.caller.clone());
-    let turn = app.long_work.turn(&caller).await;
+    let turn = app.long_work.turn(&caller.team()).await;
     let tried = turn.run(move || trying.policies().dry_run(&caller, policy)).await?;
     Ok(Response::json(&tried, request.params.pretty()))
 }

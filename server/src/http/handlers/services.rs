@@ -89,7 +89,7 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> R
             }
             registrations
         });
-        chosen.each(|registration| shown(&registration))
+        chosen.each(shown)
     })
     .await
 }

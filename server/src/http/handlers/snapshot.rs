@@ -16,6 +16,7 @@ use tokio_util::io::ReaderStream;
 
 use crate::http::HttpApp;
 use crate::http::blocking::{Found, barrier, indexed, read};
+use app::access::require;
 use app::error::ApiError;
 use app::keystore::snapshot_key::SnapshotKey;
 use app::message::{Body, Request, Response};
@@ -25,6 +26,12 @@ const PART: usize = 256 << 10;
 
 /// Saves a snapshot. It includes every acknowledged write unless `stale` is set.
 pub(crate) async fn save(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
+    if app.options.acl.explicit_snapshot_save && !request.caller.rights.is_management() {
+        require(
+            lists_the_capability(app, request),
+            "snapshot-save in the capabilities of operator, because acl.explicit_snapshot_save is set",
+        )?;
+    }
     let stale = request.params.read_options()?.stale;
     if !stale {
         barrier(app).await?;
@@ -48,6 +55,19 @@ pub(crate) async fn save(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         .with_header("digest", format!("sha-256={}", STANDARD.encode(saved.sha256)));
     response.body = Body::Stream(parts.map(|part: io::Result<Bytes>| part).boxed());
     Ok(indexed(app, response, saved.index, stale))
+}
+
+fn lists_the_capability(app: &HttpApp, request: &Request) -> bool {
+    let state = app.state();
+    let policies = request
+        .caller
+        .identity
+        .policies(&state)
+        .into_iter()
+        .filter_map(|policy| acl::Policy::parse(&policy.rules).ok());
+    policies
+        .flat_map(|policy| policy.blocks)
+        .any(|block| block.listed.contains(&acl::Capability::SnapshotSave))
 }
 
 /// Replaces the state with an uploaded snapshot.

@@ -41,7 +41,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         let jobs = state.seek_jobs_by_change(&seek::indexes(options));
         let token = |job: &Arc<Job>| Token::in_namespace(&job.namespace, &job.id).at(job.modify_index);
         page::take(jobs.filter(|job| wanted(job)).cloned(), options, token, filter_view())
-            .each(|job| status(state, &job))
+            .each(status_in(state.clone()))
     })
     .await
 }
@@ -64,7 +64,7 @@ pub(crate) async fn some(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         let jobs =
             places.keys().filter_map(|key| state.job(key).filter(|job| request.allows(&job.namespace)));
         let token = |job: &Arc<Job>| Token::name(&job.id).at(places[&job.key()]);
-        page::sort_and_take(jobs.cloned(), options, token, filter_view()).each(|job| status(state, &job))
+        page::sort_and_take(jobs.cloned(), options, token, filter_view()).each(status_in(state.clone()))
     })
     .await
 }
@@ -73,6 +73,10 @@ pub(crate) async fn some(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 pub(super) fn filter_view() -> FilterView<Arc<Job>> {
     let view = FilterView::new("*Job", |job: &Arc<Job>| filter_types::json(api::job::Job::from(&**job)));
     view.with_fields(|job, name| filter_types::job_field(job, name))
+}
+
+fn status_in(state: State) -> impl Fn(&Arc<Job>) -> JobStatus {
+    move |job| status(&state, job)
 }
 
 fn status(state: &State, job: &Job) -> JobStatus {

@@ -33,7 +33,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         let token = |variable: &Arc<Variable>| Token::in_namespace(&variable.namespace, &variable.path);
         let filter_view = FilterView::new("*VariableEncrypted", |variable: &Arc<Variable>| json(variable));
         page::take(listed, options, token, filter_view)
-            .each(|variable| VariableDecrypted::new(&variable, None))
+            .each(|variable| VariableDecrypted::new(variable, None))
     })
     .await
 }

@@ -1,4 +1,4 @@
-//! Gzip compression of responses. Streams are not compressed, because their readers need each part at once.
+//! Gzip compression of responses. A long list compresses its own pieces; the readers of other streams need each at once.
 
 use std::io::Write;
 
@@ -9,6 +9,9 @@ use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, VARY};
 use http::{HeaderMap, HeaderValue};
 
 use app::message::{Body, Response};
+
+/// A body of more bytes takes so long that other requests must not wait for its thread.
+const LONG: usize = 1 << 20;
 
 /// True if the request accepts gzip.
 pub fn wanted(headers: &HeaderMap) -> bool {
@@ -31,10 +34,11 @@ pub fn compressed(mut answer: Response, gzip: bool) -> Response {
     if body.is_empty() {
         return answer;
     }
-    let bytes = match &answer.shared_gzip {
+    let compressed = || match &answer.shared_gzip {
         Some(shared) => shared.get_or_init(|| compress(body)).clone(),
         None => compress(body),
     };
+    let bytes = if body.len() > LONG { runtime::blocking::in_place(compressed) } else { compressed() };
     let Some(bytes) = bytes else { return answer };
     answer.body = Body::Full(bytes);
     answer.headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));

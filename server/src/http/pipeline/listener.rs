@@ -19,6 +19,8 @@ use app::message::Origin;
 
 /// Most connections that are being told of the limit. Further ones are closed at once, to save file descriptors.
 const REFUSALS_MAX: usize = 256;
+/// Bytes of a connection that the kernel takes before it can send them.
+const UNSENT_MAX: u32 = 128 << 10;
 
 /// Accepts connections for a router until `cancel`.
 pub async fn accept(
@@ -115,6 +117,10 @@ async fn connection(
     if let Err(error) = socket2::SockRef::from(stream.tcp()).set_tcp_user_timeout(timeout) {
         tracing::debug!(%error, "cannot apply limits.http_write_timeout");
     }
+    // The kernel would take megabytes for each reader that has stopped, and count them in the agent's control group.
+    if let Err(error) = socket2::SockRef::from(stream.tcp()).set_tcp_notsent_lowat(UNSENT_MAX) {
+        tracing::debug!(%error, "cannot limit what the kernel holds of an answer");
+    }
     let service = TowerToHyperService::new(router.map_request(
         move |mut request: http::Request<hyper::body::Incoming>| {
             request.extensions_mut().insert(Origin::Direct { remote, local });
@@ -128,6 +134,8 @@ async fn connection(
             // hyper's refusal has no text, so it must come later than the one that names the limit.
             .max_buf_size(limits.http_max_header_bytes + (1 << 20))
             .max_headers(100)
+            // Otherwise a body may be copied, and leave the budget before it is written.
+            .writev(true)
             .serve_connection(TokioIo::new(stream), service)
             .with_upgrades()
     );

@@ -6,7 +6,7 @@ use std::time::Duration;
 use http::StatusCode;
 use tokio::time::Instant;
 
-use super::{destination, guard};
+use super::{budget, destination, guard};
 use crate::http::HttpApp;
 use crate::http::routes::{Access, Route};
 use app::access::Caller;
@@ -26,20 +26,26 @@ pub(crate) async fn dispatch(app: &Arc<HttpApp>, mut request: Request) -> Result
     }
     let find = if app.acls_enabled() { Route::with_acls } else { Route::without_acls };
     let route = find(&request.method, &request.path)?;
+    let mut response = answer(app, &mut request, &route).await?;
+    budget::count(app, &request, route.row, &mut response).await?;
+    Ok(response)
+}
+
+async fn answer(app: &Arc<HttpApp>, request: &mut Request, route: &Route) -> Result<Response, ApiError> {
     // The other region authorizes the request, because it may not know this one's tokens.
-    if let Some(other_region) = destination::of(app, &mut request, &route).await? {
-        return Box::pin(other_region.ask(app, &request, &route)).await;
+    if let Some(other_region) = destination::of(app, request, route).await? {
+        return Box::pin(other_region.ask(app, request, route)).await;
     }
     let answered = if app.acls_enabled() {
-        guard::answer(app, &mut request, &route).await
+        guard::answer(app, request, route).await
     } else {
         request.caller = Caller::UNCHECKED;
-        run(app, &request, &route).await
+        run(app, request, route).await
     };
     match answered {
         // This server is too far behind to answer.
-        Err(ApiError::NotLeader) if request.hops == 0 && !is_about_this_agent(app, &request, &route) => {
-            Box::pin(app.forward_to_leader(&request)).await
+        Err(ApiError::NotLeader) if request.hops == 0 && !is_about_this_agent(app, request, route) => {
+            Box::pin(app.forward_to_leader(request)).await
         }
         answered => answered,
     }

@@ -76,7 +76,7 @@ impl<'a> Line<'a> {
 
 /// The object under the name of its kind, and `Deleted` if it was removed. Claims and plugins are derived, so they are
 /// shown as they are in `state`.
-pub(super) fn payload(event: &Event, state: &State, rights: &Rights) -> Option<Value> {
+pub(super) fn payload(event: &Event, state: &State, shows_lock: bool) -> Option<Value> {
     let mut payload = match event {
         Event::Job { job, .. } => json!({ "Job": api::job::Job::from(&**job) }),
         Event::JobRemoved { job, .. } => {
@@ -96,7 +96,8 @@ pub(super) fn payload(event: &Event, state: &State, rights: &Rights) -> Option<V
             json!({ "Service": api::services::ServiceRegistration::from(&**registration) })
         }
         Event::Variable { variable, .. } => {
-            let variable = variables::without_foreign_lock(rights, variable);
+            let rights = if shows_lock { Rights::MANAGEMENT } else { Rights::default() };
+            let variable = variables::without_foreign_lock(&rights, variable);
             json!({ "Metadata": api::variables::VariableDecrypted::new(&variable, None) })
         }
         Event::Acl { object, .. } => match acl_objects::event(object)? {

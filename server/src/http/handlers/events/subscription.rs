@@ -6,7 +6,7 @@ use acl::{Capability, Right, Rights, Scope};
 use state::State;
 
 use super::line::Line;
-use app::access::require;
+use app::access::{Team, require};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::Request;
@@ -19,6 +19,7 @@ pub(super) struct Subscription {
     topics: BTreeMap<String, Vec<String>>,
     namespace: String,
     pub(super) rights: Rights,
+    pub(super) team: Team,
 }
 
 impl Subscription {
@@ -27,6 +28,7 @@ impl Subscription {
             topics: checked_topics(request)?,
             namespace: namespace_or_default(request.namespace()).to_owned(),
             rights: request.caller.rights.clone(),
+            team: request.caller.team(),
         })
     }
 

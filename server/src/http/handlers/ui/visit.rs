@@ -55,7 +55,7 @@ impl Visit {
             let mut turn = None;
             if matches!(filter, Ok(Some(_))) {
                 let caller = app.access().authenticate(&self.viewer.secret).await.unwrap_or_default();
-                turn = Some(app.long_work.turn(&caller).await);
+                turn = Some(app.long_work.turn(&caller.team()).await);
             }
             let outcome = {
                 let render = || {
@@ -85,7 +85,11 @@ impl Visit {
                         job_filter: &job_filter,
                     })
                 };
-                if turn.is_some() { runtime::blocking::in_place(render) } else { render() }
+                if turn.is_some() {
+                    runtime::blocking::in_place(|| filter::for_one_list(None, render))
+                } else {
+                    render()
+                }
             };
             drop(turn);
             let wanted = answers.take_wanted();

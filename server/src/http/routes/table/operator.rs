@@ -124,6 +124,8 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Save a snapshot
     ///
     /// The snapshot has every acknowledged write, unless `stale` is set.
+    ///
+    /// Rights: With `acl.explicit_snapshot_save`, a policy must list `snapshot-save`.
     Get "/v1/operator/snapshot" Read [Cluster(Scope::Operator, SnapshotSave)] => snapshot::save(),
         query("stale").answers(&[Bytes]);
     /// Restore a snapshot

@@ -1,0 +1,60 @@
+//! Lets the requests for metrics that wait together share one result. No request gets figures from before it came.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
+
+use parking_lot::Mutex;
+
+use app::message::Response;
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Format {
+    Prometheus,
+    Json { pretty: bool },
+}
+
+#[derive(Default)]
+pub(crate) struct Scrapes {
+    /// The place for the result of each scrape that has not begun.
+    next: Mutex<HashMap<Format, Weak<Mutex<Option<Response>>>>>,
+    turn: tokio::sync::Mutex<()>,
+}
+
+impl Scrapes {
+    /// The result of `scrape`, or that of another request which has waited with this one.
+    pub(crate) async fn share(&self, format: Format, scrape: impl FnOnce() -> Response) -> Response {
+        let result = {
+            let mut next = self.next.lock();
+            let result = next.get(&format).and_then(Weak::upgrade).unwrap_or_default();
+            next.insert(format, Arc::downgrade(&result));
+            result
+        };
+        let _turn = self.turn.lock().await;
+        let mut result = result.lock();
+        result.as_mut().and_then(Response::twin).unwrap_or_else(|| {
+            self.next.lock().remove(&format);
+            let mut response = runtime::blocking::in_place(scrape);
+            *result = response.twin();
+            response
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn requests_that_wait_together_share_a_scrape_and_a_later_one_does_not() {
+        let (scrapes, count) = (Scrapes::default(), Cell::new(0));
+        let ask =
+            || scrapes.share(Format::Prometheus, || Response::json(&count.replace(count.get() + 1), false));
+        let earlier = scrapes.turn.lock().await;
+        futures::join!(ask(), ask(), ask(), async { drop(earlier) });
+        assert_eq!(count.get(), 1);
+        ask().await;
+        assert_eq!(count.get(), 2);
+    }
+}

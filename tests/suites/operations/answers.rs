@@ -1,0 +1,110 @@
+//! Answers under way stay within the server's budget, and what many ask for is built once.
+
+mod crowd;
+mod every_route;
+mod large;
+
+use std::io::Read;
+
+use serde_json::{Value, json};
+use tests::eventually::eventually;
+
+use crowd::Reader;
+use large::{Large, Size, wide_job};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_long_list_is_the_same_in_every_form() {
+    let large = Large::start(Size::SMALL).await;
+    let get = async |query: &str, encoding| {
+        let request = large.request("a", &format!("/v1/allocations?namespace=a{query}"));
+        let answer = request.header("accept-encoding", encoding).send().await.unwrap();
+        assert!(answer.status() == 200 && answer.content_length().is_none(), "the list is not streamed");
+        answer.bytes().await.unwrap()
+    };
+    eventually("three forms of one state", async || {
+        let (plain, pretty, mut unpacked) =
+            (get("", "identity").await, get("&pretty", "identity").await, Vec::new());
+        flate2::read::GzDecoder::new(&get("", "gzip").await[..]).read_to_end(&mut unpacked).unwrap();
+        assert!(serde_json::from_slice::<Vec<Value>>(&plain).unwrap().len() > Size::SMALL.allocs);
+        plain == unpacked && pretty == api::json::indent(&plain)
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn readers_that_have_stopped_take_only_their_teams_part() {
+    let large = Large::start(Size { allocs: 10, budget_mb: 400, ..Size::SMALL }).await;
+    let path = format!("/v1/client/fs/cat/{}?path=alloc/logs/main.stdout.0", large.writer);
+    // A node serves 64 readers of a namespace.
+    let mut stopped = Vec::new();
+    for _ in 0..60 {
+        let mut reader = Reader::ask(&large, "a", "GET", &path, "").await;
+        assert_eq!(reader.head().await.0, 200);
+        stopped.push(reader);
+    }
+    assert_eq!(
+        large.request("b", &path).send().await.unwrap().bytes().await.unwrap().len(),
+        large::LOG_BYTES
+    );
+    let refusal = loop {
+        let mut reader = Reader::ask(&large, "a", "GET", "/v1/event/stream?topic=Node:none", "").await;
+        match reader.head().await {
+            (200, _) => stopped.push(reader),
+            refusal => break refusal,
+        }
+    };
+    assert!(refusal.0 == 429 && refusal.1.contains("retry-after"), "{refusal:?}");
+    assert_eq!(Reader::ask(&large, "b", "GET", &path, "").await.head().await.0, 200);
+    assert!(large.put("a", "/v1/jobs?namespace=a", &wide_job("later", "batch", 1)).await.0 == 200);
+    drop(stopped);
+    large.await_no_answers().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_event_is_encoded_once_for_all_streams() {
+    let large = Large::start(Size { allocs: 10, ..Size::SMALL }).await;
+    let mut streams = Vec::new();
+    for team in ["a", "b"].repeat(10) {
+        streams.push(large.request(team, "/v1/event/stream?namespace=a&topic=Job:new").send().await.unwrap());
+    }
+    large.put("a", "/v1/jobs?namespace=a", &wide_job("new", "batch", 60)).await;
+    for stream in &mut streams {
+        let mut text = Vec::new();
+        while !(text.len() > 100 && text.ends_with(b"\n")) {
+            text.extend(stream.chunk().await.unwrap().unwrap());
+        }
+        let line = text.split(|byte| *byte == b'\n').find(|line| line.len() > 2).unwrap();
+        let batch: api::events::Batch = serde_json::from_slice(line).unwrap();
+        assert_eq!(batch.events[0].payload["Job"]["TaskGroups"][59]["Name"], "g59");
+    }
+    assert!((1.0..=2.0).contains(&large.metric("nomad_http_events_encoded").await));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn filters_simulations_and_backups_have_their_limits() {
+    let large = Large::start(Size { allocs: 10, ..Size::SMALL }).await;
+    for number in 0..8 {
+        let mut job = wide_job(&format!("meta-{number}"), "batch", 1);
+        job["Job"]["Meta"] = json!({ "text": "x".repeat(400_000) });
+        assert_eq!(large.put("a", "/v1/jobs?namespace=a", &job).await.0, 200);
+    }
+    let filter = api::query::percent_encode(&vec!["Meta.text contains y"; 100].join(" or "));
+    let answer =
+        large.request("a", &format!("/v1/jobs?namespace=a&prefix=meta&filter={filter}")).send().await;
+    let text = answer.unwrap().text().await.unwrap();
+    assert!(text.contains("steps for this list"), "{text}");
+
+    let mut asked = wide_job("everywhere", "system", 100);
+    asked["NewNode"] = json!({ "Like": large.node, "Count": 1_000 });
+    // The parameter means nothing here, and must not take the turn that the simulation needs.
+    let (_, text) = large.put("a", "/v1/operator/whatif?filter=x", &asked).await;
+    assert!(text.contains("simulation too large: it could place 10"), "{text}");
+
+    for (caller, status) in [("operator", 403), ("backup", 200), ("management", 200)] {
+        assert_eq!(
+            large.request(caller, "/v1/operator/snapshot").send().await.unwrap().status(),
+            status,
+            "{caller}"
+        );
+    }
+}
