@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use futures::future::try_join_all;
 use tests::cluster::Cluster;
 
-use crate::reading::{fill, settle};
+use crate::reading::fill;
 use crate::report::{Figure, short};
 use crate::swarm::cpu_of;
 use crate::wire::Wire;
@@ -55,7 +55,8 @@ async fn costs(bin: &Path) -> anyhow::Result<[f64; 4]> {
     fill(address, "read", 1).await?;
     let registrations = async {
         fill(address, "many", JOBS).await?;
-        settle(address).await
+        until_idle(&cluster).await;
+        Ok(())
     };
     Ok([
         cost(&cluster, CONNECTIONS * READS, read(address, false)).await?,
@@ -74,6 +75,15 @@ async fn cost(
     let before = seconds();
     work.await?;
     Ok((seconds() - before) * 1e6 / count as f64)
+}
+
+/// Asking for pending evaluations would cost the server a third of what is measured, each time.
+async fn until_idle(cluster: &Cluster) {
+    let pause = async || {
+        tokio::time::sleep(std::time::Duration::from_millis(500)).await;
+        Ok(())
+    };
+    while cost(cluster, 1, pause()).await.is_ok_and(|microseconds| microseconds > 50_000.0) {}
 }
 
 async fn read(address: &str, gzip: bool) -> anyhow::Result<()> {

@@ -12,7 +12,9 @@ mod answers;
 mod counts;
 mod failover;
 mod latency;
+mod logs;
 mod machine;
+mod mesh;
 mod pages;
 mod parse;
 mod picture;
@@ -155,6 +157,10 @@ enum Benchmark {
     Ui(swarm::ui::Plan),
     /// Access control: processor time per request with ACLs on and off.
     Acl(acl::Plan),
+    /// Log shipping: lines a second, and the cost of silent tasks.
+    Logs(logs::Plan),
+    /// The service mesh: latency, throughput and memory of two proxies, beside HAProxy and Consul.
+    Mesh(mesh::Plan),
     /// Answers: processor time for reads, event streams and registrations, beside another build.
     Answers(answers::Plan),
     /// Regions: the round trips of a request through another region, and the delay of replication.
@@ -203,6 +209,8 @@ async fn main() -> anyhow::Result<()> {
         Benchmark::Ui(plan) => report.add(swarm::ui::run(&plan).await?),
         Benchmark::Acl(plan) => report.add(acl::run(&plan).await?),
         Benchmark::Answers(plan) => report.add(answers::run(&plan).await?),
+        Benchmark::Mesh(plan) => report.add(mesh::run(&plan)?),
+        Benchmark::Logs(plan) => report.add(logs::run(&plan).await?),
         Benchmark::Regions(plan) => report.add(regions::run(&plan).await?),
         Benchmark::Policies(plan) => report.add(policies::run(&plan).await?),
         Benchmark::Volumes(plan) => report.add(volumes::run(&plan).await?),

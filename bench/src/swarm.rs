@@ -8,7 +8,7 @@ mod single;
 pub(crate) mod ui;
 mod watchers;
 
-pub(crate) use fleet::{Fleet, cpu_of};
+pub(crate) use fleet::{Fleet, cpu_of, until};
 pub(crate) use many::{Load, Plan as Many};
 
 use std::path::Path;

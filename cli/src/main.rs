@@ -19,6 +19,11 @@ fn main() -> ExitCode {
         let status = client_agent::supervisor_main(words[1..].to_vec());
         return ExitCode::from(u8::try_from(status).unwrap_or(1));
     }
+    if words.first().is_some_and(|word| word == model::mesh::PROXY) {
+        return sidecar::run()
+            .inspect_err(|error| eprintln!("{error}"))
+            .map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS);
+    }
     if let Ok(name) = std::env::var("DROVER_PLANTED")
         && !plant(&name)
     {

@@ -63,6 +63,7 @@ mod task {
     #[cfg(test)]
     mod key_walk;
     pub(crate) mod lifecycle;
+    pub(crate) mod mesh;
     pub(crate) mod ports;
     mod redaction;
     pub(crate) mod resolv_conf;
@@ -95,7 +96,9 @@ mod alloc {
     pub(crate) mod disk_usage;
     pub(crate) mod gc;
     mod health_tracker;
+    pub(crate) mod log_shipping;
     mod max_run_duration;
+    mod mesh_member;
     mod network_lease;
     pub(crate) mod outbox;
     pub mod reconcile;

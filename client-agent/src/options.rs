@@ -93,6 +93,7 @@ pub struct Options {
     pub task_rlimits: supervisor::Rlimits,
     /// Named networks that ports can be opened on.
     pub host_networks: BTreeMap<String, HostNetwork>,
+    pub log_sinks: BTreeMap<String, config::LogSink>,
     /// Lowest port that the scheduler may choose.
     pub min_dynamic_port: u16,
     /// Highest port that the scheduler may choose.
@@ -243,6 +244,7 @@ impl Default for Options {
             asks_firmware: true,
             task_rlimits: Default::default(),
             host_networks: BTreeMap::new(),
+            log_sinks: BTreeMap::new(),
             min_dynamic_port: 20_000,
             max_dynamic_port: 32_000,
             network_interface: None,

@@ -83,8 +83,9 @@ fn from_end(origin: &str) -> Result<bool, FsError> {
 }
 
 /// The status to send with an error. For `cat` and `readat` it is 200, because Nomad has sent its header by then.
+/// Nomad never asks a caller to try later, so that answer keeps its status.
 pub fn error_status(what: &str, status: u16) -> u16 {
-    if matches!(what, "cat" | "readat") { 200 } else { status }
+    if matches!(what, "cat" | "readat") && status != 429 { 200 } else { status }
 }
 
 impl FsRequest {

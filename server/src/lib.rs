@@ -11,7 +11,7 @@ pub mod json_cache;
 pub mod open_pages;
 mod options;
 pub mod rpc;
-mod scrapes;
+pub mod scrapes;
 
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -8,13 +8,13 @@ use parking_lot::Mutex;
 use app::message::Response;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum Format {
+pub enum Format {
     Prometheus,
     Json { pretty: bool },
 }
 
 #[derive(Default)]
-pub(crate) struct Scrapes {
+pub struct Scrapes {
     /// The place for the result of each scrape that has not begun.
     next: Mutex<HashMap<Format, Weak<Mutex<Option<Response>>>>>,
     turn: tokio::sync::Mutex<()>,
@@ -22,7 +22,7 @@ pub(crate) struct Scrapes {
 
 impl Scrapes {
     /// The result of `scrape`, or that of another request which has waited with this one.
-    pub(crate) async fn share(&self, format: Format, scrape: impl FnOnce() -> Response) -> Response {
+    pub async fn share(&self, format: Format, scrape: impl FnOnce() -> Response) -> Response {
         let result = {
             let mut next = self.next.lock();
             let result = next.get(&format).and_then(Weak::upgrade).unwrap_or_default();
@@ -37,24 +37,5 @@ impl Scrapes {
             *result = response.twin();
             response
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::cell::Cell;
-
-    use super::*;
-
-    #[tokio::test]
-    async fn requests_that_wait_together_share_a_scrape_and_a_later_one_does_not() {
-        let (scrapes, count) = (Scrapes::default(), Cell::new(0));
-        let ask =
-            || scrapes.share(Format::Prometheus, || Response::json(&count.replace(count.get() + 1), false));
-        let earlier = scrapes.turn.lock().await;
-        futures::join!(ask(), ask(), ask(), async { drop(earlier) });
-        assert_eq!(count.get(), 1);
-        ask().await;
-        assert_eq!(count.get(), 2);
     }
 }

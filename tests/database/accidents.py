@@ -2,8 +2,8 @@
 
 Usage: unshare --net python3 accidents.py DROVER POSTGRESQL_PREFIX
 
-No acknowledged row may be lost, and two primaries may never run. Each machine has its own processes and mounts, and sees
-its own disk at the same path, so that a clone is exact and killing the agent is a power cut.
+No acknowledged row may be lost, and two primaries may never run. Each machine has its own processes and mounts, and
+sees its own disk at the same path, so that a clone is exact and killing the agent is a power cut.
 """
 
 import json
@@ -119,7 +119,9 @@ def main(home: Path, stack: ExitStack) -> None:
     until_told("127.0.0.1:5652 is a copy")
     writer.goes_on("a clone")
 
-    assert "No other node can run" in output(DROVER, "node", "drain", "-enable", "-yes", "-detach", "-deadline=1s", "node")
+    assert "No other node can run" in output(
+        DROVER, "node", "drain", "-enable", "-yes", "-detach", "-deadline=1s", "node"
+    )
     until_told("the group is protected")
     writer.goes_on("a refused drain")
     output(DROVER, "node", "drain", "-disable", "-yes", "node")

@@ -28,8 +28,8 @@ MOUNT = 'volume_mount {\nvolume = "v"\ndestination = "/v"\npropagation_mode = "b
 # For each job, the words that the check must have for it, and its parts.
 REFUSED = {
     "mesh": (
-        "no service mesh",
-        {"group": BRIDGE + 'service {\nname = "a"\nport = "80"\nconnect {\nsidecar_service {}\n}\n}'},
+        "connect.gateway is not supported",
+        {"group": BRIDGE + 'service {\nname = "a"\nport = "80"\nconnect {\ngateway {\nmesh {}\n}\n}\n}'},
     ),
     "ipv6": (
         '"alloc_ipv6" is not supported',

@@ -84,6 +84,15 @@ def machines(page: str, options: Namespace, scratch: Path) -> Place:
 
 
 @contextmanager
+def with_bridges(page: str, options: Namespace, scratch: Path) -> Place:
+    if not (require(page, "busybox") and require(page, "root", "test", str(os.geteuid()), "=", "0")):
+        yield None
+        return
+    with empty_directory(page, options, scratch) as place:
+        yield place
+
+
+@contextmanager
 def with_dig(page: str, options: Namespace, scratch: Path) -> Place:
     if not require(page, "dig"):
         yield None

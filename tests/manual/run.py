@@ -19,6 +19,7 @@ from places import (
     empty_directory,
     machines,
     small_cluster,
+    with_bridges,
     with_dig,
     with_postgres,
 )
@@ -55,6 +56,7 @@ PAGES = {
     "docs/guides/volumes.md": empty_directory,
     "docs/guides/services.md": with_dig,
     "docs/guides/database.md": with_postgres,
+    "docs/guides/mesh.md": with_bridges,
     "docs/operate/access-control.md": empty_directory,
     "docs/operate/drains.md": small_cluster,
     "docs/operate/troubleshooting.md": small_cluster,

@@ -17,6 +17,7 @@ mod hosts;
 mod import;
 mod inside;
 mod jobs;
+mod mesh;
 mod metrics;
 mod mistakes;
 mod monitors;

@@ -9,6 +9,7 @@ mod alloc;
 mod deployment;
 mod eval;
 mod fmt;
+mod intention;
 mod job;
 mod license;
 mod login;
@@ -76,6 +77,7 @@ pub fn root(supplied: Supplied) -> Command {
         volume::command(),
         plugin::command(),
         quota::command(),
+        intention::command(),
         sentinel::command(),
         recommendation::command(),
         license::command(),

@@ -8,10 +8,9 @@ use model::Task;
 use model::job::{PropagationMode, Template};
 
 /// The beginnings of the attributes that Nomad's nodes may have and Drover's never do.
-const ATTRIBUTES: [&str; 7] = [
+const ATTRIBUTES: [&str; 6] = [
     "driver.docker.bridge_ip",
     "kernel.landlock",
-    "nomad.bridge.hairpin_mode",
     "numa.",
     "platform.",
     "unique.advertise.address",

@@ -71,6 +71,12 @@ pub(super) fn portable(job: &Value, stop: bool) -> Value {
     fields.retain(|field, _| !OF_THE_CLUSTER.split(' ').any(|known| known == field));
     fields.insert("Stop".to_owned(), stop.into());
     for group in fields.get_mut("TaskGroups").and_then(Value::as_array_mut).into_iter().flatten() {
+        // Each cluster makes its own proxies from the `connect` blocks.
+        if let Some(tasks) = group.get_mut("Tasks").and_then(Value::as_array_mut) {
+            tasks.retain(|task| {
+                !task["Kind"].as_str().is_some_and(|kind| kind.starts_with(model::mesh::PROXY))
+            });
+        }
         if let Some(constraints) = group.get_mut("Constraints").and_then(Value::as_array_mut) {
             drop_implied(constraints);
         }

@@ -253,8 +253,11 @@ impl Moves<'_> {
                 "it has a multiregion block; run it on {to} with `job run` first."
             )));
         }
-        let found =
-            if self.direction == Direction::ToDrover { obstacles::of_tasks(&wanted.job) } else { Vec::new() };
+        let found = if self.direction == Direction::ToDrover {
+            [obstacles::of_tasks(&wanted.job), obstacles::of_mesh(handover.to, &wanted.job).await?].concat()
+        } else {
+            Vec::new()
+        };
         if !found.is_empty() {
             return Err(Error::Unfit(format!("{}. Nothing has changed.", found.join("; "))));
         }

@@ -57,7 +57,7 @@ pub(super) async fn of_trial(
     }
     let plan = job::plan(drover, &name, &job, false).await?;
     let job = decode(&job)?;
-    let own = [of_tasks(&job), contents::of_job(&job)].concat();
+    let own = [of_tasks(&job), of_mesh(drover, &job).await?, contents::of_job(&job)].concat();
     notes.extend(job::warnings(drover, &plan.warnings));
     Ok(Trial { obstacles: if own.is_empty() { of_plan(&plan.failed_tg_allocs) } else { own }, notes })
 }
@@ -88,6 +88,19 @@ fn without_coming_volumes(places: &Places, name: &Name, shown: &Job, job: &mut V
         }));
     }
     notes
+}
+
+/// The import cannot read Consul's intentions, so Drover's own mesh must have a default that an operator has chosen.
+pub(super) async fn of_mesh(drover: &Cluster, job: &Job) -> Result<Vec<String>, Error> {
+    let is_safe = !job.clone().into_model().is_ok_and(|job| job.mesh_names().next().is_some())
+        || drover.get::<Value>("/v1/consul/v1/connect/ca/configuration", &[]).await?["Provider"] == "consul"
+        || drover
+            .find::<Value>("/v1/consul/v1/connect/intentions/exact", &[("source", "*"), ("destination", "*")])
+            .await?
+            .is_some();
+    let advice = "it is in Consul's mesh, whose intentions Drover does not have; let Drover use that Consul, or write them \
+                  again with `drover intention create`, with one from '*' to '*' for the default";
+    Ok(Vec::from_iter((!is_safe).then(|| advice.to_owned())))
 }
 
 /// What the servers accept and no node of Drover's can run.
@@ -146,7 +159,7 @@ pub(super) fn of_plan(failed: &Option<BTreeMap<String, Metric>>) -> Vec<String> 
 /// Adds to the reason for which Drover refuses a job what the user can do.
 pub(super) fn advised(refusal: &str, needs_consul: bool) -> String {
     let advice = match needs_consul {
-        true => "Drover has no service mesh and no partitions: remove the block, or leave the job on Nomad",
+        true => "remove that setting, or leave the job on Nomad",
         false => "change the job file, run it with `drover job run`, and then use -move",
     };
     format!("{refusal}; {advice}")

@@ -59,6 +59,7 @@ pub(super) fn options(
         asks_firmware: !client.cpu_disable_dmidecode,
         task_rlimits: rlimits(client)?,
         host_networks,
+        log_sinks: client.log_sink.clone(),
         min_dynamic_port: client.min_dynamic_port,
         max_dynamic_port: client.max_dynamic_port,
         network_interface: Some(network_interface).filter(|name| !name.is_empty()),

@@ -87,6 +87,11 @@ pub(super) async fn begin(
     spawn_watchers(&options, &allocs, &responder, &tracker);
     let watching = vital("devices", devices.watch(Arc::clone(&allocs.tasks.node)));
     tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());
+    if let Some(shipper) = allocs.shipper.clone() {
+        let shipping =
+            vital("log-shipping", crate::alloc::log_shipping::run(shipper, Arc::clone(&allocs.tasks.node)));
+        tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(shipping).boxed());
+    }
     let reloaded = watch::Sender::new(options.clone());
     let watching = vital(
         "addresses",
@@ -184,7 +189,10 @@ pub(super) fn alloc_context(
     let networks = Networks::new(drivers.docker(), options.bridge_network.clone(), &options.cni);
     let tasks = Arc::new(task_context(options, node, drivers, store, &consul)?);
     let consul = Arc::new(Registrations::new(consul, Arc::clone(&tasks.inputs.consul)));
+    let shipper = (!options.log_sinks.is_empty())
+        .then(|| shipping::Shipper::new(&options.log_sinks, &options.state_dir, clock::correction_ns));
     Ok(AllocContext {
+        shipper: shipper.transpose().map_err(|error| StartError::Settings(error.to_string()))?,
         networks,
         tasks,
         alloc_dir: options.alloc_dir.clone(),

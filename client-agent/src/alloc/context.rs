@@ -23,6 +23,8 @@ pub(crate) struct AllocContext {
     pub(crate) consul: Arc<Registrations>,
     pub(crate) registry: Arc<AllocRegistry>,
     pub(crate) outbox: Arc<Outbox>,
+    /// `None` on a node without log sinks.
+    pub(crate) shipper: Option<Arc<shipping::Shipper>>,
     /// When contact with the servers was lost, ns since 1970; `None` while connected.
     pub(crate) contact: watch::Receiver<Option<i64>>,
 }

@@ -97,7 +97,8 @@ mod tests {
     fn health_requires_passing_checks() {
         let update =
             UpdateStrategy { min_healthy_time_ns: 10, healthy_deadline_ns: 100, ..Default::default() };
-        let roles = [TaskRole { name: "main".into(), hook: Hook::Main, sidecar: false, leader: false }];
+        let roles =
+            [TaskRole { proxy: false, name: "main".into(), hook: Hook::Main, sidecar: false, leader: false }];
         let main = TaskState { state: TaskRunState::Running, started_at_ns: 1005, ..TaskState::default() };
         let states = BTreeMap::from([("main".to_owned(), main)]);
         let look = |checks, now| judge(&roles, &states, &update, 1000, checks, now);
@@ -112,8 +113,14 @@ mod tests {
         let update =
             UpdateStrategy { min_healthy_time_ns: 10, healthy_deadline_ns: 100, ..Default::default() };
         let roles = [
-            TaskRole { name: "pre".into(), hook: Hook::Prestart, sidecar: false, leader: false },
-            TaskRole { name: "main".into(), hook: Hook::Main, sidecar: false, leader: false },
+            TaskRole {
+                proxy: false,
+                name: "pre".into(),
+                hook: Hook::Prestart,
+                sidecar: false,
+                leader: false,
+            },
+            TaskRole { proxy: false, name: "main".into(), hook: Hook::Main, sidecar: false, leader: false },
         ];
         let pending = || TaskState::default();
         let running =

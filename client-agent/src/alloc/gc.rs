@@ -31,7 +31,11 @@ pub(crate) async fn watch(context: Arc<AllocContext>, limits: GcLimits) {
         let mut ended = context.registry.all();
         let mut count = ended.len();
         ended.retain(|(_, listing)| may_go(listing, interval.min(SETTLING)));
-        ended.order_by_cached_key(|(_, listing)| ended_at_ns(listing));
+        // Output that a log sink still lacks goes last, and only for room on the disk.
+        if limits.exceeded(0, &context.alloc_dir).is_none() {
+            ended.retain(|(id, _)| context.has_shipped(*id));
+        }
+        ended.order_by_cached_key(|(id, listing)| (!context.has_shipped(*id), ended_at_ns(listing)));
         while !ended.is_empty()
             && let Some((key, excess)) = limits.exceeded(count, &context.alloc_dir)
         {

@@ -12,6 +12,9 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// Returns the result of the first attempt. Nothing may run in the directory any more.
 pub(super) async fn remove_directory(context: &AllocContext, id: AllocId) -> Result<(), String> {
+    if let Some(shipper) = &context.shipper {
+        shipper.remove(id);
+    }
     let (root, sockets) = (AllocDir::of(&context.alloc_dir, id), context.tasks.inputs.csi.dirs.clone());
     let remove = move || sockets.remove_socket_dirs(id).and(root.remove()).map_err(|error| error.to_string());
     let attempt = move || runtime::task::spawn_blocking(remove.clone());

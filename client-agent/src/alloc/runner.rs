@@ -81,6 +81,7 @@ pub(crate) fn begin(
         volumes: VolumeLease::new(&context.tasks.inputs.csi.mounts, &alloc, &root),
         record: AllocRecord::new(&context.tasks, alloc, row),
         withdrawal: Withdrawal::default(),
+        mesh: Default::default(),
         tasks: TaskSet::new(reports),
         network: NetworkLease::new(Arc::clone(context), root.clone()),
         health: HealthTracker::new(checks.results()),
@@ -128,6 +129,7 @@ struct AllocRunner {
     volumes: VolumeLease,
     services: ServiceRegistrations,
     withdrawal: Withdrawal,
+    mesh: super::mesh_member::MeshMember,
     health: HealthTracker,
     rolling: RollingRestart,
     disconnect: DisconnectTimer,
@@ -150,6 +152,9 @@ impl AllocRunner {
         {
             // Without the directory, the tasks fail to create theirs next, and report that.
             log_alloc!(warn, alloc, %error, "cannot create the allocation directory");
+        }
+        if !self.record.row().collected {
+            self.context.ship_logs_of(&alloc, &self.root);
         }
         let tasks = alloc.group().map(|group| group.tasks.as_slice()).unwrap_or_default();
         for task in tasks.iter().filter(|task| workdir::valid_task_name(&task.name)) {
@@ -198,7 +203,7 @@ impl AllocRunner {
         }
         loop {
             let has_trouble = self.has_trouble();
-            let sleep = self.step().await;
+            let mut sleep = self.step().await;
             if self.has_ended() {
                 if let Some(done) = self.shutdown.take() {
                     // The agent may have timed out waiting.
@@ -206,7 +211,10 @@ impl AllocRunner {
                     return;
                 }
                 if self.record.row().forget {
-                    return self.remove(&removed).await;
+                    if self.context.has_shipped(self.record.row().alloc.id) {
+                        return self.remove(&removed).await;
+                    }
+                    sleep = super::log_shipping::POLL;
                 }
             }
             tokio::select! {
@@ -249,6 +257,7 @@ impl AllocRunner {
         let mut of_group = self.withdrawal.of_group(&self.record, &self.tasks, self.ends());
         let services = self.services.update(&alloc, &self.tasks, &self.network, stopping, &mut of_group);
         let is_withdrawn = of_group != GroupServices::Offered;
+        self.mesh.update(&self.context.tasks, &alloc, &self.root, is_withdrawn, self.tasks.all_dead());
         if !is_withdrawn {
             withdrawal::end(&mut self.record).await;
         }
@@ -268,6 +277,7 @@ impl AllocRunner {
             .withdrawal
             .advance(&mut self.record, &self.tasks, is_withdrawn, self.shutdown.is_some())
             .await;
+        self.context.ship_events_of(alloc.id, self.tasks.states());
         self.context.consul.set_alive(alloc.id, !self.tasks.all_dead());
         if self.tasks.all_dead() {
             self.network.release(alloc);

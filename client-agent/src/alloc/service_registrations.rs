@@ -112,6 +112,7 @@ impl ServiceRegistrations {
         let results = self.checks.results();
         let details = active.registrations.iter_mut().flat_map(|registration| &mut registration.details);
         details.flat_map(|details| &mut details.checks).for_each(|check| results.describe(check));
+        crate::task::services::sidecar::mirror_health(&mut active.registrations);
         let registrations = active.registrations.clone();
         self.consul.set(alloc.id, active, results);
         Some(registrations)

@@ -28,12 +28,17 @@ pub(crate) fn decide(
         }
         return match reason {
             // `max_run_duration` leaves no time for poststop tasks.
-            KillReason::Overtime => view.kill_alive(&reason, |role| role.hook == Hook::Poststop),
+            KillReason::Overtime => {
+                view.kill_alive(&reason, |role| role.hook == Hook::Poststop || role.proxy)
+            }
+            _ if view.dead(|role| role.hook == Hook::Poststop) => view.kill_alive(&reason, |role| role.proxy),
             _ => view.starts(Hook::Poststop),
         };
     }
     let mut orders = view.starts(Hook::Prestart);
-    if view.prestarted() {
+    if !view.all(|role| role.proxy, |state| state.started_at_ns != 0) {
+        orders.retain(|(task, _)| roles.iter().any(|role| role.proxy && role.name == *task));
+    } else if view.prestarted() {
         orders.extend(view.starts(Hook::Main));
         if view.all(|role| role.hook == Hook::Main, |state| state.started_at_ns != 0) {
             orders.extend(view.starts(Hook::Poststart));
@@ -123,7 +128,7 @@ mod tests {
     use super::*;
 
     fn role(name: &str, hook: Hook, sidecar: bool, leader: bool) -> TaskRole {
-        TaskRole { name: name.into(), hook, sidecar, leader }
+        TaskRole { proxy: false, name: name.into(), hook, sidecar, leader }
     }
 
     /// `name=state`, with state `p`ending, `r`unning, `d`one, `f`ailed.

@@ -13,6 +13,8 @@ use super::task_set::TaskSet;
 use crate::clock::now_ns;
 use crate::node::store::rows::WithdrawalRow;
 
+/// The least delay of a group with a sidecar, in which its tasks take the calls that the proxy has already accepted.
+const MESH_DELAY_NS: i64 = 1_000_000_000;
 /// When an order is sent again that did not fit into its task's queue.
 const RETRY_NS: i64 = 100_000_000;
 /// A task may need to find its own service in order to become healthy, so that returns after this time in any case.
@@ -27,7 +29,10 @@ pub(super) struct Withdrawal {
 }
 
 fn group_delay_ns(alloc: &Allocation) -> i64 {
-    alloc.group().and_then(|group| group.shutdown_delay_ns).unwrap_or(0).max(0)
+    let Some(group) = alloc.group() else { return 0 };
+    let least =
+        if group.services.iter().any(|service| service.sidecar().is_some()) { MESH_DELAY_NS } else { 0 };
+    group.shutdown_delay_ns.unwrap_or(0).max(least)
 }
 
 fn own_delay_ns(alloc: &Allocation, name: &str) -> i64 {

@@ -5,6 +5,7 @@ mod entry;
 mod environment;
 pub(crate) mod ledger;
 pub(crate) mod login;
+pub(crate) mod mesh;
 #[cfg(test)]
 pub(crate) mod observed;
 pub(crate) mod read;

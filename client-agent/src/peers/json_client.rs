@@ -107,6 +107,19 @@ impl JsonClient {
         Ok(JsonResponse { headers: head.headers, body })
     }
 
+    /// The answer as it is, with any status and after any time. `target` begins with a slash.
+    pub(crate) async fn relay(
+        &self,
+        method: Method,
+        target: &str,
+        headers: &[(&str, &str)],
+        body: Option<&Value>,
+    ) -> Result<http::Response<bytes::Bytes>, String> {
+        self.exchange(method, &format!("{}{target}", self.base), headers, body)
+            .await
+            .map_err(|error| innermost(&*error).to_string())
+    }
+
     /// What the other side answers to `GET /`, with any status. `None` if it does not answer.
     pub(crate) async fn front_page(&self, limit: Duration) -> Option<Bytes> {
         let url = format!("{}/", self.base);

@@ -59,3 +59,10 @@ pub(crate) struct ServiceIdentity {
     /// That name after interpolation.
     pub(crate) name: String,
 }
+
+/// How the id of the check ends by which a sidecar has the health of its service.
+pub(crate) const ALIAS_SUFFIX: &str = "-alias";
+
+pub(crate) fn is_alias(check: &model::service_registration::CheckState) -> bool {
+    check.id.ends_with(ALIAS_SUFFIX)
+}

@@ -37,7 +37,7 @@ pub(super) fn serve(
 }
 
 /// An address of 127.128.0.0/10 for one task, so that its connections do not count against the machine's own.
-fn next_source() -> Ipv4Addr {
+pub(super) fn next_source() -> Ipv4Addr {
     static COUNT: AtomicU32 = AtomicU32::new(1);
     Ipv4Addr::from_bits(
         Ipv4Addr::new(127, 128, 0, 0).to_bits() | (COUNT.fetch_add(1, Ordering::Relaxed) % (1 << 22)),

@@ -41,6 +41,7 @@ impl ConfigInputs {
 }
 
 /// A task with its allocation, directories and network.
+#[derive(Clone)]
 pub(crate) struct TaskSite {
     pub(crate) alloc: Arc<Allocation>,
     pub(crate) task: Task,

@@ -105,6 +105,18 @@ pub(crate) fn task_env(
     let visible = VisibleDirs::of(dirs, root);
     let mut own = known(alloc, task, variables, &visible, inner_ip);
     own.extend(tokens.clone());
+    own.extend(super::mesh::ports::upstream_variables(alloc));
+    if task.native_for().is_some() {
+        own.insert(
+            "CONSUL_HTTP_ADDR".to_owned(),
+            format!("unix://{}/tmp/{}", visible.shared, super::mesh::native::SOCKET),
+        );
+        own.insert("CONSUL_HTTP_SSL".to_owned(), "false".to_owned());
+        // A token from a login to Consul replaces this one below.
+        own.extend(
+            tokens.get("NOMAD_TOKEN").map(|identity| ("CONSUL_HTTP_TOKEN".to_owned(), identity.clone())),
+        );
+    }
     if tokens.contains_key("NOMAD_TOKEN") {
         own.insert("NOMAD_UNIX_ADDR".to_owned(), format!("unix://{}/api.sock", visible.secrets));
     }

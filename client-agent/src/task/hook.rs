@@ -8,6 +8,7 @@ mod consul;
 mod csi_plugin;
 pub(crate) mod directories;
 mod identity;
+mod mesh;
 mod payload;
 mod secrets;
 mod templates;
@@ -99,6 +100,7 @@ impl Preparation {
         identity::provide(&self).await?;
         vault::provide(&self).await?;
         consul::provide(&self).await?;
+        Box::pin(mesh::provide(&self)).await?;
         self.done("identities");
         secrets::fetch(&self, driver.as_ref()).await?;
         if !self.furnished {

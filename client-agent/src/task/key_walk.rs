@@ -8,6 +8,7 @@
 //! | `refused`, `warned` | An error, a job's warning or a task event names the key. With `BLOCK.*` it names the block, and that counts for all keys in it. A refusal is shown only for the value that is tried. |
 //! | `tested FILE WORD [TEST]` | The key reaches the stored job, and a file of tests has the word and the test. Nothing checks what that test asserts. |
 //! | `read FILE WORD` | The key reaches the stored job, and the code that should act on it has the word. No test shows the effect. |
+//! | `passed` | A key of `sidecar_task`, or with `BLOCK.*` a block, changes a stored task. The same key of `task` has its own case. |
 //! | `idle REASON` | The key is accepted in silence and changes no facet. |
 //!
 //! The walk does not enter maps, `config`, `constraint` or `affinity`, and does not try combinations of keys.
@@ -71,6 +72,10 @@ fn check(case: &Case, without: &Outcome, with: &Outcome) -> Result<(), String> {
             let text = std::fs::read_to_string(path).map_err(|error| format!("{file}: {error}"))?;
             let has_test = test.iter().all(|test| text.contains(&format!("fn {test}(")));
             require(has_test && text.contains(word), format!("{file} lacks {word} or {test:?}"))
+        }
+        ["passed", ..] => {
+            let tasks = |outcome: &Outcome| outcome.job.as_ref().map(|job| job.task_groups[0].tasks.clone());
+            require(tasks(with) != tasks(without), "it changes no task".to_owned())
         }
         ["idle", _, ..] => {
             require(changed.is_empty() && !warned, format!("it is warned about, or {changed:?} differ"))

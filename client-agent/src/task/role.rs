@@ -18,6 +18,8 @@ pub(crate) struct TaskRole {
     pub(crate) hook: Hook,
     pub(crate) sidecar: bool,
     pub(crate) leader: bool,
+    /// A proxy of the mesh, which runs from before the group's first task until after its last.
+    pub(crate) proxy: bool,
 }
 
 impl TaskRole {
@@ -32,13 +34,15 @@ impl TaskRole {
             },
             sidecar: task.lifecycle.as_ref().is_some_and(|lifecycle| lifecycle.sidecar),
             leader: task.leader,
+            proxy: task.proxy_for().is_some(),
         }
     }
 
     /// Tasks end in tiers, the lowest first: the leader, then ordinary tasks, then sidecars, which the others may need
-    /// until they exit.
+    /// until they exit, and then proxies.
     pub(crate) fn tier(&self) -> u8 {
         match self {
+            TaskRole { proxy: true, .. } => 3,
             TaskRole { leader: true, .. } => 0,
             TaskRole { sidecar: false, .. } => 1,
             TaskRole { sidecar: true, .. } => 2,

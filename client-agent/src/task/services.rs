@@ -2,6 +2,7 @@
 //! `consul` are also registered in Drover's catalogue.
 
 mod address;
+pub(crate) mod sidecar;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -59,7 +60,16 @@ pub(crate) fn active_services(
         let addresses = Addresses::of(alloc, node, network, &task.name, up.addresses.get(&task.name));
         for service in services {
             let site = Site { alloc, addresses: &addresses, of, task: &task.name };
-            site.register(&scope.over(variables).service(service), &service.name, &mut active);
+            let own = scope.over(variables).service(service);
+            site.register(&own, &service.name, &mut active);
+            if let Some(sidecar) = sidecar::of(service) {
+                site.register_sidecar(
+                    &own,
+                    &scope.over(variables).service(&sidecar),
+                    &network.ip,
+                    &mut active,
+                );
+            }
         }
     };
     if up.group && !group.services.is_empty() {
@@ -155,6 +165,7 @@ impl Site<'_> {
             tagged_addresses: texts(&service.tagged_addresses),
             passing_weight: weight(weights.passing),
             warning_weight: weight(weights.warning),
+            entrance: service.is_native().then(|| Box::new(model::mesh::Entrance::Native)),
             ..Details::default()
         }
     }

@@ -145,6 +145,7 @@ fn question(number: u64, (query, asker): &Asked) -> DataQuestion {
         Query::Nodes(NodeQuery::Datacenters) => (String::new(), About::Datacenters(true)),
         Query::Nodes(NodeQuery::All) => (String::new(), About::Nodes(true)),
         Query::Nodes(NodeQuery::One(name)) => (String::new(), About::Node(name)),
+        Query::Nodes(NodeQuery::Mesh(path)) => (String::new(), About::Mesh(path)),
     };
     let (alloc_id, task) = asker.clone().unwrap_or_default();
     DataQuestion { number, namespace, alloc_id, task, about: Some(about) }
@@ -185,8 +186,11 @@ impl Subscription {
         let mut inner = self.answers.inner.lock();
         let before = (inner.next, inner.numbers.len());
         let asked = |query| {
-            let by_task = inner.per_task
-                && matches!(query, Query::Variable { .. } | Query::Variables { .. } | Query::Nodes(_));
+            let by_task = match &query {
+                Query::Nodes(NodeQuery::Mesh(path)) => path.starts_with(template::ConsulRead::LEAF),
+                Query::Variable { .. } | Query::Variables { .. } | Query::Nodes(_) => inner.per_task,
+                _ => false,
+            };
             (query, by_task.then(|| self.asker.clone()))
         };
         let queries: BTreeSet<Asked> = queries.into_iter().map(asked).inserted();

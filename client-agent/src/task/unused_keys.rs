@@ -29,7 +29,11 @@ fn of_task(task: &Task) -> Vec<Key> {
         (near_devices, "numa.devices", "NUMA is not supported"),
         (labelled, "volume_mount.selinux_label", "a mount cannot choose its own label"),
         (for_service, "identity.service_name", "a service has its identity in its own block"),
-        (!task.kind.is_empty(), "task.kind", "Connect is not supported"),
+        (
+            !task.kind.is_empty() && task.proxy_for().or(task.native_for()).is_none(),
+            "task.kind",
+            "it is no kind that the mesh has",
+        ),
     ]
 }
 
@@ -50,6 +54,11 @@ fn of_consul(group: &TaskGroup, task: &Task) -> Vec<Key> {
             "service.kind",
             "every service is an ordinary one",
         ),
+        (
+            task.services.iter().flat_map(|service| &service.checks).any(|check| check.expose),
+            "check.expose",
+            "only the service of a group has a sidecar",
+        ),
         (outside, "service.identity", "only a service with the provider consul logs in"),
         (any_identity(|identity| identity.env), "service.identity.env", unseen),
         (any_identity(|identity| identity.file), "service.identity.file", unseen),
@@ -64,7 +73,6 @@ fn of_consul(group: &TaskGroup, task: &Task) -> Vec<Key> {
             "service.identity.change_signal",
             unseen,
         ),
-        (checks().any(|check| check.expose), "check.expose", "Connect is not supported"),
         (
             checks().any(|check| !check.advertise.is_empty()),
             "check.advertise",

@@ -17,7 +17,7 @@ pub(crate) fn task(name: &str, driver: &str, config: Value) -> Task {
             ..Default::default()
         },
         kill_timeout_ns: 2_000_000_000,
-        log_config: LogConfig { max_files: 3, max_file_size_mb: 1, disabled: false },
+        log_config: LogConfig { max_files: 3, max_file_size_mb: 1, disabled: false, stays_on_node: false },
         ..Task::default()
     }
 }

@@ -64,6 +64,8 @@ capabilities! {
     UnblockDeployment "unblock-deployment",
     CancelDeployment "cancel-deployment",
     SetAllocHealthDeployment "set-alloc-health-deployment",
+    WriteIntentions "write-intentions",
+    MeshCertificate "mesh-certificate",
     Read "read",
     Write "write",
     List "list",

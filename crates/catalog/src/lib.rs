@@ -3,6 +3,7 @@
 
 mod agent;
 mod instance;
+pub mod intentions;
 pub mod keys;
 mod lists;
 mod query;
@@ -45,11 +46,11 @@ pub enum Body {
 }
 
 impl ConsulResponse {
-    fn json(value: impl Into<Value>) -> Self {
+    pub fn json(value: impl Into<Value>) -> Self {
         ConsulResponse { status: 200, body: Body::Json(value.into()) }
     }
 
-    fn text(status: u16, text: impl Into<String>) -> Self {
+    pub fn text(status: u16, text: impl Into<String>) -> Self {
         ConsulResponse { status, body: Body::Text(text.into()) }
     }
 }
@@ -66,7 +67,7 @@ impl<'a> Catalog<'a> {
         }
         let value = match path.splitn(3, '/').collect::<Vec<_>>()[..] {
             ["agent", _, ..] => return self.of_agent(&path["agent/".len()..], query),
-            ["catalog" | "health", "service" | "checks", ""] => {
+            ["catalog" | "health", "service" | "checks" | "connect", ""] => {
                 return Err(ConsulResponse::text(400, "Missing service name"));
             }
             ["catalog", "datacenters"] => self.datacenters(),
@@ -77,7 +78,16 @@ impl<'a> Catalog<'a> {
             ["catalog", "service", name] => {
                 query.select(self.named(name, query).map(|one| self.flat_json(one)))?.into()
             }
-            ["health", "service", name] => self.service_health(name, query)?,
+            ["catalog", "connect", name] => {
+                query.select(self.in_mesh(name, query).map(|one| self.flat_json(one)))?.into()
+            }
+            ["health", "service", name] => self.service_health(self.named(name, query), query)?,
+            ["health", "connect", name] => self.service_health(self.in_mesh(name, query), query)?,
+            ["connect", "intentions"] => self.read_intentions("", query)?,
+            ["connect", "intentions", rest] => self.read_intentions(rest, query)?,
+            ["config", intentions::ENTRY_KIND] => self.intention_entries(),
+            ["config", intentions::ENTRY_KIND, name] => self.intention_entry(name)?,
+            ["config", kind, ..] => return Err(ConsulResponse::text(400, intentions::other_entry(kind))),
             ["health", "checks", name] => {
                 query.select(self.named(name, query).flat_map(shapes::checks))?.into()
             }

@@ -27,10 +27,23 @@ impl<'a> Catalog<'a> {
 
     /// The instances of a service that have all wanted tags, by node and id. Those of the `near` node come first.
     pub(crate) fn named(&self, name: &str, query: &Query) -> impl Iterator<Item = Instance<'a>> + use<'a> {
+        self.chosen(self.state.services_everywhere(name).collect(), query)
+    }
+
+    /// The same for the sidecars and native instances that take its calls.
+    pub(crate) fn in_mesh(&self, name: &str, query: &Query) -> impl Iterator<Item = Instance<'a>> + use<'a> {
+        self.chosen(self.state.mesh_instances(name), query)
+    }
+
+    fn chosen(
+        &self,
+        all: Vec<&'a std::sync::Arc<model::ServiceRegistration>>,
+        query: &Query,
+    ) -> impl Iterator<Item = Instance<'a>> + use<'a> {
         let tagged = |one: &Instance<'_>| {
             query.all("tag").all(|wanted| one.service.tags.iter().any(|tag| tag.eq_ignore_ascii_case(wanted)))
         };
-        let visible = self.state.services_everywhere(name).filter_map(|service| self.visible(service));
+        let visible = all.into_iter().filter_map(|service| self.visible(service));
         let mut found: Vec<_> = visible.filter(|one| tagged(one) && self.selects(one.node, query)).collect();
         let near = match query.get("near") {
             Some("_agent") => self.local.map(|node| node.name.as_str()),
@@ -53,8 +66,12 @@ impl<'a> Catalog<'a> {
         Ok(json!(names))
     }
 
-    pub(crate) fn service_health(&self, name: &str, query: &Query) -> Result<Value, ConsulResponse> {
-        let wanted = self.named(name, query).filter(|one| !query.passing || one.health() == Health::Passing);
+    pub(crate) fn service_health(
+        &self,
+        all: impl Iterator<Item = Instance<'a>>,
+        query: &Query,
+    ) -> Result<Value, ConsulResponse> {
+        let wanted = all.filter(|one| !query.passing || one.health() == Health::Passing);
         let entries = wanted.map(|one| {
             let checks: Value =
                 std::iter::once(shapes::node_check(one.node)).chain(shapes::checks(one)).collect();

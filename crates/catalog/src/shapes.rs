@@ -39,7 +39,7 @@ impl Catalog<'_> {
             "CreateIndex" | "ModifyIndex" => (name, value),
             _ => (format!("Service{name}"), value),
         });
-        node.chain(service).chain([("ServiceKind".to_owned(), json!(""))]).collect()
+        node.chain([("ServiceKind".to_owned(), json!(""))]).chain(service).collect()
     }
 }
 
@@ -51,6 +51,9 @@ pub(crate) fn agent_service(instance: Instance<'_>) -> Value {
         "Address": address, "Port": service.port, "EnableTagOverride": false,
         "Weights": {"Passing": service.weight(Health::Passing), "Warning": service.weight(Health::Warning)},
     });
+    for (field, value) in service.consul_mesh_fields(str::to_owned) {
+        shown[field] = value;
+    }
     let own = family_tags(address).iter().map(|tag| (*tag, address, service.port));
     for (tag, address, port) in own.chain(service.tagged_addresses()) {
         shown["TaggedAddresses"][tag] = json!({"Address": address, "Port": port});
@@ -64,7 +67,7 @@ pub(crate) fn service(instance: Instance<'_>) -> Value {
         "Proxy": {"MeshGateway": {}, "Expose": {}}, "Connect": {},
         "CreateIndex": instance.service.create_index, "ModifyIndex": instance.service.changed_index(),
     });
-    fields(agent_service(instance)).chain(fields(more)).collect()
+    fields(more).chain(fields(agent_service(instance))).collect()
 }
 
 pub(crate) fn checks(Instance { service, node }: Instance<'_>) -> impl Iterator<Item = Value> {

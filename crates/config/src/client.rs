@@ -92,6 +92,9 @@ pub struct Client {
     pub host_volume: BTreeMap<String, HostVolume>,
     /// Networks that ports may be bound to, by name.
     pub host_network: BTreeMap<String, HostNetwork>,
+    /// Where the node sends the output of its tasks.
+    #[serde(skip_serializing)]
+    pub log_sink: BTreeMap<String, crate::LogSink>,
     /// Open the ports of `bridge` and `cni/*` networks on every address, unless the node has a `host_network`.
     pub bind_wildcard_default_host_network: bool,
     /// Parent of the control groups of tasks.
@@ -172,6 +175,7 @@ impl Default for Client {
             disable_remote_exec: false,
             host_volume: BTreeMap::new(),
             host_network: BTreeMap::new(),
+            log_sink: BTreeMap::new(),
             bind_wildcard_default_host_network: true,
             cgroup_parent: "nomad.slice".to_owned(),
             task_log_group: String::new(),

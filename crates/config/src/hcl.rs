@@ -2,7 +2,7 @@
 
 use super::node::{Node, Value, insert};
 use hcl1::SyntaxError;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The keys and blocks whose values are texts of the user's own. A number there is the text that was written.
 const TEXTS: &[&str] = &[
@@ -29,7 +29,29 @@ pub(crate) fn parse(text: &str) -> Result<Node, SyntaxError> {
 
 /// Parses a file in which repeated blocks named in `lists` form a list and are not merged.
 pub(crate) fn parse_with_lists(text: &str, lists: &[&str]) -> Result<Node, SyntaxError> {
-    Ok(Node { line: 1, value: block(hcl1::parse(text)?, lists, false) })
+    let items = hcl1::parse(text)?;
+    refuse_repeated_sinks(&items)?;
+    Ok(Node { line: 1, value: block(items, lists, false) })
+}
+
+/// Merging two sinks would send the token of one to the address of the other.
+fn refuse_repeated_sinks(items: &[hcl1::Item]) -> Result<(), SyntaxError> {
+    let of_client =
+        items.iter().filter(|item| item.key == "client").flat_map(|item| match &item.node.value {
+            hcl1::Value::Block(inner) => &inner[..],
+            _ => &[],
+        });
+    let mut names = BTreeSet::new();
+    for sink in of_client.filter(|item| item.key == "log_sink") {
+        if let Some(name) = sink.labels.first().filter(|name| !names.insert(*name)) {
+            return Err(SyntaxError {
+                at: sink.at,
+                message: format!("there is a log_sink {name:?} already"),
+                go_text: None,
+            });
+        }
+    }
+    Ok(())
 }
 
 fn block(items: Vec<hcl1::Item>, lists: &[&str], is_text: bool) -> Value {
@@ -140,5 +162,13 @@ EOF
         let tree = parse("a = <<E\nx\ny\nE\nb = 1\n").unwrap();
         let Value::Block(map) = tree.value else { panic!("a file is a block") };
         assert_eq!((map["a"].line, map["b"].line), (1, 5));
+    }
+
+    #[test]
+    fn two_sinks_need_two_names() {
+        let with =
+            |name| super::parse(&format!("client {{\nlog_sink \"a\" {{}}\nlog_sink \"{name}\" {{}}\n}}"));
+        assert!(with("b").is_ok());
+        assert_eq!(with("a").unwrap_err().at.line, 3);
     }
 }

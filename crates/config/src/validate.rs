@@ -60,6 +60,7 @@ impl Config {
             self.audit.validate(&mut faults);
         }
         self.limits.validate(&mut faults);
+        self.client.log_sink.iter().for_each(|(name, sink)| sink.validate(name, &mut faults));
         self.telemetry.validate(&mut faults);
         self.server.client_introduction.validate(&mut faults);
         self.server.autoscaling.validate(&mut faults);

@@ -13,6 +13,7 @@ mod capabilities;
 mod clock;
 pub mod cni;
 mod config_reader;
+mod connect_proxy;
 pub mod denied_users;
 mod device_edits;
 pub mod device_settings;

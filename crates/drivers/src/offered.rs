@@ -110,6 +110,8 @@ impl Drivers {
         if options.mock_driver_enabled {
             add(Arc::new(mock::MockDriver));
         }
+        let proxy = crate::connect_proxy::ConnectProxy(context.exe.clone());
+        by_name.insert(model::mesh::PROXY, Arc::new(SupervisedDriver::new(proxy, &context)));
         Drivers { by_name, docker }
     }
 
@@ -138,7 +140,8 @@ impl Drivers {
         self.docker.clone()
     }
 
+    /// Those that the node lists.
     pub fn iter(&self) -> impl Iterator<Item = &Arc<dyn Driver>> {
-        self.by_name.values()
+        self.by_name.values().filter(|driver| driver.name() != model::mesh::PROXY)
     }
 }

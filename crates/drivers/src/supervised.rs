@@ -32,6 +32,7 @@ use cgroup_hierarchies::Hierarchies;
 pub use orphan::end_all;
 pub use start::{has_rebooted, is_lost};
 
+pub const READY_LIMIT: std::time::Duration = std::time::Duration::from_secs(20);
 const UNSEEN_NETWORK: &str =
     "only containers can join this network: the agent does not see the machine's processes";
 
@@ -48,6 +49,11 @@ pub struct Plan {
 
 /// A driver that runs a process.
 pub trait Program: Send + Sync + 'static {
+    /// Whether a shell, a script check or a hook may run beside the program.
+    fn runs_commands(&self) -> bool {
+        true
+    }
+
     /// The name used in job files.
     fn name(&self) -> &'static str;
     fn fingerprint(&self, now_ns: i64) -> BoxFuture<'_, DriverInfo> {
@@ -59,6 +65,11 @@ pub trait Program: Send + Sync + 'static {
     /// Rejects a configuration that the driver cannot apply in full.
     fn validate(&self, config: &BTreeMap<String, Value>) -> Result<(), ConfigError>;
     fn plan(&self, task: &TaskConfig) -> Result<Plan, StartFailure>;
+
+    /// A task counts as started once this holds, or [`READY_LIMIT`] has passed. If it ends before, its start has failed.
+    fn is_ready(&self, _task: &TaskConfig) -> bool {
+        true
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -165,7 +176,7 @@ impl<P: Program> Driver for SupervisedDriver<P> {
         task: &'a TaskConfig,
         progress: &'a Progress,
     ) -> BoxFuture<'a, Result<(), StartFailure>> {
-        if self.abilities().root == Root::Host && task.dns != Dns::default() {
+        if self.program.runs_commands() && self.abilities().root == Root::Host && task.dns != Dns::default() {
             let why = format!("tasks of {} read the machine's /etc/resolv.conf", self.name());
             report(progress, &format!("The network's \"dns\" block has no effect: {why}"));
         }
@@ -180,6 +191,16 @@ impl<P: Program> Driver for SupervisedDriver<P> {
             let mut spec = self.specification(&task)?;
             mount_name_files(&task, &mut spec.launch)?;
             let handle = start::start(&self.context.exe, &task, &spec).await?;
+            let began = tokio::time::Instant::now();
+            while !self.program.is_ready(&task) && began.elapsed() < READY_LIMIT {
+                if tokio::time::timeout(READY_LIMIT / 2_000, handle.wait()).await.is_ok() {
+                    handle.acknowledge().await;
+                    return Err(StartFailure::recoverable(format!(
+                        "it ended before it was ready; see alloc logs -stderr -task {}",
+                        task.task
+                    )));
+                }
+            }
             Ok(handle as Arc<dyn TaskHandle>)
         }
         .boxed()
@@ -187,6 +208,12 @@ impl<P: Program> Driver for SupervisedDriver<P> {
 
     fn exec(&self, task: TaskConfig, exec: ExecCommand) -> BoxFuture<'_, Result<ExecProcess, HandleError>> {
         async move {
+            if !self.program.runs_commands() {
+                return Err(HandleError(format!(
+                    "no command can run in a task of {}; name another task",
+                    self.name()
+                )));
+            }
             let spec = self.specification(&task).map_err(|failure| HandleError(failure.message))?;
             exec_in_task::run(&self.context.exe, &task, spec.launch, exec).map_err(HandleError)
         }

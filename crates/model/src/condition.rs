@@ -7,6 +7,8 @@ use crate::{JobKey, Node, NodeId};
 
 /// The attribute in which a node repeats by how many seconds its clock is ahead of its server's. Absent if they agree.
 pub const CLOCK_SKEW: &str = "unique.drover.clock_skew_seconds";
+/// The attribute in which a node says which of its log sinks has been failing for a while, and why.
+pub const FAILING_SINK: &str = "unique.drover.failing_log_sink";
 /// A clock that differs by this many seconds or more is off.
 pub const CLOCK_OFF_SECONDS: i64 = 5;
 
@@ -52,6 +54,7 @@ named!(
         Unknown = "unknown",
         AddressChanged = "address changed",
         ClockOff = "clock is off",
+        LogsStuck = "logs not shipped",
         /// A template of a task lacks its data.
         CannotStart = "cannot start",
         CrashLoop = "crash loop",

@@ -127,7 +127,8 @@ impl Namespace {
             let used = |known: &String| known == used;
             (!enabled.is_empty() && !enabled.iter().any(used)) || disabled.iter().any(used)
         };
-        let drivers = job.task_groups.iter().flat_map(|group| &group.tasks).map(|task| task.driver.as_str());
+        let drivers =
+            job.task_groups.iter().flat_map(|group| &group.tasks).filter_map(|task| task.needed_driver());
         let drivers: Vec<&str> = drivers
             .filter(|driver| {
                 refused(&capabilities.enabled_task_drivers, &capabilities.disabled_task_drivers, driver)

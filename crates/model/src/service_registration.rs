@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 pub use health::{CheckState, Health};
 
 use crate::id::{AllocId, NodeId};
+use crate::mesh::{Entrance, SIDECAR_SUFFIX};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
@@ -40,6 +41,8 @@ pub struct Details {
     pub passing_weight: u16,
     pub warning_weight: u16,
     pub checks: Vec<CheckState>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entrance: Option<Box<Entrance>>,
     /// Index of the last change of the details.
     pub index: u64,
 }
@@ -50,6 +53,32 @@ pub fn registration_id(alloc: AllocId, of: &str, service: &str, port_label: &str
 }
 
 impl ServiceRegistration {
+    /// The service of the mesh for which this instance takes calls, and how.
+    pub fn entrance(&self) -> Option<(&str, &Entrance)> {
+        Some(match self.details.as_ref()?.entrance.as_deref()? {
+            native @ Entrance::Native => (&self.service_name, native),
+            sidecar => (self.service_name.strip_suffix(SIDECAR_SUFFIX)?, sidecar),
+        })
+    }
+
+    /// The fields that Consul has for a service in the mesh. `id` gives a registration's id there.
+    pub fn consul_mesh_fields(&self, id: impl Fn(&str) -> String) -> Vec<(&'static str, serde_json::Value)> {
+        use serde_json::json;
+        match self.entrance() {
+            None => Vec::new(),
+            Some((_, Entrance::Native)) => vec![("Connect", json!({"Native": true}))],
+            Some((name, Entrance::Sidecar { service_id, local_address, local_port, upstreams })) => {
+                let upstream = |(name, port): &(String, i64)| json!({"DestinationType": "service", "DestinationName": name, "LocalBindPort": port});
+                let proxy = json!({
+                    "DestinationServiceName": name, "DestinationServiceID": id(service_id),
+                    "LocalServiceAddress": local_address, "LocalServicePort": local_port,
+                    "Upstreams": Vec::from_iter(upstreams.iter().map(upstream)), "MeshGateway": {}, "Expose": {},
+                });
+                vec![("Kind", json!(crate::mesh::PROXY)), ("Proxy", proxy)]
+            }
+        }
+    }
+
     pub fn checks(&self) -> &[CheckState] {
         self.details.as_ref().map_or(&[], |details| &details.checks)
     }

@@ -87,6 +87,7 @@ impl State {
         if !self.has_namespace(&job.namespace) {
             return Err(Refusal::NoSuchNamespace { job: job.id.clone(), namespace: job.namespace.clone() });
         }
+        self.check_mesh_names(job)?;
         let existing = self.job(&job.key()).cloned();
         let mut tx = Tx::begin(self, now_ns, "");
         let outcome = tx.apply_registration(job.clone(), eval.clone(), existing.as_deref(), false, None);

@@ -109,6 +109,12 @@ pub enum Refusal {
     NodeIsDraining,
     #[error("another agent has just become this node")]
     NodeIsHeld,
+    #[error("the service mesh has just changed; try again")]
+    MeshHasChanged,
+    #[error(
+        "the service {name:?} in the mesh belongs to another namespace, while a job or an intention has that name"
+    )]
+    MeshNameIsTaken { name: String },
     #[error("the node has no such copy; a copy gets a new id each time that it starts")]
     UnknownCopy,
     #[error("the former node still sends heartbeats")]

@@ -28,6 +28,7 @@
 //! | 73 | their attachments | namespace NUL id NUL node id (16 bytes) |
 //! | 74 | the namespaces of CSI snapshots | length of the plugin's id (u64, big-endian), plugin id, snapshot id |
 //! | 80 | what needs attention | `j` namespace NUL id, `n` node id (16 bytes), or `s` and a server's name |
+//! | 81 | the service mesh | destination NUL source for an intention, none for the authority |
 //! | 96 | parts of a snapshot that is being restored | number (u64, big-endian) |
 //!
 //! Job versions sort before the rows that refer to them. Ids are random, so keys start with the create index: rows
@@ -38,6 +39,7 @@ mod cluster;
 mod condition;
 mod csi;
 pub mod load;
+mod mesh;
 mod of_job;
 mod restore;
 
@@ -168,6 +170,7 @@ impl RowKey {
             csi::ATTACHMENT => "CSI Attachments",
             csi::SNAPSHOT => "CSI Snapshots",
             condition::CONDITION => "Conditions",
+            mesh::MESH => "Service Mesh",
             restore::PART => "Restore Parts",
             _ => return None,
         })
@@ -299,6 +302,7 @@ impl State {
             acl::FIRST..=acl::BOOTSTRAP => self.acl_row(key),
             csi::VOLUME..=csi::SNAPSHOT => self.csi_row(key),
             condition::CONDITION => self.condition_row(key),
+            mesh::MESH => self.mesh_row(key),
             restore::PART => self.row_of_restore(key),
             _ => self.cluster_row(key),
         }
@@ -338,6 +342,7 @@ impl State {
             .chain(self.keys_of_jobs())
             .chain(self.csi_keys())
             .chain(self.conditions.keys().map(RowKey::condition))
+            .chain(self.mesh_keys())
             .chain(self.keys_of_restore())
     }
 
@@ -348,6 +353,7 @@ impl State {
             acl::FIRST..=acl::BOOTSTRAP => self.load_acl_row(&key, value),
             csi::VOLUME..=csi::SNAPSHOT => self.load_csi_row(&key, value),
             condition::CONDITION => self.load_condition_row(&key, value),
+            mesh::MESH => self.load_mesh_row(&key, value),
             restore::PART => self.load_row_of_restore(&key, value),
             _ => self.load_cluster_row(key, value),
         }

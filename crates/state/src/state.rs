@@ -7,6 +7,7 @@ pub(crate) mod dependencies;
 pub(crate) mod difference;
 mod disks;
 pub(crate) mod gate;
+pub(crate) mod mesh;
 pub(crate) mod pacing;
 pub(crate) mod progress;
 mod quota;
@@ -59,6 +60,7 @@ pub struct State {
     pub(crate) cluster: Cluster,
     pub(crate) variables: Variables,
     pub(crate) services: Services,
+    pub(crate) mesh: Arc<mesh::Mesh>,
     pub(crate) conditions: OrdMap<Subject, Arc<Condition>>,
     /// Behind one pointer, because every command clones the state and few change these tables.
     pub(crate) acl: Arc<crate::table::acl::Acl>,

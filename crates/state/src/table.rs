@@ -42,11 +42,13 @@ pub enum Table {
     AllocRemovals,
     /// What needs attention.
     Conditions,
+    /// Intentions, and the authority of the service mesh.
+    Mesh,
 }
 
 impl Table {
     /// Every table, in the order of its number.
-    pub const ALL: [Table; 16] = [
+    pub const ALL: [Table; 17] = [
         Table::Jobs,
         Table::JobSummaries,
         Table::Evals,
@@ -63,6 +65,7 @@ impl Table {
         Table::Volumes,
         Table::AllocRemovals,
         Table::Conditions,
+        Table::Mesh,
     ];
 
     /// The table's position in per-table arrays.

@@ -16,6 +16,7 @@ mod escape;
 pub(crate) mod extra_file;
 mod key;
 mod math;
+mod mesh;
 mod node;
 pub(crate) mod parse;
 mod reading;
@@ -97,7 +98,7 @@ const GO: [&[Function]; 3] = [builtin::TABLE, compare::TABLE, escape::TABLE];
 
 pub(crate) static FUNCTIONS: LazyLock<BTreeMap<&'static str, (&'static Function, Reading)>> =
     LazyLock::new(|| {
-        let tables: [&'static [Function]; 19] = [
+        let tables: [&'static [Function]; 20] = [
             address::TABLE,
             collection::TABLE,
             encode::TABLE,
@@ -107,6 +108,7 @@ pub(crate) static FUNCTIONS: LazyLock<BTreeMap<&'static str, (&'static Function,
             key::TABLE,
             math::TABLE,
             node::TABLE,
+            mesh::TABLE,
             parse::TABLE,
             refused::TABLE,
             scratch::TABLE,

@@ -55,6 +55,10 @@ pub struct ConsulRead {
 }
 
 impl ConsulRead {
+    /// The routes of the service mesh.
+    pub const ROOTS: &'static str = "agent/connect/ca/roots";
+    pub const LEAF: &'static str = "agent/connect/ca/leaf/";
+    pub const CONNECT: &'static str = "health/connect/";
     /// The route of the list of datacenters.
     pub const DATACENTERS: &'static str = "catalog/datacenters";
     /// The route whose answer a template gets as a text: the name of the node of Consul's agent.

@@ -73,7 +73,7 @@ pub enum Query {
     Nodes(NodeQuery),
 }
 
-/// What a template asks about nodes.
+/// What the servers answer in Consul's form: nodes, and the service mesh.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum NodeQuery {
     /// The names of their datacenters.
@@ -81,6 +81,8 @@ pub enum NodeQuery {
     All,
     /// The node with this name or id, and its services. An empty name stands for the task's own node.
     One(String),
+    /// A read of Consul's API about the service mesh, by its path below `/v1/`.
+    Mesh(String),
 }
 
 /// A search of all namespaces, without regard to case.

@@ -33,7 +33,7 @@ pub struct ClientTls {
 }
 
 impl ClientTls {
-    /// Reads the files and performs the handshake with `host`. `protocol` is the ALPN name.
+    /// Reads the files and performs the handshake with `host`. `protocol` is the ALPN name, or empty.
     ///
     /// # Errors
     /// A file cannot be used, or the handshake fails.
@@ -49,7 +49,7 @@ impl ClientTls {
             .map_err(|_| io::Error::other(format!("{name:?} is not a valid server name")))?;
         // A new configuration resumes no session, which would hide a certificate that has expired since.
         let mut config = self.config().map_err(io::Error::other)?;
-        config.alpn_protocols = vec![protocol.to_vec()];
+        config.alpn_protocols = Vec::from_iter((!protocol.is_empty()).then(|| protocol.to_vec()));
         TlsConnector::from(Arc::new(config)).connect(server, tcp).await
     }
 

@@ -39,6 +39,8 @@ const NOTICES: &[(&str, &str)] = &[
     ("variable-save", "The variable was saved."),
     ("variable-delete", "The variable was deleted."),
     ("template-save", "The template was saved."),
+    ("intention-save", "The intention was saved."),
+    ("intention-delete", "The intention was deleted."),
     ("object-save", "Saved."),
     ("object-delete", "Deleted."),
 ];
@@ -65,6 +67,7 @@ pub fn act(cx: &Context) -> Result<Option<String>, Interrupt> {
         (("variable", "delete"), ["variables", "var", path @ ..]) => {
             stored::delete_variable(cx, &path.join("/"))
         }
+        (("intention", verb), ["intentions"]) => stored::intention(cx, verb),
         (("object", verb), ["administration", kind, id]) => stored::administer(cx, kind, id, verb),
         _ => Err(unknown(cx)),
     };

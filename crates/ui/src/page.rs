@@ -12,6 +12,7 @@ pub(crate) mod evaluations;
 pub(crate) mod exec;
 pub(crate) mod files;
 pub(crate) mod group;
+pub(crate) mod intentions;
 pub(crate) mod job;
 pub(crate) mod job_lists;
 pub(crate) mod job_usage;

@@ -55,6 +55,7 @@ fn choose(cx: &Context) -> Result<Page, Interrupt> {
         ["evaluations"] => evaluations::page(cx),
         ["activity"] => activity::page(cx),
         ["search"] => search::page(cx),
+        ["intentions"] => crate::page::intentions::page(cx),
         ["variables"] => variables::page(cx, ""),
         ["variables", "new"] => variable::form(cx, ""),
         ["variables", "path", path @ ..] => variables::page(cx, &path.join("/")),

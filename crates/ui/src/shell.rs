@@ -7,7 +7,7 @@ use crate::part::text::external_link;
 use crate::{Context, Need, Page, Session, act, assets, regions};
 
 /// The navigation: name, path, keys, and the right without which the entry is hidden.
-const MENU: [(&str, &str, &str, Option<Need>); 10] = [
+const MENU: [(&str, &str, &str, Option<Need>); 11] = [
     ("Jobs", "jobs", "g j", None),
     ("Clients", "clients", "g c", Some(Need::NodeRead)),
     ("Servers", "servers", "g s", Some(Need::NodeRead)),
@@ -16,6 +16,7 @@ const MENU: [(&str, &str, &str, Option<Need>); 10] = [
     ("Activity", "activity", "g y", None),
     ("Evaluations", "evaluations", "g e", None),
     ("Variables", "variables", "g v", None),
+    ("Intentions", "intentions", "g i", None),
     ("Storage", "storage", "g r", None),
     ("Administration", "administration", "g a", Some(Need::Management)),
 ];

@@ -216,6 +216,7 @@ impl Jobs<'_> {
         if region_is_empty {
             job.region.clear();
         }
+        job.use_own_proxies();
         if let Some(text) = job.incomplete() {
             return Err(ApiError::Refused(text));
         }
@@ -259,6 +260,7 @@ impl Jobs<'_> {
             return Err(no_path());
         }
         job.region.clone_from(region);
+        job.use_own_proxies();
         if let Some(text) = job.incomplete() {
             return Err(ApiError::Refused(text));
         }

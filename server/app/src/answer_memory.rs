@@ -118,7 +118,9 @@ impl AnswerMemory {
         if size > self.part {
             return used.alone == 0;
         }
-        used.in_all + size <= self.total && used.by_team.get(team).unwrap_or(&0) + size <= self.part
+        // Operators must still be able to look when the teams have taken all.
+        (used.in_all + size <= self.total || *team == Team::Management)
+            && used.by_team.get(team).unwrap_or(&0) + size <= self.part
     }
 
     fn take(

@@ -36,6 +36,7 @@ pub mod leader;
 pub mod limits;
 pub mod login;
 pub mod long_work;
+pub mod mesh;
 pub mod message;
 pub mod metrics;
 pub mod multiregion;
@@ -67,7 +68,9 @@ use runtime::{Clock, Metrics, Mint};
 use state::{Command, Envelope, Outcome, State, Urgency};
 use tokio::sync::watch::{Receiver, Sender};
 
-pub use self::parts::{Access, Acls, Csi, Identities, Jobs, Keys, Logins, Policies, Regions, Variables};
+pub use self::parts::{
+    Access, Acls, Csi, Identities, Jobs, Keys, Logins, Mesh, Policies, Regions, Variables,
+};
 use crate::error::ApiError;
 use crate::events::Events;
 use crate::keystore::Keystore;
@@ -104,6 +107,8 @@ pub struct App {
     pub leader: LeaderState,
     /// Held while a snapshot is being restored.
     pub(crate) restoring: tokio::sync::Mutex<()>,
+    /// Held from the check of a change to the mesh until it is applied.
+    changing_mesh: tokio::sync::Mutex<()>,
 }
 
 /// What requests share with the tasks in `leader`. Every server has it, and only the leader's is in use.
@@ -199,6 +204,7 @@ impl App {
                 failed_elsewhere: parking_lot::Mutex::default(),
             },
             restoring: tokio::sync::Mutex::default(),
+            changing_mesh: tokio::sync::Mutex::default(),
             options,
             raft,
         })

@@ -166,6 +166,20 @@ impl Request {
     }
 }
 
+impl Body {
+    /// Reads a stream to its end.
+    pub(crate) async fn whole(self) -> Result<Bytes, crate::error::ApiError> {
+        use futures::TryStreamExt;
+        match self {
+            Body::Full(body) => Ok(body),
+            Body::Stream(parts) => {
+                let joined = parts.map_ok(Vec::from).try_concat().await;
+                joined.map(Bytes::from).map_err(|error| crate::error::ApiError::Internal(error.to_string()))
+            }
+        }
+    }
+}
+
 impl Response {
     pub fn empty(status: StatusCode) -> Self {
         Response {

@@ -24,7 +24,7 @@ use self::copy::{Checked, CopyAnswer};
 use super::App;
 use super::jobs::JobWriteResult;
 use crate::error::ApiError;
-use crate::message::{Body, Request, Response};
+use crate::message::{Request, Response};
 
 /// How often a registration begins again because another one of the same job came between.
 const TRIES: u32 = 5;
@@ -191,9 +191,7 @@ impl App {
         let answer = answer.unwrap_or_else(ApiError::into_response);
         let code = answer.error_code();
         let Response { status, body, .. } = answer;
-        let Body::Full(body) = body else {
-            return Err(ApiError::Internal(format!("region \"{region}\" streams its answer")));
-        };
+        let body = body.whole().await?;
         let text = format!("region \"{region}\": {}", String::from_utf8_lossy(&body));
         let error = match status {
             StatusCode::OK => return Ok(body),

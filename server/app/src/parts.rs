@@ -33,6 +33,12 @@ pub struct Jobs<'a> {
     pub(super) app: &'a App,
 }
 
+/// The authority and the intentions of the service mesh.
+#[derive(Clone, Copy)]
+pub struct Mesh<'a> {
+    pub(super) app: &'a App,
+}
+
 /// The root keys, and their way between servers.
 #[derive(Clone, Copy)]
 pub struct Keys<'a> {
@@ -82,6 +88,10 @@ impl App {
 
     pub fn jobs(&self) -> Jobs<'_> {
         Jobs { app: self }
+    }
+
+    pub fn mesh(&self) -> Mesh<'_> {
+        Mesh { app: self }
     }
 
     pub fn keys(&self) -> Keys<'_> {

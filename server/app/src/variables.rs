@@ -34,6 +34,9 @@ impl Variables<'_> {
         if let Err(error) = self.app.acls().reseal_secrets(&key_id).await {
             tracing::warn!(?error, "failed to re-encrypt the secrets of tokens; they keep their old key");
         }
+        if let Err(error) = self.app.mesh().reseal().await {
+            tracing::warn!(?error, "failed to re-encrypt the authority of the mesh; it keeps its old key");
+        }
         let state = self.app.state();
         let old = state.variables_with_prefix(None, "").into_iter().filter(|one| one.key_id != key_id);
         let old: Vec<Arc<Variable>> = old.filter(|one| !one.data.is_empty()).cloned().collect();

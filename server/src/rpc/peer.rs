@@ -25,6 +25,7 @@ use transport::{Peer, Role};
 
 use crate::http::HttpApp;
 use crate::http::forwarded;
+use crate::http::handlers::consul::last_known;
 use app::answer_memory::SMALL;
 use app::error::ApiError;
 use app::exec_stream::ExecStream;
@@ -331,6 +332,13 @@ fn head(answer: message::Response) -> (HttpChunk, Body) {
 
 fn chunks(mut answer: message::Response) -> Chunks {
     let held = answer.held.take();
+    // A body stays counted only while it is sent in pieces. One that the agent keeps for an outage has to come whole.
+    if let Body::Full(body) = &answer.body
+        && held.is_some()
+        && !answer.headers.contains_key(last_known::HEADER)
+    {
+        answer.body = Body::Stream(futures::stream::iter([Ok(body.clone())]).boxed());
+    }
     let (mut first, body) = head(answer);
     match body {
         Body::Full(body) => {

@@ -4,6 +4,7 @@
 //! unrelated change costs a comparison but no message.
 
 mod instances;
+mod mesh;
 mod nodes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,7 +30,7 @@ use super::agent::send;
 use app::App;
 use app::sessions::AgentQueue;
 
-const TABLES: [Table; 4] = [Table::Nodes, Table::Acl, Table::Variables, Table::Services];
+const TABLES: [Table; 5] = [Table::Mesh, Table::Nodes, Table::Acl, Table::Variables, Table::Services];
 /// Maximum size of one result, in bytes.
 const RESULT_BYTES_MAX: usize = 8 << 20;
 /// Changes within this window are sent together.
@@ -108,9 +109,9 @@ impl Subscriptions {
                 self.subscribed.lock().values().any(|one| {
                     !one.question.alloc_id.is_empty() && asker(&state, node, &one.question).is_none()
                 });
-            for (question, digest) in self.due(&state, node, rights) {
+            for (question, digest) in self.due(app, &state, node, rights) {
                 let result = run_query(app, &state, node, &rights(&question), &question).await;
-                let settled = ["", DENIED, nodes::DENIED].contains(&result.error.as_str());
+                let settled = ["", DENIED, nodes::DENIED, mesh::DENIED].contains(&result.error.as_str());
                 failed |= !settled;
                 if let Some(subscribed) = self.subscribed.lock().get_mut(&question.number) {
                     subscribed.sent_digest = settled.then_some(digest);
@@ -128,13 +129,14 @@ impl Subscriptions {
     /// The queries whose result differs from the one last sent.
     fn due(
         &self,
+        app: &App,
         state: &State,
         node: NodeId,
         rights: impl Fn(&DataQuestion) -> Rights,
     ) -> Vec<(DataQuestion, u64)> {
         let subscribed = self.subscribed.lock();
         let digests = subscribed.values().map(|subscribed| {
-            (subscribed, digest(state, node, &rights(&subscribed.question), &subscribed.question))
+            (subscribed, digest(app, state, node, &rights(&subscribed.question), &subscribed.question))
         });
         let due = digests.filter(|(subscribed, digest)| subscribed.sent_digest != Some(*digest));
         due.map(|(subscribed, digest)| (subscribed.question.clone(), digest)).collect()
@@ -167,7 +169,7 @@ fn is_listed(rights: &Rights, variable: &Variable) -> bool {
 }
 
 /// A hash that changes whenever the query's result does.
-fn digest(state: &State, node: NodeId, rights: &Rights, question: &DataQuestion) -> u64 {
+fn digest(app: &App, state: &State, node: NodeId, rights: &Rights, question: &DataQuestion) -> u64 {
     let mut hasher = DefaultHasher::new();
     (*rights == Rights::default()).hash(&mut hasher);
     let namespace = &question.namespace;
@@ -200,6 +202,10 @@ fn digest(state: &State, node: NodeId, rights: &Rights, question: &DataQuestion)
         }
         Some(about @ (About::Datacenters(_) | About::Nodes(_) | About::Node(_))) => {
             nodes::digest(state, rights, node, about, &mut hasher);
+        }
+        Some(About::Mesh(path)) => {
+            let alloc = asker(state, node, question).map(|alloc| &**alloc);
+            mesh::Question { app, state, rights, alloc, path }.digest(&mut hasher);
         }
         // These are answered once; the agent asks again for its next DNS question.
         Some(About::DnsNode(_) | About::DnsAddress(_) | About::DnsDatacenter(_)) | None => {}
@@ -254,6 +260,13 @@ async fn run_query(
         Some(About::Services(_)) => result.instances = names(state, namespace),
         Some(about @ (About::Datacenters(_) | About::Nodes(_) | About::Node(_))) => {
             result = Told { number: question.number, ..nodes::answer(state, rights, node, about) };
+        }
+        Some(About::Mesh(path)) => {
+            let alloc = asker(state, node, question).map(|alloc| &**alloc);
+            match Box::pin(mesh::Question { app, state, rights, alloc, path }.answer()).await {
+                Ok(json) => result.json = json,
+                Err(why) => result.error = why,
+            }
         }
         Some(about) => result.instances = instances::answer(state, namespace, about),
         None => "this server does not support this kind of template query".clone_into(&mut result.error),

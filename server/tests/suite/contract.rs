@@ -26,6 +26,8 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("GET /v1/openapi.json", "the document of this interface"),
     ("GET /v1/operator/replication", "why a region does not copy, and what it would lose"),
     ("GET /v1/consul/v1/*path", "Consul's read API"),
+    ("PUT /v1/consul/v1/*path", "intentions"),
+    ("DELETE /v1/consul/v1/*path", "intentions"),
     ("PUT /ui/*rest", "the forms of the web interface"),
     ("GET /v1/job/*job/explain", "why a job is where it is"),
     ("GET /v1/evaluation/:eval/explain", "what an evaluation saw"),

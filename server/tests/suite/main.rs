@@ -21,6 +21,7 @@ mod openapi;
 mod page_token;
 mod refusals;
 mod routes;
+mod scrapes;
 mod slow_bodies;
 mod throttle;
 mod topics;

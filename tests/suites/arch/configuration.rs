@@ -36,6 +36,7 @@ fn every_key_is_read_or_named_at_the_start() {
         "server/src/http/pipeline/listener.rs",
         "server/src/http/pipeline/read.rs",
         "server/src/http/pipeline/throttle.rs",
+        "server/src/http/handlers/snapshot.rs",
         "server/src/http/handlers/ui.rs",
     ];
     // Checking or testing a key does not give it an effect.

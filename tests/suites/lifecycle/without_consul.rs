@@ -18,8 +18,8 @@ async fn services_need_no_consul_and_the_mesh_does() {
 
     let group = &mut job["Job"]["TaskGroups"][0];
     group["Networks"] = json!([{ "Mode": "bridge" }]);
-    group["Services"][0]["Connect"] = json!({ "SidecarService": {} });
-    let wanted = "group \"g\": service \"web\": block connect.sidecar_service needs Consul";
+    group["Services"][0]["Connect"] = json!({ "SidecarService": { "Proxy": { "TransparentProxy": {} } } });
+    let wanted = "group \"g\": service \"web\": transparent_proxy is not supported";
     for (path, body) in [("/v1/jobs", &job), ("/v1/job/web/plan", &job)] {
         let refused = cluster.put(0, path, body).await.unwrap_err().to_string();
         assert!(refused.contains(wanted), "{path}: {refused}");

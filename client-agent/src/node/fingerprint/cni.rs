@@ -14,6 +14,7 @@ pub(crate) fn fingerprint(settings: &Settings, attributes: &mut Attributes, reso
     if !nix::unistd::geteuid().is_root() {
         return;
     }
+    put(attributes, "nomad.bridge.hairpin_mode", settings.hairpin);
     resources.networks.retain(|network| !network.mode.starts_with("cni/"));
     attributes.retain(|key, _| !key.starts_with(VERSIONS));
     let has = |name: &str| settings.plugins.iter().any(|place| place.join(name).is_file());

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::registrations::Wanted;
+use crate::peers::services::is_alias;
 use crate::peers::services::{CheckSpec, ServiceIdentity};
 
 /// The key of the metadata that names the node whose agent owns an entry.
@@ -29,13 +30,20 @@ impl Wanted {
             let own = &self.services.for_consul[&service.id];
             let specs = service.checks().iter().filter_map(|state| self.services.checks.get(&state.id));
             let tagged = service.tagged_addresses().map(|(tag, host, port)| (tag, json!({"Address": host, "Port": port})));
-            let body = json!({
+            let mut body = json!({
                 "ID": id, "Name": service.service_name, "Address": service.address, "Port": service.port,
                 "Tags": service.tags, "EnableTagOverride": own.enable_tag_override,
                 "Meta": service.consul_meta(), "TaggedAddresses": tagged.collect::<Value>(),
                 "Weights": {"Passing": service.weight(Health::Passing), "Warning": service.weight(Health::Warning)},
                 "Checks": specs.map(|spec| check(prefix, spec)).collect::<Value>(),
             });
+            for (field, value) in service.consul_mesh_fields(|id| id.replacen("_nomad-task-", prefix, 1)) {
+                body[field] = value;
+            }
+            let beside = body["Proxy"]["DestinationServiceID"].clone();
+            if let (Some(alias), Some(checks)) = (service.checks().iter().find(|one| is_alias(one)), body["Checks"].as_array_mut()) {
+                checks.push(json!({"CheckID": check_id(prefix, &alias.id), "Name": alias.name, "AliasService": beside}));
+            }
             Entry { id, prefix, body, service, identity: own.identity.as_ref() }
         });
         entries.collect()

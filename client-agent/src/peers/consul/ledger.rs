@@ -22,6 +22,8 @@ pub(crate) struct Ledger {
     /// Locked while the file is written, so that an older content never replaces a newer one.
     path: Mutex<PathBuf>,
     kept: Mutex<Kept>,
+    /// Tokens with which a proxy could not read. The next comparison asks Consul whether it still has them.
+    pub(super) doubted: Mutex<BTreeSet<String>>,
     alive: Mutex<BTreeSet<AllocId>>,
 }
 
@@ -68,7 +70,12 @@ impl Ledger {
             Kept::default()
         });
         kept.before_logins.retain(|alloc| alive.contains(alloc));
-        let ledger = Ledger { path: Mutex::new(path), kept: Mutex::new(kept), alive: Mutex::new(alive) };
+        let ledger = Ledger {
+            path: Mutex::new(path),
+            kept: Mutex::new(kept),
+            alive: Mutex::new(alive),
+            doubted: Mutex::default(),
+        };
         if is_new {
             ledger.write();
         }
@@ -91,6 +98,7 @@ impl Ledger {
 
     /// Forgets tokens that Consul no longer has.
     pub(super) async fn forget(self: &Arc<Self>, gone: &[String]) {
+        self.doubted.lock().retain(|token| !gone.contains(token));
         self.kept.lock().tokens.retain(|_, tokens| {
             tokens.retain(|_, token| !gone.contains(token));
             !tokens.is_empty()

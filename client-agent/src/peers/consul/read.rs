@@ -66,6 +66,6 @@ async fn query(api: &Api, path: &str, index: u64, settings: &Settings) -> Result
 }
 
 /// 0 if the header is missing.
-fn number(answer: &JsonResponse, header: &str) -> u64 {
+pub(super) fn number(answer: &JsonResponse, header: &str) -> u64 {
     answer.headers.get(header).and_then(|value| value.to_str().ok()?.parse().ok()).unwrap_or(0)
 }

@@ -175,8 +175,9 @@ impl Registrar {
             alloc.results.await_consul(&check.id, !confirmed);
             waits |= in_force.is_some() && !confirmed && check.health != Health::Critical;
         }
-        if is_refused {
-            self.logins.doubt(agent, alloc.alloc, &entry.service.service_name).await;
+        is_refused |= self.registrations.ledger.doubted.lock().remove(own);
+        if let Some(identity) = entry.identity.filter(|_| is_refused) {
+            self.logins.doubt(agent, alloc.alloc, &identity.name).await;
         }
         Outcome { is_there, waits }
     }

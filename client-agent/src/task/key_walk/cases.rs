@@ -68,6 +68,9 @@ impl Case {
     }
 
     fn block(&self) -> Option<&str> {
-        self.proof.get(1)?.strip_suffix(".*").filter(|_| ["refused", "warned"].contains(&&*self.proof[0]))
+        self.proof
+            .get(1)?
+            .strip_suffix(".*")
+            .filter(|_| ["refused", "warned", "passed"].contains(&&*self.proof[0]))
     }
 }

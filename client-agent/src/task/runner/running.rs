@@ -18,6 +18,10 @@ impl TaskRunner {
         held.mark_changed();
         let site = self.site(self.row.generation);
         self.serve_api();
+        // The task's preparation has reported settings that cannot be used.
+        let feed =
+            site.task.proxy_for().and_then(|_| crate::task::mesh::Feed::new(&self.context, &site).ok());
+        let _feeding = feed.map(|feed| runtime::task::spawn_owned("mesh-feed", feed.follow()));
         let overlay_pid = handle.pid().filter(|_| self.has_overlays());
         let user = || self.driver().map(|driver| self.config(driver.as_ref()).user).unwrap_or_default();
         let mut renewals = identities::follow(&self.context, &site, overlay_pid, user);

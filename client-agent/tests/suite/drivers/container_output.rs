@@ -17,7 +17,7 @@ const GAP: &str = "[drover: output may be missing here";
 fn task(script: &str, logging: Value) -> Task {
     let mut task = DOCKER.task(script);
     task.config.extend([("network_mode".to_owned(), json!("none")), ("logging".to_owned(), logging)]);
-    task.log_config = LogConfig { max_files: 2, max_file_size_mb: 10, disabled: false };
+    task.log_config = LogConfig { max_files: 2, max_file_size_mb: 10, disabled: false, stays_on_node: false };
     task
 }
 

@@ -104,7 +104,8 @@ async fn podman_keeps_output_whole_also_without_an_agent() {
     let mut ids = Vec::new();
     for (tty, end) in [(false, "\n"), (true, "\r\n")] {
         let mut task = task("t", script, json!({"tty": tty}));
-        task.log_config = LogConfig { max_files: 2, max_file_size_mb: 10, disabled: false };
+        task.log_config =
+            LogConfig { max_files: 2, max_file_size_mb: 10, disabled: false, stays_on_node: false };
         let id = PODMAN.place(&server, &format!("output-{tty}"), task).await;
         until_ready(&home, &server, id).await;
         ids.push((id, end));

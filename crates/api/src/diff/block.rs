@@ -304,7 +304,8 @@ static RESOURCES: Block = Block {
     ..EMPTY
 };
 static DEVICE: Block = Block { fields: same!["Count", "Name"], ..EMPTY };
-static LOGS: Block = Block { fields: same!["Disabled", "MaxFileSizeMB", "MaxFiles"], ..EMPTY };
+static LOGS: Block =
+    Block { fields: same!["Disabled", "MaxFileSizeMB", "MaxFiles"], optional: &["Ship"], ..EMPTY };
 static DISPATCH: Block = Block { fields: same!["File"], ..EMPTY };
 static ARTIFACT: Block = Block {
     fields: same!["Chown", "GetterInsecure", "GetterMode", "GetterSource", "RelativeDest"],

@@ -123,6 +123,8 @@ shape! {
         "MaxFileSizeMB" max_file_size_mb: Option<i64>,
         /// How many files are kept for each of the two streams.
         "MaxFiles" max_files: Option<i64>,
+        /// If false, the node sends nothing of this task to its log sinks. Nomad does not have this.
+        "Ship" ship: Option<bool> = empty,
     }
 }
 
@@ -151,6 +153,7 @@ impl Task {
                 max_files: logs.max_files.unwrap_or(default_logs.max_files),
                 max_file_size_mb: logs.max_file_size_mb.unwrap_or(default_logs.max_file_size_mb),
                 disabled: logs.disabled.unwrap_or(default_logs.disabled),
+                stays_on_node: logs.ship == Some(false),
             },
             shutdown_delay_ns: self.shutdown_delay.map_or(0, |ns| ns.0),
             leader: self.leader.unwrap_or(false),
@@ -229,6 +232,7 @@ impl From<&model::Task> for Task {
                 max_files: Some(task.log_config.max_files),
                 max_file_size_mb: Some(task.log_config.max_file_size_mb),
                 disabled: Some(task.log_config.disabled),
+                ship: task.log_config.stays_on_node.then_some(false),
             }),
             leader: Some(task.leader),
             shutdown_delay: Some(Ns(task.shutdown_delay_ns)),

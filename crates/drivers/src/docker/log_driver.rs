@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     fn size(max_files: i64, disabled: bool, logging: Value) -> String {
-        let log_config = LogConfig { max_files, max_file_size_mb: 10, disabled };
+        let log_config = LogConfig { max_files, max_file_size_mb: 10, disabled, stays_on_node: false };
         let config = [("image".to_owned(), json!("box")), ("logging".to_owned(), logging)].into();
         let options = super::super::task_options::read(&config).unwrap();
         let task = TaskConfig { log_config, ..TaskConfig::default() };

@@ -62,6 +62,7 @@ pub(crate) const LOGS: Schema = Schema {
         int("max_file_size", "MaxFileSizeMB").null(),
         flag("enabled", "Enabled").null().about("Obsolete and discarded. Use `disabled`."),
         flag("disabled", "Disabled").null(),
+        flag("ship", "Ship").null().extension(),
     ],
     ..EMPTY
 };

@@ -5,8 +5,7 @@ use super::{RequestedDevice, VolumeMount, WorkloadIdentity};
 use crate::wire::{Dict, Free, List, Ns, wire};
 
 wire! {
-    /// A service's part in Consul's service mesh. Drover parses this and what is inside it, and refuses to register the
-    /// job.
+    /// A service's part in the service mesh. Gateways and the transparent proxy are refused.
     Connect {
         /// Makes the service a gateway of the mesh.
         "Gateway" gateway: Option<Gateway>,

@@ -116,6 +116,6 @@ impl Resources {
 
 impl LogConfig {
     pub fn default_task() -> Self {
-        LogConfig { max_files: 10, max_file_size_mb: 10, disabled: false }
+        LogConfig { max_files: 10, max_file_size_mb: 10, disabled: false, stays_on_node: false }
     }
 }

@@ -43,6 +43,7 @@ impl Job {
                 dependency.condition = DependencyCondition::Healthy;
             }
         }
+        self.resolve_mesh_names();
         let job = Names { id: &self.id, name: &self.name, namespace: &self.namespace };
         for group in &mut self.task_groups {
             group.fill_blocks(job);

@@ -16,7 +16,12 @@ impl Job {
     pub fn key_of_release_0_4(&self) -> Option<&'static str> {
         self.task_groups.iter().find_map(|group| {
             let hands_over = group.tasks.iter().any(|task| task.pre_stop.is_some());
-            group.protected.then_some("protected").or(hands_over.then_some("pre_stop"))
+            group
+                .protected
+                .then_some("protected")
+                .or(hands_over.then_some("pre_stop"))
+                .or(group.mesh_services().next().map(|_| "connect"))
+                .or(group.tasks.iter().any(|task| task.log_config.stays_on_node).then_some("logs.ship"))
         })
     }
 
@@ -80,7 +85,11 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
     if group.has_rolling_templates() {
         wanted.push(constraint("${attr.drover.feature_level}", ">=", FeatureLevel::PACING.to_string()));
     }
-    if group.tasks.iter().any(|task| task.pre_stop.is_some()) {
+    if group.tasks.iter().any(|task| {
+        task.pre_stop.is_some()
+            || task.needed_driver().is_none()
+            || task.native_for().is_some() && task.identity.as_ref().is_some_and(|identity| identity.env)
+    }) {
         wanted.push(constraint("${attr.drover.feature_level}", ">=", FeatureLevel::RELEASE_0_4.to_string()));
     }
     wanted

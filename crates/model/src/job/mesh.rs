@@ -1,6 +1,10 @@
-//! Generates the sidecar and gateway tasks of Consul Connect services.
+//! Gives the services of the mesh their tasks and ports as Nomad stores them. `own_proxy` then replaces Envoy.
 
+mod exposed;
 mod gateway;
+mod members;
+mod names;
+mod own_proxy;
 
 use std::collections::BTreeSet;
 
@@ -12,10 +16,8 @@ use super::{
 };
 use crate::job::LifecycleHook;
 use crate::job::defaults::{DEFAULT_KILL_TIMEOUT_NS, DEFAULT_PORT_NETWORK, SECOND_NS};
+use crate::mesh::PROXY;
 use crate::wire::{Free, Ns};
-
-/// Prefix of the sidecar's task, port and kind.
-const PROXY: &str = "connect-proxy";
 
 impl TaskGroup {
     /// Adds the sidecar and its port for every service that has one, unless they are there already.
@@ -28,18 +30,21 @@ impl TaskGroup {
             .iter()
             .filter_map(|service| {
                 let connect = service.connect.as_ref()?;
-                let given = &connect.sidecar_service.as_ref()?.port;
-                let port = if given.is_empty() { format!("{PROXY}-{}", service.name) } else { given.clone() };
+                let port = service.sidecar_port()?;
                 Some((service.name.clone(), connect.sidecar_task.clone(), port))
             })
             .collect();
         // A sidecar needs exactly one group network. Validation reports other cases.
         let alone = self.networks.len() == 1;
         let mut present = Present::of(self);
+        let mut names: BTreeSet<_> = self.tasks.iter().map(|task| task.name.clone()).inserted();
         for (service, changes, port) in services.into_iter().filter(|_| alone) {
             let kind = format!("{PROXY}:{service}");
             if present.kinds.insert(kind) {
-                let task = sidecar(&service, changes, self);
+                let mut task = sidecar(&service, changes, self);
+                if !names.insert(task.name.clone()) {
+                    task.name += "-mesh";
+                }
                 self.tasks.push(task);
             }
             if let Some(network) = self.networks.first_mut() {
@@ -47,6 +52,8 @@ impl TaskGroup {
             }
         }
         self.add_gateways(&mut present);
+        self.expose_checks(&mut present);
+        self.mark_native_tasks();
         let connects = self.services.iter_mut().filter_map(|service| service.connect.as_mut());
         for task in connects.filter_map(|connect| connect.sidecar_task.as_mut()) {
             task.kill_timeout.get_or_insert(Ns(DEFAULT_KILL_TIMEOUT_NS));
@@ -125,7 +132,7 @@ fn envoy(prefix: &str, service: &str, image: &str, group: &TaskGroup) -> Task {
         driver: "docker".into(),
         config: default_config(image),
         resources: Resources { cpu: 250, memory_mb: 128, ..Resources::default() },
-        log_config: LogConfig { max_files: 2, max_file_size_mb: 2, disabled: false },
+        log_config: LogConfig { max_files: 2, max_file_size_mb: 2, disabled: false, stays_on_node: false },
         restart_policy: group.restart_policy.clone(),
         shutdown_delay_ns: 5 * SECOND_NS,
         kill_timeout_ns: DEFAULT_KILL_TIMEOUT_NS,
@@ -186,6 +193,7 @@ fn apply(task: &mut Task, changes: SidecarTask) {
         max_files: logs.max_files.unwrap_or(default.max_files),
         max_file_size_mb: logs.max_file_size_mb.unwrap_or(default.max_file_size_mb),
         disabled: logs.disabled,
+        stays_on_node: false,
     };
     task.shutdown_delay_ns = changes.shutdown_delay.unwrap_or_default().0;
     task.kill_timeout_ns = changes.kill_timeout.map_or(DEFAULT_KILL_TIMEOUT_NS, |ns| ns.0);

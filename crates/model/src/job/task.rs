@@ -109,4 +109,7 @@ pub struct LogConfig {
     /// Size of each file, MiB.
     pub max_file_size_mb: i64,
     pub disabled: bool,
+    /// The node sends nothing of this task to its log sinks.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub stays_on_node: bool,
 }

@@ -14,6 +14,7 @@ impl Job {
     pub fn warnings(&self, memory_oversubscription: bool) -> Vec<String> {
         let mut warnings = self.bare_word_warnings();
         warnings.extend(self.bare_number_warnings());
+        warnings.extend(self.mesh_services().flat_map(super::Service::idle_mesh_keys));
         for task in self.task_groups.iter().flat_map(|group| &group.tasks) {
             let named = task.identities.iter().any(|identity| identity.name == VAULT_IDENTITY);
             if named && task.vault.is_none() {

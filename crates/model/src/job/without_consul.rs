@@ -1,8 +1,7 @@
-//! Finds the blocks that require Consul. Drover has its own service catalog, so only the mesh and partitions do.
+//! Finds the blocks that only Nomad with Consul has: partitions, and the parts of the mesh that Drover has not built.
 
 use super::identity::Consul;
-use super::implied_constraints::services;
-use super::{Job, Service, TaskGroup};
+use super::{Job, TaskGroup};
 
 impl Job {
     /// Describes each block that requires Consul, with its location.
@@ -14,12 +13,10 @@ impl Job {
 impl TaskGroup {
     fn needs_consul(&self) -> Vec<String> {
         let name = &self.name;
-        let meshed = services(self).filter_map(|service| {
-            let part = service.mesh_block()?;
-            let service = &service.name;
-            Some(format!(
-                "group \"{name}\": service \"{service}\": {part} needs Consul, which is not configured"
-            ))
+        let meshed = self.mesh_services().flat_map(|service| {
+            let refusal =
+                move |key| format!("group {name:?}: service {:?}: {key} is not supported", service.name);
+            service.unbuilt_mesh_keys().into_iter().map(refusal)
         });
         let partition = |place: String, consul: Option<&Consul>| {
             let asked = consul.map(|consul| &consul.partition).filter(|partition| !partition.is_empty())?;
@@ -30,18 +27,5 @@ impl TaskGroup {
             partition(format!("group \"{name}\": task \"{}\"", task.name), task.consul.as_ref())
         });
         meshed.chain(own).chain(of_tasks).collect()
-    }
-}
-
-impl Service {
-    /// The name of the service's Connect block in a job file.
-    fn mesh_block(&self) -> Option<&'static str> {
-        let connect = self.connect.as_ref()?;
-        Some(match () {
-            () if connect.sidecar_service.is_some() => "block connect.sidecar_service",
-            () if connect.gateway.is_some() => "block connect.gateway",
-            () if connect.native => "connect.native",
-            () => "block connect",
-        })
     }
 }

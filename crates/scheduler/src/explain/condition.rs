@@ -81,6 +81,8 @@ pub fn node_fault(state: &State, node: &Node) -> Option<(ConditionKind, String)>
             ConditionKind::ClockOff,
             format!("The clock of client {name} is {} its server's.", skew_in_words(skew)),
         )
+    } else if let Some(why) = node.attributes.get(model::condition::FAILING_SINK) {
+        (ConditionKind::LogsStuck, format!("Client {name} cannot send its tasks' output to {}.", quoted(why)))
     } else if node.drain.is_some() {
         (ConditionKind::Draining, format!("The allocations of client {name} are moving to others."))
     } else if !node.ready() {

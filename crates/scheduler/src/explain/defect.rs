@@ -131,7 +131,9 @@ pub(super) fn lost_address<'a>(state: &State, alloc: &'a Allocation) -> Option<&
 pub(super) fn unseen_task<'a>(state: &State, alloc: &'a Allocation) -> Option<&'a model::Task> {
     let node = state.node(alloc.node_id)?;
     let ran = |name| alloc.task_states.get(name).is_some_and(|task| task.state == TaskRunState::Running);
-    alloc.group()?.tasks.iter().find(|task| !node.driver_healthy(&task.driver) && ran(&task.name))
+    alloc.group()?.tasks.iter().find(|task| {
+        task.needed_driver().is_some_and(|driver| !node.driver_healthy(driver)) && ran(&task.name)
+    })
 }
 
 /// A main task or a sidecar that does not run, or the prestart task that it waits for.

@@ -16,7 +16,7 @@ const REASONS_MAX: usize = 5;
 /// One phrase for each driver and reason, such as `driver "exec" is not detected on 2 nodes: Driver must run as root`.
 /// The most frequent comes first.
 pub fn missing_drivers(state: &State, job: &Job, group: &TaskGroup) -> Vec<String> {
-    let wanted: BTreeSet<&str> = group.tasks.iter().map(|task| task.driver.as_str()).inserted();
+    let wanted: BTreeSet<&str> = group.tasks.iter().filter_map(|task| task.needed_driver()).inserted();
     let checker = Checker::new(job, group);
     let mut counts = BTreeMap::new();
     for node in state.nodes().filter(|node| node.ready() && in_reach(job, node)) {

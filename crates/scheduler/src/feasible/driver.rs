@@ -12,7 +12,7 @@ pub struct Drivers<'a>(Vec<&'a str>);
 impl<'a> Drivers<'a> {
     /// Collects the distinct driver names.
     pub fn of(group: &'a TaskGroup) -> Self {
-        let mut drivers: Vec<&str> = group.tasks.iter().map(|task| task.driver.as_str()).collect();
+        let mut drivers: Vec<&str> = group.tasks.iter().filter_map(|task| task.needed_driver()).collect();
         drivers.order();
         drivers.dedup();
         Drivers(drivers)

@@ -72,6 +72,7 @@ fn task_changed(old: &Task, new: &Task) -> bool {
         || old.lifecycle != new.lifecycle
         || old.kind != new.kind
         || old.log_config.disabled != new.log_config.disabled
+        || old.log_config.stays_on_node != new.log_config.stays_on_node
         || resources(&old.resources) != resources(&new.resources)
         || old.restart_policy.render_templates != new.restart_policy.render_templates
 }
@@ -87,10 +88,12 @@ fn inherited_meta<'a>(job: &'a Job, group: &'a TaskGroup) -> BTreeMap<&'a String
 }
 
 /// The Connect settings of services, which affect a sidecar proxy.
-fn meshed(services: &[Service]) -> Vec<(&str, &Option<Connect>)> {
+fn meshed(services: &[Service]) -> Vec<(&str, Option<&str>, &Option<Connect>)> {
     services
         .iter()
         .filter(|service| service.connect.is_some())
-        .map(|service| (service.name.as_str(), &service.connect))
+        .map(|service| {
+            (service.name.as_str(), service.sidecar().map(|_| service.port_label.as_str()), &service.connect)
+        })
         .collect()
 }

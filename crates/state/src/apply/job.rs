@@ -68,6 +68,9 @@ impl Tx<'_> {
         if !faults.is_empty() {
             return Some(Refusal::Forbidden { faults });
         }
+        if let Err(refusal) = self.state.check_mesh_names(job) {
+            return Some(refusal);
+        }
         let fault = self.state.dependency_cycle(job)?;
         Some(Refusal::DependencyCycle { namespace: job.namespace.clone(), fault })
     }
@@ -82,6 +85,7 @@ impl Tx<'_> {
         submission: Option<&JobSubmission>,
     ) -> Outcome {
         let key = job.key();
+        self.claim_mesh_names(&job);
         let (parent, launches_children) = (job.parent_key(), job.launches_children());
         let seed = Seed(eval.id.0);
         let job = Job { hold: self.first_hold(&job, existing).map(Box::new), ..job };

@@ -6,6 +6,7 @@ mod deployment_actions;
 mod drain;
 mod evals;
 mod machines;
+mod mesh;
 mod moves;
 mod namespaces_and_pools;
 mod quota;
@@ -69,6 +70,8 @@ impl Tx<'_> {
             }
             Operation::ChangeAcl { change } => self.change_acl(change),
             Operation::RemoveRootKey { id } => self.remove_root_key(id),
+            Operation::PutAuthority { authority } => self.put_authority(authority),
+            Operation::ChangeIntentions { remove, put } => self.change_intentions(remove, put),
             Operation::PutSentinelPolicy { policy } => Ok(self.put_sentinel_policy(policy)),
             Operation::DeleteSentinelPolicy { name } => Ok(self.delete_sentinel_policy(name)),
             Operation::PutRegion { region } => Ok(self.put_region(region)),

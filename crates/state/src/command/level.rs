@@ -61,6 +61,8 @@ impl Operation {
         match self {
             Operation::TakeConsul
             | Operation::SetConditions { .. }
+            | Operation::PutAuthority { .. }
+            | Operation::ChangeIntentions { .. }
             | Operation::NoteCopy { .. }
             | Operation::SettleCopies { .. }
             | Operation::ReclaimNode { .. } => FeatureLevel::RELEASE_0_4,

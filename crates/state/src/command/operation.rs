@@ -102,6 +102,10 @@ pub enum Operation {
         nodes: Vec<NodeId>,
         seed: Seed,
     },
+    /// Replaces the mesh's authority if that still has the `modify_index` of this one, which is 0 for the first.
+    PutAuthority { authority: Box<model::mesh::Authority> },
+    /// Removes intentions by source and destination, and then writes others.
+    ChangeIntentions { remove: Vec<(String, String)>, put: Vec<model::mesh::Intention> },
     /// Creates or replaces a Sentinel policy.
     PutSentinelPolicy { policy: Box<SentinelPolicy> },
     /// Deletes a Sentinel policy. An unknown name is no error.

@@ -104,7 +104,9 @@ impl State {
     /// The root keys that variables or other secrets are encrypted with. An id may be repeated.
     pub(crate) fn root_keys_in_use(&self) -> impl Iterator<Item = &String> {
         let of_variables = self.variables.starting_with("").map(|variable| &variable.key_id);
-        of_variables.chain(self.acl.secrets().map(|(.., secret)| &secret.key_id))
+        of_variables
+            .chain(self.acl.secrets().map(|(.., secret)| &secret.key_id))
+            .chain(self.mesh_authority().map(|authority| &authority.secret.key_id))
     }
 
     pub fn locked_variables(&self) -> impl Iterator<Item = &Arc<Variable>> {

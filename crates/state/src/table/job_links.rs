@@ -20,6 +20,8 @@ pub struct JobLinks {
     pub queues: OrdMap<JobKey, Queue>,
     /// The child that a parent has dispatched for each idempotency token.
     pub(crate) by_token: OrdMap<(JobKey, String), OrdSet<JobKey>>,
+    /// The jobs that have each name in the service mesh.
+    pub(crate) mesh_names: OrdMap<String, OrdSet<JobKey>>,
 }
 
 /// The dispatched children of one job that are not dead.
@@ -34,7 +36,7 @@ pub struct Queue {
 impl JobLinks {
     /// True if the job appears in any of the indexes.
     pub(crate) fn concern(job: &Job) -> bool {
-        job.dispatched || job.dependencies().next().is_some()
+        job.dispatched || job.dependencies().next().is_some() || job.mesh_names().next().is_some()
     }
 
     /// Enters a job, or with `present` false takes out one that was entered.
@@ -48,6 +50,7 @@ impl JobLinks {
         job.dependencies()
             .filter(|_| !job.stop)
             .for_each(|dependency| note_in(index, other(&dependency.job), key, present));
+        job.mesh_names().for_each(|name| note_in(&mut self.mesh_names, name.to_owned(), key, present));
         self.note_child(key, job, present);
     }
 
@@ -56,6 +59,7 @@ impl JobLinks {
         (old.stop, &old.parent_id) == (new.stop, &new.parent_id)
             && old.dependencies().next().is_some()
             && old.dependencies().eq(new.dependencies())
+            && old.mesh_names().eq(new.mesh_names())
     }
 
     /// Replaces a job by one that [names the same](Self::name_the_same), and writes only the entries that differ.

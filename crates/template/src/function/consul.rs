@@ -51,7 +51,7 @@ impl RenderContext<'_> {
     }
 }
 
-fn instance(entry: &Value) -> Instance {
+pub(super) fn instance(entry: &Value) -> Instance {
     let (node, service) = (&entry["Node"], &entry["Service"]);
     let worst = ["critical", "warning"]
         .into_iter()

@@ -62,7 +62,12 @@ impl Selection {
 
 impl RenderContext<'_> {
     /// Asks Consul or the servers. `None` while the template has to wait, for which the task's event has `label`.
-    fn catalog(&mut self, label: &str, read: ConsulRead, query: NodeQuery) -> Result<Option<Json>, String> {
+    pub(super) fn catalog(
+        &mut self,
+        label: &str,
+        read: ConsulRead,
+        query: NodeQuery,
+    ) -> Result<Option<Json>, String> {
         let answer = match self.backends().consul {
             true => self.fetch(Remote::Consul(read))?.map(Ok),
             false => self.ask(Query::Nodes(query.clone())).and_then(|()| self.source?.nodes(&query)),

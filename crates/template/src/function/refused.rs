@@ -14,7 +14,6 @@ macro_rules! refused {
     };
 }
 
-const CONNECT: &str = "it needs Consul Connect, which is not supported";
 const PARTITIONS: &str = "it needs Consul's partitions or peers, which are not supported";
 const CHANCE: &str = "random values are not supported: they would change on every render";
 
@@ -42,13 +41,10 @@ pub(crate) fn names_scope(text: &str) -> bool {
 }
 
 refused! {
-    "caLeaf": CONNECT,
-    "caRoots": CONNECT,
-    "connect": CONNECT,
     "exportedServices": PARTITIONS,
     "importedServices": PARTITIONS,
     "partitions": PARTITIONS,
-    "peerings": CONNECT,
+    "peerings": PARTITIONS,
     "plugin": "Drover starts no program for a template, since it would have the agent's rights",
     "spew_sdump": "not supported; spew_sprintf \"%#v\" shows a value",
     "sprig_bcrypt"(1): CHANCE,

@@ -18,7 +18,8 @@ pub(super) const TABLE: &[Function] = &[
     variadic("nomadServices", &[], Any, |_, context| {
         services(context.service_names(), context, "nomad.services", "*dependency.NomadServicesSnippet")
     }),
-    variadic("service", &[Text], Text, service),
+    variadic("service", &[Text], Text, |given, context| service(given, context, false)),
+    variadic("connect", &[Text], Text, |given, context| service(given, context, true)),
     variadic("services", &[], Any, |given, context| {
         let written = string(given, 0);
         let found = match context.backends().consul {
@@ -109,7 +110,7 @@ fn nomad_record(instance: &Instance) -> Value {
 }
 
 /// `service "tag.name@datacenter|status,…"` as of Consul; without a status, healthy instances.
-fn service(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
+fn service(given: &[Value], context: &mut RenderContext<'_>, in_mesh: bool) -> Outcome {
     let written = string(given, 0);
     let (query, statuses) = match (written.split_once('|'), given.get(1)) {
         (Some((query, statuses)), _) => (query, statuses.to_owned()),
@@ -134,10 +135,11 @@ fn service(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
         ));
     }
     let found = match context.backends().consul {
+        _ if in_mesh => context.mesh_instances(name)?,
         true => context.consul_instances(&format!("{name}@{datacenter}"))?,
         false => context.instances(name),
     };
-    if found.is_none() {
+    if found.is_none() && !in_mesh {
         let tag = tag.map(|tag| format!("{tag}.")).unwrap_or_default();
         context.miss(format!("health.service({tag}{name}|{})", statuses.join(",")));
     }

@@ -139,7 +139,7 @@ fn about(variable: &Variable) -> Rc<Record> {
 }
 
 /// A time that prints as Go's does. Its `Time` has the usual ways to a number.
-fn time(nanoseconds: i64) -> Value {
+pub(super) fn time(nanoseconds: i64) -> Value {
     let time = Timestamp::from_nanosecond(i128::from(nanoseconds)).unwrap_or_default();
     let shown = Some(super::time::written(time, "2006-01-02 15:04:05.999999999 -0700 MST").into());
     let units = [("Unix", 1_000_000_000), ("UnixMilli", 1_000_000), ("UnixNano", 1)];

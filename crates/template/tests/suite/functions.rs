@@ -149,10 +149,10 @@ fn a_block_of_yaml_states_its_margin_and_has_no_space_at_a_lines_end() {
 
 #[test]
 fn refused_functions_are_found_without_a_render() {
-    let text = "plugin [[ if false ]][[ caRoots ]][[ end ]][[ `connect` | sprig_shuffle | toUpper ]]";
+    let text = "plugin [[ if false ]][[ peerings ]][[ end ]][[ `connect` | sprig_shuffle | toUpper ]]";
     let found = Template::refused_in(text, "[[", "]]").unwrap();
-    assert_eq!(Vec::from_iter(found.keys().copied()), ["caRoots", "sprig_shuffle"]);
-    assert!(render("{{ caRoots }}").text.unwrap_err().to_string().ends_with(found["caRoots"]));
+    assert_eq!(Vec::from_iter(found.keys().copied()), ["peerings", "sprig_shuffle"]);
+    assert!(render("{{ peerings }}").text.unwrap_err().to_string().ends_with(found["peerings"]));
     let scoped =
         Template::refused_in("service?ns=a {{ key `b` }} {{ range nodes `?ns=a` }}{{ end }}", "", "");
     assert_eq!(scoped.unwrap().into_keys().collect::<Vec<_>>(), ["nodes"]);

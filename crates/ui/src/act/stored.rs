@@ -65,6 +65,22 @@ pub(super) fn administer(cx: &Context, plural: &str, id: &str, verb: &str) -> Re
     }
 }
 
+pub(super) fn intention(cx: &Context, verb: &str) -> Result<String, Interrupt> {
+    use crate::page::intentions::{API, URL};
+    let [source, destination] =
+        ["source", "destination"].map(|name| crate::url::encode(cx.field(name).trim()));
+    let target = format!("{API}/exact?source={source}&destination={destination}");
+    let call = match verb {
+        "save" => Call::put(
+            target,
+            &json!({ "Action": cx.field("verdict"), "Description": cx.field("description") }),
+        ),
+        "delete" => Call::delete(target),
+        _ => return Err(unknown(cx)),
+    };
+    send(cx, call).map(|_| URL.to_owned())
+}
+
 fn save(cx: &Context, kind: &Kind, mut object: Value, is_new: bool) -> Result<String, Interrupt> {
     for (name, _, input) in kind.fields {
         let text = cx.field(name);

@@ -159,7 +159,8 @@ fn on_object(rights: &Rights, namespace: Option<&String>, any: &[Capability], ma
 
 /// Without a task's name, every task must be isolated.
 fn is_isolated(alloc: &Allocation, name: &str) -> bool {
-    let isolated = |task: &model::Task| ISOLATING_DRIVERS.contains(&task.driver.as_str());
+    let isolated =
+        |task: &model::Task| task.needed_driver().is_none_or(|driver| ISOLATING_DRIVERS.contains(&driver));
     alloc.group().is_some_and(|group| {
         group
             .tasks

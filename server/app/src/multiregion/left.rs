@@ -7,14 +7,13 @@ use std::sync::Arc;
 
 use api::job::Job;
 use api::plan::{PlanRequest, PlanResponse};
-use futures::TryStreamExt;
 use http::{Method, StatusCode};
 use model::id::JobKey;
 
 use crate::App;
 use crate::error::ApiError;
 use crate::jobs::namespace_or_default;
-use crate::message::{Body, Request};
+use crate::message::Request;
 
 /// The addressed region has not shown its copy.
 #[derive(Debug, thiserror::Error)]
@@ -78,14 +77,7 @@ impl App {
         let mut read = super::stop::request_like(request, Method::GET, key);
         read.headers.remove(http::header::ACCEPT_ENCODING);
         let answer = self.forward_to_region(region, &read, false, None).await?;
-        let body = match answer.body {
-            Body::Full(body) => body.to_vec(),
-            Body::Stream(parts) => parts
-                .map_ok(Vec::from)
-                .try_concat()
-                .await
-                .map_err(|error| ApiError::Internal(error.to_string()))?,
-        };
+        let body = answer.body.whole().await?;
         match answer.status {
             StatusCode::OK => Ok(Some(api::json::from_slice(&body)?)),
             StatusCode::NOT_FOUND => Ok(None),

@@ -8,7 +8,7 @@ use state::{Rule, State};
 
 const COMES_BACK: &str = "comes back";
 
-/// The jobs, tokens and volumes that differ between the servers' state and a backup. `knows_since` says that the state
+/// The jobs, tokens, volumes and rules of the mesh that differ from a backup's. `knows_since` says that the state
 /// has the backup's past, so that a token which it lacks was deleted.
 pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64) -> Vec<Change> {
     let mut changes = Vec::new();
@@ -39,7 +39,26 @@ pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64
     let volumes = [now, saved]
         .map(|state| state.csi_volumes("*", "").map(|volume| ((&*volume.namespace, &*volume.id), &**volume)));
     changes.extend(differences("volume", volumes, |one, other| one == other).map(|(change, _)| change));
+    changes.extend(of_mesh([now, saved]));
     changes
+}
+
+fn of_mesh(states: [&State; 2]) -> Vec<Change> {
+    let intentions = states
+        .map(|state| state.intentions().map(|one| ((&*one.source.name, &*one.destination.name), &**one)));
+    let intentions = differences("intention", intentions, |one, other| one.allows == other.allows).map(
+        |(change, sides)| Change {
+            id: format!("{} => {}", sides[0].source.name, sides[0].destination.name),
+            namespace: sides[0].destination.namespace.clone(),
+            note: Vec::from_iter(sides.iter().map(|one| one.action())).join(" -> "),
+            ..change
+        },
+    );
+    let roots = states.map(|state| {
+        let all = state.mesh_authority().into_iter().flat_map(|own| own.former.iter().chain([&own.active]));
+        all.map(|root| (("", &*root.id), root))
+    });
+    intentions.chain(differences("mesh root", roots, |_, _| true).map(|(change, _)| change)).collect()
 }
 
 /// What remains of a present job although the backup lacks it or has an older version, because the nodes know it.

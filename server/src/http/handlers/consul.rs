@@ -1,8 +1,11 @@
-//! Consul's read API under `/v1/consul/v1`: blocking, rights and headers. The crate `catalog` makes the answers.
+//! Consul's API under `/v1/consul/v1`: blocking, rights and headers. The crate `catalog` makes the answers.
 
+mod certificates;
 pub mod last_known;
 pub(crate) mod port;
 mod upstream;
+mod writes;
+mod written;
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
@@ -20,6 +23,7 @@ use app::access::require;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
+pub(crate) use writes::write;
 
 /// A waiting read rests this many times as long as its last look took, so that large answers cannot fill a processor.
 const REST_FACTOR: u32 = 20;
@@ -29,10 +33,13 @@ const REST_MIN: Duration = Duration::from_millis(20);
 /// `node_id` names the node that `agent/…` is about.
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> Result<Response, ApiError> {
     let rights = &request.caller.rights;
+    let is_roots = [app::mesh::ROOTS, "connect/ca/roots"].contains(&path);
     require(
-        app.state()
-            .namespaces("")
-            .any(|one| rights.services(&one.name) || rights.anything_in(Scope::Namespace, &one.name)),
+        is_roots
+            || app
+                .state()
+                .namespaces("")
+                .any(|one| rights.services(&one.name) || rights.anything_in(Scope::Namespace, &one.name)),
         "read-job in a namespace",
     )?;
     let query = match Query::parse(&request.query) {
@@ -40,11 +47,25 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
         Err(refusal) => return Ok(respond(request, refusal, app.state().index())),
     };
     blocking::barrier(app).await?;
+    if path == "connect/ca/configuration" {
+        let provider = if app.mesh().is_consuls() { "consul" } else { "drover" };
+        return Ok(respond(
+            request,
+            ConsulResponse::json(serde_json::json!({"Provider": provider})),
+            app.state().index(),
+        ));
+    }
+    if is_of_mesh(path) {
+        app.mesh().require_own()?;
+    }
+    if is_roots || path.starts_with(app::mesh::LEAF) {
+        return Box::pin(certificates::read(app, request, path.strip_prefix(app::mesh::LEAF), &query)).await;
+    }
     let key = path.strip_prefix("kv/");
     let tables: &[Table] = if key.is_some() {
         &[Table::Variables, Table::Acl]
     } else {
-        &[Table::Services, Table::Nodes, Table::Acl]
+        &[Table::Services, Table::Nodes, Table::Acl, Table::Mesh]
     };
     let deadline = Instant::now() + query.wait + query.wait * app.mint.below(64) as u32 / 1024;
     let (hasher, mut first) = (RandomState::new(), None);
@@ -78,6 +99,15 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
     }
 }
 
+/// True for the paths of intentions and certificates, which are the only ones that take writes.
+fn is_of_mesh(path: &str) -> bool {
+    path == "config" || ["config/", "connect/", "agent/connect/"].iter().any(|start| path.starts_with(start))
+}
+
+fn local_node(app: &HttpApp, request: &Request) -> Option<model::NodeId> {
+    request.param("node_id").parse().ok().or_else(|| app.options.local_agent.as_ref()?.node_id())
+}
+
 fn read_catalog(
     app: &HttpApp,
     request: &Request,
@@ -86,10 +116,9 @@ fn read_catalog(
     query: &Query,
 ) -> Result<ConsulResponse, ConsulResponse> {
     let rights = &request.caller.rights;
-    let local = request.param("node_id").parse().ok().or_else(|| app.options.local_agent.as_ref()?.node_id());
     let catalog = Catalog {
         state,
-        local: local.and_then(|id| state.node(id)).map(|node| &**node),
+        local: local_node(app, request).and_then(|id| state.node(id)).map(|node| &**node),
         sees_namespace: &|namespace| rights.services(namespace),
         sees_nodes: rights.cluster(Scope::Node, Capability::Read),
         leader: app.known_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),

@@ -22,7 +22,8 @@ use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 
-const TABLES: [Table; 11] = [
+const TABLES: [Table; 12] = [
+    Table::Mesh,
     Table::Conditions,
     Table::Services,
     Table::Jobs,
@@ -41,6 +42,7 @@ pub(crate) async fn job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Resu
         Some(job) => {
             let mut explanation = job::explanation(state, job);
             explanation.waits.extend(app.autoscaler_status(state, job));
+            explanation.waits.extend(app.mesh().broken_upstreams(state, job));
             Found::new(explanation)
         }
         None => Found::missing("job not found"),

@@ -44,7 +44,7 @@ impl Mock {
 }
 
 fn nomad() -> Mock {
-    let connect = json!([{"Name": "api", "PortLabel": "80", "Connect": {"SidecarService": {}}}]);
+    let connect = json!([{"Name": "api", "PortLabel": "80", "Connect": {"SidecarService": {"Proxy": {"TransparentProxy": {}}}}}]);
     let mesh = with(service("mesh", ""), "/TaskGroups/0/Services", connect);
     let mesh = with(mesh, "/TaskGroups/0/Networks", json!([{"Mode": "bridge"}]));
     let job = |body: Value| {
@@ -77,7 +77,7 @@ fn what_cannot_be_imported_is_named() {
     let refusals = [
         "job 1 0 0 0 1 1",
         "ACL token 0 0 0 0 0 1",
-        "* job \"mesh\": group \"g\": service \"api\": block connect",
+        "* job \"mesh\": group \"g\": service \"api\": transparent_proxy",
         "* CSI volume \"disk\": its plugin \"ebs\" does not run on Drover yet",
         "* host volume \"data on seven\": Drover has no ready node named \"seven\"",
     ];

@@ -75,7 +75,9 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &JobInit, console: Console) -> Result<u8, Failure> {
     if args.connect {
-        return Err(Failure::new("job init -connect is not supported: there is no service mesh"));
+        return Err(Failure::new(
+            "job init -connect is not supported: the guide to the service mesh has an example",
+        ));
     }
     if args.list_templates {
         return job_template::list(&args.general, console).await;

@@ -74,9 +74,11 @@ pub(crate) fn tasks(alloc: &Allocation) -> Vec<&str> {
     tasks.into_iter().flatten().filter_map(|task| task.name.as_deref()).collect()
 }
 
-/// The allocation's only task. Fails if it has several.
+/// The allocation's only task beside the proxies of the mesh. Fails if it has several.
 pub(crate) fn only_task(alloc: &Allocation) -> Result<String, Failure> {
-    match tasks(alloc).as_slice() {
+    let all = tasks(alloc);
+    let own = Vec::from_iter(all.iter().copied().filter(|name| !name.starts_with("connect-proxy-")));
+    match if own.len() == 1 { &own[..] } else { &all[..] } {
         [] => Err(Failure::new(format!(
             "Failed to validate task: could not find allocated task group {:?} in job {:?}",
             alloc.task_group, alloc.job_id

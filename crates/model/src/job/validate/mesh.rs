@@ -8,13 +8,23 @@ use crate::job::gateway::{Gateway, Ingress, IngressService, Listener, Terminatin
 use crate::job::{Job, Service, Task, TaskGroup};
 
 const PROTOCOLS: [&str; 4] = ["tcp", "http", "http2", "grpc"];
-/// Prefix of a sidecar task's kind.
-const PROXY_KIND: &str = "connect-proxy:";
 
 impl Job {
-    /// Returns an error if a Connect-native service has no task. This check precedes all other validation.
+    /// Returns an error if a native service has no task, or an exposed check no port. This check precedes all other validation.
     pub fn incomplete(&self) -> Option<String> {
         self.task_groups.iter().find_map(|group| {
+            if let Some((service, check)) = group.check_without_local_port() {
+                return Some(format!(
+                    "error in job mutator expose-check: unable to determine local service port for service check {}->{}->{}",
+                    group.name, service.name, check.name
+                ));
+            }
+            if let Some(service) = group.services.iter().find(|one| one.is_native() && one.task_name.is_empty()) {
+                return Some(format!(
+                    "error in job mutator connect: task for Consul Connect Native service {}->{} is ambiguous and must be set",
+                    group.name, service.name
+                ));
+            }
             let mut natives = group.services.iter().filter(|service| service.is_native());
             let absent = |service: &&Service| {
                 let task = &service.task_name;
@@ -49,10 +59,6 @@ impl Job {
 }
 
 impl Service {
-    fn is_native(&self) -> bool {
-        self.connect.as_ref().is_some_and(|connect| connect.native)
-    }
-
     /// Validates the service's `connect` block.
     pub(super) fn mesh_faults(&self, faults: &mut Faults) {
         let Some(connect) = &self.connect else { return };
@@ -60,15 +66,26 @@ impl Service {
         if connect.native && self.task_name.is_empty() {
             faults.add(format!("Service {} is Connect Native and requires setting the task", self.name));
         }
+        if connect.native && self.port_label.is_empty() {
+            faults.add(format!("Service {} is Connect Native and requires setting the port", self.name));
+        }
+        if self.provider == crate::job::ServiceProvider::Nomad {
+            faults.add("Service with provider nomad cannot include Connect blocks");
+        }
+        let is_tcp =
+            |check: &&crate::job::ServiceCheck| check.kind.ignoring_case() == crate::job::CheckKind::Tcp;
+        for check in self.checks.iter().filter(is_tcp).filter(|_| connect.sidecar_service.is_some()) {
+            faults.add(format!(
+                "Check {} invalid: tcp checks are not valid for Connect enabled services",
+                check.name
+            ));
+        }
     }
 }
 
 impl TaskGroup {
     fn mesh_faults(&self, faults: &mut Faults) {
-        let sidecars = self.services.iter().filter(|service| {
-            service.connect.as_ref().is_some_and(|connect| connect.sidecar_service.is_some())
-        });
-        for service in sidecars {
+        if self.services.iter().any(|service| service.sidecar().is_some()) {
             let name = &self.name;
             match self.networks.as_slice() {
                 [network] if network.mode == "bridge" || network.mode.starts_with("cni/") => {}
@@ -83,11 +100,28 @@ impl TaskGroup {
                     networks.len()
                 )),
             }
-            if service.name.chars().any(char::is_uppercase) {
+        }
+        let (name, mut bound, mut names) = (&self.name, std::collections::BTreeMap::new(), BTreeSet::new());
+        for service in self.mesh_services() {
+            let own = &service.name;
+            if own.chars().any(char::is_uppercase) && !own.contains("${") {
+                faults.add(format!("Consul Connect service name {own:?} in group {name:?} must not contain uppercase characters"));
+            } else if name.chars().any(char::is_uppercase) && service.sidecar().is_some() {
                 faults.add(format!(
-                    "Consul Connect service name \"{}\" in group \"{name}\" must not contain uppercase characters",
-                    service.name
+                    "Consul Connect group {name:?} with service {own:?} must not contain uppercase characters"
                 ));
+            }
+            if service.sidecar().is_some() && !names.insert(own) {
+                faults.add(format!("group {name:?} has two services {own:?} with a sidecar"));
+            }
+            for upstream in service.upstreams().filter(|upstream| upstream.local_bind_port != 0) {
+                let (address, port) = (&upstream.local_bind_address, upstream.local_bind_port);
+                if let Some(other) = bound.insert((upstream.bind_address(), port), own) {
+                    faults.add(format!(
+                        "Consul Connect services {own:?} and {other:?} in group {name:?} using same address for upstreams \
+                         ({address}:{port})"
+                    ));
+                }
             }
         }
     }
@@ -96,7 +130,7 @@ impl TaskGroup {
 impl Task {
     /// Checks that a sidecar task belongs to a Connect service.
     pub(super) fn validate_kind(&self, meshed: &BTreeSet<&str>, faults: &mut Faults) {
-        let Some(service) = self.kind.strip_prefix(PROXY_KIND) else { return };
+        let Some(service) = self.proxy_for() else { return };
         if meshed.is_empty() {
             faults.add(format!("No Connect services in task group with Connect proxy (\"{service}\")"));
         } else if !meshed.contains(service) {

@@ -16,7 +16,7 @@ use app::access::{Caller, Identity};
 use app::message::{Body, Request, Response};
 
 /// For how many seconds an answer may be repeated, or [`UNLIMITED`].
-const HEADER: &str = "x-drover-repeat-for";
+pub(crate) const HEADER: &str = "x-drover-repeat-for";
 const UNLIMITED: &str = "unlimited";
 /// With ACLs, a token that was revoked out of the agent's sight reads its old answers for at most this long.
 const SECONDS_MAX: i64 = 3_600;

@@ -1,4 +1,4 @@
-//! A client agent's `consul_port`: passes reads on to a server's `/v1/consul/v1`, and refuses everything else.
+//! A client agent's `consul_port`: passes reads and intentions on to a server's `/v1/consul/v1`, and refuses everything else.
 
 use std::sync::Arc;
 
@@ -14,17 +14,19 @@ use tokio_util::sync::CancellationToken;
 use super::upstream::Upstream;
 use crate::HttpOptions;
 use crate::http::pipeline::listener::accept;
+use crate::http::pipeline::{cross_site, read};
 use crate::http::serve::outgoing;
 use app::message::{Request, Response};
 use app::peers::Peers;
 
 /// Prometheus holds one connection for each service, far more than the API's default allows.
 const CONNECTIONS_FACTOR: u8 = 100;
-const READ_ONLY: &str = "Drover answers only reads of Consul's API. Services come from jobs, and keys from variables (drover var put).";
+const READ_ONLY: &str = "Drover answers only reads of Consul's API, and intentions. Services come from jobs, and keys from variables (drover var put).";
 
 struct Port {
     node: NodeId,
     upstream: Arc<Upstream>,
+    limits: config::Limits,
 }
 
 /// Serves plain HTTP until `cancel`. `servers` gives the RPC addresses for each request.
@@ -39,18 +41,36 @@ pub fn serve_consul_port(
     let connections = &mut options.limits.http_max_conns_per_client;
     *connections = connections.saturating_mul(CONNECTIONS_FACTOR.into());
     let upstream = Upstream::new(servers, peers, cancel.clone());
-    let router = axum::Router::new().fallback(answer).with_state(Arc::new(Port { node, upstream }));
+    let router = axum::Router::new().fallback(answer).with_state(Arc::new(Port {
+        node,
+        upstream,
+        limits: options.limits.clone(),
+    }));
     accept(router, listener, options, cancel).boxed()
 }
 
 async fn answer(State(port): State<Arc<Port>>, request: AxumRequest) -> AxumResponse {
-    let (head, _) = request.into_parts();
+    let (head, body) = request.into_parts();
     outgoing(match head.method {
         Method::GET if head.uri.path().starts_with("/v1/") => {
             port.upstream.read(translate(port.node, &head.uri, &head.headers)).await
         }
         Method::GET => {
             Response::text(StatusCode::NOT_FOUND, "Drover answers the reads of Consul's API under /v1/.")
+        }
+        _ if head.uri.path().strip_prefix("/v1/").is_some_and(super::is_of_mesh) => {
+            let write = async {
+                cross_site::require_same_origin(&head.headers)?;
+                let body = read::whole(&mut body.into_data_stream(), &port.limits).await?;
+                port.upstream
+                    .write(&Request {
+                        method: head.method.clone(),
+                        body,
+                        ..translate(port.node, &head.uri, &head.headers)
+                    })
+                    .await
+            };
+            write.await.unwrap_or_else(app::error::ApiError::into_response)
         }
         _ => Response::text(StatusCode::METHOD_NOT_ALLOWED, READ_ONLY).with_header("allow", "GET"),
     })

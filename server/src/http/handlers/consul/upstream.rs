@@ -29,6 +29,10 @@ pub(super) struct Upstream {
 }
 
 impl Upstream {
+    pub(super) async fn write(&self, request: &Request) -> Result<Response, app::error::ApiError> {
+        forward_to_any(&self.peers, &(self.servers)(), request).await
+    }
+
     pub(super) fn new(
         servers: Box<dyn Fn() -> Vec<String> + Send + Sync>,
         peers: Peers,

@@ -143,13 +143,26 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read").answers(&[Json(Node::schema)]);
     /// Read the catalog as Consul shows it
     ///
-    /// Answers Consul's reads of services, nodes, checks and keys. Nomad does not have this endpoint.
+    /// Answers Consul's reads of services, nodes, checks, keys, intentions and certificates. Nomad does not have this endpoint.
     ///
     /// Rights: Needs any right in a namespace, or a workload identity. The answer has only what the token may read.
     ///
     /// - 500: The filter is malformed, for which Consul has this status too.
     Get "/v1/consul/v1/*path" Read [InHandler] => consul::read(path),
         query("@read node_id filter").answers(&[Json(Value::schema)]);
+    /// Write intentions as Consul does
+    ///
+    /// Takes Consul's three forms of intentions, `agent/connect/authorize`, and `connect/ca/rotate`.
+    ///
+    /// Rights: An intention needs `write-intentions` in the namespace of its destination. The destination `*` and a rotation
+    /// need a management token.
+    Put "/v1/consul/v1/*path" Write [InHandler] => consul::write(path),
+        query("namespace").takes(Value::schema).answers(&[Json(Value::schema)]);
+    /// Delete intentions as Consul does
+    ///
+    /// Rights: Needs `write-intentions` in the namespace of the destination.
+    Delete "/v1/consul/v1/*path" Write [InHandler] => consul::write(path),
+        no_query().answers(&[Json(Value::schema)]);
     /// List services
     Get "/v1/services" Read [Services] => services::list(),
         query("@read prefix filter").answers(&[Json(Vec::<NamespaceServices>::schema)]);

@@ -1,0 +1,115 @@
+//! Gives a sidecar proxy its settings, before its start and for as long as it runs. See `docs/internals/mesh.md`.
+
+mod answers;
+pub(crate) mod native;
+pub(crate) mod ports;
+mod source;
+
+use std::io::{self, Write};
+use std::sync::Arc;
+use std::time::Duration;
+
+use authority::Key;
+use model::mesh::PROXY_SOCKET;
+use sidecar::settings::{FILE, Order, Settings};
+use tokio::time::{sleep, timeout};
+use workdir::{Owner, TaskDirs};
+
+use super::config::TaskSite;
+use super::context::TaskContext;
+use answers::Part;
+use source::Source;
+
+const RETRY: Duration = Duration::from_millis(500);
+const SEND_LIMIT: Duration = Duration::from_secs(2);
+
+/// The settings of one proxy, with the answers that they follow from.
+pub(crate) struct Feed {
+    site: TaskSite,
+    settings: Settings,
+    /// An earlier start has left settings, which hold until there are newer answers.
+    pub(crate) has_stored: bool,
+    parts: Vec<Part>,
+    source: Source,
+}
+
+impl Feed {
+    /// The error is for the task's events.
+    pub(crate) fn new(context: &Arc<TaskContext>, site: &TaskSite) -> Result<Feed, String> {
+        let mut services = site.alloc.group().into_iter().flat_map(|group| &group.services);
+        let service =
+            services.find(|one| one.sidecar().is_some() && site.task.proxy_for() == Some(&one.name));
+        let service = service.ok_or("the task is not the sidecar of a service")?;
+        let stored = site.dirs.open_control().and_then(|control| control.read(FILE));
+        let stored = stored.ok().and_then(|text| serde_json::from_slice::<Settings>(&text).ok());
+        let (has_stored, mut settings) = (stored.is_some(), stored.unwrap_or_default());
+        settings.service.clone_from(&service.name);
+        settings.ports = ports::of(context, site, service)?;
+        let granted = site.alloc.resources.tasks.get(&site.task.name);
+        settings.memory_mb =
+            granted.map_or(0, |own| own.memory_mb.max(own.memory_max_mb).unsigned_abs() as usize);
+        let key = Key::from_pem(&settings.credentials.key).unwrap_or_else(|_| {
+            let mut secret = [0; 32];
+            runtime::Mint::random().fill(&mut secret);
+            Key::from_secret(&secret)
+        });
+        let mut parts = vec![Part::Roots, Part::Leaf(Box::new(key)), Part::Callers];
+        parts.extend(service.upstreams().map(|upstream| Part::Instances(upstream.destination_name.clone())));
+        Ok(Feed {
+            site: site.clone(),
+            settings,
+            has_stored,
+            parts,
+            source: Source::new(context, site, &service.name),
+        })
+    }
+
+    /// Waits for new answers and takes them in. The error says why one is still missing, and may be empty.
+    pub(crate) async fn next(&mut self) -> Result<(), String> {
+        let mut whole = Ok(());
+        for (part, answer) in self.parts.iter().zip(self.source.next(&self.parts).await) {
+            if let Err(why) = answer.and_then(|answer| part.take(&answer, &self.site, &mut self.settings)) {
+                whole = Err(whole.err().filter(|earlier: &String| !earlier.is_empty()).unwrap_or(why));
+            }
+        }
+        whole
+    }
+
+    pub(crate) async fn store(&self) -> io::Result<()> {
+        let (control, text) = (self.site.dirs.open_control()?, serde_json::to_vec(&self.settings)?);
+        runtime::task::spawn_blocking(move || control.write_durably(FILE, &text, Owner::agent(0o600))).await?
+    }
+
+    /// Sends each change to the running proxy, and then stores it. A full disk does not hold up a deny.
+    pub(crate) async fn follow(mut self) {
+        while !self.has_stored && self.next().await.is_err() {}
+        let mut delivered = None;
+        loop {
+            if delivered.as_ref() == Some(&self.settings) {
+                // A missing answer leaves its part as it is.
+                let _ = self.next().await;
+                continue;
+            }
+            let (dirs, order) = (self.site.dirs.clone(), Order::Settings(Box::new(self.settings.clone())));
+            let sent = runtime::task::spawn_blocking(move || send(&dirs, &order))
+                .await
+                .unwrap_or_else(|error| Err(error.into()));
+            match sent.and(self.store().await) {
+                Ok(()) => delivered = Some(self.settings.clone()),
+                Err(error) => {
+                    tracing::debug!(alloc = %self.site.alloc.id, %error, "cannot send or store the settings of a proxy; retrying");
+                    delivered = None;
+                    let _ = tokio::join!(sleep(RETRY), timeout(RETRY, self.next()));
+                }
+            }
+        }
+    }
+}
+
+/// Blocks only for an order that is larger than the socket's buffer.
+pub(crate) fn send(dirs: &TaskDirs, order: &Order) -> io::Result<()> {
+    let mut socket = dirs.open_control()?.connect_at_once(PROXY_SOCKET)?;
+    socket.set_nonblocking(false)?;
+    socket.set_write_timeout(Some(SEND_LIMIT))?;
+    socket.write_all(&serde_json::to_vec(order)?)
+}

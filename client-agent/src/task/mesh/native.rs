@@ -1,0 +1,112 @@
+//! Consul's API for a task that joins the mesh by itself, on the socket that Nomad gives it.
+
+use std::io;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use http::{Request, Response, StatusCode};
+use http_body_util::{BodyExt, Either, Full, Limited};
+use hyper::body::Incoming;
+use hyper_util::rt::TokioIo;
+use model::AllocId;
+use tokio::net::UnixListener;
+use tokio::task::JoinSet;
+use tokio_util::task::AbortOnDropHandle;
+use workdir::AllocDir;
+
+use crate::peers::api_client::ApiAddress;
+use crate::peers::consul::mesh::AsService;
+use crate::task::context::TaskContext;
+
+/// In `alloc/tmp`.
+pub(crate) const SOCKET: &str = "consul_http.sock";
+const CONNECTIONS_MAX: usize = 64;
+const BODY_BYTES: usize = 512 << 10;
+
+type Error = Box<dyn std::error::Error + Send + Sync>;
+type Answer = Response<Either<Full<Bytes>, Incoming>>;
+
+pub(super) fn as_service(context: &TaskContext, alloc: AllocId, service: &str) -> AsService {
+    AsService {
+        link: Arc::clone(&context.consul),
+        ledger: Arc::clone(&context.inputs.consul),
+        alloc,
+        service: service.to_owned(),
+    }
+}
+
+/// Serves until the handle is dropped.
+pub(crate) fn serve(
+    context: &TaskContext,
+    root: &AllocDir,
+    alloc: AllocId,
+    service: &str,
+) -> io::Result<AbortOnDropHandle<()>> {
+    let listener = root.open()?.dir("alloc/tmp")?.listen(SOCKET, 0o666)?;
+    listener.set_nonblocking(true)?;
+    let listener = UnixListener::from_std(listener)?;
+    let agent = ApiAddress { source: Some(crate::task::api::next_source()), ..context.http_address.clone() };
+    let way =
+        Arc::new(Way { consul: as_service(context, alloc, service), agent, node: context.node.now().id });
+    Ok(runtime::task::spawn_owned("mesh-native", async move {
+        let mut connections = JoinSet::new();
+        loop {
+            if connections.len() >= CONNECTIONS_MAX {
+                connections.join_next().await;
+            }
+            let Ok((task, _)) = listener.accept().await else {
+                tokio::time::sleep(super::RETRY).await;
+                continue;
+            };
+            let way = Arc::clone(&way);
+            let service = hyper::service::service_fn(move |request| Arc::clone(&way).answer(request));
+            connections.spawn(
+                hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(task), service),
+            );
+        }
+    }))
+}
+
+struct Way {
+    consul: AsService,
+    agent: ApiAddress,
+    node: model::NodeId,
+}
+
+impl Way {
+    async fn answer(self: Arc<Self>, request: Request<Incoming>) -> http::Result<Answer> {
+        let failed = |error: Error| {
+            Response::builder().status(StatusCode::BAD_GATEWAY).body(Either::Left(error.to_string().into()))
+        };
+        self.pass_on(request).await.or_else(failed)
+    }
+
+    async fn pass_on(&self, request: Request<Incoming>) -> Result<Answer, Error> {
+        let (head, body) = request.into_parts();
+        let header = |name| head.headers.get(name)?.to_str().ok();
+        let token = header("x-consul-token")
+            .or_else(|| header("authorization")?.strip_prefix("Bearer "))
+            .unwrap_or_default();
+        if let Some(api) = self.consul.link.decided().await {
+            let body = Limited::new(body, BODY_BYTES).collect().await?.to_bytes();
+            let body = (!body.is_empty()).then(|| serde_json::from_slice(&body)).transpose()?;
+            return Ok(self
+                .consul
+                .relay(&api, &head, token, body.as_ref())
+                .await?
+                .map(|body| Either::Left(body.into())));
+        }
+        let target = format!(
+            "/v1/consul{}?node_id={}&{}",
+            head.uri.path(),
+            self.node,
+            head.uri.query().unwrap_or_default()
+        );
+        let request =
+            Request::builder().method(&head.method).uri(target).header("host", &self.agent.host_port);
+        let (mut sender, connection) =
+            hyper::client::conn::http1::handshake(TokioIo::new(self.agent.connect().await?)).await?;
+        runtime::task::spawn(connection);
+        Ok(sender.send_request(request.header("x-nomad-token", token).body(body)?).await?.map(Either::Right))
+    }
+}

@@ -1,0 +1,100 @@
+//! Makes the certificates of the service mesh in Consul's form. The same input always gives the same bytes.
+//! See `docs/internals/mesh.md`.
+
+mod key;
+
+use std::ops::Range;
+use std::time::Duration;
+
+use rcgen::{
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer,
+    KeyUsagePurpose, SanType,
+};
+use sha2::{Digest, Sha256};
+
+pub use key::{Key, PublicKey};
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("the key is not one of the curve P-256")]
+    Key,
+    #[error("cannot make the certificate: {0}")]
+    Certificate(#[from] rcgen::Error),
+}
+
+pub struct Certificate {
+    pub pem: String,
+    /// Hexadecimal pairs between colons.
+    pub serial: String,
+}
+
+/// A root with its key. Times are seconds since 1970.
+pub struct Signer {
+    pub key: Key,
+    pub trust_domain: String,
+}
+
+impl Signer {
+    /// Certifies a root: this one itself, or its successor.
+    ///
+    /// # Errors
+    /// The trust domain is not ASCII.
+    pub fn root(&self, of: &PublicKey, valid: Range<i64>) -> Result<Certificate, Error> {
+        self.sign(root_params(of), format!("spiffe://{}", self.trust_domain), of, valid)
+    }
+
+    /// Certifies the holder of `key` as the service with this URI.
+    ///
+    /// # Errors
+    /// The URI is not ASCII.
+    pub fn leaf(&self, uri: &str, key: &PublicKey, valid: Range<i64>) -> Result<Certificate, Error> {
+        let mut params = named(uri.rsplit('/').next().unwrap_or_default());
+        params.is_ca = IsCa::ExplicitNoCa;
+        params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+        params.extended_key_usages =
+            vec![ExtendedKeyUsagePurpose::ClientAuth, ExtendedKeyUsagePurpose::ServerAuth];
+        self.sign(params, uri.to_owned(), key, valid)
+    }
+
+    fn sign(
+        &self,
+        mut params: CertificateParams,
+        uri: String,
+        key: &PublicKey,
+        valid: Range<i64>,
+    ) -> Result<Certificate, Error> {
+        let time = |seconds: i64| {
+            rcgen::date_time_ymd(1970, 1, 1) + Duration::from_secs(seconds.max(0).unsigned_abs())
+        };
+        let mut serial =
+            Sha256::digest(format!("{uri} {} {} {valid:?}", key.id(), self.key.public().id()))[..8].to_vec();
+        // A serial number is positive, and has no leading zero.
+        serial[0] = serial[0] & 0x7f | 0x40;
+        params.serial_number = Some(serial.clone().into());
+        (params.not_before, params.not_after) = (time(valid.start), time(valid.end));
+        params.subject_alt_names = vec![SanType::URI(uri.try_into()?)];
+        params.use_authority_key_identifier_extension = true;
+        let issuer = Issuer::new(root_params(self.key.public()), &self.key);
+        Ok(Certificate { pem: params.signed_by(key, &issuer)?.pem(), serial: with_colons(&serial) })
+    }
+}
+
+/// Stored roots have these names, so they must not change.
+fn root_params(key: &PublicKey) -> CertificateParams {
+    let mut params = named(&format!("Drover mesh {:.23}", key.id()));
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    params.key_usages =
+        vec![KeyUsagePurpose::DigitalSignature, KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    params
+}
+
+fn named(common_name: &str) -> CertificateParams {
+    let mut params = CertificateParams::default();
+    params.distinguished_name = DistinguishedName::new();
+    params.distinguished_name.push(DnType::CommonName, format!("{common_name:.64}"));
+    params
+}
+
+fn with_colons(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().join(":")
+}

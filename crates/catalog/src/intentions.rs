@@ -1,0 +1,145 @@
+//! The reads of intentions in Consul's three forms: by id, by their names, and as configuration entries.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::mesh::{ANY, Intention};
+use model::service_registration::Health;
+use serde_json::{Value, json};
+use sorting::{Inserted, SliceOrder};
+use state::State;
+
+use crate::{Catalog, ConsulResponse, Instance, Query};
+
+pub const ENTRY_KIND: &str = "service-intentions";
+
+/// The refusal of any other kind.
+pub fn other_entry(kind: &str) -> String {
+    format!("configuration entries of the kind {kind:?} are not supported, only {ENTRY_KIND}")
+}
+
+/// Whether a call is allowed, and why.
+pub fn verdict(state: &State, source: &str, destination: &str) -> (bool, String) {
+    let Some(found) = state.deciding_intention(source, destination) else {
+        return (true, "no intention matches".to_owned());
+    };
+    let verb = if found.allows { "allows" } else { "denies" };
+    (found.allows, format!("the intention {} => {} {verb} it", found.source.name, found.destination.name))
+}
+
+/// Why no instance would take a call, if none would.
+pub fn lack_of_instances(state: &State, name: &str) -> Option<String> {
+    let all = state.mesh_instances(name);
+    if all.iter().filter_map(|one| Instance::of(state, one)).any(|one| one.health() != Health::Critical) {
+        return None;
+    }
+    let why = match all.len() {
+        0 if state.services_everywhere(name).next().is_some() => "it has no connect block",
+        0 => "none is registered",
+        _ => "each fails a check or has lost its node",
+    };
+    Some(format!("{name} has no healthy instance in the mesh, because {why}"))
+}
+
+/// Consul's programs write a name also as `default/name`.
+pub fn bare(name: &str) -> &str {
+    name.trim_start_matches("default/").trim_start_matches("*/")
+}
+
+impl<'a> Catalog<'a> {
+    /// `rest` follows `connect/intentions/`.
+    pub(crate) fn read_intentions(&self, rest: &str, query: &Query) -> Result<Value, ConsulResponse> {
+        let missing = |name| ConsulResponse::text(400, format!("required query parameter '{name}' not set"));
+        let (state, given) = (self.state, |name| query.get(name).map(bare).ok_or_else(|| missing(name)));
+        let one = |found: Option<&'a Arc<Intention>>| {
+            self.ordered(found.into_iter())
+                .map(shown)
+                .next()
+                .ok_or_else(|| ConsulResponse::text(404, "Intention not found"))
+        };
+        match rest {
+            "" => Ok(query.select(self.ordered(state.intentions()).map(shown))?.into()),
+            "exact" => one(state.intention(given("source")?, given("destination")?)),
+            "check" => self.check(given("source")?, given("destination")?),
+            "match" => {
+                let (by, _) = (given("by")?, given("name")?);
+                let matching = |name: &str| match by {
+                    "source" => Ok(self
+                        .ordered(state.intentions().filter(|one| [name, ANY].contains(&&*one.source.name)))),
+                    "destination" => Ok(self.ordered(
+                        state.intentions_to(name).filter(|_| name != ANY).chain(state.intentions_to(ANY)),
+                    )),
+                    _ => Err(ConsulResponse::text(
+                        400,
+                        "'by' parameter must be one of 'source' or 'destination'",
+                    )),
+                };
+                query
+                    .all("name")
+                    .map(|name| Ok((name, matching(bare(name))?.map(shown).collect::<Value>())))
+                    .collect()
+            }
+            id => one(state.intentions().find(|one| one.id == id)),
+        }
+    }
+
+    fn check(&self, source: &str, destination: &str) -> Result<Value, ConsulResponse> {
+        let sees = |name| self.state.mesh_owner(name).map(self.sees_namespace);
+        if sees(destination) == Some(false) && sees(source) != Some(true) {
+            return Err(ConsulResponse::text(
+                403,
+                "Permission denied: this needs read-job where one of the services runs",
+            ));
+        }
+        let (allowed, reason) = verdict(self.state, source, destination);
+        Ok(
+            json!({"Allowed": allowed, "Reason": reason, "Obstacle": lack_of_instances(self.state, destination)}),
+        )
+    }
+
+    pub(crate) fn intention_entries(&self) -> Value {
+        let names: BTreeSet<_> = self.state.intentions().map(|one| &one.destination.name).inserted();
+        names.into_iter().filter_map(|name| self.intention_entry(name).ok()).collect()
+    }
+
+    pub(crate) fn intention_entry(&self, name: &str) -> Result<Value, ConsulResponse> {
+        let all = self.ordered(self.state.intentions_to(name));
+        let created = all.clone().map(|one| one.create_index).min();
+        let created = created.ok_or_else(|| {
+            ConsulResponse::text(404, format!("Config entry not found for {ENTRY_KIND:?} / {name:?}"))
+        })?;
+        let source = |one: &Intention| {
+            json!({
+                "Name": one.source.name, "Action": one.action(), "Precedence": one.precedence(), "Type": "consul",
+                "Description": one.description,
+            })
+        };
+        Ok(json!({
+            "Kind": ENTRY_KIND, "Name": name, "Sources": all.clone().map(source).collect::<Value>(),
+            "CreateIndex": created, "ModifyIndex": all.map(|one| one.modify_index).max(),
+        }))
+    }
+
+    /// By precedence. A caller sees those that may concern a service which it sees.
+    fn ordered(&self, all: impl Iterator<Item = &'a Arc<Intention>>) -> std::vec::IntoIter<&'a Intention> {
+        let is_seen = |one: &&Intention| {
+            let (from, to) = (&one.source.namespace, &one.destination.namespace);
+            to.is_empty() || (self.sees_namespace)(to) || (!from.is_empty() && (self.sees_namespace)(from))
+        };
+        let mut seen = Vec::from_iter(all.map(|one| &**one).filter(is_seen));
+        seen.order_by_key(|one| (Reverse(one.precedence()), &one.source.name, &one.destination.name));
+        seen.into_iter()
+    }
+}
+
+fn shown(one: &Intention) -> Value {
+    let time = |ns: i64| jiff::Timestamp::from_nanosecond(ns.into()).unwrap_or_default().to_string();
+    json!({
+        "ID": one.id, "Description": one.description, "Meta": one.meta, "Action": one.action(), "Precedence": one.precedence(),
+        "SourceNS": "default", "SourceName": one.source.name, "SourceType": "consul",
+        "DestinationNS": "default", "DestinationName": one.destination.name,
+        "CreatedAt": time(one.create_time_ns), "UpdatedAt": time(one.modify_time_ns),
+        "CreateIndex": one.create_index, "ModifyIndex": one.modify_index,
+    })
+}

@@ -1,0 +1,103 @@
+//! The service mesh: its names, its intentions and its authority.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::acl::Sealed;
+
+/// The proxy's driver and command, and the start of its task's name, kind and port.
+pub const PROXY: &str = "connect-proxy";
+/// The socket in a proxy's control directory. It exists once the proxy's ports are open.
+pub const PROXY_SOCKET: &str = "mesh.sock";
+/// What a sidecar's name in the catalogue has after that of its service.
+pub const SIDECAR_SUFFIX: &str = "-sidecar-proxy";
+/// Stands for every service in an intention.
+pub const ANY: &str = "*";
+pub const INTENTIONS_MAX: usize = 20_000;
+
+/// Allows or denies the calls of one service to another.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Intention {
+    pub id: String,
+    pub source: Party,
+    pub destination: Party,
+    pub allows: bool,
+    pub description: String,
+    pub meta: BTreeMap<String, String>,
+    pub create_time_ns: i64,
+    pub modify_time_ns: i64,
+    pub create_index: u64,
+    pub modify_index: u64,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Party {
+    /// A service, or [`ANY`].
+    pub name: String,
+    /// The namespace that keeps the name while the intention exists. Empty until one has used the name.
+    pub namespace: String,
+}
+
+impl Intention {
+    /// Of those that match a call, the highest decides. The numbers are Consul's.
+    pub fn precedence(&self) -> u8 {
+        5 + 3 * u8::from(self.destination.name != ANY) + u8::from(self.source.name != ANY)
+    }
+
+    pub fn action(&self) -> &'static str {
+        if self.allows { "allow" } else { "deny" }
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Authority {
+    pub trust_domain: String,
+    /// The one that signs.
+    pub active: Root,
+    /// The secret from which the active root's key follows.
+    pub secret: Sealed,
+    /// The active root as its predecessor has signed it, in PEM; or empty.
+    pub cross_signed: String,
+    pub former: Vec<Root>,
+    pub modify_index: u64,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Root {
+    pub id: String,
+    pub pem: String,
+    /// Seconds since 1970. A former root ends with the last leaf that it has signed.
+    pub trusted: std::ops::Range<i64>,
+}
+
+/// How a registered instance takes calls from the mesh.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Entrance {
+    Native,
+    Sidecar {
+        /// The registration of the service beside it.
+        service_id: String,
+        local_address: String,
+        local_port: u16,
+        /// Each with its local port.
+        upstreams: Vec<(String, i64)>,
+    },
+}
+
+/// True for a name that can stand in a certificate's URI, a path and a log as it is.
+pub fn is_name(name: &str) -> bool {
+    name.len() <= 256
+        && name.starts_with(|first: char| first.is_ascii_alphanumeric())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
+}
+
+/// The service that a certificate's URI names, in whichever datacenter.
+pub fn service_of<'a>(uri: &'a str, trust_domain: &str) -> Option<&'a str> {
+    let rest = uri.strip_prefix("spiffe://")?.strip_prefix(trust_domain)?.strip_prefix("/ns/default/dc/")?;
+    rest.split_once('/')?.1.strip_prefix("svc/").filter(|name| is_name(name))
+}

@@ -1,0 +1,43 @@
+//! Consul's reads of the mesh's roots and leaves.
+
+use catalog::{ConsulResponse, Query};
+use state::Table;
+use tokio::time::Instant;
+
+use crate::http::HttpApp;
+use app::access::{Identity, require};
+use app::error::ApiError;
+use app::mesh::leaves::{Holder, may_have};
+use app::message::{Request, Response};
+
+/// The leaf of `name`, or the roots, which every caller may read.
+pub(super) async fn read(
+    app: &HttpApp,
+    request: &Request,
+    name: Option<&str>,
+    query: &Query,
+) -> Result<Response, ApiError> {
+    let (caller, deadline) = (&request.caller, Instant::now() + query.wait);
+    let index = loop {
+        let state = app.state();
+        let alloc =
+            if let Identity::Task { alloc, .. } = &caller.identity { state.alloc(*alloc) } else { None };
+        let may = name.is_none_or(|name| may_have(&state, &caller.rights, alloc.map(|alloc| &**alloc), name));
+        require(may, "mesh-certificate in the namespace that has the service")?;
+        let (index, seen) = (app.mesh().certificate_index(&state, name.unwrap_or_default()), state.index());
+        if index != query.index || Instant::now() >= deadline {
+            break index;
+        }
+        drop(state);
+        app.tables.changed(&[Table::Mesh], seen, deadline).await;
+    };
+    let answer = match name {
+        None => app.mesh().roots().await?,
+        Some(name) => {
+            let node = super::local_node(app, request).and_then(|id| app.state().node(id).cloned());
+            let datacenter = node.as_ref().map_or("dc1", |node| &node.datacenter);
+            app.mesh().leaf(name, datacenter, Holder::Named(&(caller.name() + caller.accessor_id()))).await?
+        }
+    };
+    Ok(super::respond(request, ConsulResponse::json(answer), index))
+}

@@ -1,0 +1,23 @@
+//! Requests for metrics that share one result.
+
+use std::cell::Cell;
+
+use app::message::Response;
+use futures::FutureExt;
+use server::scrapes::{Format, Scrapes};
+
+#[tokio::test]
+async fn requests_that_wait_together_share_a_scrape_and_a_later_one_does_not() {
+    let (scrapes, count) = (Scrapes::default(), Cell::new(0));
+    let ask = || scrapes.share(Format::Prometheus, || Response::json(&count.replace(count.get() + 1), false));
+    let mut three = Box::pin(futures::future::join3(ask(), ask(), ask()));
+    let earlier = || {
+        assert!(three.as_mut().now_or_never().is_none());
+        Response::json(&0, false)
+    };
+    scrapes.share(Format::Prometheus, earlier).await;
+    three.await;
+    assert_eq!(count.get(), 1);
+    ask().await;
+    assert_eq!(count.get(), 2);
+}

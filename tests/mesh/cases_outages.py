@@ -1,0 +1,75 @@
+"""Changes and outages."""
+
+from __future__ import annotations
+
+from basics import (
+    need,
+    sleep,
+    want,
+)
+from cluster import Mesh
+from job_files import SCRIPT, job, service, task
+from traffic import Line, Traffic
+
+
+def rolling_update(m: Mesh) -> None:
+    """No request fails during an update of a job that has no shutdown_delay."""
+    m.up()
+    traffic = Traffic(m.pair(job("api", service("api", more=SCRIPT), count=2)))
+    m.run(job("api", service("api", more=SCRIPT), count=2, tasks=task(V="2")))
+    m.deployed("api")
+    want(traffic.must_be_clean("the update")[-1].version == "2", "the old version still answers")
+
+
+def drain(m: Mesh) -> None:
+    """No request fails while a node is drained."""
+    m.up()
+    traffic = Traffic(m.pair(job("api", service("api", more=SCRIPT), count=2)))
+    need(lambda: [alloc.node for alloc in m.allocs("api")] == ["n1", "n2"], "an instance on each node", 0)
+    node = next(one["ID"] for one in m.get("/v1/nodes") if one["Name"] == "n2")
+    m.put(f"/v1/node/{node}/drain", {"DrainSpec": {"Deadline": 3600 * 10**9}})
+    need(
+        lambda: (
+            sorted((one["NodeName"], one["ClientStatus"]) for one in m.stubs("api"))
+            == [("n1", "running")] * 2 + [("n2", "complete")]
+        ),
+        "the drain's end",
+    )
+    traffic.must_be_clean("the drain")
+
+
+def agents_killed(m: Mesh) -> None:
+    """Open and new connections work while both client agents are dead, and after they have started again."""
+    m.up()
+    web = m.pair()
+    line, traffic = Line(web), Traffic(web)
+    for node in m.nodes:
+        node.kill()
+    sleep(5)
+    want(line.works(), "an open connection ends with the agents")
+    for node in m.nodes:
+        node.start()
+    for node in m.nodes:
+        node.wait_until_up()
+    sleep(8)
+    want(line.works(), "an open connection ends when the agents start again")
+    traffic.must_be_clean("the agents' restart")
+    want(
+        not m.restarts("api") and not m.restarts("web"),
+        f"tasks were restarted: {m.restarts('api')} {m.restarts('web')}",
+    )
+
+
+def servers_lost(m: Mesh) -> None:
+    """Open and new connections work while no server runs, and when the server returns."""
+    m.up()
+    web = m.pair()
+    line, traffic = Line(web), Traffic(web)
+    m.via.kill()
+    sleep(25)
+    want(line.works(), "an open connection ends while no server runs")
+    m.via.start()
+    m.via.wait_until_up()
+    sleep(15)
+    want(line.works(), "an open connection ends when the server returns")
+    traffic.must_be_clean("the outage")

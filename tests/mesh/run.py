@@ -1,0 +1,49 @@
+"""Tries the service mesh from outside. Usage: run.py DROVER [CASE...]
+
+A case is a function in cases_*.py that has a description. Each gets its agents in network, mount and PID namespaces of
+its own, with no route out. It needs root, iptables, the CNI plugins and openssl; three need Traefik or Consul.
+"""
+
+import importlib
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from basics import sh
+from cluster import Mesh
+
+CASES = {
+    name: case
+    for file in sorted(Path(__file__).parent.glob("cases_*.py"))
+    for name, case in vars(importlib.import_module(file.stem)).items()
+    if getattr(case, "__module__", "") == file.stem and case.__doc__
+}
+# Agents, tasks and mounts end with the namespaces. The shell reaps orphans.
+APART = ["unshare", "-n", "-m", "-p", "--fork", "--kill-child", "--mount-proc", "bash", "-c", '"$@"; exit $?', "-"]
+
+
+def holds(program: str, name: str) -> bool:
+    folder = tempfile.mkdtemp(prefix="mesh.")
+    os.chmod(folder, 0o755)
+    env = {key: value for key, value in os.environ.items() if not re.match("(?i)NOMAD_|CONSUL_|.*_proxy$", key)}
+    words = [*APART, sys.executable, "-B", __file__, program, name]
+    done = subprocess.run(words, env=env | {"MESH_DIR": folder}, capture_output=True, text=True, timeout=420)
+    print(
+        f"FAIL {name}, with logs in {folder}:\n{done.stderr[-1500:]}" if done.returncode else f"ok {name}", flush=True
+    )
+    if done.returncode == 0:
+        shutil.rmtree(folder)
+    return done.returncode == 0
+
+
+drover = os.path.abspath(sys.argv[1])
+if "MESH_DIR" in os.environ:
+    # This also hides the machine's Docker engine, so that CNI plugins make the bridges.
+    sh("mount -t tmpfs none /run; mount -t tmpfs none /var/lib")
+    CASES[sys.argv[2]](Mesh(drover, os.environ["MESH_DIR"]))
+else:
+    sys.exit(not all([holds(drover, name) for name in sys.argv[2:] or CASES]))
