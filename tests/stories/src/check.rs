@@ -39,7 +39,7 @@ use crate::machine::Machine;
 pub use excuse::Excuse;
 
 /// How long the leader may take to do what is due, with late commands and reports.
-const PATIENCE_NS: i64 = 12 * SECOND_NS;
+pub(crate) const PATIENCE_NS: i64 = 12 * SECOND_NS;
 
 /// The promises that stories about volumes are judged by.
 const WITH_VOLUMES: [&str; 6] =

@@ -110,7 +110,7 @@ impl World {
         if !known
             || !connected
             || !self.machines[at].node.driver_healthy("raw_exec")
-                && self.machines[at].last_away_ns + crate::SECOND_NS >= self.now_ns
+                && self.machines[at].last_away_ns + crate::check::PATIENCE_NS > self.now_ns
         {
             self.machines[at].last_away_ns = self.now_ns;
         }

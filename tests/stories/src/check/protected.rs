@@ -27,7 +27,15 @@ impl Checker {
                 .node(alloc.node_id)
                 .and_then(|node| node.drain.as_ref())
                 .is_some_and(|drain| drain.deadline_ns >= 0);
+            // A promoted canary replaces it without a link.
+            let has_successor = state.allocs_of_job(&alloc.job.key()).any(|other| {
+                other.name == alloc.name
+                    && other.node_id != alloc.node_id
+                    && other.create_index > alloc.create_index
+                    && is_wanted(other)
+            });
             if is_gentle
+                && !has_successor
                 && alloc.next_allocation.is_nil()
                 && plan.placements.iter().all(|new| new.previous != alloc.id)
             {
