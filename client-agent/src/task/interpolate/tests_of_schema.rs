@@ -31,7 +31,8 @@ const TASK: &str = "user config config#inner env env#key meta meta#key actions/C
 const SERVICE: &str = "Name PortLabel Address Tags CanaryTags Meta Meta#key CanaryMeta CanaryMeta#key TaggedAddresses \
     TaggedAddresses#key Checks/Name Checks/Type Checks/Command Checks/Args Checks/Path Checks/Method Checks/Body \
     Checks/Protocol Checks/PortLabel Checks/InitialStatus Checks/TLSServerName Checks/GRPCService Checks/Header \
-    Checks/Header#key";
+    Checks/Header#key Connect/SidecarService/Meta Connect/SidecarService/Meta#key Connect/SidecarService/Port \
+    Connect/SidecarService/Tags";
 
 /// The group with this value at a place and with all its fields, if the model takes it.
 fn with(group: &Value, pointer: &str, value: Value) -> Option<(TaskGroup, Value)> {

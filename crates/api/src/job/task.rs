@@ -46,7 +46,7 @@ shape! {
         /// How long the node waits after the stop signal before it kills the task. A node waits no longer than its
         /// `client.max_kill_timeout`, which is 30 s by default.
         "KillTimeout" kill_timeout: Option<Ns>,
-        /// Marks the proxies of a service mesh. It has no effect.
+        /// The servers set it for the proxies and the native tasks of the service mesh.
         "Kind" kind: Option<String>,
         /// If true, the other tasks of the group are stopped when this one ends. A group has at most one leader.
         "Leader" leader: Option<bool>,

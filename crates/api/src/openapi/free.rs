@@ -5,6 +5,9 @@ use sorting::SliceOrder;
 
 /// Every free-form value, with the reason that it has no type.
 pub const FREE: &[(&str, &str)] = &[
+    ("delete /v1/consul/v1/{path}", "Consul's forms of intentions"),
+    ("post /v1/consul/v1/{path}", "Consul's forms of intentions"),
+    ("put /v1/consul/v1/{path}", "Consul's forms of intentions"),
     ("get /v1/consul/v1/{path}", "each path has the answer that Consul documents"),
     ("NodeIdentity.Claims", "the claims of a token, which are texts and numbers"),
     ("AgentSelf.config", "the agent's merged configuration"),

@@ -106,7 +106,10 @@ fn warnings_match_nomads() {
             let job = case.get("new").or_else(|| case.get("job")).expect("a case has a job");
             let job: Job = api::json::from_value(job).expect("a job");
             let Ok(job) = job.into_model() else { continue };
-            let warnings = model::job::warnings::warnings_text(&job.warnings(false));
+            let mut warnings = job.warnings(false);
+            // The manual names the keys that only Envoy would read.
+            warnings.retain(|warning| !warning.ends_with("Drover's own TCP proxy"));
+            let warnings = model::job::warnings::warnings_text(&warnings);
             assert_eq!(case["warnings"].as_str().unwrap_or_default(), warnings, "{}", case["name"]);
             seen += 1;
         }

@@ -9,8 +9,14 @@ use serde_json::{Value, json};
 const CASES: &str = include_str!("../../../../tests/vectors/validate.json");
 
 /// Cases where Drover's result differs, with the reason.
-const DIFFERENT: [(&str, &str); 5] = [
+const DIFFERENT: [(&str, &str); 8] = [
     ("multiregion", "Drover has multiregion jobs, which Nomad leaves to its Enterprise edition"),
+    (
+        "connect native and sidecar",
+        "Drover names only the first of Nomad's two errors, because the task is not ambiguous",
+    ),
+    ("connect upstream mesh gateway", "Drover warns of a key that only Envoy would read"),
+    ("connect sidecar task bad", "Drover warns of a key that only Envoy would read"),
     ("lifecycle #4", "Drover rejects a poststop sidecar"),
     ("schedule #0", "Drover has schedules, which Nomad leaves to its Enterprise edition"),
     ("schedule #2", "Drover says what an empty schedule lacks"),

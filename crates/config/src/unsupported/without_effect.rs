@@ -58,7 +58,10 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
         &["consul.enabled"],
         "the presence of the block and of its address decides whether Consul is used",
     ),
-    dropped(&["consul.grpc_address", "consul.grpc_ca_file", "consul.share_ssl"], "Connect is not built"),
+    dropped(
+        &["consul.grpc_address", "consul.grpc_ca_file", "consul.share_ssl"],
+        "the mesh reaches Consul through the agent, over HTTP",
+    ),
     dropped(&["consul.namespace"], "Consul's paid features are not built"),
     dropped(&["consul.server_serf_check_name"], "servers do not gossip, so there is no such check"),
     dropped(

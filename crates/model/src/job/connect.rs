@@ -7,7 +7,7 @@ use crate::wire::{Dict, Free, List, Ns, wire};
 wire! {
     /// A service's part in the service mesh. Gateways and the transparent proxy are refused.
     Connect {
-        /// Makes the service a gateway of the mesh.
+        /// Not supported. Makes the service a gateway of the mesh.
         "Gateway" gateway: Option<Gateway>,
         /// True if the task joins the mesh by itself, without a proxy.
         "Native" native: bool,
@@ -31,11 +31,11 @@ wire! {
     }
     /// Changes to the task that runs a sidecar proxy.
     SidecarTask {
-        /// The options of the driver.
+        /// The options of the driver. It has no effect.
         "Config" config: Free,
-        /// What runs the proxy.
+        /// What runs the proxy. It has no effect.
         "Driver" driver: String,
-        /// Environment variables of the proxy.
+        /// Environment variables of the proxy. It has no effect.
         "Env" env: Dict,
         /// The identities of the proxy.
         "Identities" identities: List<WorkloadIdentity>,
@@ -53,9 +53,9 @@ wire! {
         "Resources" resources: Option<SidecarResources>,
         /// The time between withdrawing the services and the stop signal.
         "ShutdownDelay" shutdown_delay: Option<Ns>,
-        /// The user that the proxy runs as.
+        /// The user that the proxy runs as. It has no effect.
         "User" user: String,
-        /// Where the proxy sees the group's volumes.
+        /// Not supported. Where the proxy sees the group's volumes.
         "VolumeMounts" volume_mounts: List<VolumeMount>,
     }
     /// How much of a sidecar proxy's output is kept.
@@ -88,7 +88,7 @@ wire! {
     }
     /// The settings of a sidecar proxy.
     Proxy as "SidecarProxy" {
-        /// Options that are passed to the proxy.
+        /// Options for Envoy. Only a proxy's `envoy_prometheus_bind_addr` has an effect.
         "Config" config: Free,
         /// Paths that callers outside the mesh may reach.
         "Expose" expose: Option<Expose>,
@@ -96,36 +96,36 @@ wire! {
         "LocalServiceAddress" local_service_address: String,
         /// The port at which the proxy reaches the service.
         "LocalServicePort" local_service_port: i64,
-        /// Sends all of the group's traffic through the proxy.
+        /// Not supported. Sends all of the group's traffic through the proxy.
         "TransparentProxy" transparent_proxy: Option<TransparentProxy>,
         /// The services that the proxy makes reachable.
         "Upstreams" upstreams: List<Upstream>,
     }
     /// A service that a sidecar proxy makes reachable.
     Upstream {
-        /// Options that are passed to the proxy.
+        /// Options for Envoy. Only a proxy's `envoy_prometheus_bind_addr` has an effect.
         "Config" config: Free,
-        /// The Consul datacenter of the service.
+        /// Not supported. The Consul datacenter of the service.
         "Datacenter" datacenter: String,
         /// The name of the service.
         "DestinationName" destination_name: String,
-        /// The Consul namespace of the service.
+        /// Not supported. The Consul namespace of the service.
         "DestinationNamespace" destination_namespace: String,
-        /// The Consul partition of the service.
+        /// Not supported. The Consul partition of the service.
         "DestinationPartition" destination_partition: String,
-        /// The peered cluster that has the service.
+        /// Not supported. The peered cluster that has the service.
         "DestinationPeer" destination_peer: String,
-        /// Whether the name is that of a service or of a prepared query.
+        /// Not supported. Whether the name is that of a service or of a prepared query.
         "DestinationType" destination_type: String,
         /// The address on which the proxy offers the service.
         "LocalBindAddress" local_bind_address: String,
         /// The port on which the proxy offers the service.
         "LocalBindPort" local_bind_port: i64,
-        /// The mode of the Unix socket, in octal.
+        /// Not supported. The mode of the Unix socket, in octal.
         "LocalBindSocketMode" local_bind_socket_mode: String,
-        /// A Unix socket on which the proxy offers the service.
+        /// Not supported. A Unix socket on which the proxy offers the service.
         "LocalBindSocketPath" local_bind_socket_path: String,
-        /// How traffic reaches another datacenter.
+        /// How traffic reaches another datacenter. It has no effect.
         "MeshGateway" mesh_gateway: Option<MeshGateway>,
     }
     /// How the traffic to an upstream leaves the datacenter.
@@ -163,7 +163,7 @@ wire! {
         "NoDNS" no_dns: bool,
         /// The port on which the proxy takes outgoing traffic.
         "OutboundPort" outbound_port: u16,
-        /// The user that the proxy runs as.
+        /// The user that the proxy runs as. It has no effect.
         "UID" uid: String,
     }
 }

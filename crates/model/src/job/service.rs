@@ -22,7 +22,7 @@ wire! {
         "Checks" checks: List<ServiceCheck>,
         /// The Consul cluster. Only `default` is supported.
         "Cluster" cluster: String,
-        /// Not supported. A job that joins a service mesh is refused.
+        /// Puts the service of a group into the service mesh.
         "Connect" connect: Option<Connect>,
         /// If true, the agent leaves tags alone that others have changed in Consul.
         "EnableTagOverride" enable_tag_override: bool,
@@ -66,7 +66,7 @@ wire! {
         "CheckRestart" check_restart: Option<CheckRestart>,
         /// The program that a `script` check runs in the task.
         "Command" command: String,
-        /// Has no effect.
+        /// If true, the sidecar opens the path of the check to callers outside the mesh.
         "Expose" expose: bool,
         /// How many failures in a row make the check critical. Only for the provider `consul`.
         "FailuresBeforeCritical" failures_before_critical: i64,

@@ -96,9 +96,8 @@ fn a_refusal_of_the_servers_is_named_while_the_task_waits() {
 }
 
 #[test]
-fn what_needs_connect_or_a_licence_is_refused_by_name() {
+fn what_needs_a_licence_is_refused_by_name() {
     for (text, end) in [
-        ("{{ connect `web` }}", "error calling connect: it needs Consul Connect, which is not supported"),
         (
             "{{ partitions }}",
             "calling partitions: it needs Consul's partitions or peers, which are not supported",

@@ -24,7 +24,7 @@ impl Nomad {
         nomad.set("/v1/jobs", json!([]));
         nomad.node(json!({"ID": own["stats"]["client"]["node_id"], "Name": "one"}));
         nomad.set("/v1/agent/self", own);
-        nomad.job("fine", "/TaskGroups/0/Tasks/0/Templates", templates("{{ key `a` }} caRoots"));
+        nomad.job("fine", "/TaskGroups/0/Tasks/0/Templates", templates("{{ key `a` }} partitions"));
         nomad
     }
 
@@ -96,7 +96,7 @@ fn each_obstacle_is_named_with_what_to_do() {
     let task = |field: &str| format!("/TaskGroups/0/Tasks/0/{field}");
     nomad.job("jail", &task("Driver"), json!("pot"));
     nomad.job("jail2", &task("Driver"), json!("pot"));
-    nomad.job("roots", &task("Templates"), templates("{{ if false }}{{ caRoots }}{{ end }}"));
+    nomad.job("scopes", &task("Templates"), templates("{{ if false }}{{ partitions }}{{ end }}"));
     nomad.job(
         "hg",
         &task("Artifacts"),
@@ -117,7 +117,7 @@ fn each_obstacle_is_named_with_what_to_do() {
             "* agent \"mac\": it is down; if it will return, run `drover config validate`",
             "* node \"mac\": Drover does not run on darwin; replace",
             "* jobs \"jail\", \"jail2\": task \"t\": Drover has no driver \"pot\"; use",
-            "* job \"roots\": task \"t\": template \"local/out\": the function caRoots fails",
+            "* job \"scopes\": task \"t\": template \"local/out\": the function partitions fails",
             "* job \"hg\": task \"t\": artifact: the source cannot be read",
             "* job \"options\": task \"t\": raw_exec: unknown option \"first\"",
             "* job \"options\": task \"t\": raw_exec: unknown option \"second\"",

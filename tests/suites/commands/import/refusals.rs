@@ -83,7 +83,7 @@ fn what_cannot_be_imported_is_named() {
     ];
     let report = run(new, NEW_TOKEN, &format!("import -from {old} -dry-run")).ok();
     assert_lines(&report, &refusals);
-    assert!(report.contains("Drover has no service mesh"), "{report}");
+    assert!(report.contains("or leave the job on Nomad"), "{report}");
     let done = run(new, NEW_TOKEN, &format!("import -from {old}"));
     assert_lines(&done.text(), &refusals);
     done.failed(2);

@@ -4,6 +4,7 @@ use sentinel::{Policy, Subject};
 
 const START: &str = r#"import "collection"; import "collection/lists" as lists; import "collection/maps"
 it = {"a": [{"n": 1}, {"n": 2, "m": {"x": 1, "y": 2}}], "b": {"c": 3}}
+long = range(5000)
 odd = func(n) { return n % 2 is 1 }
 add = func(sum, n) { return sum + n }
 deep = func(a, b) { return lists.sort([a, b], deep) }
@@ -46,8 +47,9 @@ fn a_mistake_or_endless_work_is_an_error() {
         ("lists.sum([it])", "needs numbers"),
         (r#"maps.set(it, "a.5", 1)"#, "no item of a list"),
         ("deep(1, 2)", "levels deep"),
-        ("lists.union(range(100000))", "steps"),
+        ("collection.filter(long, func(n) { return lists.sum(long) is n })", "steps"),
     ] {
-        assert!(report(main).unwrap().contains(error), "{main}");
+        let report = report(main).unwrap();
+        assert!(report.contains(error), "{main}: {report}");
     }
 }

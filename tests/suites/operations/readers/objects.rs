@@ -26,7 +26,8 @@ pub(super) fn waiting_job(id: &str, awaited: &str) -> Value {
 }
 
 pub(super) fn namespace(markers: &mut Markers, document: &Value) -> Value {
-    let base = json!({ "Name": "?", "Quota": "web", "ProtectedBy": "anyone", "Capabilities": { "EnabledTaskDrivers": null, "EnabledNetworkModes": null },
+    let base = json!({ "Name": "?", "Quota": "web",
+        "Capabilities": { "ProtectedBy": "anyone", "EnabledTaskDrivers": null, "EnabledNetworkModes": null },
         "NodePoolConfiguration": null, "VaultConfiguration": null, "ConsulConfiguration": null,
         "OptionalExtraClaims": { "claim": "?" } });
     markers.fill(document, ["namespace", "NamespaceInput"], base, |_| 0)

@@ -118,7 +118,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// A forgotten copy stays refused, and is listed again if it connects. Nomad does not have this.
     ///
-    /// - 500: The node or the copy is unknown, or the node's present agent still answers.
+    /// - 400: The node or the copy is unknown, or the node's present agent still answers.
     Put "/v1/node/:node/copies" Write [NODE_WRITE] => node_actions::copies(node),
         no_query().takes(NodeCopiesRequest::schema).answers(&[Json(NodeChanged::schema)]);
     /// Give a reinstalled machine the volumes of its former node
@@ -126,7 +126,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// The servers then replace the former node's allocations, also those with `replace = false`, and remove it. The
     /// token needs `host-volume-register` for each volume. Nomad does not have this.
     ///
-    /// - 500: A node is unknown, the former one is still up, or a volume's directory is missing.
+    /// - 400: A node is unknown, the former one is still up, or a volume's directory is missing.
     Put "/v1/node/:node/reclaim" Write [NODE_WRITE] => node_actions::reclaim(node),
         no_query().takes(NodeReclaimRequest::schema).answers(&[Json(NodeChanged::schema)]);
     /// Remove a node

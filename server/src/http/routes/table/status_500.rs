@@ -47,8 +47,6 @@ pub const ROWS: &[(&str, &[Verb])] = &[
     ("/v1/node/:node/eligibility", &[Put]),
     ("/v1/node/:node/evaluate", &[Put]),
     ("/v1/node/:node/purge", &[Put]),
-    ("/v1/node/:node/copies", &[Put]),
-    ("/v1/node/:node/reclaim", &[Put]),
     ("/v1/node/*node", &[Get]),
     ("/v1/service/:name/:id", &[Delete]),
     ("/v1/search", &[Put]),
