@@ -80,6 +80,8 @@ pub(crate) struct Checker {
     pub(crate) deployments: BTreeMap<DeploymentId, Arc<Deployment>>,
     /// When an operator stopped each of these allocations, or forced its replacement, ns.
     given_up: BTreeMap<AllocId, i64>,
+    /// Doubles from the absence of a node, and when a missing driver last kept them from ending, ns.
+    unended_pairs: BTreeMap<(AllocId, AllocId), i64>,
     /// Since when each state that may not last has been seen, ns.
     lasting: BTreeMap<(&'static str, String), i64>,
     availability: availability::Ledger,

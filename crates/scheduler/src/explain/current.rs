@@ -38,7 +38,7 @@ pub fn current<'a>(state: &State, job: &Job, sorted: &[&'a Arc<Allocation>]) -> 
     let stands = |alloc: &Allocation| {
         // The table has a place of a system job for each node, whether that node could run the job or not.
         let is_owed = |place: &Place| {
-            let is_up = || state.node(alloc.node_id).is_some_and(|node| !node.is_down());
+            let is_up = || state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable());
             !runs_everywhere(job) || place.request().is_none() && (job.kind.runs_to_completion() || is_up())
         };
         has_ended_itself(alloc)

@@ -44,7 +44,15 @@ impl Checker {
                 let released =
                     self.given_up.contains_key(&alloc.id) || self.finality.abandoned.contains(&alloc.id);
                 let subject = || format!("{} and {}", describe(alloc), describe(&other.alloc));
-                if !Excuse::UnreachableNode.covers(away(machine) || away(other_machine)) {
+                let (pair, is_away) = ((alloc.id, other.alloc.id), away(machine) || away(other_machine));
+                let lacks_driver =
+                    [machine, other_machine].iter().any(|own| !own.node.driver_healthy("raw_exec"));
+                let was_held_up =
+                    self.unended_pairs.get(&pair).is_some_and(|at_ns| now_ns - at_ns < PATIENCE_NS);
+                if lacks_driver && (is_away || was_held_up) {
+                    self.unended_pairs.insert(pair, now_ns);
+                }
+                if !Excuse::UnreachableNode.covers(is_away || was_held_up) {
                     self.broken("NoDoubles", "two processes have one name", subject());
                 } else if !is_replaceable(alloc)
                     && !Excuse::GivenUpByOperator.covers(released)
