@@ -5,6 +5,7 @@ comes first. Comments of the form `<!-- test: ... -->` before a block say how to
 
   not run, REASON    The block is left out, and the reason is printed.
   slow, REASON       The block runs only with --whole.
+  needs Docker       The page gets a Docker engine of its own. Where that is impossible, the block is skipped.
   repeat             The block only reads, and is repeated until its output matches: a reader is slower than a test.
   status N           A command of the block ends with this status instead of 0.
   numbers vary       Any number stands for each number of the output that is not 0.
@@ -21,7 +22,7 @@ from pathlib import Path
 from output import NUMBER
 
 PARTS = re.compile(
-    r"^```(?P<language>\w*)\n(?P<body>.*?)^```$|^<!-- test: (?P<directive>[^\n]*) -->$|^(?P<heading>#+ )",
+    r"^```(?P<language>\w*)\n(?P<body>.*?)^```$|^<!-- test: (?P<directive>[^\n]*) -->$|^#+ (?P<heading>[^\n]+)",
     re.MULTILINE | re.DOTALL,
 )
 
@@ -29,10 +30,13 @@ PARTS = re.compile(
 @dataclass
 class Block:
     line: int = 0
+    # The heading above the block, in lower case and with hyphens.
+    section: str = ""
     commands: str = ""
     output: str | None = None
     not_run: str = ""
     slow: str = ""
+    needs_docker: bool = False
     repeat: bool = False
     status: int = 0
     varying: list[str] = field(default_factory=list)
@@ -42,18 +46,19 @@ class Block:
 def blocks(path: Path) -> list[Block]:
     """Raises ValueError for an unknown directive, and for a shell block that this reader would pass over."""
     text = path.read_text()
-    found, coming, awaits_output = [], Block(), False
+    found, coming, awaits_output, section = [], Block(), False, ""
     for part in PARTS.finditer(text):
         if part["directive"]:
             direct(coming, part["directive"])
         elif part["language"] == "sh":
             coming.line, coming.commands = text.count("\n", 0, part.start()) + 1, part["body"]
+            coming.section = section
             found.append(coming)
             coming, awaits_output = Block(), True
         elif part["language"] == "text" and awaits_output:
             found[-1].output, awaits_output = part["body"], False
         elif part["heading"]:
-            awaits_output = False
+            awaits_output, section = False, part["heading"].lower().replace(" ", "-")
     if len(found) != len(re.findall(r"```(?:sh|bash|shell|console)$", text, re.MULTILINE)):
         raise ValueError(f"{path}: a shell block is indented, or is not fenced as sh")
     return found
@@ -66,6 +71,8 @@ def direct(block: Block, directive: str) -> None:
             block.not_run = reason
         case ["slow"] if reason:
             block.slow = reason
+        case ["needs", "Docker"]:
+            block.needs_docker = True
         case ["repeat"]:
             block.repeat = True
         case ["status", number]:

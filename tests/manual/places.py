@@ -38,8 +38,9 @@ def empty_directory(page: str, options: Namespace, scratch: Path) -> Place:
         return
     home = scratch / "home"
     home.mkdir()
-    # These pages need no Docker, so their agents must not find the machine's.
-    own = {"HOME": home, "XDG_CONFIG_HOME": home / ".config", "TMPDIR": scratch, "DOCKER_HOST": f"unix://{home}/none"}
+    # These pages must not find the machine's Docker. Only `start_engine` listens at this address.
+    own = {"HOME": home, "XDG_CONFIG_HOME": home / ".config", "TMPDIR": scratch, "DOCKER_HOST": f"unix://{home}/sock"}
+    own["DOCKER_CONTEXT"] = ""
     terminal = Terminal(ISOLATED, home, environment(options) | own, scratch)
     try:
         hide = f"mount -t tmpfs none '{ROOT}'" if options.hide_checkout else ""
@@ -49,6 +50,21 @@ def empty_directory(page: str, options: Namespace, scratch: Path) -> Place:
         yield terminal, lambda text: text
     finally:
         terminal.close()
+
+
+def start_engine(page: str, terminal: Terminal) -> bool:
+    """Starts a Docker engine in the terminal of an empty directory. False if the machine lacks something for it."""
+    if not (
+        all(require(page, need) for need in ("docker", "dockerd", "iptables"))
+        and require(page, "a static busybox", "sh", "-c", 'found=$(command -v busybox) && ! ldd "$found"')
+        and require(page, "root", "test", str(os.geteuid()), "=", "0")
+    ):
+        return False
+    script = Path(__file__).with_name("engine.bash").read_text()
+    status, printed = terminal.paste(f"{script}\nstart_engine {shlex.quote(str(ROOT))}", 300)
+    if status:
+        raise OSError(f"cannot start a Docker engine: {printed}")
+    return True
 
 
 @contextmanager
