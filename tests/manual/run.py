@@ -19,6 +19,7 @@ from places import (
     empty_directory,
     machines,
     small_cluster,
+    start_engine,
     with_bridges,
     with_dig,
     with_postgres,
@@ -28,16 +29,19 @@ from terminal import Stuck, Terminal
 
 # The other pages that run on `machines` continue this one, so its blocks run before theirs.
 PRODUCTION = "docs/operate/production.md"
-# .ci/run names the pages up to the README. Only .ci/soak runs the others.
+# .ci/run names the pages up to the README. Only .ci/soak runs the others. A section that needs another place than
+# the rest of its page has a line of its own.
 PAGES = {
     "docs/start/install.md": empty_directory,
     "docs/start/tutorial.md": empty_directory,
+    "docs/guides/containers.md": empty_directory,
     "docs/guides/api.md": empty_directory,
     "docs/operate/recovery.md": small_cluster,
     "docs/operate/securing.md": empty_directory,
     "docs/operate/regions.md": empty_directory,
     "docs/guides/multiregion.md": empty_directory,
     "docs/operate/policies.md": empty_directory,
+    "README.md#a-first-job": empty_directory,
     "README.md": checkout_with_docker,
     "docs/guides/autoscaling.md": empty_directory,
     "docs/operate/backups.md": empty_directory,
@@ -49,7 +53,8 @@ PAGES = {
     "docs/operate/moves.md": empty_directory,
     "docs/guides/rolling-restarts.md": empty_directory,
     "docs/guides/canaries.md": empty_directory,
-    "docs/guides/containers.md": empty_directory,
+    "docs/guides/running-jobs.md": empty_directory,
+    "docs/guides/devices.md": empty_directory,
     "docs/guides/pipeline.md": empty_directory,
     "docs/guides/queues.md": empty_directory,
     "docs/guides/secrets.md": empty_directory,
@@ -75,6 +80,13 @@ class Differs(Exception):
     """A block did not do what its page says."""
 
 
+def blocks_of(page: str) -> list[Block]:
+    path, _, section = page.partition("#")
+    if section:
+        return [block for block in blocks(ROOT / path) if block.section == section]
+    return [block for block in blocks(ROOT / path) if f"{path}#{block.section}" not in PAGES]
+
+
 def run_block(terminal: Terminal, block: Block, adapt: Callable[[str], str]) -> str:
     if block.after:
         status, printed = terminal.paste(block.after, BLOCK_LIMIT)
@@ -93,12 +105,16 @@ def run_block(terminal: Terminal, block: Block, adapt: Callable[[str], str]) -> 
 
 def run_page(page: str, options: argparse.Namespace) -> bool:
     pages = [PRODUCTION, page] if PAGES[page] is machines and page != PRODUCTION else [page]
-    steps = [(source, block) for source in pages for block in blocks(ROOT / source)]
+    steps = [(source, block) for source in pages for block in blocks_of(source)]
     began, ran, compared = time.monotonic(), 0, 0
     with tempfile.TemporaryDirectory() as scratch, PAGES[page](page, options, Path(scratch)) as place:
         if place is None:
             return True
         terminal, adapt = place
+        with_docker = [block for _, block in steps if block.needs_docker]
+        if with_docker and not start_engine(page, terminal):
+            for block in with_docker:
+                block.not_run = "it needs Docker"
         for source in pages:
             hooks = Path(__file__).with_name(f"{Path(source).stem.lower()}.bash")
             terminal.paste(f"at_the_end() {{ :; }}\n{hooks.read_text() if hooks.exists() else ''}", BLOCK_LIMIT)
