@@ -34,6 +34,10 @@ manual *pages:
     cargo build --workspace --bins
     python3 -B tests/manual/run.py target/debug/drover {{pages}}
 
+# The manual with a search, in target/book.
+book *directory:
+    deploy/book {{directory}}
+
 image:
     deploy/docker/build-image
 
