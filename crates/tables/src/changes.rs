@@ -51,25 +51,35 @@ fn of(key: &[u8], value: &[u8]) -> u64 {
 
 /// New values by key; `None` deletes. The last change of a key wins.
 #[derive(Debug, Default)]
-pub(crate) struct Changes(BTreeMap<Vec<u8>, Option<Vec<u8>>>);
+pub(crate) struct Changes {
+    values: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    /// About how many bytes of memory it takes to apply them.
+    pub(crate) memory: usize,
+}
 
 impl Changes {
     pub(crate) fn insert(&mut self, key: impl Into<Vec<u8>>, value: impl Into<Vec<u8>>) {
-        self.0.insert(key.into(), Some(value.into()));
+        self.set(key.into(), Some(value.into()));
     }
 
     pub(crate) fn remove(&mut self, key: impl Into<Vec<u8>>) {
-        self.0.insert(key.into(), None);
+        self.set(key.into(), None);
+    }
+
+    fn set(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {
+        // sled copies each value, and a leaf's list for each key. It frees none of that before the batch ends.
+        self.memory += (4 << 10) + 2 * value.as_ref().map_or(0, Vec::len);
+        self.values.insert(key, value);
     }
 
     /// Applies the changes atomically and updates `sum`. After an error `sum` is invalid.
     pub(crate) fn apply(self, database: &Db, sum: &mut Sum) -> Result<(), String> {
         static WRITTEN: runtime::metrics::Events =
             runtime::metrics::Events::new("nomad.raft.tables.rows_written");
-        WRITTEN.add(self.0.len() as u64);
+        WRITTEN.add(self.values.len() as u64);
         let fail = |error: sled::Error| error.to_string();
         let mut batch = Batch::default();
-        for (key, value) in self.0 {
+        for (key, value) in self.values {
             if let Some(before) = database.get(&key).map_err(fail)? {
                 sum.take(&key, &before);
             }

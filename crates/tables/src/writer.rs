@@ -9,7 +9,7 @@ use sled::Db;
 use state::{RowKey, State};
 
 use super::changes::{Changes, Contents};
-use super::codec::{self, Pieces};
+use super::codec;
 use super::open::{self, encode_applied};
 use super::pack::Pack;
 use super::{BATCH_CHANGES, Loaded, Position, Rows, Shared, Target, Waiting};
@@ -30,10 +30,10 @@ const AT_ONCE: usize = 8;
 const REST: Duration = Duration::from_secs(1);
 /// Delay after a failure such as a full disk. The log needs free space first.
 const RETRY: Duration = Duration::from_secs(5);
-/// The most changes in one atomic batch, which is held in memory.
-const ONE_BATCH_CHANGES: usize = 2 * BATCH_CHANGES;
-/// Rows per batch of a larger write.
-const REBUILD_ROWS: usize = 1_000;
+/// An atomic batch may take one of this many parts of the server's memory.
+const MEMORY_PARTS: u64 = 64;
+/// The bytes of memory for each batch of a rebuild, which gains nothing from large ones.
+const REBUILD_MEMORY: usize = 4 << 20;
 
 enum Work<P> {
     Some(Rows, Target<P>),
@@ -46,11 +46,12 @@ pub(crate) fn run<P: Position>(loaded: Loaded<P>, dir: &Path, shared: &Shared<P>
     runtime::background::lower_priority();
     let Loaded { mut database, mut known, .. } = loaded;
     let mut last = Instant::now();
+    let memory = usize::try_from(runtime::machine::own_memory() / MEMORY_PARTS).unwrap_or(usize::MAX);
     loop {
         let work = next(shared, last);
         last = Instant::now();
         let result = match work {
-            Work::Some(dirty, target) => write_rows(&database, &mut known, &dirty, &target),
+            Work::Some(dirty, target) => write_rows(&database, &mut known, &dirty, &target, memory),
             Work::Everything(target) => rewrite(&database, &mut known, &target),
             Work::Stop => break,
         };
@@ -135,22 +136,19 @@ fn next<P: Position>(shared: &Shared<P>, last: Instant) -> Work<P> {
     }
 }
 
-/// Writes rows and position in one atomic batch, or in several if there are too many rows.
+/// Writes rows and position in one atomic batch, or in several if one would take more than `memory` bytes.
 pub(crate) fn write_rows<P: Position>(
     database: &Db,
     known: &mut Contents,
     dirty: &Rows,
     target: &Target<P>,
+    memory: usize,
 ) -> Result<(), String> {
     if injected_faults::is_active(Bug::AppliedOutsideBatch) {
         position_first(database, known, target)?;
     }
-    if dirty.len() > ONE_BATCH_CHANGES {
-        return catch_up(database, known, dirty, target);
-    }
-    let mut changes = Changes::default();
     let mut rest = Throttle { since: Instant::now(), values: 0, left: REST };
-    put_rows(database, &mut changes, &mut known.pieces, dirty.iter(), &target.state, || rest.take())?;
+    let changes = put_rows(database, known, dirty.iter(), &target.state, memory, || rest.take())?;
     apply(database, changes, known, target)
 }
 
@@ -180,27 +178,12 @@ fn position_first<P: Position>(
     known: &mut Contents,
     target: &Target<P>,
 ) -> Result<(), String> {
-    let mut changes = Changes::default();
     // The counter is the first of all rows.
     let counter = target.state.row_keys().next();
-    put_rows(database, &mut changes, &mut known.pieces, &counter, &target.state, || {})?;
+    let changes = put_rows(database, known, &counter, &target.state, usize::MAX, || {})?;
     apply(database, changes, known, target)?;
     std::thread::sleep(EVERY);
     Ok(())
-}
-
-/// Writes more changes than fit into one batch.
-pub(crate) fn catch_up<P: Position>(
-    database: &Db,
-    known: &mut Contents,
-    dirty: &Rows,
-    target: &Target<P>,
-) -> Result<(), String> {
-    let mut changes = Changes::default();
-    changes.remove(codec::APPLIED);
-    changes.apply(database, &mut known.sum)?;
-    write_in_batches(database, known, || dirty.iter().cloned(), &target.state)?;
-    apply(database, Changes::default(), known, target)
 }
 
 /// Writes the whole state.
@@ -215,41 +198,21 @@ pub(crate) fn rebuild(database: &Db, known: &mut Contents, state: &State) -> Res
     database.remove(codec::APPLIED).map_err(fail)?;
     database.clear().map_err(fail)?;
     *known = Contents::default();
-    write_in_batches(database, known, || state.row_keys(), state)
+    let keys: Vec<_> = state.row_keys().collect();
+    put_rows(database, known, &keys, state, REBUILD_MEMORY, || {})?.apply(database, &mut known.sum)
 }
 
-/// Writes rows in many batches. While that lasts there must be no applied position, so that a crash finds nothing usable.
-fn write_in_batches<Keys: Iterator<Item = RowKey>>(
+/// The changes for `keys`, which may repeat. Whenever they need more than `memory` bytes they are applied, and only the
+/// rest is returned. Calls `pause` after each value.
+pub(crate) fn put_rows<'a>(
     database: &Db,
     known: &mut Contents,
-    keys: impl Fn() -> Keys,
-    state: &State,
-) -> Result<(), String> {
-    let alone = keys().filter(|key| key.pack_group().is_none());
-    // Sort by pack, so that each pack is read and written once.
-    let mut together: Vec<_> = keys().filter_map(|key| Some((key.pack_group()?, key))).collect();
-    together.sort_unstable();
-    let mut keys = alone.chain(together.into_iter().map(|(_, key)| key));
-    loop {
-        let group: Vec<RowKey> = keys.by_ref().take(REBUILD_ROWS).collect();
-        if group.is_empty() {
-            return Ok(());
-        }
-        let mut changes = Changes::default();
-        put_rows(database, &mut changes, &mut known.pieces, &group, state, || {})?;
-        changes.apply(database, &mut known.sum)?;
-    }
-}
-
-/// Adds the values of `keys`, which may repeat, to `changes` or to their packs. Calls `pause` after each value.
-fn put_rows<'a>(
-    database: &Db,
-    changes: &mut Changes,
-    pieces: &mut Pieces,
     keys: impl IntoIterator<Item = &'a RowKey>,
     state: &State,
+    memory: usize,
     mut pause: impl FnMut(),
-) -> Result<(), String> {
+) -> Result<Changes, String> {
+    let (changes, Contents { pieces, sum }) = (&mut Changes::default(), known);
     let mut keys: Vec<_> = keys.into_iter().map(|key| (key.pack_group(), key)).collect();
     keys.sort_unstable();
     // A deleted job and a new one of the same name share a row. Keep the later key.
@@ -257,6 +220,11 @@ fn put_rows<'a>(
     keys.dedup_by_key(|(group, key)| (*group, key.as_bytes()));
     let mut rows = keys.into_iter().rev().peekable();
     while let Some((group, key)) = rows.next() {
+        if changes.memory > memory {
+            // The rows are of two times from here on, so a start after a crash must not use them.
+            changes.remove(codec::APPLIED);
+            mem::take(changes).apply(database, sum)?;
+        }
         let Some(group) = group else {
             codec::put_counted(changes, pieces, key, state.row(key).as_deref());
             pause();
@@ -270,7 +238,7 @@ fn put_rows<'a>(
         pack.write(changes, pieces, group);
         pause();
     }
-    Ok(())
+    Ok(mem::take(changes))
 }
 
 /// Applies `changes` with the position of `target` in one batch. The batch survives a process crash, but maybe not a

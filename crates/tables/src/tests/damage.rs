@@ -41,8 +41,8 @@ fn used(root: &Path) -> BTreeMap<u64, State> {
         known.insert(state.index(), state.clone());
         let applied = Applied { index: state.index() };
         let target = Target { state: Arc::new(state.clone()), applied };
-        let write = if batch % 10 == 9 { writer::catch_up } else { writer::write_rows };
-        write(&loaded.database, &mut loaded.known, &dirty, &target).unwrap();
+        let memory = if batch % 10 == 9 { 0 } else { usize::MAX };
+        writer::write_rows(&loaded.database, &mut loaded.known, &dirty, &target, memory).unwrap();
     }
     known
 }
@@ -80,4 +80,21 @@ fn damaged_tables_load_a_past_state_or_none() {
             assert_eq!(past, Some(loaded), "a bit at {at} makes another state at {index}");
         }
     }
+}
+
+#[test]
+fn a_write_that_ends_between_its_batches_leaves_no_state_to_load() {
+    let root = tempfile::tempdir().unwrap();
+    let (mut loaded, tables) = open(root.path(), LIMIT).unwrap();
+    let mut state = State::new();
+    let dirty: Rows = state.apply(change(0)).dirty.into_iter().collect();
+    let target = Target { state: Arc::new(state.clone()), applied: Applied { index: state.index() } };
+    writer::write_rows(&loaded.database, &mut loaded.known, &dirty, &target, 0).unwrap();
+    assert_eq!(found(&tables, None), Some((state.index(), digest(&state))));
+
+    let dirty: Rows = (1..40).flat_map(|number| state.apply(change(number)).dirty).collect();
+    writer::put_rows(&loaded.database, &mut loaded.known, dirty.iter(), &state, 0, || {}).unwrap();
+    loaded.database.flush().unwrap();
+    assert!(!loaded.database.contains_key(crate::codec::APPLIED).unwrap());
+    assert_eq!(found(&tables, None), None);
 }
