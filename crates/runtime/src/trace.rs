@@ -102,8 +102,10 @@ pub fn init(options: &Options) -> Result<Trace, InitError> {
     let lines =
         line_layer(options, log_file.clone(), syslog.transpose()?).with_filter(filter.and(events)).boxed();
     let provider = export::provider(&options.instance, &mut warnings)?;
-    let spans = provider.as_ref().map(export::span_layer);
-    let subscriber = Registry::default().with(vec![lines, monitor::layer()]).with(spans);
+    // An absent layer must be left out: `None` as a layer wants every span, and the registry would then make them.
+    let mut layers = vec![lines, monitor::layer()];
+    layers.extend(provider.as_ref().map(export::span_layer));
+    let subscriber = Registry::default().with(layers);
     tracing::subscriber::set_global_default(subscriber).map_err(|_| InitError::Twice)?;
     for warning in warnings {
         tracing::warn!("{warning}");
