@@ -63,6 +63,7 @@ pub(crate) struct PointFinder {
 /// The queue of reads that wait for a read point.
 pub(crate) struct Reads {
     queue: mpsc::Sender<oneshot::Sender<Point>>,
+    finder: Arc<PointFinder>,
     timeout: Duration,
 }
 
@@ -71,6 +72,8 @@ impl Reads {
     pub(crate) fn start(finder: PointFinder, options: &Options) -> (Reads, tokio::task::JoinHandle<()>) {
         let timeout = Duration::from_millis(options.read_timeout_ms);
         let (queue, mut waiting) = mpsc::channel::<oneshot::Sender<Point>>(QUEUE);
+        let reads = Reads { queue, finder: Arc::new(finder), timeout };
+        let finder = reads.finder.clone();
         let task = options.spawn_vital("raft-reads", async move {
             let mut readers = Vec::new();
             while waiting.recv_many(&mut readers, QUEUE).await > 0 {
@@ -81,7 +84,7 @@ impl Reads {
                 }
             }
         });
-        (Reads { queue, timeout }, task)
+        (reads, task)
     }
 
     /// Waits until this server has applied everything that was committed before the call. Returns the state's index.
@@ -100,6 +103,11 @@ impl Reads {
 
     /// The raft index that a server must have applied before it serves a read.
     pub(crate) async fn point(&self) -> Point {
+        if !self.queue.is_closed()
+            && let Some(point) = self.finder.point_of_only_voter()
+        {
+            return point;
+        }
         let (reader, point) = oneshot::channel();
         self.queue.try_send(reader).map_err(|error| match error {
             mpsc::error::TrySendError::Full(_) => ReadError::Full,

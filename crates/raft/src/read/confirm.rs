@@ -31,6 +31,16 @@ impl PointFinder {
         if self.vote.confirms(&leader_term.vote) { Ok(leader_term.point) } else { Err(ReadError::NoLeader) }
     }
 
+    /// A leader that is the only voter has nobody to ask, so its readers need not wake raft's thread.
+    pub(super) fn point_of_only_voter(&self) -> Option<Point> {
+        if self.core.server_metrics().borrow().membership_config.nodes().nth(1).is_some() {
+            return None;
+        }
+        let leader_term = self.leader_term().ok()?;
+        (leader_term.voters.is_alone() && self.vote.confirms(&leader_term.vote))
+            .then_some(Ok(leader_term.point))
+    }
+
     fn leader_term(&self) -> Result<LeaderTerm, ReadError> {
         let metrics = self.core.metrics();
         let metrics = metrics.borrow();
