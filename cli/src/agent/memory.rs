@@ -1,4 +1,5 @@
-//! Enables huge pages once a server has grown large, so that a small server stays small.
+//! Enables huge pages once a server has grown large, so that a small server stays small. On a small machine it
+//! saves memory instead.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,9 +12,14 @@ const IDLE: Duration = Duration::from_secs(10);
 const STEP: u64 = 64 << 20;
 /// Minimum size of an area: smaller than the allocator's mappings, larger than a thread's stack.
 const AREA: usize = 64 << 20;
+/// Huge pages and the allocator keep freed memory, which a server with fewer bytes than this cannot spare.
+const SMALL_MACHINE: u64 = 3 << 30;
 
 /// Monitors the memory use of this process until it is dropped.
 pub(super) async fn watch(server: Arc<server::App>) {
+    if runtime::machine::own_memory() < SMALL_MACHINE {
+        return memory::return_freed_at_once();
+    }
     let mut next = STEP;
     loop {
         let index = server.state().index();
