@@ -104,9 +104,11 @@ pub fn explain(state: &State, job: &Job) -> Vec<GroupExplanation> {
     let seed = Seed(Uuid::from_u64_pair(job.create_index, job.modify_index));
     let active = state.open_deployment(job).filter(|open| open.status.active()).map(|open| open.id);
     let mut members = Members::of(state, job);
+    // One for all groups, because it reads every allocation of the job.
+    let mut stack = Stack::new(state, job, &[], seed);
     let of_group = |group: &TaskGroup| {
         let members = members.remove(group.name.as_str()).unwrap_or_default();
-        explain_group(state, job, group, &members, active, seed)
+        explain_group(state, job, group, &members, active, &mut stack)
     };
     job.task_groups.iter().map(of_group).collect()
 }
@@ -117,13 +119,12 @@ fn explain_group(
     group: &TaskGroup,
     members: &Members<'_>,
     active: Option<DeploymentId>,
-    seed: Seed,
+    stack: &mut Stack<'_>,
 ) -> GroupExplanation {
     let mut funnel = Funnel::of_ready_nodes(state);
     funnel.through_pool_and_datacenters(job);
     let told = funnel.through_constraints(job, group);
     let lacks_drivers = told.contains_key(MISSING_DRIVERS);
-    let mut stack = Stack::new(state, job, &[], seed);
     stack.enter_group(group, 1);
     // With `per_alloc`, the nodes depend on which allocation is missing.
     let taken: BTreeSet<u64> = members.live.iter().filter_map(|alloc| alloc.index()).inserted();
@@ -140,6 +141,9 @@ fn explain_group(
     let is_allowed = |(node, _): &(NodeId, _)| !stack.is_excluded_by_siblings(*node);
     let nearest = if found { Vec::new() } else { nearest(state, group, open().filter(is_allowed)) };
     let room = stack.leave_group().unwrap_or_default();
+    if found {
+        stack.take_back(group);
+    }
     funnel.by_count(&room.constraint_filtered, &told);
     funnel.by_count(&room.dimension_exhausted, &BTreeMap::new());
     if let Some(rule) = over_quota {

@@ -2,6 +2,7 @@
 
 mod board;
 mod group;
+mod living;
 mod site;
 
 use std::sync::Arc;
@@ -13,6 +14,7 @@ use state::State;
 
 use board::Board;
 use group::GroupBalance;
+use living::Living;
 
 #[derive(Debug, Clone)]
 pub struct Move {
@@ -43,17 +45,19 @@ pub struct Rebalancing {
 /// The moves for the `wanted` services. Once they are made, no single move betters any of those.
 pub fn plan(state: &State, wanted: impl Fn(&Job) -> bool) -> Rebalancing {
     let jobs = state.jobs().map(|(_, job, _)| &**job);
-    let jobs: Vec<&Job> =
-        jobs.filter(|job| job.kind == JobType::Service && !job.stop && wanted(job)).collect();
+    let jobs = jobs.filter(|job| job.kind == JobType::Service && !job.stop && wanted(job));
+    let jobs: Vec<_> = jobs.map(|job| (job, Living::of(state, job))).collect();
     let mut board = Board::new(state);
     // A move may leave room for a group that has had its turn.
     loop {
         let (mut moved, mut skipped) = (false, Vec::new());
-        for (job, group) in jobs.iter().flat_map(|job| job.task_groups.iter().map(move |group| (*job, group)))
-        {
-            let Some(mut balance) = GroupBalance::new(&board, job, group) else { continue };
+        let groups = jobs
+            .iter()
+            .flat_map(|(job, living)| job.task_groups.iter().map(move |group| (*job, group, living)));
+        for (job, group, living) in groups {
+            let Some(mut balance) = GroupBalance::new(&board, job, group, living) else { continue };
             let subject = || format!("Group \"{}\" of job \"{}\"", group.name, job.id);
-            if let Some(obstacle) = obstacle(state, job, group) {
+            if let Some(obstacle) = obstacle(state, job, group, living) {
                 let could = balance.next(&board).is_some();
                 skipped.extend(could.then(|| format!("{} stays as it is, because {obstacle}.", subject())));
                 continue;
@@ -74,17 +78,13 @@ pub fn plan(state: &State, wanted: impl Fn(&Job) -> bool) -> Rebalancing {
 }
 
 /// Why the group's allocations may not be moved now.
-fn obstacle(state: &State, job: &Job, group: &TaskGroup) -> Option<&'static str> {
+fn obstacle(state: &State, job: &Job, group: &TaskGroup, living: &Living<'_>) -> Option<&'static str> {
     let key = job.key();
     let deployment = state
         .latest_deployment(&key)
         .filter(|deployment| deployment.is_of(job))
         .map(|deployment| deployment.status);
-    let mut live = state.allocs_of_job(&key).filter(|alloc| !alloc.terminal());
-    let is_short =
-        (state.allocs_of_job(&key).filter(|alloc| alloc.task_group == group.name && !alloc.terminal()))
-            .count()
-            < group.count.unsigned_abs() as usize;
+    let is_short = living.of_group(group).len() < group.count.unsigned_abs() as usize;
     let has_data = group
         .volumes
         .values()
@@ -100,15 +100,7 @@ fn obstacle(state: &State, job: &Job, group: &TaskGroup) -> Option<&'static str>
         () if deployment.is_some_and(DeploymentStatus::active) || job.hold.is_some() => {
             "it is being deployed"
         }
-        () if live.any(|alloc| {
-            alloc.is_moving()
-                || alloc.asked_move().is_some()
-                || state.is_on_draining_node(alloc)
-                || !alloc.is_of(job)
-        }) =>
-        {
-            "allocations of the job are moving or being updated"
-        }
+        () if living.is_changing => "allocations of the job are moving or being updated",
         // The replacements would change what is best, and an empty place uses up `max_parallel`.
         () if is_short => "some of its allocations are missing",
         () if surges && crate::explain::quota_against(state, job, group).is_some() => {

@@ -156,6 +156,11 @@ impl<'a> Stack<'a> {
         self.current.take()?.metrics().take_failure()
     }
 
+    /// Undoes the only placement of a stack that began without stopped allocations. No group may be entered.
+    pub(crate) fn take_back(&mut self, group: &TaskGroup) {
+        self.cluster.take_back(&group.name);
+    }
+
     /// Takes the metrics of the group's first successful placement.
     pub fn placed(&mut self) -> Option<AllocMetric> {
         self.current.as_mut()?.metrics().take_first_placement()

@@ -81,6 +81,10 @@ impl<'a> Server<'a> {
         }
         let Some(job) = self.cluster.state.job(&key) else { return Ok(()) };
         self.meter.stage("explain", || black_box(scheduler::explain::notices(&self.cluster.state, job)));
+        self.meter
+            .stage("explain groups", || black_box(scheduler::explain::explain(&self.cluster.state, job)));
+        self.meter
+            .stage("rebalance", || black_box(scheduler::rebalance::plan(&self.cluster.state, |_| true)));
         self.meter.stage("autoscale", || {
             black_box(controllers::autoscale::status(&self.cluster.state, job, true, 0))
         });

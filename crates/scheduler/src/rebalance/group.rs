@@ -8,6 +8,7 @@ use sorting::{Inserted, SliceOrder};
 
 use super::Move;
 use super::board::Board;
+use super::living::Living;
 use super::site::{Buckets, Site};
 use crate::feasible::distinct::{self, Scope};
 use crate::feasible::{Checker, in_reach, target};
@@ -34,7 +35,12 @@ pub(super) type Step = (Move, AllocatedResources);
 
 impl<'a> GroupBalance<'a> {
     /// `None` if the group has no preferences and all its allocations are where they may be.
-    pub(super) fn new(board: &Board<'a>, job: &'a Job, group: &'a TaskGroup) -> Option<Self> {
+    pub(super) fn new(
+        board: &Board<'a>,
+        job: &'a Job,
+        group: &'a TaskGroup,
+        living: &Living<'a>,
+    ) -> Option<Self> {
         let (state, checker) = (board.state, Checker::new(job, group));
         let (goals, affinities) = (spread::goals(job, group), Affinities::of(job, group));
         let mut rules = distinct::properties(job, group);
@@ -48,11 +54,7 @@ impl<'a> GroupBalance<'a> {
             true => checker.reason_against(node).map(|reason| format!("the constraint {reason}")),
             false => Some("the job's datacenters or node pool".to_owned()),
         };
-        let live: Vec<_> = state.allocs_of_job(&job.key()).filter(|alloc| !alloc.terminal()).collect();
-        let mut nodes = live
-            .iter()
-            .filter(|alloc| alloc.task_group == group.name)
-            .filter_map(|alloc| state.node(alloc.node_id));
+        let mut nodes = living.of_group(group).iter().filter_map(|alloc| state.node(alloc.node_id));
         if goals.is_empty()
             && affinities.is_empty()
             && rules.is_empty()
@@ -86,7 +88,8 @@ impl<'a> GroupBalance<'a> {
         let sites: BTreeMap<_, _> = state.nodes().map(|node| (node.id, site(node))).inserted();
         let (allocs, settled) = Default::default();
         let mut balance = GroupBalance { group, checker, sites, spreads, limits, allocs, settled };
-        for alloc in live {
+        let counts_others = rules.iter().any(|rule| rule.scope == Scope::Job);
+        for &alloc in if counts_others { &living.all } else { living.of_group(group) } {
             let Some(site) = balance.sites.get(&board.node_of(alloc)) else { continue };
             if alloc.task_group == group.name {
                 balance.allocs.entry(site.node.id).or_default().push(alloc);

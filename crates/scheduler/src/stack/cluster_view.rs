@@ -168,6 +168,14 @@ impl<'a> ClusterView<'a> {
         used.room
     }
 
+    /// Undoes the only placement of a view that began without stopped allocations.
+    pub(super) fn take_back(&mut self, group: &str) {
+        if self.siblings.get_mut(group).is_some_and(|nodes| nodes.pop().is_some() && nodes.is_empty()) {
+            self.siblings.remove(group);
+        }
+        (self.removed, self.changed, self.mounted, self.claims, self.claims_by_volume) = Default::default();
+    }
+
     /// Records the volumes of the group's allocation with this name index.
     pub(super) fn mount_volumes(&mut self, node: NodeId, group: &'a TaskGroup, index: u64) {
         self.mounted.entry(node).or_default().extend(group.host_volumes(index));

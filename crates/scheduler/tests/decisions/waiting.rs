@@ -103,6 +103,17 @@ fn a_node_that_distinct_hosts_excludes_is_not_said_to_lack_room() {
 }
 
 #[test]
+fn each_group_is_explained_as_if_it_alone_got_one_more() {
+    let mut cluster = with_one_node();
+    let resources = json!({"MemoryMB": one_node().resources.memory_mb * 2 / 3});
+    let group = |name| json!({"Name": name, "Count": 0, "Tasks": [{"Name": "t", "Driver": "raw_exec", "Resources": resources}]});
+    let both = json!({"ID": "both", "Constraints": [{"Operand": "distinct_hosts"}], "TaskGroups": [group("a"), group("b")]});
+    let key = cluster.register(job(&both).unwrap());
+    let groups = scheduler::explain::explain(&cluster.state, cluster.state.job(&key).unwrap());
+    assert!(groups[0].best.len() == 1 && groups[0].best == groups[1].best, "{groups:?}");
+}
+
+#[test]
 fn the_autoscaler_does_not_run_finished_work_again() {
     let mut cluster = with_one_node();
     let mut load = batch("load", &[]);
