@@ -45,6 +45,12 @@ pub struct Encoded {
     pub gzip: Option<SharedGzip>,
 }
 
+impl From<Bytes> for Encoded {
+    fn from(text: Bytes) -> Self {
+        Encoded { text, gzip: None }
+    }
+}
+
 impl Fragment {
     fn size(&self) -> usize {
         self.json.text.len() + ENTRY_OVERHEAD
@@ -107,6 +113,12 @@ impl JsonCache {
         })
     }
 
+    /// The text of `shown`, which has `Job::default()` in the place of each of these jobs.
+    pub fn with_jobs(&self, shown: &impl Serialize, jobs: &[Arc<model::Job>]) -> Result<Bytes, ApiError> {
+        let texts: Result<Vec<_>, _> = jobs.iter().map(|job| self.job(job).map(|json| json.text)).collect();
+        Ok(filled(&encoded(shown)?, &encoded(&Job::default())?, &texts?))
+    }
+
     /// A job as lists show it.
     pub fn stub(
         &self,
@@ -120,7 +132,7 @@ impl JsonCache {
             Ok(Fragment {
                 job: Arc::downgrade(job),
                 summary: Some(Arc::downgrade(summary)),
-                json: Encoded { text, gzip: None },
+                json: text.into(),
             })
         })
         .map(|json| json.text)
@@ -177,6 +189,18 @@ impl Generations {
 pub fn encoded<S: Serialize>(shown: &S) -> Result<Bytes, ApiError> {
     let bytes = api::json::to_vec(shown, false);
     bytes.map(Bytes::from).map_err(|error| ApiError::Internal(format!("encoding the answer: {error}")))
+}
+
+/// Replaces each `blank` in JSON with the next of `values`. A blank with a quoted key cannot stand in a user's text,
+/// because quotes are escaped there.
+pub(crate) fn filled(text: &[u8], blank: &[u8], values: &[Bytes]) -> Bytes {
+    let (mut parts, mut from) = (Vec::new(), 0);
+    for (at, value) in memchr::memmem::find_iter(text, blank).zip(values) {
+        parts.extend([&text[from..at], value]);
+        from = at + blank.len();
+    }
+    parts.push(&text[from..]);
+    parts.concat().into()
 }
 
 /// Joins encoded values into a JSON array.

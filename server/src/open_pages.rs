@@ -45,18 +45,8 @@ struct KeptOverview {
 }
 
 impl OpenPages {
-    /// The overview of this snapshot, made from that of the last page.
+    /// The overview of this snapshot, made from that of the last page. The first one reads every job, and blocks others.
     pub fn overview(&self, state: &State) -> Overview {
-        // The first one reads every job while other pages wait for the lock. Heartbeats must not wait with them.
-        runtime::blocking::in_place(|| self.move_overview(state))
-    }
-
-    /// True while the overview of the last page is kept.
-    pub fn has_overview(&self) -> bool {
-        self.overview.last.lock().is_some()
-    }
-
-    fn move_overview(&self, state: &State) -> Overview {
         let mut last = self.overview.last.lock();
         if last.is_none() {
             runtime::task::spawn(self.overview.clone().drop_when_unused());
@@ -64,6 +54,11 @@ impl OpenPages {
         self.overview.used.notify_one();
         let overview = last.take().unwrap_or_default().moved_to(state);
         last.insert(overview).clone()
+    }
+
+    /// True while the overview of the last page is kept.
+    pub fn has_overview(&self) -> bool {
+        self.overview.last.lock().is_some()
     }
 }
 

@@ -9,10 +9,12 @@ mod list;
 mod rest;
 mod text;
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 use sorting::SliceOrder;
 
-use crate::job::Job;
+use crate::job::{Job, TaskGroup};
 use crate::shape::shape;
 use block::{Block, Comparison, GROUP, JOB, TASK};
 use text::Texts;
@@ -47,7 +49,7 @@ shape! {
         "Tasks" tasks: Option<Vec<TaskDiff>>,
         "Type" kind: String,
         /// In a plan, the number of allocations for each kind of change, such as `create` or `in-place update`.
-        "Updates" updates: Option<std::collections::BTreeMap<String, u64>>,
+        "Updates" updates: Option<BTreeMap<String, u64>>,
     }
     /// How two versions of a task differ.
     TaskDiff like JobDiff {
@@ -82,12 +84,11 @@ shape! {
 }
 
 /// Diffs two jobs. Without `old`, everything is reported as added.
-pub fn job(old: Option<&Job>, new: &Job) -> JobDiff {
-    let json = |job: &Job| serde_json::to_value(job).unwrap_or_default();
+pub fn job(old: Option<&model::Job>, new: &model::Job) -> JobDiff {
+    let groups = groups([old, Some(new)]);
+    let json = |job| serde_json::to_value(Job::without_groups(job)).unwrap_or_default();
     let (old_json, new_json) = (old.map(json), json(new));
     let (old, new) = (old_json.as_ref(), Some(&new_json));
-    let groups = list::by_name(old, new, "TaskGroups");
-    let groups: Vec<_> = groups.into_iter().map(|(name, old, new)| group(name, old, new)).collect();
     let (fields, mut objects) = parts(&JOB, old, new, false);
     if groups.iter().any(|group| group.objects.iter().flatten().any(|object| object.name == "Update")) {
         objects.retain(|object| object.name != "Update");
@@ -101,6 +102,21 @@ pub fn job(old: Option<&Job>, new: &Job) -> JobDiff {
         objects: some(objects),
         task_groups: some(groups),
     }
+}
+
+/// Converts one pair at a time, because a group's JSON tree takes many times the memory of the group.
+fn groups(jobs: [Option<&model::Job>; 2]) -> Vec<GroupDiff> {
+    let mut by_name = BTreeMap::<&str, [Option<&model::TaskGroup>; 2]>::new();
+    for (side, job) in jobs.into_iter().enumerate() {
+        for group in job.into_iter().flat_map(|job| job.task_groups.iter()) {
+            by_name.entry(&group.name).or_default()[side] = Some(group);
+        }
+    }
+    let json = |group: &model::TaskGroup| serde_json::to_value(TaskGroup::from(group)).unwrap_or_default();
+    by_name
+        .into_iter()
+        .map(|(name, [old, new])| group(name.to_owned(), old.map(json).as_ref(), new.map(json).as_ref()))
+        .collect()
 }
 
 fn group(name: String, old: Option<&Value>, new: Option<&Value>) -> GroupDiff {

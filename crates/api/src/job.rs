@@ -178,6 +178,15 @@ impl Job {
 impl From<&model::Job> for Job {
     fn from(job: &model::Job) -> Self {
         Job {
+            task_groups: Some(job.task_groups.iter().map(TaskGroup::from).collect()),
+            ..Job::without_groups(job)
+        }
+    }
+}
+
+impl Job {
+    pub(crate) fn without_groups(job: &model::Job) -> Self {
+        Job {
             stop: Some(job.stop),
             region: Some(job.region.clone()),
             namespace: Some(job.namespace.clone()),
@@ -201,7 +210,6 @@ impl From<&model::Job> for Job {
             dispatched: job.dispatched,
             ui: job.ui.clone(),
             version_tag: job.version_tag.clone(),
-            task_groups: Some(job.task_groups.iter().map(TaskGroup::from).collect()),
             update: Some(Update::from(&job.update)),
             dispatch_idempotency_token: Some(job.dispatch_idempotency_token.clone()),
             meta: job.meta.clone().into(),

@@ -110,7 +110,7 @@ pub struct Server {
     )]
     pub root_key_gc_interval: Duration,
 
-    /// Untagged versions of a job that are kept. As many releases are kept too, so changes of counts push none out.
+    /// Untagged versions of a job that are kept. As many revisions are kept too, so changes of counts push none out.
     pub job_tracked_versions: u32,
     /// Highest priority a job may have.
     pub job_max_priority: i32,

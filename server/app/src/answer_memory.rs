@@ -19,14 +19,18 @@ pub use held::{Held, keeping};
 pub const SMALL: usize = 64 << 10;
 /// The bytes of a stream from another agent that may wait here: HTTP/2's window, and a few frames in queues.
 pub const RELAYED: usize = transport::STREAM_WINDOW as usize + (512 << 10);
-/// With ACLs on, a team gets one of this many parts. So no two teams can take all.
-const PARTS: usize = 3;
+/// So much of the budget, but half at most, is never handed out. It is for answers that are being built and not yet counted.
+const FOR_BUILDING: usize = 128 << 20;
+/// The rest has this many parts. One is for management tokens, and no two teams can take all the others.
+const PARTS: usize = 4;
 
 static REFUSALS: Events = Events::new("nomad.http.answers.refused");
 
 /// The budget of one server. All sizes are in bytes.
 pub struct AnswerMemory {
     total: usize,
+    /// What all teams may hold together.
+    shared: usize,
     part: usize,
     used: Mutex<Used>,
     freed: Notify,
@@ -43,10 +47,11 @@ struct Used {
 }
 
 impl AnswerMemory {
-    /// Without ACLs all requests have the same team, which therefore gets the whole budget.
+    /// Without ACLs all requests have the same team, which therefore gets all parts that are handed out.
     pub fn new(total: usize, acls_enabled: bool) -> Arc<Self> {
-        let part = if acls_enabled { total / PARTS } else { total };
-        Arc::new(AnswerMemory { total, part, used: Mutex::default(), freed: Notify::new() })
+        let rest = total - FOR_BUILDING.min(total / 2);
+        let (shared, part) = if acls_enabled { (rest - rest / PARTS, rest / PARTS) } else { (rest, rest) };
+        Arc::new(AnswerMemory { total, shared, part, used: Mutex::default(), freed: Notify::new() })
     }
 
     pub fn total(&self) -> usize {
@@ -119,7 +124,7 @@ impl AnswerMemory {
             return used.alone == 0;
         }
         // Operators must still be able to look when the teams have taken all.
-        (used.in_all + size <= self.total || *team == Team::Management)
+        (used.in_all + size <= self.shared || *team == Team::Management)
             && used.by_team.get(team).unwrap_or(&0) + size <= self.part
     }
 

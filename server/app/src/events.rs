@@ -119,6 +119,11 @@ impl Events {
         found.unwrap_or(*self.newest.borrow() + 1)
     }
 
+    /// The sequence number of the last command.
+    pub fn newest(&self) -> u64 {
+        *self.newest.borrow()
+    }
+
     /// Waits for the command with this sequence number. `None` closes the stream, also when the command has been
     /// evicted, so that a subscriber never misses events silently.
     pub async fn next(&self, number: u64) -> Option<Arc<CommandEvents>> {

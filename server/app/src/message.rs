@@ -168,7 +168,7 @@ impl Request {
 
 impl Body {
     /// Reads a stream to its end.
-    pub(crate) async fn whole(self) -> Result<Bytes, crate::error::ApiError> {
+    pub async fn whole(self) -> Result<Bytes, crate::error::ApiError> {
         use futures::TryStreamExt;
         match self {
             Body::Full(body) => Ok(body),

@@ -84,8 +84,8 @@ impl Jobs<'_> {
         let context = Context { now_ns: self.app.clock.now_ns(), seed: self.app.seed() };
         // Cloning is O(1), and writes to the clone reach neither the log nor the disk.
         let (state, caller) = ((*self.app.state()).clone(), caller.clone());
-        let size =
-            job.task_groups.len() * GROUP_BYTES + allocs_of(&job, state.nodes().count()) * PLACEMENT_BYTES;
+        let groups = state.job(&job.key()).map_or(0, |old| old.task_groups.len()).max(job.task_groups.len());
+        let size = groups * GROUP_BYTES + allocs_of(&job, state.nodes().count()) * PLACEMENT_BYTES;
         let memory =
             (size > SMALL).then(|| self.app.answer_memory.reserve(&caller.team(), size)).transpose()?;
         turn.run(move || {
@@ -108,8 +108,6 @@ fn plan(
 ) -> Result<PlanResponse, ApiError> {
     let (existing, now_ns) = (state.job(&job.key()).cloned(), context.now_ns);
     let next_launch = next_launch(&state, job, now_ns);
-    let shown = api::job::Job::from(job);
-    let old = existing.as_ref().map(|job| api::job::Job::from(&**job));
     state.simulate_registration(job, &eval, now_ns)?;
     let began = Instant::now();
     // A periodic or parameterized job stores no evaluation, but is planned like any other.
@@ -117,7 +115,7 @@ fn plan(
     let mut decision = process(&state, &eval, context);
     stamp(&mut decision, now_ns, began.elapsed());
     let updates = decision.eval.plan_annotations.clone().unwrap_or_default();
-    let mut diff = with_diff.then(|| api::diff::job(old.as_ref(), &shown));
+    let mut diff = with_diff.then(|| api::diff::job(existing.as_deref(), job));
     if let Some(diff) = &mut diff {
         annotate(diff, &updates);
     }

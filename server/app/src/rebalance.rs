@@ -9,39 +9,43 @@ use sorting::Inserted;
 use state::{Operation, State};
 
 use super::Jobs;
+use crate::access::Team;
 use crate::error::ApiError;
 
 impl Jobs<'_> {
     /// The moves for the `wanted` jobs, or with `only_pending` just the number of those under way. Changes nothing.
     pub async fn list_moves(
         self,
+        team: &Team,
         only_pending: bool,
         wanted: impl Fn(&Job) -> bool + Send + Sync + 'static,
     ) -> Result<Rebalance, ApiError> {
-        let state = self.app.state();
         // Planning reads every node for every group, so keep it off the request threads.
-        let listed = runtime::task::spawn_blocking(move || {
+        let turn = self.app.long_work.turn(team).await;
+        let state = self.app.state();
+        let listed = turn.run(move || {
             let asked =
                 state.moving_allocs().filter(|alloc| alloc.asked_move().is_some() && wanted(&alloc.job));
             let plan = if only_pending { Rebalancing::default() } else { rebalance::plan(&state, &wanted) };
-            shown(&state, asked.count(), plan)
+            Ok(shown(&state, asked.count(), plan))
         });
-        listed.await.map_err(|error| ApiError::Internal(error.to_string()))
+        listed.await
     }
 
     /// Records those of the `agreed` moves that a plan for their jobs still has, and returns them.
-    pub async fn begin_moves(self, agreed: Vec<Move>) -> Result<Rebalance, ApiError> {
+    pub async fn begin_moves(self, team: &Team, agreed: Vec<Move>) -> Result<Rebalance, ApiError> {
+        let turn = self.app.long_work.turn(team).await;
         let state = self.app.state();
-        let planned = runtime::task::spawn_blocking(move || {
+        let planned = turn.run(move || {
             let jobs: BTreeSet<_> =
                 agreed.iter().map(|planned| (&planned.namespace, &planned.job_id)).inserted();
             let ends: BTreeSet<_> =
                 agreed.iter().map(|planned| (&planned.alloc_id, &planned.to_node_id)).inserted();
             let mut plan = rebalance::plan(&state, |job| jobs.contains(&(&job.namespace, &job.id)));
             plan.moves.retain(|planned| ends.contains(&(&planned.alloc.id.text(), &planned.to.text())));
-            plan
+            Ok(plan)
         });
-        let plan = planned.await.map_err(|error| ApiError::Internal(error.to_string()))?;
+        let plan = planned.await?;
         if !plan.moves.is_empty() {
             self.app
                 .operate(Operation::AskMoves {

@@ -2,11 +2,12 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures::StreamExt;
 use http::StatusCode;
-use model::NodeId;
+use model::{NodeId, NodeStatus};
 
 use crate::App;
 use crate::error::ApiError;
@@ -15,7 +16,11 @@ use crate::forward::ForwardResult;
 use crate::message::{Body, Request, Response};
 use crate::sessions::AgentRequest;
 
+/// How long a session may take to open after its node has registered.
+const OPENING: Duration = Duration::from_secs(3);
+
 pub async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
+    await_new_session(app, node).await;
     if app.sessions.holds(node) {
         return ask_here(app, request, node).await;
     }
@@ -25,6 +30,22 @@ pub async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Resul
         return Ok(response);
     }
     Err(no_path(node))
+}
+
+/// A node is listed as ready a moment before its session is open and the leader has heard of it.
+async fn await_new_session(app: &App, node: NodeId) {
+    let is_new = |node: &Arc<model::Node>| {
+        let seconds = (app.clock.now_ns() / 1_000_000_000).abs_diff(node.status_updated_at);
+        node.status == NodeStatus::Ready && seconds <= OPENING.as_secs()
+    };
+    let deadline = tokio::time::Instant::now() + OPENING;
+    while !app.sessions.holds(node)
+        && next_hop(app, node, 0).is_none()
+        && app.state().node(node).is_some_and(is_new)
+        && tokio::time::Instant::now() < deadline
+    {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
 }
 
 async fn ask_here(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {

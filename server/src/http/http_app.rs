@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use app::App;
 use app::long_work::LongWork;
+use runtime::metrics::Summary;
 
 use super::pipeline::turns::CostlyRoutes;
 use crate::HttpOptions;
@@ -25,7 +26,9 @@ pub struct HttpApp {
     pub(super) encoding: LongWork,
     pub(super) costly_routes: CostlyRoutes,
     pub(super) encoded_events: EncodedEvents,
+    pub(super) event_streams: Arc<()>,
     pub(super) scrapes: Scrapes,
+    pub(super) request_times: Summary,
 }
 
 impl HttpApp {
@@ -34,7 +37,9 @@ impl HttpApp {
             encoding: LongWork::for_this_machine(app.acls_enabled()),
             costly_routes: CostlyRoutes::default(),
             encoded_events: EncodedEvents::default(),
+            event_streams: Arc::default(),
             scrapes: Scrapes::default(),
+            request_times: app.metrics.summary("nomad.http.request", &[]),
             app,
             http_options,
             json_cache: JsonCache::default(),

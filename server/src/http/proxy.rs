@@ -5,13 +5,12 @@ mod identify;
 
 use std::sync::Arc;
 
-use axum::Extension;
-use axum::extract::{Request as AxumRequest, State};
+use axum::extract::Request as AxumRequest;
 use axum::response::Response as AxumResponse;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use futures::{FutureExt, StreamExt, TryStreamExt};
+use futures::{FutureExt, StreamExt};
 use http::StatusCode;
 use runtime::Metrics;
 use tokio::net::TcpListener;
@@ -79,8 +78,8 @@ pub fn serve_client_only(
         peers: Arc::new(Peers::new(options.transport.clone())),
         options: options.clone(),
     };
-    let router = axum::Router::new().fallback(answer).with_state(state);
-    accept(router, listener, options, cancel).boxed()
+    let respond = move |origin, request| answer(state.clone(), origin, request).boxed();
+    accept(Arc::new(respond), listener, options, cancel).boxed()
 }
 
 #[derive(Clone)]
@@ -90,11 +89,7 @@ struct ProxyState {
     options: crate::HttpOptions,
 }
 
-async fn answer(
-    State(state): State<ProxyState>,
-    Extension(origin): Extension<Origin>,
-    request: AxumRequest,
-) -> AxumResponse {
+async fn answer(state: ProxyState, origin: Origin, request: AxumRequest) -> AxumResponse {
     if let Err(off) = super::handlers::ui::require_enabled(
         state.proxy.offers_ui() || !super::handlers::ui::owns(request.uri().path()),
     ) {
@@ -159,13 +154,10 @@ fn names_no_agent(request: &Request) -> bool {
 
 /// Completes the configuration in an `/v1/agent/self` response, so that it has the same keys as a server's.
 async fn with_whole_config(answer: Response) -> Result<Response, ApiError> {
-    let parts = match answer.body {
-        Body::Stream(parts) if answer.status == StatusCode::OK => parts,
-        _ => return Ok(answer),
-    };
-    let parts: Vec<Bytes> =
-        parts.try_collect().await.map_err(|error| ApiError::Internal(error.to_string()))?;
-    let text = parts.concat();
+    if answer.status != StatusCode::OK {
+        return Ok(answer);
+    }
+    let text = answer.body.whole().await?;
     let mut own: serde_json::Value = api::json::from_slice(&text)?;
     api::agent::complete_config(&mut own["config"], runtime::COMPAT_VERSION);
     Ok(Response::json(&own, text.starts_with(b"{\n")))

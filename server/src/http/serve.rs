@@ -1,11 +1,12 @@
 //! Answers the requests on a server's HTTP port, with tracing, compression and the configured headers.
 
+use std::pin::pin;
 use std::sync::Arc;
 
-use axum::Extension;
 use axum::body::Body as AxumBody;
-use axum::extract::{Request as AxumRequest, State as AxumState};
+use axum::extract::Request as AxumRequest;
 use axum::response::Response as AxumResponse;
+use futures::FutureExt;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
@@ -24,23 +25,25 @@ use app::message::{Body, Origin, Request, Response};
 /// Serves HTTP on one listener until the server stops.
 pub(crate) async fn serve(app: Arc<HttpApp>, listener: TcpListener, cancel: CancellationToken) {
     let options = app.http_options.clone();
-    accept(axum::Router::new().fallback(answer).with_state(app), listener, options, cancel).await;
+    let respond = move |origin, request| match socket::wanted(&request) {
+        true => open_socket(app.clone(), origin, request).boxed(),
+        false => answer(app.clone(), origin, request).boxed(),
+    };
+    accept(Arc::new(respond), listener, options, cancel).await;
 }
 
-async fn answer(
-    AxumState(app): AxumState<Arc<HttpApp>>,
-    Extension(origin): Extension<Origin>,
-    request: AxumRequest,
-) -> AxumResponse {
-    if socket::wanted(&request) {
-        let begin = move |request: Request| async move {
-            let request = Request { origin: Some(origin), ..request };
-            let entry = Entry::admit(&*app, &request, origin).await?;
-            let opening = client::open_exec_stream(&app, &request);
-            entry.finish_exec(catch_panic::catch_panic(app.metrics, &request.path, opening).await).await
-        };
-        return socket::answer(request, begin).await;
-    }
+async fn open_socket(app: Arc<HttpApp>, origin: Origin, request: AxumRequest) -> AxumResponse {
+    let begin = move |request: Request| async move {
+        let request = Request { origin: Some(origin), ..request };
+        let entry = Entry::admit(&*app, &request, origin).await?;
+        let opening = client::open_exec_stream(&app, &request);
+        entry.finish_exec(catch_panic::catch_panic(app.metrics, &request.path, opening).await).await
+    };
+    socket::answer(request, begin).await
+}
+
+/// The futures in here have kilobytes. Each is pinned where it is made, because a wrapper would copy it.
+async fn answer(app: Arc<HttpApp>, origin: Origin, request: AxumRequest) -> AxumResponse {
     let span = tracing::info_span!("http.request", method = %request.method(), path = %request.uri().path());
     let parent =
         runtime::trace::extract(|name| request.headers().get(name).and_then(|value| value.to_str().ok()));
@@ -52,15 +55,15 @@ async fn answer(
         cors => cors,
     };
     let started = app.clock.ticks();
-    let summary = app.metrics.summary("nomad.http.request", &[]);
     let app = &app;
     let handle = |request: Request| async move {
-        catch_panic::catch_panic(app.metrics, &request.target(), router::dispatch(app, request)).await
+        catch_panic::catch_panic(app.metrics, &request.target(), pin!(router::dispatch(app, request))).await
     };
-    let answered =
-        read::and_answer(&**app, origin, request, &app.options.raft.data_dir, handle).instrument(span).await;
+    let answered = pin!(read::and_answer(&**app, origin, request, &app.options.raft.data_dir, handle))
+        .instrument(span)
+        .await;
     let answered = answered.unwrap_or_else(ApiError::into_response);
-    summary.observe_duration(app.clock.ticks().since(started));
+    app.request_times.observe_duration(app.clock.ticks().since(started));
     let mut response = outgoing(gzip::compressed(answered, gzip));
     cors.mark(response.headers_mut());
     for (name, value) in &app.options.http_headers {

@@ -147,8 +147,11 @@ impl PeerService {
         let peer = peer_of(&request)?;
         let request = self.admit(request.into_inner(), peer)?;
         let span = span_of(&request);
+        let is_about_copy = request.copy_order().is_some();
         let answer = self.answer(request, peer).instrument(span).await?;
-        Ok(Response::new(chunks(answer)))
+        // Another region decodes its answer, and an agent keeps one for an outage. Neither waits for a slow caller.
+        let is_read_whole = is_about_copy || answer.headers.contains_key(last_known::HEADER);
+        Ok(Response::new(chunks(if is_read_whole { answer } else { streamed_if_counted(answer) })))
     }
 
     async fn forward_upload(
@@ -330,15 +333,18 @@ fn head(answer: message::Response) -> (HttpChunk, Body) {
     (HttpChunk { status, headers: headers.collect(), ..HttpChunk::default() }, answer.body)
 }
 
-fn chunks(mut answer: message::Response) -> Chunks {
-    let held = answer.held.take();
-    // A body stays counted only while it is sent in pieces. One that the agent keeps for an outage has to come whole.
+/// A body stays counted only while it is sent in pieces.
+fn streamed_if_counted(mut answer: message::Response) -> message::Response {
     if let Body::Full(body) = &answer.body
-        && held.is_some()
-        && !answer.headers.contains_key(last_known::HEADER)
+        && answer.held.is_some()
     {
         answer.body = Body::Stream(futures::stream::iter([Ok(body.clone())]).boxed());
     }
+    answer
+}
+
+fn chunks(mut answer: message::Response) -> Chunks {
+    let held = answer.held.take();
     let (mut first, body) = head(answer);
     match body {
         Body::Full(body) => {

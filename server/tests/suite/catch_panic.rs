@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use app::error::ApiError;
 use app::message::Response;
-use axum::extract::{Request as AxumRequest, State};
+use axum::extract::Request as AxumRequest;
 use http::StatusCode;
 use runtime::metrics::Metrics;
 use server::http::pipeline::catch_panic::{COUNTER, catch_panic};
@@ -45,12 +45,13 @@ async fn a_panic_is_answered_counted_and_logged_and_the_server_goes_on() {
     let (metrics, log) = (Metrics::default(), Log::default());
     let writer = log.clone();
     let subscriber = tracing_subscriber::fmt().with_writer(move || writer.clone()).with_ansi(false).finish();
-    let answer = async |State(metrics): State<Metrics>, request: AxumRequest| {
+    let answer = async |metrics: Metrics, request: AxumRequest| {
         let path = request.uri().path().to_owned();
         let answered = catch_panic(&metrics, &path, handler(&path)).await;
         outgoing(answered.unwrap_or_else(ApiError::into_response))
     };
-    let router = axum::Router::new().fallback(answer).with_state(metrics.clone());
+    let counts = metrics.clone();
+    let respond = move |_, request| futures::FutureExt::boxed(answer(counts.clone(), request));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let cancel = CancellationToken::new();
@@ -65,7 +66,8 @@ async fn a_panic_is_answered_counted_and_logged_and_the_server_goes_on() {
         drop(stream);
         cancel.cancel();
     };
-    let serving = accept(router, listener, server::HttpOptions::default(), cancel.clone());
+    let serving =
+        accept(std::sync::Arc::new(respond), listener, server::HttpOptions::default(), cancel.clone());
     // Everything runs on the test's thread, so a thread-local subscriber captures the log.
     let _logging = tracing::subscriber::set_default(subscriber);
     tokio::join!(serving, asking);

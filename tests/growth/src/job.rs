@@ -31,8 +31,8 @@ pub(crate) fn play(input: &str, meter: &mut Meter) -> Played {
     let (preserved, mut next) =
         (Preserved { counts: true, resources: true, ..Preserved::default() }, job.clone());
     meter.stage("preserve", || preserved.merge(&job, &mut next, JOB_MAX_COUNT))?;
-    let shown = meter.stage("show", || api::job::Job::from(&job));
-    meter.stage("compare", || api::diff::job(Some(&shown), &api::job::Job::from(&changed(&job))));
+    meter.stage("show", || api::job::Job::from(&job));
+    meter.stage("compare", || api::diff::job(Some(&job), &changed(&job)));
     live(&mut Server::new(meter, server::devices()), job)
 }
 

@@ -32,8 +32,34 @@ async fn a_long_list_is_the_same_in_every_form() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_job_is_the_same_in_every_answer_that_has_it() {
+    let large = Large::start(Size { allocs: 10, ..Size::SMALL }).await;
+    let get = async |path: &str| large.cluster.get(0, &format!("/v1/{path}?namespace=a")).await.unwrap();
+    let (job, listed) = (get("job/wide").await, &get("job/wide/allocations").await[0]);
+    let alloc = format!("allocation/{}", listed["ID"].as_str().unwrap());
+    assert_eq!(get(&alloc).await["Job"]["TaskGroups"], job["TaskGroups"]);
+    // A client agent gets so large an answer in pieces.
+    assert_eq!(
+        large.cluster.get(1, &format!("/v1/{alloc}")).await.unwrap()["Job"]["TaskGroups"],
+        job["TaskGroups"]
+    );
+    let of_node = get(&format!("node/{}/allocations", listed["NodeID"].as_str().unwrap())).await;
+    assert!(of_node.as_array().unwrap().iter().all(|alloc| alloc["Job"]["ID"] == alloc["JobID"]));
+
+    // The server replaces this text in an answer with the job's, but not within a user's string.
+    let blank = serde_json::to_string(&api::job::Job::default()).unwrap();
+    let mut changed = wide_job("wide", "service", 1);
+    changed["Job"]["Meta"] = json!({ "text": blank });
+    assert_eq!(large.put("a", "/v1/jobs?namespace=a", &changed).await.0, 200);
+    let history = large.cluster.get(0, "/v1/job/wide/versions?namespace=a&diffs=true").await.unwrap();
+    assert_eq!(history["Versions"][0]["Meta"]["text"], blank);
+    assert_eq!(history["Diffs"][0]["Fields"][0]["New"], blank);
+    assert_eq!(history["Versions"][1]["TaskGroups"], job["TaskGroups"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn readers_that_have_stopped_take_only_their_teams_part() {
-    let large = Large::start(Size { allocs: 10, budget_mb: 400, ..Size::SMALL }).await;
+    let large = Large::start(Size { allocs: 10, budget_mb: 660, ..Size::SMALL }).await;
     let path = format!("/v1/client/fs/cat/{}?path=alloc/logs/main.stdout.0", large.writer);
     // A node serves 64 readers of a namespace.
     let mut stopped = Vec::new();
@@ -54,6 +80,8 @@ async fn readers_that_have_stopped_take_only_their_teams_part() {
         }
     };
     assert!(refusal.0 == 429 && refusal.1.contains("retry-after"), "{refusal:?}");
+    // The refusal must not look like the file's content.
+    assert_eq!(large.request("a", &path).send().await.unwrap().status(), 429);
     assert_eq!(Reader::ask(&large, "b", "GET", &path, "").await.head().await.0, 200);
     assert!(large.put("a", "/v1/jobs?namespace=a", &wide_job("later", "batch", 1)).await.0 == 200);
     drop(stopped);

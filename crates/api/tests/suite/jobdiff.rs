@@ -38,11 +38,11 @@ fn names_more(ours: &Value, nomads: &Value) -> bool {
     named.is_superset(&by_nomad) && named != by_nomad
 }
 
-fn canonical(request: &Value) -> Option<Job> {
+fn canonical(request: &Value) -> Option<model::Job> {
     let job: Job = api::json::from_value(request).ok()?;
     let mut job = job.into_model().ok()?;
     job.add_implied_constraints();
-    Some(Job::from(&job))
+    Some(job)
 }
 
 /// Removes scheduler annotations and empty values.

@@ -44,7 +44,6 @@ pub(crate) fn definition(cx: &Context, job: &Job) -> Markup {
 
 pub(crate) fn history(cx: &Context, job: &Job) -> Markup {
     let versions = cx.state.job_versions(&job.key());
-    let shown: Vec<_> = versions.iter().map(|version| api::job::Job::from(&**version)).collect();
     let base = versions.iter().position(|version| cx.url.param("diffVersion").parse() == Ok(version.version));
     html! {
         @if let Some(base) = base {
@@ -68,8 +67,8 @@ pub(crate) fn history(cx: &Context, job: &Job) -> Markup {
                         (revert(cx, job, &version.version.to_string()))
                     }
                 }
-                @if let Some(before) = shown.get(base.unwrap_or(at + 1)).filter(|_| base != Some(at)) {
-                    (diff::job(&api::diff::job(Some(before), &shown[at])))
+                @if let Some(before) = versions.get(base.unwrap_or(at + 1)).filter(|_| base != Some(at)) {
+                    (diff::job(&api::diff::job(Some(before), &versions[at])))
                 }
             }))
         }

@@ -10,12 +10,13 @@ fn team(name: &str) -> Team {
 }
 
 #[test]
-fn a_team_gets_a_part_and_all_teams_the_whole() {
-    let memory = AnswerMemory::new(300, true);
+fn a_team_gets_a_part_and_all_teams_leave_one_to_management() {
+    let memory = AnswerMemory::new(800, true);
     let first = memory.reserve(&team("a"), 100).unwrap();
     let refusal = memory.reserve(&team("a"), 1).err().unwrap().into_response();
     assert!(refusal.status == 429 && refusal.headers.contains_key("retry-after"));
     let others = ["b", "c"].map(|name| memory.reserve(&team(name), 100).unwrap());
+    assert!(memory.reserve(&Team::Management, 100).is_ok());
     let last = team("d");
     let mut waiting = Box::pin(memory.room_for(&last, 1));
     assert!((&mut waiting).now_or_never().is_none());
@@ -25,7 +26,7 @@ fn a_team_gets_a_part_and_all_teams_the_whole() {
 
 #[test]
 fn a_shared_body_counts_once_until_its_last_byte_is_gone() {
-    let (memory, body) = (AnswerMemory::new(300, true), Bytes::from(vec![0; 90]));
+    let (memory, body) = (AnswerMemory::new(800, true), Bytes::from(vec![0; 90]));
     let sent = ["a", "a", "b"].map(|name| keeping(body.clone(), memory.hold(&team(name), &body).unwrap()));
     let rest = sent[2].slice(89..);
     drop(sent);
@@ -36,7 +37,7 @@ fn a_shared_body_counts_once_until_its_last_byte_is_gone() {
 
 #[test]
 fn an_answer_above_a_part_runs_alone_and_streams_leave_room() {
-    let memory = AnswerMemory::new(300, true);
+    let memory = AnswerMemory::new(800, true);
     let _huge = memory.reserve(&team("a"), 1_000).unwrap();
     assert!(memory.reserve(&team("b"), 101).is_err());
     let _stream = memory.reserve_for_stream(&team("a"), 75).unwrap();

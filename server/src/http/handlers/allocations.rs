@@ -5,6 +5,7 @@ use std::sync::Arc;
 use api::allocations::{AllocStub, Allocation};
 use api::client::AllocStopResponse;
 use api::evaluations::Metric;
+use bytes::Bytes;
 use model::id::{AllocId, DeploymentId, EvalId, NodeId};
 use state::{State, Table};
 
@@ -16,6 +17,7 @@ use crate::http::filter_types::{self, FilterView};
 use crate::http::list::List;
 use crate::http::lookup;
 use crate::http::page::{self, Token, seek};
+use crate::json_cache::Encoded;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -43,15 +45,17 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
     let id = AllocId(lookup::id(id, "alloc")?);
     blocking::read(app, request, &WHOLE_TABLES, |state, _| {
         match state.alloc(id).filter(|alloc| request.allows(&alloc.namespace)) {
-            Some(alloc) => Found::new(whole(state, alloc)).unchanged_since(index_of_whole(state, alloc)),
+            Some(alloc) => Found::of(whole(app, state, alloc).map(Encoded::from))
+                .unchanged_since(index_of_whole(state, alloc)),
             None => Found::missing("alloc not found"),
         }
     })
     .await
 }
 
-fn whole(state: &State, alloc: &model::Allocation) -> Allocation {
-    completed(state, alloc, Allocation::from(alloc))
+fn whole(app: &HttpApp, state: &State, alloc: &model::Allocation) -> Result<Bytes, ApiError> {
+    let shown = Allocation { job: Some(api::job::Job::default()), ..Allocation::without_job(alloc) };
+    app.json_cache.with_jobs(&completed(state, alloc, shown), std::slice::from_ref(&alloc.job))
 }
 
 /// Adds the data from other tables: the allocation's placement metrics and the key that signs its identities.
@@ -150,8 +154,8 @@ pub(crate) async fn of_node(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
         // Changes on other nodes must not wake the query, because clusters have a watcher for each node.
         let indexes = shown().map(|alloc| index_of_whole(state, alloc));
         let index = indexes.fold(state.table_index(Table::AllocRemovals), u64::max);
-        let (allocs, state) = (shown().cloned().collect::<Vec<_>>(), state.clone());
-        Found::new(allocs).each(move |alloc| whole(&state, alloc)).unchanged_since(index)
+        let (allocs, app, state) = (shown().cloned().collect::<Vec<_>>(), app.clone(), state.clone());
+        Found::new(List::new(allocs, move |alloc| whole(&app, &state, alloc))).unchanged_since(index)
     })
     .await
 }

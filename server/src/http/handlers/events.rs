@@ -24,6 +24,10 @@ pub(crate) use subscription::checked_topics;
 
 /// Interval between heartbeat lines.
 const HEARTBEAT: Duration = Duration::from_secs(30);
+/// A stream that has caught up rests this long for each open stream, so that with many of them, events in a row share a
+/// write. The most is short, because a stream that falls out of the buffer is closed.
+const REST: Duration = Duration::from_micros(50);
+const REST_RANGE: std::ops::Range<Duration> = Duration::from_millis(1)..Duration::from_millis(25);
 const EMPTY_LINE: Bytes = Bytes::from_static(b"{}\n");
 
 /// A subscriber and its position in the stream.
@@ -34,7 +38,11 @@ struct Subscriber {
     number: u64,
     /// The line that is partly sent.
     begun: Option<Batch>,
+    /// It has sent a line since its last rest.
+    has_sent: bool,
     heartbeats: Interval,
+    /// Shared by all open streams, which it thereby counts.
+    open: Arc<()>,
 }
 
 impl Subscriber {
@@ -44,7 +52,14 @@ impl Subscriber {
             if let Some(batch) = &mut self.begun {
                 let piece = batch.next_piece(&self.app, &self.subscription).await;
                 self.begun.take_if(|batch| batch.is_sent);
+                self.has_sent = true;
                 return Some(piece);
+            }
+            if self.app.events.newest() < self.number && std::mem::take(&mut self.has_sent) {
+                let rest = REST.mul_f64(Arc::strong_count(&self.open) as f64).min(REST_RANGE.end);
+                if rest >= REST_RANGE.start {
+                    tokio::time::sleep(rest).await;
+                }
             }
             let command = tokio::select! {
                 biased;
@@ -86,8 +101,15 @@ pub(crate) async fn stream(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     let first = app.events.number_at(index);
     let mut heartbeats = tokio::time::interval_at(Instant::now() + HEARTBEAT, HEARTBEAT);
     heartbeats.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let subscriber =
-        Box::new(Subscriber { app: app.clone(), subscription, number: first, begun: None, heartbeats });
+    let subscriber = Box::new(Subscriber {
+        app: app.clone(),
+        subscription,
+        number: first,
+        begun: None,
+        has_sent: false,
+        heartbeats,
+        open: app.event_streams.clone(),
+    });
     let lines = futures::stream::unfold(subscriber, |mut subscriber| async move {
         Some((subscriber.next().await?, subscriber))
     });

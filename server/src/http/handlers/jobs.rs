@@ -175,7 +175,7 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
         Some(job) => match place_of(state, job) {
             None => Found::of(app.json_cache.job(job)).unchanged_since(job.modify_index),
             queue_position => Found::of(json_cache::encoded(&Job { queue_position, ..Job::from(&**job) }))
-                .map(|text| Encoded { text, gzip: None }),
+                .map(Encoded::from),
         },
         None => Found::missing("job not found"),
     })
@@ -209,8 +209,8 @@ pub(crate) async fn versions(app: &Arc<HttpApp>, request: &Request, id: &str) ->
         if found.is_empty() {
             return Found::missing("job versions not found");
         }
-        let versions: Vec<Job> = found.iter().map(|job| Job::from(&**job)).collect();
-        let diffs = match diffs.then(|| differences(&found, &versions, base, request.param("diff_tag"))) {
+        let versions = vec![Job::default(); found.len()];
+        let diffs = match diffs.then(|| differences(&found, base, request.param("diff_tag"))) {
             Some(Err(error)) => return Found::of(Err(error)),
             Some(Ok(diffs)) => Some(diffs).filter(|diffs| !diffs.is_empty()),
             None => None,
@@ -218,18 +218,13 @@ pub(crate) async fn versions(app: &Arc<HttpApp>, request: &Request, id: &str) ->
         let origins = origins.then(|| found.iter().filter_map(|job| VersionOrigin::of(job)).collect());
         let answer =
             JobVersions { versions, origins, diffs, index, known_leader: true, ..JobVersions::default() };
-        Found::new(answer)
+        Found::of(app.json_cache.with_jobs(&answer, &found).map(Encoded::from))
     })
     .await
 }
 
 /// Diffs each version against its predecessor, or against the version selected by `tag` or `base`.
-fn differences(
-    found: &[Arc<model::Job>],
-    versions: &[Job],
-    base: Option<u64>,
-    tag: &str,
-) -> Result<Vec<JobDiff>, ApiError> {
+fn differences(found: &[Arc<model::Job>], base: Option<u64>, tag: &str) -> Result<Vec<JobDiff>, ApiError> {
     let at = if !tag.is_empty() {
         let tagged = |job: &Arc<model::Job>| {
             job.version_tag.as_ref().is_some_and(|version_tag| version_tag.name == tag)
@@ -243,8 +238,8 @@ fn differences(
         None
     };
     Ok(match at {
-        Some(at) => versions.iter().map(|job| api::diff::job(versions.get(at), job)).collect(),
-        None => versions.windows(2).map(|pair| api::diff::job(pair.get(1), &pair[0])).collect(),
+        Some(at) => found.iter().map(|job| api::diff::job(Some(&found[at]), job)).collect(),
+        None => found.windows(2).map(|pair| api::diff::job(Some(&pair[1]), &pair[0])).collect(),
     })
 }
 

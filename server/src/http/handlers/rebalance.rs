@@ -29,7 +29,8 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
             && id.as_ref().is_none_or(|id| *id == job.id)
             && caller.rights.namespace(&job.namespace, &[Capability::ReadJob])
     };
-    let listed = app.jobs().list_moves(request.params.flag("pending")?, wanted).await?;
+    let listed =
+        app.jobs().list_moves(&request.caller.team(), request.params.flag("pending")?, wanted).await?;
     Ok(Response::json(&listed, request.params.pretty()))
 }
 
@@ -39,5 +40,8 @@ pub(crate) async fn begin(app: &Arc<HttpApp>, request: &Request) -> Result<Respo
         request.caller.require(Right::In(&agreed.namespace, &[Capability::ReadJob]))?;
         request.caller.require(Right::In(&agreed.namespace, &[Capability::AllocLifecycle]))?;
     }
-    Ok(Response::json(&app.jobs().begin_moves(body.moves.0).await?, request.params.pretty()))
+    Ok(Response::json(
+        &app.jobs().begin_moves(&request.caller.team(), body.moves.0).await?,
+        request.params.pretty(),
+    ))
 }

@@ -29,26 +29,29 @@ fn status_of(state: &State, job: &Job) -> ScaleStatus {
     let events = state.scaling_events(&key);
     let groups = job.task_groups.iter().map(|group| {
         let events = events.and_then(|events| events.groups.get(&group.name)).cloned().unwrap_or_default();
-        let mut scale = GroupScale { desired: group.count, events, ..GroupScale::default() };
-        let mine = state.allocs_of_job(&key).filter(|alloc| alloc.job_create_index == job.create_index);
-        for alloc in mine.filter(|alloc| alloc.task_group == group.name && !alloc.terminal()) {
-            scale.placed += 1;
-            scale.running += i64::from(alloc.client_status == ClientStatus::Running);
-            match alloc.deployment_status.as_ref().and_then(|status| status.healthy) {
-                Some(true) => scale.healthy += 1,
-                Some(false) => scale.unhealthy += 1,
-                None => {}
-            }
-        }
-        (group.name.clone(), scale)
+        (group.name.clone(), GroupScale { desired: group.count, events, ..GroupScale::default() })
     });
+    let mut task_groups: std::collections::BTreeMap<_, _> = groups.inserted();
+    for alloc in state
+        .allocs_of_job(&key)
+        .filter(|alloc| alloc.job_create_index == job.create_index && !alloc.terminal())
+    {
+        let Some(scale) = task_groups.get_mut(&alloc.task_group) else { continue };
+        scale.placed += 1;
+        scale.running += i64::from(alloc.client_status == ClientStatus::Running);
+        match alloc.deployment_status.as_ref().and_then(|status| status.healthy) {
+            Some(true) => scale.healthy += 1,
+            Some(false) => scale.unhealthy += 1,
+            None => {}
+        }
+    }
     ScaleStatus {
         job_id: job.id.clone(),
         namespace: job.namespace.clone(),
         job_create_index: job.create_index,
         job_modify_index: job.modify_index,
         job_stopped: job.stop,
-        task_groups: groups.inserted(),
+        task_groups,
     }
 }
 

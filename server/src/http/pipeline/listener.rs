@@ -1,17 +1,19 @@
 //! The HTTP listener, with or without TLS. It limits headers, idle time, unread responses and connections per address.
 
+use std::convert::Infallible;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
+use axum::body::Body;
 use config::Limits;
 use futures::FutureExt;
+use futures::future::BoxFuture;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use hyper_util::service::TowerToHyperService;
 use runtime::metrics::{Gauge, Metrics};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
-use tower::ServiceExt;
 use transport::{Acceptor, ConnectionLimits, Port, Stream};
 
 use crate::HttpOptions;
@@ -22,9 +24,13 @@ const REFUSALS_MAX: usize = 256;
 /// Bytes of a connection that the kernel takes before it can send them.
 const UNSENT_MAX: u32 = 128 << 10;
 
-/// Accepts connections for a router until `cancel`.
+/// Answers each request of a port.
+pub type Responder =
+    Arc<dyn Fn(Origin, http::Request<Body>) -> BoxFuture<'static, http::Response<Body>> + Send + Sync>;
+
+/// Accepts connections until `cancel`.
 pub async fn accept(
-    router: axum::Router,
+    respond: Responder,
     listener: TcpListener,
     options: HttpOptions,
     cancel: CancellationToken,
@@ -53,8 +59,9 @@ pub async fn accept(
             Err(_) if refused.len() < REFUSALS_MAX => &refused,
             Err(_) => continue,
         };
-        let (acceptor, router, limits, cancel) =
-            (acceptor.clone(), router.clone(), limits.clone(), cancel.clone());
+        // With one token, all connections would take the same lock whenever they wake.
+        let (acceptor, respond, limits, cancel) =
+            (acceptor.clone(), respond.clone(), limits.clone(), cancel.child_token());
         let counted = Counted::on(open.clone());
         tracker.spawn(
             async move {
@@ -64,7 +71,7 @@ pub async fn accept(
                     return;
                 };
                 match slot {
-                    Ok(_slot) => connection(stream, from, router, &limits, cancel).await,
+                    Ok(_slot) => connection(stream, from, respond, &limits, cancel).await,
                     Err(limit) => refuse(stream, &limit).await,
                 }
             }
@@ -107,7 +114,7 @@ async fn refuse(stream: Stream, limit: &str) {
 async fn connection(
     stream: Stream,
     remote: SocketAddr,
-    router: axum::Router,
+    respond: Responder,
     limits: &Limits,
     cancel: CancellationToken,
 ) {
@@ -121,12 +128,9 @@ async fn connection(
     if let Err(error) = socket2::SockRef::from(stream.tcp()).set_tcp_notsent_lowat(UNSENT_MAX) {
         tracing::debug!(%error, "cannot limit what the kernel holds of an answer");
     }
-    let service = TowerToHyperService::new(router.map_request(
-        move |mut request: http::Request<hyper::body::Incoming>| {
-            request.extensions_mut().insert(Origin::Direct { remote, local });
-            request
-        },
-    ));
+    let service = hyper::service::service_fn(move |request: http::Request<hyper::body::Incoming>| {
+        respond(Origin::Direct { remote, local }, request.map(Body::new)).map(Ok::<_, Infallible>)
+    });
     let mut connection = std::pin::pin!(
         http1::Builder::new()
             .timer(TokioTimer::new())
@@ -140,6 +144,7 @@ async fn connection(
             .with_upgrades()
     );
     let ended = tokio::select! {
+        biased;
         ended = connection.as_mut() => ended,
         () = cancel.cancelled() => {
             connection.as_mut().graceful_shutdown();

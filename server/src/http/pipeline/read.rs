@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use axum::body::BodyDataStream;
+use axum::body::{BodyDataStream, HttpBody};
 use axum::extract::Request as AxumRequest;
 use bytes::Bytes;
 use config::Limits;
@@ -76,10 +76,12 @@ async fn read_body(
             matches!(kind, RequesterKind::Unchecked | RequesterKind::Management),
             acl::Right::Management,
         )?;
-        request.upload = Some(Upload::receive(body, dir).await?);
+        request.upload = Some(Box::pin(Upload::receive(body, dir)).await?);
         return Ok(());
     }
-    request.body = whole(body, limits).await?;
+    if !body.is_end_stream() {
+        request.body = whole(body, limits).await?;
+    }
     Ok(())
 }
 

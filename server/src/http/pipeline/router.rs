@@ -37,7 +37,7 @@ async fn answer(app: &Arc<HttpApp>, request: &mut Request, route: &Route) -> Res
         return Box::pin(other_region.ask(app, request, route)).await;
     }
     let answered = if app.acls_enabled() {
-        guard::answer(app, request, route).await
+        Box::pin(guard::answer(app, request, route)).await
     } else {
         request.caller = Caller::UNCHECKED;
         run(app, request, route).await
@@ -96,7 +96,7 @@ async fn write(app: &Arc<HttpApp>, request: &Request, route: &Route) -> Result<R
             true => route.answer(app, request).await,
             // The forwarding server retries.
             false if request.hops > 0 => return Err(ApiError::NotLeader),
-            false => app.forward_to_leader(request).await,
+            false => Box::pin(app.forward_to_leader(request)).await,
         };
         match answered {
             // The request had no effect, so a retry is safe.

@@ -24,6 +24,9 @@ impl Args {
 
 /// Matches a path against a pattern and returns its parameters.
 pub fn fit(pattern: &'static str, path: &str) -> Option<Args> {
+    if !may_fit(pattern.as_bytes(), path.as_bytes()) {
+        return None;
+    }
     let mut args = Args::default();
     let Some((before, after)) = pattern.split_once('*') else {
         return segments(pattern, path, &mut args).then_some(args);
@@ -38,6 +41,16 @@ pub fn fit(pattern: &'static str, path: &str) -> Option<Args> {
     let (value, tail) = rest.split_at(cut);
     args.0.push((name, value.to_owned()));
     segments(suffix, tail, &mut args).then_some(args)
+}
+
+/// Compares what stands before the first parameter and after the last one, which rules out most patterns at once.
+fn may_fit(pattern: &[u8], path: &[u8]) -> bool {
+    let begins_parameter = |byte: &u8| matches!(byte, b':' | b'*');
+    let mut fixed = pattern.iter().take_while(|byte| !begins_parameter(byte)).zip(path);
+    fixed.all(|(wanted, given)| wanted == given) && {
+        let last = pattern.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
+        last.iter().any(begins_parameter) || path.ends_with(last)
+    }
 }
 
 fn segments(pattern: &'static str, path: &str, args: &mut Args) -> bool {

@@ -19,8 +19,9 @@ impl Reader {
         let mut stream =
             TcpStream::connect(large.cluster.address(0).trim_start_matches("http://")).await.unwrap();
         let (token, encoding) = (&large.tokens[caller], if caller == "c" { "gzip" } else { "identity" });
+        let pretty = if caller == "b" && target.contains('?') { "&pretty" } else { "" };
         let request = format!(
-            "{method} {target} HTTP/1.1\r\nhost: test\r\nconnection: close\r\nx-nomad-token: {token}\r\n\
+            "{method} {target}{pretty} HTTP/1.1\r\nhost: test\r\nconnection: close\r\nx-nomad-token: {token}\r\n\
              accept-encoding: {encoding}\r\ncontent-length: {}\r\n\r\n{body}",
             body.len()
         );

@@ -21,7 +21,13 @@ async fn no_route_takes_more_memory_than_the_budget() {
     let (process, mut faults) = (format!("/proc/{}", large.cluster.pid(0).unwrap()), Vec::new());
     let requests = requests(&large, size).await;
     assert!(requests.len() > 200);
+    if size.allocs == Size::FULL.allocs {
+        let groups = fs::read_to_string(format!("{process}/cgroup")).unwrap();
+        assert!(groups.contains("drover-capped"), "run this through tests/runs/with-capped-server");
+        await_tables(&large).await;
+    }
     let state = peak_mib(&process);
+    println!("{state} MiB before the first crowd");
     for [method, target, body] in &requests {
         // The callers that may write send only what leaves the state as it is.
         let reads =
@@ -48,6 +54,18 @@ async fn no_route_takes_more_memory_than_the_budget() {
         size.budget_mb
     );
     large.await_no_answers().await;
+}
+
+/// The cache of the tables belongs to the state, and their writer may wait for ten seconds.
+async fn await_tables(large: &Large) {
+    let mut before = f64::NAN;
+    loop {
+        let written = large.metric("nomad_raft_tables_rows_written").await;
+        if written == std::mem::replace(&mut before, written) {
+            return;
+        }
+        tokio::time::sleep(Duration::from_secs(12)).await;
+    }
 }
 
 /// Ends when a check fails.
@@ -115,6 +133,7 @@ fn filled(large: &Large, path: &str, segment: &str, alloc: &Value) -> String {
 fn query(path: &str) -> &'static str {
     match path {
         "/v1/event/stream" => "index=1&topic=Job&topic=Allocation&topic=Evaluation&topic=Deployment",
+        "/v1/job/{job}/versions" => "diffs=true&diff_version=0",
         "/v1/metrics" => "format=prometheus",
         _ if path.starts_with("/v1/client/fs/") => "task=main&type=stdout&path=alloc/logs/main.stdout.0",
         _ => "resources=true",

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Request as AxumRequest, State};
+use axum::extract::Request as AxumRequest;
 use axum::response::Response as AxumResponse;
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -41,15 +41,12 @@ pub fn serve_consul_port(
     let connections = &mut options.limits.http_max_conns_per_client;
     *connections = connections.saturating_mul(CONNECTIONS_FACTOR.into());
     let upstream = Upstream::new(servers, peers, cancel.clone());
-    let router = axum::Router::new().fallback(answer).with_state(Arc::new(Port {
-        node,
-        upstream,
-        limits: options.limits.clone(),
-    }));
-    accept(router, listener, options, cancel).boxed()
+    let port = Arc::new(Port { node, upstream, limits: options.limits.clone() });
+    accept(Arc::new(move |_, request| answer(port.clone(), request).boxed()), listener, options, cancel)
+        .boxed()
 }
 
-async fn answer(State(port): State<Arc<Port>>, request: AxumRequest) -> AxumResponse {
+async fn answer(port: Arc<Port>, request: AxumRequest) -> AxumResponse {
     let (head, body) = request.into_parts();
     outgoing(match head.method {
         Method::GET if head.uri.path().starts_with("/v1/") => {

@@ -12,6 +12,7 @@ use super::{Subscription, kind};
 use crate::encoded_events::EventKey;
 use crate::http::HttpApp;
 use crate::http::pipeline::budget::{self, UNWRITTEN};
+use crate::json_cache;
 use app::events::{CommandEvents, further_groups};
 
 /// An event with more groups than this is not encoded on the threads that answer requests.
@@ -87,13 +88,13 @@ fn encoded(app: &HttpApp, command: &CommandEvents, at: EventKey) -> Bytes {
                 index,
                 key,
                 namespace: namespace.to_owned(),
-                payload: line::payload(event, &app.state(), at.shows_lock).unwrap_or_default(),
+                payload: serde_json::Value::Null,
                 topic: topic.to_owned(),
                 kind: kind::of(event, topic, cause, index),
             });
-        api::json::to_vec(&shown, false)
-            .expect("texts and a JSON value can be encoded")
-            .into_boxed_slice()
-            .into()
+        let text = api::json::to_vec(&shown, false).expect("texts and numbers can be encoded");
+        let payload = line::payload(app, event, at.shows_lock)
+            .map(|payload| [br#""Payload":"#, &payload[..]].concat().into());
+        json_cache::filled(&text, br#""Payload":null"#, payload.as_slice())
     })
 }

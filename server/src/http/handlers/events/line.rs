@@ -2,11 +2,12 @@
 
 use acl::{Rights, Scope};
 use model::condition::Subject;
-use serde_json::{Value, json};
-use state::{Event, State};
+use state::Event;
 
 use crate::csi_view;
+use crate::http::HttpApp;
 use crate::http::handlers::{acl as acl_objects, allocations, variables};
+use crate::json_cache::encoded;
 
 /// The names of an event.
 pub(super) struct Line<'a> {
@@ -75,50 +76,49 @@ impl<'a> Line<'a> {
 }
 
 /// The object under the name of its kind, and `Deleted` if it was removed. Claims and plugins are derived, so they are
-/// shown as they are in `state`.
-pub(super) fn payload(event: &Event, state: &State, shows_lock: bool) -> Option<Value> {
-    let mut payload = match event {
-        Event::Job { job, .. } => json!({ "Job": api::job::Job::from(&**job) }),
+/// shown as they are now.
+pub(super) fn payload(app: &HttpApp, event: &Event, shows_lock: bool) -> Option<Vec<u8>> {
+    let state = &*app.state();
+    let (name, object) = match event {
+        Event::Job { job, .. } => ("Job", app.json_cache.job(job).map(|json| json.text)),
         Event::JobRemoved { job, .. } => {
-            json!({ "Job": api::job::Job { stop: Some(true), ..api::job::Job::from(&**job) } })
+            ("Job", encoded(&api::job::Job { stop: Some(true), ..api::job::Job::from(&**job) }))
         }
-        Event::Eval(eval) => json!({ "Evaluation": api::evaluations::Evaluation::from(&**eval) }),
+        Event::Eval(eval) => ("Evaluation", encoded(&api::evaluations::Evaluation::from(&**eval))),
         Event::Alloc { alloc, .. } | Event::AllocRemoved(alloc) => {
             let shown = api::allocations::Allocation::without_job(alloc);
-            json!({ "Allocation": allocations::completed(state, alloc, shown) })
+            ("Allocation", encoded(&allocations::completed(state, alloc, shown)))
         }
         Event::Deployment(deployment) | Event::DeploymentRemoved(deployment) => {
-            json!({ "Deployment": api::deployments::Deployment::from(&**deployment) })
+            ("Deployment", encoded(&api::deployments::Deployment::from(&**deployment)))
         }
-        Event::Node(node) | Event::NodeRemoved(node) => json!({ "Node": api::nodes::Node::from(&**node) }),
-        Event::NodePool { pool, .. } => json!({ "NodePool": api::node_pools::NodePool::from(&**pool) }),
+        Event::Node(node) | Event::NodeRemoved(node) => ("Node", encoded(&api::nodes::Node::from(&**node))),
+        Event::NodePool { pool, .. } => ("NodePool", encoded(&api::node_pools::NodePool::from(&**pool))),
         Event::Service { registration, .. } => {
-            json!({ "Service": api::services::ServiceRegistration::from(&**registration) })
+            ("Service", encoded(&api::services::ServiceRegistration::from(&**registration)))
         }
         Event::Variable { variable, .. } => {
             let rights = if shows_lock { Rights::MANAGEMENT } else { Rights::default() };
             let variable = variables::without_foreign_lock(&rights, variable);
-            json!({ "Metadata": api::variables::VariableDecrypted::new(&variable, None) })
+            ("Metadata", encoded(&api::variables::VariableDecrypted::new(&variable, None)))
         }
         Event::Acl { object, .. } => match acl_objects::event(object)? {
-            ("ACLAuthMethod", shown) => json!({ "AuthMethod": shown }),
-            (topic, shown) => json!({ topic: shown }),
+            ("ACLAuthMethod", shown) => ("AuthMethod", encoded(&shown)),
+            (topic, shown) => (topic, encoded(&shown)),
         },
-        Event::HostVolume { volume, .. } => json!({ "Volume": volume }),
+        Event::HostVolume { volume, .. } => ("Volume", encoded(&volume)),
         Event::Volume { volume, .. } | Event::VolumeUse { volume, .. } => {
             let plugin = csi_view::plugin(state, &volume.plugin_id, |_| false);
-            json!({ "Volume": csi_view::volume_in_brief(state, volume, &plugin) })
+            ("Volume", encoded(&csi_view::volume_in_brief(state, volume, &plugin)))
         }
         Event::Condition { subject, condition, .. } => {
-            json!({ "Attention": api::attention::Attention::of(subject, condition) })
+            ("Attention", encoded(&api::attention::Attention::of(subject, condition)))
         }
-        Event::Plugin { id, .. } => json!({ "Plugin": csi_view::plugin(state, id, |_| false) }),
+        Event::Plugin { id, .. } => ("Plugin", encoded(&csi_view::plugin(state, id, |_| false))),
         Event::Cause(_) | Event::Launched(_) | Event::Tenure(_) => return None,
     };
-    if is_removal(event) {
-        payload["Deleted"] = true.into();
-    }
-    Some(payload)
+    let deleted = if is_removal(event) { r#""Deleted":true,"# } else { "" };
+    Some([format!(r#"{{{deleted}"{name}":"#).as_bytes(), &object.ok()?, b"}"].concat())
 }
 
 fn is_removal(event: &Event) -> bool {

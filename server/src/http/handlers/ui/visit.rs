@@ -51,12 +51,10 @@ impl Visit {
         };
         let overview = OnceLock::new();
         let mut answers = Answers::default();
+        let team = app.access().team(&self.viewer.secret);
+        let turns = if matches!(filter, Ok(Some(_))) { &app.long_work } else { &app.encoding };
         for _ in 0..ROUNDS_MAX {
-            let mut turn = None;
-            if matches!(filter, Ok(Some(_))) {
-                let caller = app.access().authenticate(&self.viewer.secret).await.unwrap_or_default();
-                turn = Some(app.long_work.turn(&caller.team()).await);
-            }
+            let turn = turns.turn(&team).await;
             let outcome = {
                 let render = || {
                     work(&Context {
@@ -85,11 +83,7 @@ impl Visit {
                         job_filter: &job_filter,
                     })
                 };
-                if turn.is_some() {
-                    runtime::blocking::in_place(|| filter::for_one_list(None, render))
-                } else {
-                    render()
-                }
+                runtime::blocking::in_place(|| filter::for_one_list(None, render))
             };
             drop(turn);
             let wanted = answers.take_wanted();
