@@ -3,6 +3,7 @@
 //!
 //! `DROVER_FIXTURE=write` adds the fixture of a release; see [`write`].
 
+mod fourth;
 mod later;
 mod replay;
 mod third;
@@ -82,7 +83,10 @@ async fn open(fixture: &Path) {
     }
     cluster.spawn(0).unwrap();
     cluster.leader().await.unwrap();
-    let found = contents(&cluster).await;
+    let mut found = contents(&cluster).await;
+    if expected.get(fourth::MARK).is_some() {
+        found[fourth::MARK] = fourth::contents(&cluster).await;
+    }
     for (what, wanted) in expected.as_object().unwrap() {
         assert_eq!(&found[what], wanted, "{name}: {what}");
     }
