@@ -31,7 +31,7 @@ impl PointFinder {
         if self.vote.confirms(&leader_term.vote) { Ok(leader_term.point) } else { Err(ReadError::NoLeader) }
     }
 
-    /// A leader that is the only voter has nobody to ask, so its readers need not wake raft's thread.
+    /// A leader that is the only voter asks no other server, so its readers need not wake raft's thread.
     pub(super) fn point_of_only_voter(&self) -> Option<Point> {
         if self.core.server_metrics().borrow().membership_config.nodes().nth(1).is_some() {
             return None;
