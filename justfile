@@ -41,8 +41,10 @@ book *directory:
 image:
     deploy/docker/build-image
 
-# The benchmark suite; `--nomad PATH` compares. docs/internals/benchmarks.md has the options.
+# The benchmark suite; `--nomad PATH` compares.
 bench *arguments:
-    cargo build --release
-    cargo build --release -p bench
+    cargo build --release -p drover -p bench
     target/release/bench suite --bin target/release/drover {{arguments}}
+
+# Measures all that the page of benchmarks shows, and writes it there.
+figures *arguments: (bench '--nomad "$(command -v nomad)" --pictures docs/internals/pictures --page docs/internals/benchmarks.md' arguments)

@@ -53,6 +53,8 @@ async fn costs(bin: &Path) -> anyhow::Result<[f64; 4]> {
     let cluster = Cluster::start(bin, &std::env::temp_dir(), 1, 0).await?;
     let address = &cluster.address(0);
     fill(address, "read", 1).await?;
+    // A new server makes an RSA key first.
+    until_idle(&cluster).await;
     let registrations = async {
         fill(address, "many", JOBS).await?;
         until_idle(&cluster).await;
@@ -110,7 +112,7 @@ async fn stream(address: &str) -> anyhow::Result<()> {
         let mut lines = 0;
         while lines <= EVENTS {
             let piece = stream.chunk().await?.ok_or_else(|| anyhow::anyhow!("a stream has ended"))?;
-            lines += usize::from(piece.ends_with(b"\n"));
+            lines += memchr::memchr_iter(b'\n', &piece).count();
         }
         anyhow::Ok(())
     };

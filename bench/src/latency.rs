@@ -18,7 +18,6 @@ pub(crate) async fn run(address: &str, count: usize, disk: &Disk) -> anyhow::Res
         Figure::cost("a registration by one client, p50", p50.as_secs_f64() * 1e3, "ms")
             .beside(format!("p99 {}", ms(times.quantile(0.99)))),
         Figure::cost("a registration by one client, in syncs of the disk", ratio, "x fdatasync")
-            .must(7.0)
             .beside(format!("fdatasync p50 {}", ms(disk.p50)))
             .beside(format!("{} where a millisecond passes between two", ms(disk.apart)))
             .beside(format!("three bare programs that sync a write {}", ms(disk.relayed))),

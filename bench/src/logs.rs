@@ -25,7 +25,7 @@ static RECEIVED: AtomicUsize = AtomicUsize::new(0);
 pub(crate) struct Plan {
     /// The drover binary.
     #[arg(long)]
-    bin: PathBuf,
+    pub(crate) bin: PathBuf,
 }
 
 pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {

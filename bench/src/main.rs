@@ -52,9 +52,6 @@ struct Arguments {
     /// Draws the figures into this directory.
     #[arg(long, global = true)]
     pictures: Option<PathBuf>,
-    /// Puts the figures as a table into this page, between its lines `figures` and `end of figures`.
-    #[arg(long, global = true)]
-    page: Option<PathBuf>,
     #[command(subcommand)]
     what: Benchmark,
 }
@@ -224,9 +221,6 @@ async fn main() -> anyhow::Result<()> {
     }
     if let Some(dir) = &arguments.pictures {
         report.draw(dir)?;
-    }
-    if let Some(page) = arguments.page {
-        report.put_table(&page, arguments.pictures.as_deref())?;
     }
     Ok(())
 }

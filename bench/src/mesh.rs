@@ -15,11 +15,11 @@ const OPEN: usize = 1_000;
 pub(crate) struct Plan {
     /// The drover binary.
     #[arg(long)]
-    bin: PathBuf,
+    pub(crate) bin: PathBuf,
     #[arg(long, default_value = "haproxy")]
-    haproxy: PathBuf,
+    pub(crate) haproxy: PathBuf,
     #[arg(long, default_value = "consul")]
-    consul: PathBuf,
+    pub(crate) consul: PathBuf,
 }
 
 pub(crate) fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {

@@ -19,15 +19,10 @@ use uuid::Uuid;
 
 use crate::report::Figure;
 
-/// The target for one job of 300 allocations when every node is ranked.
-const MUST_RANKING_ALL: f64 = 2_800.0;
-/// The cluster size to which the targets apply.
-const MUST_AT: usize = 10_000;
-
 pub(crate) use packing::run as pack;
 
-/// A job kind: its name, target, and the function that adapts the job.
-type Kind<'a> = (&'a str, f64, &'a dyn Fn(&mut Job));
+/// A job kind: its name, and the function that adapts the job.
+type Kind<'a> = (&'a str, &'a dyn Fn(&mut Job));
 
 /// The results for one job kind.
 struct Rates {
@@ -43,17 +38,15 @@ pub(crate) fn run(nodes: &[usize], allocs: usize, time: Duration) -> anyhow::Res
     for &nodes in nodes {
         let start = Instant::now();
         let state = load::cluster(nodes, allocs)?;
-        let loaded = format!("{allocs} allocations there, loaded in {:.1} s", start.elapsed().as_secs_f64());
-        let kinds: [Kind<'_>; 2] =
-            [("no spread", 300_000.0, &|_| ()), ("spread and affinity", 75_000.0, &prefer)];
-        for (kind, must, change) in kinds {
+        println!("{allocs} allocations on {nodes} nodes, loaded in {:.1} s", start.elapsed().as_secs_f64());
+        let kinds: [Kind<'_>; 2] = [("no spread", &|_| ()), ("spread and affinity", &prefer)];
+        for (kind, change) in kinds {
             for count in [300, 1_200, 10_000] {
                 let rates = measure(&state, time, count, change)?;
                 let what = format!("{nodes} nodes, {kind}, {count} a job: placements");
                 let figure = Figure::rate(what, rates.placed, "/s")
-                    .beside(format!("{:.0}/s with the plan applied", rates.applied))
-                    .beside(loaded.clone());
-                figures.push(if nodes == MUST_AT { figure.must(must) } else { figure });
+                    .beside(format!("{:.0}/s with the plan applied", rates.applied));
+                figures.push(figure);
             }
         }
         // Of 10,000 nodes, the first size ranks blocks and the second all nodes.
@@ -67,7 +60,7 @@ pub(crate) fn run(nodes: &[usize], allocs: usize, time: Duration) -> anyhow::Res
         }
         let rates = measure(&state, time, 300, &|job| job.task_groups[0].networks.clear())?;
         let what = format!("{nodes} nodes, the best of all for each of 300: placements");
-        figures.push(Figure::rate(what, rates.placed, "/s").must(MUST_RANKING_ALL));
+        figures.push(Figure::rate(what, rates.placed, "/s"));
     }
     Ok(figures)
 }

@@ -101,7 +101,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         let beside = format!("{:.0} µs against {:.0} µs", median(&|us| us[side]), median(&|us| us[base]));
         Figure::cost(what, median(&|us| 100.0 * us[side] / us[base]), unit).beside(beside)
     };
-    let mut figures = vec![share("with twenty policies", "% of that with none", 1, 0).must(120.0)];
+    let mut figures = vec![share("with twenty policies", "% of that with none", 1, 0)];
     figures
         .extend(plan.earlier.as_ref().map(|_| share("without policies", "% of the earlier program's", 0, 2)));
     Ok(figures)

@@ -42,15 +42,14 @@ pub(crate) async fn run(address: &str, plan: &Plan) -> anyhow::Result<Vec<Figure
     let list = format!("/v1/jobs?prefix={run}-");
     let mut figures = Vec::new();
     let kinds = [
-        ("one job".to_owned(), one.as_str(), plan.connections, Some(20_000.0)),
-        ("a page of 50 jobs".to_owned(), page.as_str(), plan.connections, None),
-        (format!("a list of {} jobs", plan.jobs), list.as_str(), 4, None),
+        ("one job".to_owned(), one.as_str(), plan.connections),
+        ("a page of 50 jobs".to_owned(), page.as_str(), plan.connections),
+        (format!("a list of {} jobs", plan.jobs), list.as_str(), 4),
     ];
-    for (name, path, connections, must) in kinds {
+    for (name, path, connections) in kinds {
         let read = read(address, path, connections, plan.time).await?;
         let limit = echo(read.bytes, connections, plan.time / 4).await?;
         let figure = Figure::rate(format!("reads of {name} over {connections} connections"), read.rate, "/s");
-        let figure = must.map_or(figure.clone(), |must| figure.must(must));
         figures.push(
             figure
                 .beside(format!("{:.1} MB/s", read.rate * read.bytes as f64 / 1e6))

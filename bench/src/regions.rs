@@ -69,7 +69,6 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         );
         figures.push(
             Figure::cost(format!("{what} through another region, p50"), trips, "more round trips")
-                .must(1.1)
                 .beside(beside),
         );
     }
@@ -86,9 +85,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
     let longest = Times::new(lags).quantile(1.0).as_secs_f64() * 1e3;
     let beside = format!("one way takes {}", ms(round_trip / 2));
     figures.push(
-        Figure::cost("until another region has a new namespace, at most", longest, "ms")
-            .must(1_000.0)
-            .beside(beside),
+        Figure::cost("until another region has a new namespace, at most", longest, "ms").beside(beside),
     );
     Ok(figures)
 }

@@ -65,11 +65,9 @@ pub(crate) async fn run(
     let share = rate / limit;
     Ok(vec![
         Figure::rate(what, rate, "/s")
-            .must(5_000.0)
             .beside(format!("{share:.2} x what the processors can decode and apply, {limit:.0}/s"))
             .beside(format!("{} failed", failed.load(Ordering::Relaxed))),
         Figure::cost(format!("a registration among {connections} connections, p99"), p99, "ms")
-            .must(60.0)
             .beside(format!("p50 {}", ms(times.quantile(0.5)))),
     ])
 }

@@ -1,4 +1,4 @@
-//! Benchmark results as text, JSON, a Markdown table and charts.
+//! Benchmark results as text, JSON, Markdown tables and a chart.
 
 mod figure;
 
@@ -12,22 +12,17 @@ use crate::picture;
 
 pub(crate) use figure::{Figure, short};
 
-/// The markers around the table in a Markdown page.
-const TABLE: (&str, &str) = ("<!-- figures -->\n", "<!-- end of figures -->\n");
-
-/// A chart: its file, its title, and the bar of a figure.
-type Picture = (&'static str, &'static str, fn(&Figure) -> Option<(String, f64)>);
-
-const PICTURES: [Picture; 2] = [
-    ("nomad.svg", "Times as good as Nomad", Figure::against_nomad),
-    ("must.svg", "Times as good as the target", Figure::against_must),
-];
+/// A table in a Markdown page stands between `<!-- figures: SECTION -->` and this line.
+const TABLE_END: &str = "<!-- end of figures -->\n";
 
 /// The results of one run.
 #[derive(Debug, Default)]
 pub(crate) struct Report {
     machine: Vec<String>,
-    figures: Vec<Figure>,
+    /// Each with the name of its section.
+    figures: Vec<(&'static str, Figure)>,
+    /// The section of the figures that are added next.
+    pub(crate) section: &'static str,
 }
 
 impl Report {
@@ -42,7 +37,7 @@ impl Report {
     pub(crate) fn add(&mut self, figures: impl IntoIterator<Item = Figure>) {
         for figure in figures {
             println!("{figure}");
-            self.figures.push(figure);
+            self.figures.push((self.section, figure));
         }
     }
 
@@ -51,103 +46,95 @@ impl Report {
     /// # Errors
     /// Fails on I/O errors.
     pub(crate) fn write(&self, path: &Path) -> anyhow::Result<()> {
-        let figures: Vec<Value> = self.figures.iter().map(Figure::json).collect();
+        let figures: Vec<Value> = self.figures.iter().map(|(_, figure)| figure.json()).collect();
         let text = serde_json::to_string_pretty(&json!({ "machine": self.machine, "figures": figures }))?;
         Ok(std::fs::write(path, text + "\n")?)
     }
 
-    /// The hardware baselines, followed by a Markdown table of all figures.
-    fn table(&self) -> String {
-        let mut lines = vec![format!("Measured on: {}.", self.machine.join("; ")), String::new()];
-        lines.push("| what | Drover | Nomad | times as good | must |".to_owned());
-        lines.push("|---|---|---|---|---|".to_owned());
-        lines.extend(self.figures.iter().map(Figure::line));
-        lines.join("\n") + "\n"
-    }
-
-    /// Replaces the table in a Markdown page. It is followed by the charts in `pictures`, if that is below the page.
+    /// Replaces the table of each measured section in a Markdown page, and the section `machine`.
     ///
     /// # Errors
-    /// Fails on I/O errors, or if the page lacks the markers.
-    pub(crate) fn put_table(&self, page: &Path, pictures: Option<&Path>) -> anyhow::Result<()> {
-        let text = std::fs::read_to_string(page)?;
-        let place = || format!("{}: no lines {:?} and {:?}", page.display(), TABLE.0.trim(), TABLE.1.trim());
-        let (before, rest) = text.split_once(TABLE.0).with_context(place)?;
-        let (_, after) = rest.split_once(TABLE.1).with_context(place)?;
-        let mut table = self.table();
-        if let Some(dir) = pictures.and_then(|dir| dir.strip_prefix(page.parent()?).ok()) {
-            table.extend(
-                PICTURES.map(|(name, title, _)| format!("\n![{title}]({})\n", dir.join(name).display())),
-            );
+    /// Fails on I/O errors, or if the page lacks a marker.
+    pub(crate) fn put_tables(&self, page: &Path) -> anyhow::Result<()> {
+        let mut text = std::fs::read_to_string(page)?;
+        let machine = ("machine", format!("Measured on: {}.\n", self.machine.join("; ")));
+        let sections = self.figures.chunk_by(|one, next| one.0 == next.0);
+        for (section, table) in sections
+            .map(|figures| (figures[0].0, table(figures)))
+            .chain((!self.machine.is_empty()).then_some(machine))
+        {
+            let start = format!("<!-- figures: {section} -->\n");
+            let place = || format!("{}: no lines {start:?} and {TABLE_END:?}", page.display());
+            let (before, rest) = text.split_once(&start).with_context(place)?;
+            let (_, after) = rest.split_once(TABLE_END).with_context(place)?;
+            text = [before, &start, &table, "\n", TABLE_END, after].concat();
         }
-        Ok(std::fs::write(page, [before, TABLE.0, &table, TABLE.1, after].concat())?)
+        Ok(std::fs::write(page, text)?)
     }
 
-    /// Writes the comparison charts to a directory.
+    /// Writes the chart of the comparison with Nomad to a directory.
     ///
     /// # Errors
     /// Fails on I/O errors.
     pub(crate) fn draw(&self, dir: &Path) -> anyhow::Result<()> {
         std::fs::create_dir_all(dir)?;
-        for (name, title, bar) in PICTURES {
-            let bars: Vec<_> = self.figures.iter().filter_map(bar).collect();
-            std::fs::write(dir.join(name), picture::bars(title, &bars))?;
-        }
-        Ok(())
+        let bars: Vec<_> = self.figures.iter().filter_map(|(_, figure)| figure.against_nomad()).collect();
+        Ok(std::fs::write(dir.join("nomad.svg"), picture::bars("Times as good as Nomad", &bars))?)
     }
+}
+
+fn table(figures: &[(&str, Figure)]) -> String {
+    let has_nomad = figures.iter().any(|(_, figure)| figure.against_nomad().is_some());
+    let head = match has_nomad {
+        true => "| what | Drover | Nomad | in the same run of Drover |\n|---|---|---|---|\n",
+        false => "| what | Drover | in the same run |\n|---|---|---|\n",
+    };
+    figures.iter().fold(head.to_owned(), |text, (_, figure)| text + &figure.line(has_nomad) + "\n")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_figure_is_compared_with_its_target_and_nomad() {
+    fn report() -> Report {
         let turns =
-            |values: [f64; 3]| values.map(|value| Figure::rate("registrations", value, "/s").must(5_000.0));
-        let medians = Figure::medians(&turns([9_000.0, 100.0, 2_500.0]), &turns([950.0, 990.0, 10.0]));
-        let [rate] = <[Figure; 1]>::try_from(medians).unwrap();
-        assert_eq!(rate.against_must(), Some(("registrations".to_owned(), 0.5)));
-        let text = rate.beside("none failed").to_string();
-        assert_eq!(
-            text,
-            "registrations: 2500 /s (must at least 5000: misses, 0.50 x); Nomad 950: 2.6 x as good; none failed"
-        );
-        let cost = Figure::cost("gap", 1.5, "s").must(3.0);
-        assert!(cost.to_string().ends_with("(must at most 3.00: holds, 2.00 x)"), "{cost}");
-    }
-
-    #[test]
-    fn a_table_replaces_the_one_before() {
-        let dir = tempfile::tempdir().unwrap();
-        let page = dir.path().join("page.md");
-        std::fs::write(&page, "Above.\n<!-- figures -->\nold\n<!-- end of figures -->\nBelow.\n").unwrap();
-        let mut report = Report::default();
+            |values: [f64; 3]| values.map(|value| Figure::rate("a < b", value, "/s").beside("none failed"));
+        let mut report = Report { section: "both", ..Report::default() };
         report.machine("a disk");
-        let jobs = |rate: f64| Figure::rate("jobs", rate, "/s").must(5_000.0);
-        report.add(Figure::medians(&[jobs(2_500.0), Figure::cost("alone", 1.0, "s")], &[jobs(1_000.0)]));
-        report.put_table(&page, None).unwrap();
-        report.put_table(&page, Some(&dir.path().join("pictures"))).unwrap();
-        let text = std::fs::read_to_string(&page).unwrap();
-        assert!(text.starts_with("Above.\n<!-- figures -->\nMeasured on: a disk.\n"), "{text}");
-        assert!(text.contains("| jobs | 2500/s | 1000/s | 2.50 | 5000/s: **misses** |\n"), "{text}");
-        assert!(
-            text.contains("| alone | 1.00 s |  |  |  |\n") && text.contains("(pictures/must.svg)"),
-            "{text}"
-        );
-        assert!(text.ends_with("<!-- end of figures -->\nBelow.\n") && !text.contains("old"), "{text}");
+        report.add(Figure::medians(&turns([9_000.0, 100.0, 2_500.0]), &turns([950.0, 990.0, 10.0])));
+        report.section = "one";
+        report.add([Figure::cost("alone", 1.0, "s")]);
+        report
     }
 
     #[test]
-    fn pictures_show_every_figure_that_can_be_compared() {
+    fn each_table_replaces_the_one_before() {
+        let page = tempfile::NamedTempFile::new().unwrap();
+        let part = |name| format!("<!-- figures: {name} -->\nold\n{TABLE_END}Text.\n");
+        std::fs::write(&page, part("both")).unwrap();
+        assert!(report().put_tables(page.path()).unwrap_err().to_string().contains("figures: one"));
+        std::fs::write(&page, ["machine", "one", "both"].map(part).concat()).unwrap();
+        report().put_tables(page.path()).unwrap();
+        let text = std::fs::read_to_string(&page).unwrap();
+        for line in
+            ["Measured on: a disk.", "| a < b | 2500/s | 950/s | none failed |", "| alone | 1.00 s |  |"]
+        {
+            assert!(text.lines().any(|found| found == line), "{text}");
+        }
+        assert!(text.matches("Text.").count() == 3 && !text.contains("old"), "{text}");
+    }
+
+    #[test]
+    fn the_picture_shows_every_figure_that_can_be_compared() {
         let dir = tempfile::tempdir().unwrap();
-        let mut report = Report::default();
-        report.add([Figure::rate("a < b", 2.0, "/s").must(1.0), Figure::cost("alone", 1.0, "ms")]);
-        report.draw(dir.path()).unwrap();
-        let must = std::fs::read_to_string(dir.path().join("must.svg")).unwrap();
-        assert!(must.contains("a &lt; b") && must.contains("2.00 x") && !must.contains("alone"), "{must}");
-        report.write(&dir.path().join("figures.json")).unwrap();
+        report().draw(dir.path()).unwrap();
+        let chart = std::fs::read_to_string(dir.path().join("nomad.svg")).unwrap();
+        assert!(
+            chart.contains("a &lt; b") && chart.contains("2.63 x") && !chart.contains("alone"),
+            "{chart}"
+        );
+        report().write(&dir.path().join("figures.json")).unwrap();
         let written = std::fs::read_to_string(dir.path().join("figures.json")).unwrap();
-        assert_eq!(serde_json::from_str::<Value>(&written).unwrap()["figures"][0]["holds"], true);
+        assert_eq!(serde_json::from_str::<Value>(&written).unwrap()["figures"][0]["nomad"], 950.0);
     }
 }

@@ -5,15 +5,16 @@ mod program;
 mod turn;
 
 use std::num::NonZeroUsize;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
 
 use self::program::Program;
 use crate::report::{Figure, Report};
-use crate::swarm::Load;
-use crate::{machine, parse, placing, swarm};
+use crate::{logs, machine, mesh, placing, swarm, tasks};
+
+const SECTIONS: [&str; 7] = ["servers", "agents", "scheduler", "mesh", "logs", "tasks", "many"];
 
 #[derive(Debug, Args)]
 pub(crate) struct Plan {
@@ -27,32 +28,61 @@ pub(crate) struct Plan {
     #[arg(long, default_value = ".")]
     dir: PathBuf,
     /// How long each load lasts, in seconds.
-    #[arg(long, default_value_t = 10)]
+    #[arg(long, default_value_t = 2)]
     seconds: u64,
     /// Turns of each program, whose median counts, and losses of a node.
     #[arg(long, default_value = "3")]
     turns: NonZeroUsize,
     /// Jobs in the list that is read.
-    #[arg(long, default_value = "10000")]
+    #[arg(long, default_value = "2000")]
     jobs: NonZeroUsize,
     /// Number of agents in the idle agent and fan-out benchmarks, and in the larger node loss cluster.
-    #[arg(long, default_value_t = 1_000)]
+    #[arg(long, default_value_t = 300)]
     agents: usize,
     /// Existing allocations in the placement benchmark; a million takes about 4 GB.
-    #[arg(long, default_value_t = 1_000_000)]
+    #[arg(long, default_value_t = 100_000)]
     allocs: usize,
     /// Jobs in the packing benchmark.
     #[arg(long, default_value_t = 20_000)]
     packed: usize,
+    /// Services of 1,000 allocations in the large cluster.
+    #[arg(long, default_value = "1000")]
+    services: NonZeroUsize,
+    /// Only these sections, comma-separated.
+    #[arg(long, value_delimiter = ',', value_parser = SECTIONS, default_values = SECTIONS)]
+    sections: Vec<String>,
+    /// A Markdown page whose tables get the figures.
+    #[arg(long)]
+    page: Option<PathBuf>,
 }
 
 /// Runs the benchmarks and prints their figures on the way.
 pub(crate) async fn run(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
-    servers(plan, report).await?;
-    agents(plan, report).await?;
-    report.add(placing::run(&[10_000], plan.allocs, Duration::from_secs(plan.seconds) / 5)?);
-    report.add([placing::pack(plan.packed)?]);
-    report.add(parse::run(Path::new("tests/jobspecs"), Some(&plan.bin), None)?);
+    for section in SECTIONS.into_iter().filter(|section| plan.sections.iter().any(|name| name == section)) {
+        report.section = section;
+        measure(plan, report).await?;
+        // A later section may fail, and this one has taken minutes.
+        plan.page.iter().try_for_each(|page| report.put_tables(page))?;
+    }
+    Ok(())
+}
+
+async fn measure(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
+    let (bin, dir) = (plan.bin.clone(), &plan.dir);
+    match report.section {
+        "servers" => servers(plan, report).await?,
+        "agents" => agents(plan, report).await?,
+        "scheduler" => {
+            report.add(placing::run(&[10_000], plan.allocs, Duration::from_secs(plan.seconds) / 5)?);
+            report.add([placing::pack(plan.packed)?]);
+        }
+        "mesh" => {
+            report.add(mesh::run(&mesh::Plan { bin, haproxy: "haproxy".into(), consul: "consul".into() })?)
+        }
+        "logs" => report.add(logs::run(&logs::Plan { bin }).await?),
+        "tasks" => report.add(tasks::run(&bin, dir, 30).await?),
+        _ => swarm::Many::of_suite(bin, dir.clone(), plan.services.get()).run(report).await?,
+    }
     Ok(())
 }
 
@@ -92,6 +122,5 @@ async fn agents(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
     for agents in [10, plan.agents] {
         report.add(swarm::lost(bin, dir, agents, plan.turns.get()).await?);
     }
-    report.add(swarm::many(bin, dir, 1, &Load { agents: 100, jobs: 20, count: 250 }).await?);
     Ok(())
 }

@@ -9,19 +9,11 @@ pub(crate) mod ui;
 mod watchers;
 
 pub(crate) use fleet::{Fleet, cpu_of, until};
-pub(crate) use many::{Load, Plan as Many};
+pub(crate) use many::Plan as Many;
 
 use std::path::Path;
 
 use crate::report::Figure;
-
-/// Large cluster: many allocations on many agents.
-pub(crate) async fn many(bin: &Path, dir: &Path, servers: usize, load: &Load) -> anyhow::Result<Vec<Figure>> {
-    let mut fleet = Fleet::start(bin, dir, servers, load.agents).await?;
-    let mut figures = many::run(&fleet, load).await?;
-    figures.extend(many::keep(&mut fleet, load).await?);
-    Ok(figures)
-}
 
 /// Scheduling latency: one task at a time on an idle cluster.
 pub(crate) async fn single(bin: &Path, dir: &Path, count: usize) -> anyhow::Result<Vec<Figure>> {

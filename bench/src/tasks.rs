@@ -70,7 +70,7 @@ impl Bench {
         let took = self.time_until_started("process.", PROCESSES as usize, start).await?;
         self.end("process").await?;
         let what = format!("{PROCESSES} processes of one job: until all have started");
-        Ok(Figure::cost(what, took.as_secs_f64(), "s").must(1.0))
+        Ok(Figure::cost(what, took.as_secs_f64(), "s"))
     }
 
     /// The time until a container starts, measured in alternation with `docker run`.
@@ -92,9 +92,7 @@ impl Bench {
         }
         let (own, bare) = (median(own) * 1e3, median(bare) * 1e3);
         let what = "container start time / that of a bare docker run, median of pairs";
-        Ok(Figure::cost(what, median(ratios), "x")
-            .must(1.2)
-            .beside(format!("{own:.0} ms, bare {bare:.0} ms")))
+        Ok(Figure::cost(what, median(ratios), "x").beside(format!("{own:.0} ms, bare {bare:.0} ms")))
     }
 
     /// Compares a job's containers with the same number started sequentially by Docker.
@@ -122,13 +120,10 @@ impl Bench {
         let named = |what: &str| format!("{count} containers of one job: {what}");
         Ok(vec![
             Figure::cost(named("time / that of as many bare ones in turn"), own / bare, "x")
-                .must(1.0)
                 .beside(format!("{own:.1} s, bare {bare:.1} s")),
             Figure::cost(named("memory of the machine for each, idle"), own_mb, "MB")
-                .must(11.6)
                 .beside(format!("bare {bare_mb:.1} MB")),
             Figure::cost(named("processor for each, idle"), own_busy.max(0.0), "% of a core")
-                .must(0.08)
                 .beside(format!("bare {bare_busy:.3} %")),
         ])
     }

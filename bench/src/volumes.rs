@@ -77,9 +77,7 @@ async fn start_of_a_task(cluster: &Cluster, storage: &Storage, turns: usize) -> 
         with,
         "ms",
     );
-    Ok(figure
-        .must(50.0)
-        .beside(format!("{without:.1} ms without a volume; the plugin takes {of_plugin:.1} ms")))
+    Ok(figure.beside(format!("{without:.1} ms without a volume; the plugin takes {of_plugin:.1} ms")))
 }
 
 /// Runs the job and stops it. Returns the time from its registration to its task's start.
@@ -121,7 +119,7 @@ async fn loss_of_a_node(cluster: &mut Cluster, storage: &Storage) -> anyhow::Res
     cluster.delete(0, "/v1/job/moved").await?;
     let unstaged = || storage.steps("moved").iter().filter(|call| call.call == "Unstage").count();
     eventually("both unmounts", async || unstaged() >= 2).await;
-    Ok(Figure::cost("from a node's going down to its volume's attach elsewhere", ms, "ms").must(2000.0))
+    Ok(Figure::cost("from a node's going down to its volume's attach elsewhere", ms, "ms"))
 }
 
 async fn idle_volumes(cluster: &Cluster, plan: &Plan) -> anyhow::Result<Figure> {

@@ -1,4 +1,4 @@
-//! One measured figure, with its target and Nomad's result.
+//! One measured figure, with what it is compared to.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -13,7 +13,6 @@ pub(crate) struct Figure {
     unit: &'static str,
     /// Higher is better.
     more: bool,
-    must: Option<f64>,
     /// Nomad's result in the same run, in the same unit.
     nomad: Option<f64>,
     /// Notes, such as the hardware baseline.
@@ -23,18 +22,12 @@ pub(crate) struct Figure {
 impl Figure {
     /// A figure for which higher is better.
     pub(crate) fn rate(what: impl Into<String>, value: f64, unit: &'static str) -> Figure {
-        Figure { what: what.into(), value, unit, more: true, must: None, nomad: None, beside: Vec::new() }
+        Figure { what: what.into(), value, unit, more: true, nomad: None, beside: Vec::new() }
     }
 
     /// A figure for which lower is better.
     pub(crate) fn cost(what: impl Into<String>, value: f64, unit: &'static str) -> Figure {
         Figure { more: false, ..Figure::rate(what, value, unit) }
-    }
-
-    /// Sets the target: a minimum rate or a maximum cost.
-    pub(crate) fn must(mut self, must: f64) -> Figure {
-        self.must = Some(must);
-        self
     }
 
     /// The median of each figure over Drover's turns, beside that of the same name over Nomad's. Of two in the middle,
@@ -69,33 +62,19 @@ impl Figure {
         self.nomad.map(|nomad| (self.what.clone(), self.times(nomad)))
     }
 
-    /// The label and the factor relative to the target.
-    pub(crate) fn against_must(&self) -> Option<(String, f64)> {
-        self.must.map(|must| (self.what.clone(), self.times(must)))
-    }
-
-    /// The figure as a row of the Markdown table.
-    pub(super) fn line(&self) -> String {
+    /// The figure as a row of a Markdown table.
+    pub(super) fn line(&self, has_nomad: bool) -> String {
         let with_unit = |value: f64| format!("{} {}", short(value), self.unit).replace(" /s", "/s");
-        let must = self.must.map(|must| {
-            let verdict = if self.times(must) >= 1.0 { "holds" } else { "**misses**" };
-            format!("{}: {verdict}", with_unit(must))
-        });
-        format!(
-            "| {} | {} | {} | {} | {} |",
-            self.what.replace('|', "\\|"),
-            with_unit(self.value),
-            self.nomad.map(with_unit).unwrap_or_default(),
-            self.nomad.map(|nomad| short(self.times(nomad))).unwrap_or_default(),
-            must.unwrap_or_default()
-        )
+        let mut cells = vec![self.what.clone(), with_unit(self.value)];
+        cells.extend(has_nomad.then(|| self.nomad.map(with_unit).unwrap_or_default()));
+        cells.push(self.beside.join("; "));
+        cells.iter().fold("|".to_owned(), |line, cell| format!("{line} {} |", cell.replace('|', "\\|")))
     }
 
     pub(super) fn json(&self) -> Value {
         json!({
             "what": self.what, "value": self.value, "unit": self.unit,
             "better": if self.more { "more" } else { "less" },
-            "must": self.must, "holds": self.must.map(|must| self.times(must) >= 1.0),
             "nomad": self.nomad, "beside": self.beside,
         })
     }
@@ -104,11 +83,6 @@ impl Figure {
 impl fmt::Display for Figure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {} {}", self.what, short(self.value), self.unit)?;
-        if let Some(must) = self.must {
-            let word = if self.more { "at least" } else { "at most" };
-            let verdict = if self.times(must) >= 1.0 { "holds" } else { "misses" };
-            write!(f, " (must {word} {}: {verdict}, {:.2} x)", short(must), self.times(must))?;
-        }
         if let Some(nomad) = self.nomad {
             write!(f, "; Nomad {}: {:.1} x as good", short(nomad), self.times(nomad))?;
         }

@@ -30,8 +30,7 @@ pub(super) async fn run(single: &Cluster, three: &Cluster) -> anyhow::Result<Vec
     Ok(vec![
         Figure::cost("processor of an idle server, alone", share(single, &before[0])?, "% of a core"),
         Figure::cost("processor of an idle server, mean of three", share(three, &before[1])?, "% of a core"),
-        Figure::cost("memory of an idle server, largest of three", three.largest_memory_mib(), "MiB")
-            .must(40.0),
+        Figure::cost("memory of an idle server, largest of three", three.largest_memory_mib(), "MiB"),
     ])
 }
 

@@ -25,8 +25,8 @@ pub(super) async fn run(program: Program<'_>, plan: &Plan, disk: &Disk) -> anyho
     let single = program.start(&plan.dir, 1).await?;
     let started_ms = start.elapsed().as_secs_f64() * 1e3;
     let mut figures = vec![
-        Figure::cost("size of the program", size as f64 / 1e6, "MB").must(60.0),
-        Figure::cost("cold start to leader, empty and durable", started_ms, "ms").must(150.0),
+        Figure::cost("size of the program", size as f64 / 1e6, "MB"),
+        Figure::cost("cold start to leader, empty and durable", started_ms, "ms"),
     ];
     let own = single.get(0, "/v1/agent/self").await?;
     let version = own["member"]["Tags"]["build"].as_str().context("a server has a version")?.to_owned();

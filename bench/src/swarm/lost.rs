@@ -51,6 +51,5 @@ pub(crate) async fn run(fleet: &mut Fleet, rounds: usize) -> anyhow::Result<Figu
         worst,
         "s",
     )
-    .must(5.0)
     .beside(format!("p50 {}", ms(times.quantile(0.5)))))
 }

@@ -13,7 +13,7 @@ use tests::cluster::{Cluster, Setup, Times};
 use tests::job::raw_exec;
 use tests::swarm::Options;
 
-pub(super) use self::keep::keep;
+use self::keep::keep;
 use super::fleet::{AWAY, Fleet, until};
 use crate::report::{Figure, Report, short};
 use crate::wire::Wire;
@@ -40,7 +40,7 @@ pub(crate) struct Plan {
     /// Let the agents report three events for each task, as real ones do.
     #[arg(long)]
     task_events: bool,
-    /// Leave out the snapshot and the restarts, after which a follower has no sessions.
+    /// Leave out the snapshot and the restarts.
     #[arg(long)]
     only_moves: bool,
     /// Instead of the later steps, let the servers come to rest for this many seconds, and measure them for as long.
@@ -63,6 +63,21 @@ pub(crate) struct Load {
 }
 
 impl Plan {
+    /// Three servers, and 200 allocations for each agent.
+    pub(crate) fn of_suite(bin: PathBuf, dir: PathBuf, jobs: usize) -> Plan {
+        let load = Load { agents: 5 * jobs, jobs, count: 1_000 };
+        Plan {
+            bin,
+            dir,
+            servers: 3,
+            load,
+            short_heartbeats: false,
+            task_events: true,
+            only_moves: false,
+            idle: None,
+        }
+    }
+
     /// Runs all steps on one cluster, and reports each when it ends.
     pub(crate) async fn run(&self, report: &mut Report) -> anyhow::Result<()> {
         let setup =
@@ -71,9 +86,10 @@ impl Plan {
         let options =
             Options { agents: self.load.agents, task_events: self.task_events, ..Options::default() };
         let mut fleet = Fleet::with(cluster, self.servers, options).await?;
-        let work = work::Work::so_far(&fleet).await?;
+        let mut work = work::Work::begin(&fleet).await?;
         report.add(run(&fleet, &self.load).await?);
         report.add([work.for_each(&fleet, self.load.allocs() as u64, "placed").await?]);
+        report.add([keep::memory(&fleet, &self.load)]);
         if let Some(time) = self.idle.map(Duration::from_secs) {
             tokio::time::sleep(time).await;
             let before = fleet.server_cpu();
@@ -82,14 +98,15 @@ impl Plan {
             report.add([Figure::cost("processor of all servers at rest", share, "% of a core")]);
             return Ok(());
         }
+        report.add(moves::drain(&fleet, &mut work).await?);
+        report.add(moves::lose(&fleet, &mut work).await?);
+        // Last, because a follower has no sessions after its restart.
         if !self.only_moves {
             report.add(keep(&mut fleet, &self.load).await?);
             if self.servers > 1 {
                 report.add([keep::catch_up(&mut fleet, &self.load).await?]);
             }
         }
-        report.add(moves::drain(&fleet).await?);
-        report.add(moves::lose(&fleet).await?);
         Ok(())
     }
 }

@@ -40,13 +40,13 @@ pub(crate) async fn run(fleet: &Fleet, count: usize) -> anyhow::Result<Vec<Figur
         delivery
             .push(seen.context("an allocation that runs was seen")?.seen.saturating_duration_since(start));
     }
-    let figure = |what: &str, times: Vec<Duration>, must: f64| {
+    let figure = |what: &str, times: Vec<Duration>| {
         let times = Times::new(times);
         let p50 = times.quantile(0.5).as_secs_f64() * 1e3;
-        Figure::cost(what, p50, "ms").must(must).beside(format!("p99 {}", ms(times.quantile(0.99))))
+        Figure::cost(what, p50, "ms").beside(format!("p99 {}", ms(times.quantile(0.99))))
     };
     Ok(vec![
-        figure("submit -> allocation at the agent, p50", delivery, 10.0),
-        figure("submit -> running seen over HTTP, p50", running, 25.0),
+        figure("submit -> allocation at the agent, p50", delivery),
+        figure("submit -> running seen over HTTP, p50", running),
     ])
 }

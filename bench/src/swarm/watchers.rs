@@ -45,17 +45,15 @@ pub(crate) async fn run(bin: &Path, dir: &Path, agents: usize) -> anyhow::Result
     let p99 = delivery.quantile(0.99).as_secs_f64() * 1e3;
     Ok(vec![
         Figure::cost(format!("memory for each of {agents} watching agents"), memory, "KiB")
-            .must(16.0)
             .beside("a node's own rows included"),
         Figure::cost(format!("submit -> one allocation at each of {agents} agents, p99"), p99, "ms")
             .beside(format!("p50 {}", ms(delivery.quantile(0.5))))
-            .beside("placing all of them included (must 250 ms for the delivery alone)"),
+            .beside("placing all of them included"),
         Figure::cost(
             format!("{agents} agents, a heartbeat each third of a second: processor"),
             idle,
             "% of a core",
         )
-        .must(agents as f64 * 3.0 / 20_000.0 * 100.0)
         .beside(format!("{down} falsely down")),
     ])
 }

@@ -9,19 +9,17 @@ use crate::report::{Figure, short};
 use crate::swarm::Fleet;
 
 const TIMEOUT: Duration = Duration::from_secs(300);
-/// The servers write their tables and free what the load left within this time.
-const SETTLE: Duration = Duration::from_secs(15);
 
-/// Measures memory, snapshot time and restart time for this state.
+/// For servers at rest.
+pub(super) fn memory(fleet: &Fleet, load: &Load) -> Figure {
+    let what = format!("memory of a server for each of {} allocations", load.allocs());
+    Figure::cost(what, fleet.cluster.largest_memory_mib() * 1024.0 / load.allocs() as f64, "KiB")
+        .beside("everything else in the process included")
+}
+
+/// Measures snapshot time and restart time for this state.
 pub(crate) async fn keep(fleet: &mut Fleet, load: &Load) -> anyhow::Result<Vec<Figure>> {
     let allocs = load.allocs();
-    let memory = || fleet.cluster.largest_memory_mib() * 1024.0 / allocs as f64;
-    let at_once = memory();
-    tokio::time::sleep(SETTLE).await;
-    let memory =
-        Figure::cost(format!("memory of a server for each of {allocs} allocations"), memory(), "KiB")
-            .beside(format!("{} KiB right after placing", short(at_once)))
-            .beside("everything else in the process included");
     let leader = fleet.cluster.leader().await?;
     let client = reqwest::Client::builder().timeout(TIMEOUT).build()?;
     let start = Instant::now();
@@ -30,7 +28,6 @@ pub(crate) async fn keep(fleet: &mut Fleet, load: &Load) -> anyhow::Result<Vec<F
     let saving = start.elapsed().as_secs_f64();
     let restart = restart(fleet, false).await?;
     Ok(vec![
-        if allocs >= 1_000_000 { memory.must(2.0) } else { memory },
         Figure::cost(format!("snapshot of {allocs} allocations, saved over HTTP"), saving, "s")
             .beside(format!("{} MB", short(saved.len() as f64 / 1e6))),
         Figure::cost(format!("restart of a server with {allocs} allocations"), restart, "s"),

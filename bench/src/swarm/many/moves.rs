@@ -21,8 +21,7 @@ fn tenth(fleet: &Fleet, first: usize) -> impl Iterator<Item = usize> {
 }
 
 /// Drains a tenth of the nodes.
-pub(super) async fn drain(fleet: &Fleet) -> anyhow::Result<[Figure; 2]> {
-    let work = Work::so_far(fleet).await?;
+pub(super) async fn drain(fleet: &Fleet, work: &mut Work) -> anyhow::Result<[Figure; 2]> {
     let nodes: BTreeSet<NodeId> = tenth(fleet, 0).map(|number| fleet.swarm.node(number)).collect();
     let moves = Moves::from(fleet, &nodes);
     let leader = fleet.cluster.leader().await?;
@@ -39,8 +38,7 @@ pub(super) async fn drain(fleet: &Fleet) -> anyhow::Result<[Figure; 2]> {
 }
 
 /// Silences another tenth of the nodes. The time counts from the first that is marked down.
-pub(super) async fn lose(fleet: &Fleet) -> anyhow::Result<[Figure; 2]> {
-    let work = Work::so_far(fleet).await?;
+pub(super) async fn lose(fleet: &Fleet, work: &mut Work) -> anyhow::Result<[Figure; 2]> {
     let nodes: BTreeSet<NodeId> = tenth(fleet, 1).map(|number| fleet.swarm.node(number)).collect();
     let (moves, down) = (Moves::from(fleet, &nodes), fleet.cluster.nodes_marked_down());
     tenth(fleet, 1).for_each(|number| fleet.swarm.set_silent(number, true));

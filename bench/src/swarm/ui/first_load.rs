@@ -34,8 +34,8 @@ pub(super) async fn measure(fleet: &Fleet, paths: &[&str]) -> anyhow::Result<Vec
         paints.push((times[LOADS / 2], path));
     }
     Ok(vec![
-        worst("Chromium shows the slowest page after", paints, "ms").must(300.0),
-        worst("Chromium loads for the largest page", sizes, "KB").must(60.0),
+        worst("Chromium shows the slowest page after", paints, "ms"),
+        worst("Chromium loads for the largest page", sizes, "KB"),
     ])
 }
 

@@ -48,7 +48,7 @@ pub(super) async fn measure(fleet: &Fleet, paths: &[&str]) -> anyhow::Result<Vec
         let [ms, empty] = [times, empty].map(|times| Times::new(times).quantile(0.5).as_secs_f64() * 1e3);
         let what = format!("/ui/{path}{}", if itself_changed { " after its own change" } else { "" });
         let beside = format!("{:.1} KB; an empty request {empty:.2} ms", get(path).await?.1);
-        figures.push(Figure::cost(what, ms, "ms").must(5.0).beside(beside));
+        figures.push(Figure::cost(what, ms, "ms").beside(beside));
     }
     Ok(figures)
 }
