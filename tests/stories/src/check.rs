@@ -39,7 +39,7 @@ use crate::machine::Machine;
 pub use excuse::Excuse;
 
 /// How long the leader may take to do what is due, with late commands and reports.
-pub(crate) const PATIENCE_NS: i64 = 12 * SECOND_NS;
+const PATIENCE_NS: i64 = 12 * SECOND_NS;
 
 /// The promises that stories about volumes are judged by.
 const WITH_VOLUMES: [&str; 6] =
@@ -48,7 +48,7 @@ const WITH_VOLUMES: [&str; 6] =
 /// A broken promise.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Breach {
-    /// The name in `docs/concepts/promises.md`.
+    /// The name in `docs/reference/promises.md`.
     pub promise: &'static str,
     /// The way in which it was broken.
     pub rule: &'static str,
@@ -80,8 +80,8 @@ pub(crate) struct Checker {
     pub(crate) deployments: BTreeMap<DeploymentId, Arc<Deployment>>,
     /// When an operator stopped each of these allocations, or forced its replacement, ns.
     given_up: BTreeMap<AllocId, i64>,
-    /// Doubles from the absence of a node, and when a missing driver last kept them from ending, ns.
-    unended_pairs: BTreeMap<(AllocId, AllocId), i64>,
+    /// When a double from a node's absence was last seen to be stopped on a node without its driver.
+    unended: BTreeMap<AllocId, i64>,
     /// Since when each state that may not last has been seen, ns.
     lasting: BTreeMap<(&'static str, String), i64>,
     availability: availability::Ledger,

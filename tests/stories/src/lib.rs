@@ -1,5 +1,5 @@
 //! Tells generated stories to the real state, scheduler and controllers, and checks the promises of
-//! `docs/concepts/promises.md` after every command.
+//! `docs/reference/promises.md` after every command.
 //!
 //! A story is text, one step on a line; `step.rs`, `pacing.rs` and `restore.rs` list the steps. Nodes and the clock are modelled,
 //! and there is no raft.

@@ -107,11 +107,7 @@ impl World {
         self.try_copies(at);
         let known = self.state.node(self.machines[at].id).is_some();
         let connected = self.machines[at].connected();
-        if !known
-            || !connected
-            || !self.machines[at].node.driver_healthy("raw_exec")
-                && self.machines[at].last_away_ns + crate::check::PATIENCE_NS > self.now_ns
-        {
+        if !known || !connected {
             self.machines[at].last_away_ns = self.now_ns;
         }
         if connected && (std::mem::take(&mut self.machines[at].has_changed) || !known) {

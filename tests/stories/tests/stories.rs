@@ -26,7 +26,7 @@ fn mended_faults_stay_mended() {
 
 #[test]
 fn each_excuse_is_an_exception_in_the_manual() {
-    let manual = include_str!("../../../docs/concepts/promises.md");
+    let manual = include_str!("../../../docs/reference/promises.md");
     let unnamed: Vec<_> = Excuse::ALL.iter().filter(|excuse| !manual.contains(excuse.words())).collect();
     assert!(unnamed.is_empty(), "{unnamed:?}");
 }

@@ -44,13 +44,18 @@ impl Checker {
                 let released =
                     self.given_up.contains_key(&alloc.id) || self.finality.abandoned.contains(&alloc.id);
                 let subject = || format!("{} and {}", describe(alloc), describe(&other.alloc));
-                let (pair, is_away) = ((alloc.id, other.alloc.id), away(machine) || away(other_machine));
-                let lacks_driver =
-                    [machine, other_machine].iter().any(|own| !own.node.driver_healthy("raw_exec"));
-                let was_held_up =
-                    self.unended_pairs.get(&pair).is_some_and(|at_ns| now_ns - at_ns < PATIENCE_NS);
-                if lacks_driver && (is_away || was_held_up) {
-                    self.unended_pairs.insert(pair, now_ns);
+                let (pair, is_away) = (
+                    [(machine, alloc.id), (other_machine, other.alloc.id)],
+                    away(machine) || away(other_machine),
+                );
+                let was_held_up = pair
+                    .iter()
+                    .any(|(_, id)| self.unended.get(id).is_some_and(|at_ns| now_ns - at_ns < PATIENCE_NS));
+                for (own, id) in pair {
+                    let is_to_end = self.allocs.get(&id).is_none_or(|stored| !super::is_wanted(stored));
+                    if is_to_end && !own.node.driver_healthy("raw_exec") && (is_away || was_held_up) {
+                        self.unended.insert(id, now_ns);
+                    }
                 }
                 if !Excuse::UnreachableNode.covers(is_away || was_held_up) {
                     self.broken("NoDoubles", "two processes have one name", subject());

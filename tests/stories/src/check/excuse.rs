@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Declares the excuses, each with its words in `docs/concepts/promises.md`.
+/// Declares the excuses, each with its words in `docs/reference/promises.md`.
 macro_rules! excuses {
     ($($name:ident: $words:literal,)*) => {
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
