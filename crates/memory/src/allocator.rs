@@ -37,31 +37,32 @@ fn count(bytes: usize) {
     }
 }
 
+// The quick build optimizes this crate, but would not optimize a copy of these methods in the program.
 #[expect(unsafe_code, reason = "see the crate's header")]
 // SAFETY: each method passes its arguments to mimalloc and returns its result.
 unsafe impl GlobalAlloc for Allocator {
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline)]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size());
         // SAFETY: the caller has promised the same.
         unsafe { MiMalloc.alloc(layout) }
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline)]
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         count(layout.size());
         // SAFETY: the caller has promised the same.
         unsafe { MiMalloc.alloc_zeroed(layout) }
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline)]
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, new_size: usize) -> *mut u8 {
         count(new_size);
         // SAFETY: the caller has promised the same.
         unsafe { MiMalloc.realloc(block, layout, new_size) }
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline)]
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         // SAFETY: the caller has promised the same.
         unsafe { MiMalloc.dealloc(block, layout) }

@@ -24,3 +24,6 @@ pub use metrics::Metrics;
 pub use mint::Mint;
 pub use shutdown::Shutdown;
 pub use version::{COMPAT_VERSION, DROVER_VERSION, PROCESSOR};
+
+/// True in the build of the tests and the demo. Most crates have no debug assertions even there, so they ask this.
+pub const IS_QUICK_BUILD: bool = cfg!(debug_assertions);

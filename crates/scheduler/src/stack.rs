@@ -123,11 +123,7 @@ impl<'a> Stack<'a> {
     /// Chooses the best node for one more allocation of the entered group and reserves its resources.
     pub fn select(&mut self, group: &TaskGroup, hints: &PlacementHints) -> Result<Choice, Refused> {
         let current = self.current.as_mut().ok_or(Refused::Filtered)?;
-        debug_assert_eq!(
-            current.group().name,
-            group.name,
-            "a group is entered before its allocations are placed"
-        );
+        assert_eq!(current.group().name, group.name, "a group is entered before its allocations are placed");
         current.select(&mut self.cluster, hints)
     }
 

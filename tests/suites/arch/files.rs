@@ -62,3 +62,19 @@ fn the_program_has_one_stable_sort() {
     });
     assert!(sorting.is_empty(), "use sorting::SliceOrder in {sorting:#?}");
 }
+
+/// In any other crate, such a check would never run.
+#[test]
+fn only_crates_with_debug_assertions_use_them() {
+    let (manifest, uses) = (fs::read_to_string(root().join("Cargo.toml")).unwrap(), "debug_assert");
+    let lines = manifest.lines().filter(|line| line.contains("debug-assertions = true"));
+    let folders: Vec<_> =
+        lines.map(|line| format!("/{}/src/", line.split(['.', ' ']).next().unwrap())).collect();
+    let mut unchecked = sources();
+    unchecked.retain(|path| {
+        !path.ends_with(file!())
+            && !folders.iter().any(|folder| path.to_string_lossy().contains(folder))
+            && fs::read_to_string(path).unwrap().contains(uses)
+    });
+    assert!(unchecked.is_empty(), "use runtime::IS_QUICK_BUILD in {unchecked:#?}");
+}

@@ -140,7 +140,7 @@ fn open_tables(disk: &Disk, dir: &Path, deadline: Duration) -> std::io::Result<(
     if disk.is_simulated() {
         return Ok((Tables::absent(), None));
     }
-    debug_assert!(!disk.is_simulated(), "only a simulation has another disk");
+    assert!(!disk.is_simulated(), "only a simulation has another disk");
     let (mut loaded, tables_dir) = tables::open(&dir.join("tables"), deadline)?;
     let found = loaded.found.take();
     Ok((Tables::start(loaded, tables_dir)?, found))

@@ -164,11 +164,13 @@ impl Gatherer {
             let mut batch = Batch::join(group.iter().map(|proposal| proposal.bytes.as_slice()));
             let (commands, answers) =
                 group.into_iter().map(|proposal| (proposal.envelope, proposal.answer)).unzip();
-            debug_assert_eq!(
-                batch.commands().ok().as_ref(),
-                Some(&commands),
-                "followers must decode the same commands"
-            );
+            if runtime::IS_QUICK_BUILD {
+                assert_eq!(
+                    batch.commands().ok().as_ref(),
+                    Some(&commands),
+                    "followers must decode the same commands"
+                );
+            }
             let group = Arc::new(Waiters::new(commands, answers, permit));
             *self.queue.in_flight.lock() = Arc::downgrade(&group);
             batch.group = Some(Arc::clone(&group));

@@ -15,14 +15,16 @@ pub(super) fn make(mint: &Mint) -> io::Result<RsaPrivateKey> {
 /// The key that all servers of a run of the tests begin with, which spares them that second. It is in the file that
 /// `DROVER_TEST_SIGNING_KEY` names, and the first server that finds the file empty makes it. `None` without the variable.
 ///
-/// Clusters that share a key accept each other's signatures, so no optimized build has this function.
-#[cfg(debug_assertions)]
+/// Clusters that share a key accept each other's signatures, so an optimized build always gets `None`.
 pub(super) fn of_test_run(mint: &Mint) -> Option<io::Result<RsaPrivateKey>> {
     use std::io::Read;
     use std::os::unix::fs::FileExt;
 
     use rsa::pkcs8::{DecodePrivateKey, EncodePrivateKey};
 
+    if !runtime::IS_QUICK_BUILD {
+        return None;
+    }
     let path = std::env::var_os("DROVER_TEST_SIGNING_KEY")?;
     // A server that a test has confined cannot open the file, and makes its own key.
     let mut file = std::fs::File::options().read(true).write(true).open(path).ok()?;
