@@ -15,7 +15,7 @@ use state::State;
 use super::Jobs;
 use super::admission::require_job;
 use crate::access::Caller;
-use crate::answer_memory::SMALL;
+use crate::answer_memory::{Held, SMALL};
 use crate::error::ApiError;
 use crate::whatif::size::allocs_of;
 
@@ -59,13 +59,13 @@ fn next_launch(state: &State, job: &Job, now_ns: i64) -> Option<String> {
 }
 
 impl Jobs<'_> {
-    /// Computes what would change if the job were registered now.
+    /// Computes what would change if the job were registered now. Keep the reservation for as long as the plan.
     pub async fn plan_job(
         self,
         caller: &Caller,
         request: PlanRequest,
         namespace: Option<&str>,
-    ) -> Result<PlanResponse, ApiError> {
+    ) -> Result<(PlanResponse, Option<Held>), ApiError> {
         let mut job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
         job.forced_ns = self.forced_time(&job, request.force);
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
@@ -88,11 +88,8 @@ impl Jobs<'_> {
         let size = groups * GROUP_BYTES + allocs_of(&job, state.nodes().count()) * PLACEMENT_BYTES;
         let memory =
             (size > SMALL).then(|| self.app.answer_memory.reserve(&caller.team(), size)).transpose()?;
-        turn.run(move || {
-            let _memory = memory;
-            plan(state, &caller, &job, eval, &context, request.diff, warnings)
-        })
-        .await
+        turn.run(move || Ok((plan(state, &caller, &job, eval, &context, request.diff, warnings)?, memory)))
+            .await
     }
 }
 

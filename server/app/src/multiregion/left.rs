@@ -11,6 +11,7 @@ use http::{Method, StatusCode};
 use model::id::JobKey;
 
 use crate::App;
+use crate::answer_memory::Held;
 use crate::error::ApiError;
 use crate::jobs::namespace_or_default;
 use crate::message::Request;
@@ -29,13 +30,13 @@ impl App {
         self: &Arc<Self>,
         request: &Request,
         body: PlanRequest,
-    ) -> Result<PlanResponse, ApiError> {
+    ) -> Result<(PlanResponse, Option<Held>), ApiError> {
         let in_regions = body.job.as_ref().filter(|job| !job.was_read_back()).and_then(|job| {
             let namespace = namespace_or_default(request.namespace().or(job.namespace.as_deref()));
             Some((job.multiregion.clone()?, JobKey::new(namespace, job.id.as_deref()?)))
         });
-        let mut plan = self.jobs().plan_job(&request.caller, body, request.namespace()).await?;
-        let Some((block, key)) = in_regions else { return Ok(plan) };
+        let (mut plan, memory) = self.jobs().plan_job(&request.caller, body, request.namespace()).await?;
+        let Some((block, key)) = in_regions else { return Ok((plan, memory)) };
         let (kept, mut warnings) = (Vec::from_iter(block.names()), Vec::new());
         match Box::pin(self.left_regions(request, &key, &kept)).await {
             Ok(left) => plan.left_regions = left,
@@ -45,7 +46,7 @@ impl App {
         for text in warnings {
             plan.warnings = format!("{}\n\n{text}", plan.warnings.trim_end()).trim_start().to_owned();
         }
-        Ok(plan)
+        Ok((plan, memory))
     }
 
     /// The regions in the block of the addressed region's copy, if that runs and `kept` has none of them.

@@ -2,13 +2,14 @@
 
 mod job;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use acl::Right;
 use api::evaluations::Score;
 use api::explain::{EvaluatedGroup, EvaluationExplanation, Placement};
 use api::whatif::WhatIfRequest;
-use model::id::EvalId;
+use model::id::{EvalId, NodeId};
 use model::metric::NodeScore;
 use model::{Allocation, Evaluation};
 use sorting::Inserted;
@@ -102,8 +103,11 @@ fn score(score: &NodeScore) -> Score {
     Score { node_id: score.node_id.clone(), norm_score: score.norm_score, scores: score.scores.clone() }
 }
 
+/// By evaluation, group and node. Allocations share their score, because a copy takes more memory than all else about one.
+type Scores<'a> = BTreeMap<(EvalId, &'a str, NodeId), Arc<Score>>;
+
 /// Explains an allocation's placement. Details need its evaluation, which may have been collected.
-fn placement(state: &State, alloc: &Allocation) -> Placement {
+fn placement<'a>(state: &State, alloc: &'a Allocation, scores: &mut Scores<'a>) -> Placement {
     let eval = state.eval(alloc.eval_id);
     let seen = eval
         .filter(|eval| eval.has_placed(alloc))
@@ -133,13 +137,14 @@ fn placement(state: &State, alloc: &Allocation) -> Placement {
             metric.nodes_evaluated
         ),
     };
+    let scored = (alloc.eval_id, alloc.task_group.as_str(), alloc.node_id);
     Placement {
         eval_id: alloc.eval_id.text(),
         id: alloc.id.text(),
         name: alloc.name.clone(),
         node_id: node,
         node_name: alloc.node_name.clone(),
-        score: found.map(score),
+        score: found.map(|found| scores.entry(scored).or_insert_with(|| Arc::new(score(found))).clone()),
         why,
     }
 }
@@ -147,7 +152,7 @@ fn placement(state: &State, alloc: &Allocation) -> Placement {
 fn of_eval(state: &State, eval: &Evaluation) -> EvaluationExplanation {
     let annotations = eval.plan_annotations.clone().unwrap_or_default();
     let shown = api::evaluations::Annotations::from(&annotations).desired_tg_updates;
-    let mut groups: std::collections::BTreeMap<String, EvaluatedGroup> = shown
+    let mut groups: BTreeMap<String, EvaluatedGroup> = shown
         .into_iter()
         .map(|(name, updates)| {
             let group = EvaluatedGroup {
@@ -160,8 +165,13 @@ fn of_eval(state: &State, eval: &Evaluation) -> EvaluationExplanation {
             (name, group)
         })
         .inserted();
+    let mut scores = Scores::new();
     for alloc in state.allocs_of_eval(eval.id) {
-        groups.entry(alloc.task_group.clone()).or_default().placements.push(placement(state, alloc));
+        groups.entry(alloc.task_group.clone()).or_default().placements.push(placement(
+            state,
+            alloc,
+            &mut scores,
+        ));
     }
     EvaluationExplanation {
         groups,

@@ -83,8 +83,8 @@ pub(crate) async fn plan(app: &HttpApp, request: &Request, id: &str) -> Result<R
     if body.job.as_ref().is_some_and(|job| job.id.as_deref() != Some(id)) {
         return Err(bad("Job ID does not match"));
     }
-    let plan = app.plan_with_left_regions(request, body).await?;
-    Ok(answer(request, &plan, plan.index))
+    let (plan, _memory) = &app.plan_with_left_regions(request, body).await?;
+    Ok(answer(request, plan, plan.index))
 }
 
 pub(crate) async fn evaluate(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {

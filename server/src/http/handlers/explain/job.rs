@@ -9,7 +9,7 @@ use model::condition::Subject;
 use scheduler::explain::{self, Progress};
 use state::State;
 
-use super::{placement, score};
+use super::{Scores, placement, score};
 
 /// Number of failures to list for a group or a deployment. A system job may fail on every node.
 const FAILURES_MAX: usize = 20;
@@ -18,8 +18,9 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
     let key = job.key();
     let halted = explain::halted(state, job).unwrap_or_default();
     let (mut placements, mut failures) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+    let mut scores = Scores::new();
     for alloc in state.allocs_of_job(&key).filter(|alloc| !alloc.terminal()) {
-        placements.entry(alloc.task_group.as_str()).or_default().push(placement(state, alloc));
+        placements.entry(alloc.task_group.as_str()).or_default().push(placement(state, alloc, &mut scores));
     }
     for failure in explain::failures(state, job) {
         failures.entry(failure.group.clone()).or_default().push(failure);
