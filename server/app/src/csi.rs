@@ -18,7 +18,7 @@ use state::Table;
 use transport::Lane;
 
 use super::Csi;
-use super::exec_stream::next_hop;
+use super::route_to_agent::{Route, route};
 use crate::error::ApiError;
 use crate::sessions::AgentRequest;
 
@@ -123,8 +123,9 @@ impl Csi<'_> {
     }
 
     async fn send(self, node: NodeId, body: Bytes) -> Result<Bytes, String> {
-        let holder = next_hop(self.app, node, 0).filter(|_| !self.app.sessions.holds(node));
-        let Some(holder) = holder else { return self.send_here(node, body).await };
+        let Some(Route::Through(holder)) = route(self.app, node, 0).await else {
+            return self.send_here(node, body).await;
+        };
         let mut client =
             self.app.peers.client(&holder.rpc_addr, Lane::Requests).map_err(|error| error.to_string())?;
         let answer = client.call_about_volume(VolumeCall { node_id: node.text(), body }).await;

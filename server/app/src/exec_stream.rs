@@ -4,18 +4,18 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::StreamExt;
-use model::{ErrorCode, NodeId};
+use model::NodeId;
 use proto::v1::{ConverseInput, HttpChunk};
-use raft::Member;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use transport::Lane;
 
 use super::App;
-use super::forward::{HOPS_MAX, wire};
+use super::forward::wire;
 use super::peers::Peers;
 use crate::error::ApiError;
 use crate::message::Request;
+use crate::route_to_agent::{Route, no_path, route};
 use crate::sessions::AgentRequest;
 
 /// Messages buffered in each direction.
@@ -52,35 +52,18 @@ impl ExecStream {
     }
 }
 
-/// The next server on the way to a node's agent. A follower forwards to the leader, and the leader to the server that
-/// holds the session.
-pub(crate) fn next_hop(app: &App, node: NodeId, hops: u32) -> Option<Member> {
-    let to = match app.leads() {
-        _ if hops >= HOPS_MAX => None,
-        true => app.leader.liveness.holder(node),
-        false => app.leadership.borrow().leader.as_ref().map(|leader| leader.id),
-    };
-    let members = app.raft.members();
-    members.into_iter().find(|member| Some(member.id) == to && member.id != app.raft.server_id())
-}
-
-/// No server can reach the node's agent.
-pub(crate) fn no_path(node: NodeId) -> ApiError {
-    ApiError::NotFound(format!("No path to node {node}: its agent has no session with any server"))
-        .with_code(ErrorCode::NoPathToNode)
-}
-
 impl App {
     pub async fn open_exec_stream(
         self: &Arc<Self>,
         request: &Request,
         node: NodeId,
     ) -> Result<ExecStream, ApiError> {
-        if self.sessions.holds(node) {
-            return open_local(self, request, node).await;
+        match route(self, node, request.hops).await.ok_or_else(|| no_path(node))? {
+            Route::Here => open_local(self, request, node).await,
+            Route::Through(next) => {
+                open_via_server(&self.peers, &next.rpc_addr, request, request.hops + 1).await
+            }
         }
-        let next = next_hop(self, node, request.hops).ok_or_else(|| no_path(node))?;
-        open_via_server(&self.peers, &next.rpc_addr, request, request.hops + 1).await
     }
 }
 

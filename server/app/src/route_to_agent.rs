@@ -7,29 +7,57 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::StreamExt;
 use http::StatusCode;
-use model::{NodeId, NodeStatus};
+use model::{ErrorCode, NodeId, NodeStatus};
+use raft::Member;
 
 use crate::App;
 use crate::error::ApiError;
-use crate::exec_stream::{next_hop, no_path};
-use crate::forward::ForwardResult;
+use crate::forward::{ForwardResult, HOPS_MAX};
 use crate::message::{Body, Request, Response};
 use crate::sessions::AgentRequest;
 
 /// How long a session may take to open after its node has registered.
 const OPENING: Duration = Duration::from_secs(3);
 
+/// How a server reaches a node's agent.
+pub(crate) enum Route {
+    /// It holds the agent's session.
+    Here,
+    Through(Member),
+}
+
 pub async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
+    match route(app, node, request.hops).await.ok_or_else(|| no_path(node))? {
+        Route::Here => ask_here(app, request, node).await,
+        Route::Through(next) => match app.forward_to(&next, request).await? {
+            ForwardResult::Answer(response) => Ok(response),
+            ForwardResult::NoEffect => Err(no_path(node)),
+        },
+    }
+}
+
+/// The way for a request that servers have passed on `hops` times. `None` if there is none.
+pub(crate) async fn route(app: &App, node: NodeId, hops: u32) -> Option<Route> {
     await_new_session(app, node).await;
-    if app.sessions.holds(node) {
-        return ask_here(app, request, node).await;
-    }
-    if let Some(next) = next_hop(app, node, request.hops)
-        && let ForwardResult::Answer(response) = app.forward_to(&next, request).await?
-    {
-        return Ok(response);
-    }
-    Err(no_path(node))
+    if app.sessions.holds(node) { Some(Route::Here) } else { next_hop(app, node, hops).map(Route::Through) }
+}
+
+/// The next server on the way to a node's agent. A follower forwards to the leader, and the leader to the server that
+/// holds the session.
+fn next_hop(app: &App, node: NodeId, hops: u32) -> Option<Member> {
+    let to = match app.leads() {
+        _ if hops >= HOPS_MAX => None,
+        true => app.leader.liveness.holder(node),
+        false => app.leadership.borrow().leader.as_ref().map(|leader| leader.id),
+    };
+    let members = app.raft.members();
+    members.into_iter().find(|member| Some(member.id) == to && member.id != app.raft.server_id())
+}
+
+/// No server can reach the node's agent.
+pub(crate) fn no_path(node: NodeId) -> ApiError {
+    ApiError::NotFound(format!("No path to node {node}: its agent has no session with any server"))
+        .with_code(ErrorCode::NoPathToNode)
 }
 
 /// A node is listed as ready a moment before its session is open and the leader has heard of it.
