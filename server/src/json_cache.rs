@@ -2,7 +2,7 @@
 //! contents and serves as the key.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, LazyLock, Weak};
 
 use api::job::Job;
 use api::jobs::JobStub;
@@ -115,8 +115,10 @@ impl JsonCache {
 
     /// The text of `shown`, which has `Job::default()` in the place of each of these jobs.
     pub fn with_jobs(&self, shown: &impl Serialize, jobs: &[Arc<model::Job>]) -> Result<Bytes, ApiError> {
+        static BLANK: LazyLock<Bytes> =
+            LazyLock::new(|| encoded(&Job::default()).expect("an empty job can be encoded"));
         let texts: Result<Vec<_>, _> = jobs.iter().map(|job| self.job(job).map(|json| json.text)).collect();
-        Ok(filled(&encoded(shown)?, &encoded(&Job::default())?, &texts?))
+        Ok(filled(&encoded(shown)?, &BLANK, &texts?))
     }
 
     /// A job as lists show it.

@@ -93,8 +93,7 @@ fn encoded(app: &HttpApp, command: &CommandEvents, at: EventKey) -> Bytes {
                 kind: kind::of(event, topic, cause, index),
             });
         let text = api::json::to_vec(&shown, false).expect("texts and numbers can be encoded");
-        let payload = line::payload(app, event, at.shows_lock)
-            .map(|payload| [br#""Payload":"#, &payload[..]].concat().into());
+        let payload = line::payload(app, event, at.shows_lock).map(Bytes::from);
         json_cache::filled(&text, br#""Payload":null"#, payload.as_slice())
     })
 }

@@ -75,8 +75,8 @@ impl<'a> Line<'a> {
     }
 }
 
-/// The object under the name of its kind, and `Deleted` if it was removed. Claims and plugins are derived, so they are
-/// shown as they are now.
+/// The member `Payload`: the object under the name of its kind, and `Deleted` if it was removed. Claims and plugins are
+/// derived, so they are shown as they are now.
 pub(super) fn payload(app: &HttpApp, event: &Event, shows_lock: bool) -> Option<Vec<u8>> {
     let state = &*app.state();
     let (name, object) = match event {
@@ -117,8 +117,10 @@ pub(super) fn payload(app: &HttpApp, event: &Event, shows_lock: bool) -> Option<
         Event::Plugin { id, .. } => ("Plugin", encoded(&csi_view::plugin(state, id, |_| false))),
         Event::Cause(_) | Event::Launched(_) | Event::Tenure(_) => return None,
     };
+    let object =
+        object.inspect_err(|error| tracing::error!(?error, "an event is sent without its {name}")).ok()?;
     let deleted = if is_removal(event) { r#""Deleted":true,"# } else { "" };
-    Some([format!(r#"{{{deleted}"{name}":"#).as_bytes(), &object.ok()?, b"}"].concat())
+    Some([format!(r#""Payload":{{{deleted}"{name}":"#).as_bytes(), &object, b"}"].concat())
 }
 
 fn is_removal(event: &Event) -> bool {
