@@ -32,6 +32,7 @@ impl Checker {
                 other.name == alloc.name
                     && other.node_id != alloc.node_id
                     && other.create_index > alloc.create_index
+                    && !other.is_canary()
                     && is_wanted(other)
             });
             if is_gentle
