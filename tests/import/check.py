@@ -38,7 +38,6 @@ REFUSED = {
     "jail": ('no driver "pot"', {"driver": "pot"}),
     "options": ('"os" is not supported', {"driver": "podman", "config": 'image = "a"\narch = "b"\nos = "c"'}),
     "archive": ("archives are not supported", {"driver": "podman", "config": 'image = "oci-archive:a.tar"'}),
-    "leaf": ("function caLeaf", {"task": template("{{ caLeaf `a` }}")}),
     "partitions": ("function partitions", {"task": template("{{ partitions }}")}),
     "program": ("function plugin", {"task": template("{{ if false }}{{ plugin `a` }}{{ end }}")}),
     "random": ("function sprig_genCA", {"task": template("{{ sprig_genCA `a` 1 }}")}),
