@@ -97,6 +97,9 @@ def changes(client, schema, value, path=()):
         yield from changes(client, schema["items"], (value or [None])[0], (*path, 0))
     elif kind in ("integer", "number"):
         yield path, (value if isinstance(value, int) else 0) + 2
+    elif path[-1] == "Ship":
+        # A read leaves out its default, which is true, so only false is a change.
+        yield path, False
     elif kind != "null":
         yield path, {"array": ["b", "a"], "boolean": not value, "string": "changed"}[kind]
 
