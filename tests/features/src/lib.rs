@@ -1,4 +1,5 @@
-//! Has no code. Its dependencies are those libraries of the tests that turn on features of the program's libraries.
+//! Has no code. Its dependencies turn on every feature that any build of the workspace turns on.
 //!
-//! Cargo counts the features of `dev-dependencies` only while it builds tests, but those of this package in every build
-//! of the workspace. So the tests reuse the quick build whole. Cargo compiles none of these for the program itself.
+//! Cargo chooses the features of a library from the packages that a command names, and compiles the library again for
+//! each choice. A command that also names this package gets the choice of the quick build. Cargo compiles none of these
+//! dependencies for it, because this package has neither a binary nor a test.

@@ -1,38 +1,85 @@
-//! Checks that the tests reuse the quick build, and that a release has nothing that only tests need.
+//! Checks that all tests reuse the quick build, and that its libraries behave as those of a release do.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
 use super::files::root;
 
-/// Each crate that cargo would compile, paired with each of its features.
-fn compiled(packages: &[&str], edges: &str) -> BTreeSet<(String, String)> {
+/// Each crate that cargo would compile, with its features.
+type Build = BTreeMap<String, BTreeSet<String>>;
+
+/// The features that make the quick build one for tests. `docs/internals/build.md` names them.
+const FOR_TESTS: [&str; 4] = ["planted", "simulation", "test-util", "testing"];
+
+/// Features that only the tests' libraries turn on, and that change nothing which the binary calls.
+const HARMLESS: [(&str, &[&str]); 7] = [
+    // These add functions, types or implementations of traits.
+    ("getrandom", &["std", "sys_rng"]),
+    ("num-iter", &["i128", "std"]),
+    ("semver", &["serde"]),
+    ("serde", &["alloc"]),
+    ("serde_json", &["unbounded_depth"]),
+    // `indexmap` brings its own hasher, and inlining changes no result.
+    ("hashbrown", &["allocator-api2", "default", "default-hasher", "equivalent", "inline-more", "raw-entry"]),
+    // These are names for groups of features that a release has.
+    ("regex-automata", &["nfa", "perf"]),
+];
+
+fn compiled(packages: &[&str], edges: &str) -> Build {
     let mut tree = Command::new(env!("CARGO"));
     tree.args(["tree", "--offline", "--edges", edges, "--prefix", "none", "--format", "{p}|{f}"]);
     let output = tree.args(packages).current_dir(root()).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).unwrap();
-    let crates = text.lines().filter_map(|line| line.trim_end_matches(" (*)").split_once('|'));
-    crates
-        .flat_map(|(name, features)| features.split(',').map(|one| (name.to_owned(), one.to_owned())))
-        .collect()
+    let mut build = Build::new();
+    for (name, features) in text.lines().filter_map(|line| line.trim_end_matches(" (*)").split_once('|')) {
+        build.entry(name.to_owned()).or_default().extend(features.split_terminator(',').map(str::to_owned));
+    }
+    assert!(build.len() > 100, "{build:#?}");
+    build
+}
+
+/// The features that `larger` adds to the crates of `base`, each with its crate's name.
+fn added(base: &Build, larger: &Build) -> Vec<(String, String)> {
+    let mut added = Vec::new();
+    for (versioned, features) in base {
+        let name = versioned.split(' ').next().unwrap();
+        let more = larger.get(versioned).into_iter().flat_map(|theirs| theirs.difference(features));
+        added.extend(more.map(|feature| (name.to_owned(), feature.clone())));
+    }
+    added
 }
 
 #[test]
-fn the_tests_change_no_feature_of_the_quick_build() {
-    let [quick, tested] = ["normal,build", "normal,build,dev"].map(|edges| compiled(&["--workspace"], edges));
-    assert!(quick.len() > 100, "{quick:#?}");
-    let is_shared = |name: &String| quick.iter().any(|(other, _)| other == name);
-    let changed: Vec<_> =
-        tested.difference(&quick).filter(|(name, feature)| is_shared(name) && !feature.is_empty()).collect();
-    assert!(changed.is_empty(), "add the library that changes these to tests/features: {changed:#?}");
+fn the_tests_of_any_crate_have_the_features_of_the_quick_build() {
+    let all_tests = compiled(&["--workspace"], "normal,build,dev");
+    let missing = added(&compiled(&["--package=test-features"], "normal,build"), &all_tests);
+    assert!(missing.is_empty(), "add the library that turns these on to tests/features: {missing:#?}");
 }
 
 #[test]
 fn a_release_has_no_feature_that_is_for_tests() {
-    let is_for_tests = |feature: &str| ["planted", "simulation", "test-util", "testing"].contains(&feature);
-    let mut release = compiled(&["-p", "drover"], "normal,build");
-    assert!(release.len() > 100, "{release:#?}");
-    release.retain(|(_, feature)| is_for_tests(feature));
+    let mut release = compiled(&["--package=drover"], "normal,build");
+    release.retain(|_, features| FOR_TESTS.iter().any(|feature| features.contains(*feature)));
     assert!(release.is_empty(), "{release:#?}");
+}
+
+#[test]
+fn the_quick_build_has_the_libraries_of_a_release() {
+    let linked = "normal,no-proc-macro";
+    let mut different = added(&compiled(&["--package=drover"], linked), &compiled(&["--workspace"], linked));
+    different.retain(|(name, feature)| {
+        let is_harmless =
+            |(library, features): &(&str, &[&str])| library == name && features.contains(&feature.as_str());
+        !FOR_TESTS.contains(&feature.as_str()) && !HARMLESS.iter().any(is_harmless)
+    });
+    assert!(different.is_empty(), "turn these on for the binary too, in cli/Cargo.toml: {different:#?}");
+}
+
+#[test]
+fn the_benchmarks_reuse_the_optimized_build() {
+    let release = compiled(&["--package=drover"], "normal,build");
+    let measuring = compiled(&["--package=drover", "--package=bench", "--package=growth"], "normal,build");
+    let different = added(&release, &measuring);
+    assert!(different.is_empty(), "turn these on for the binary too, in cli/Cargo.toml: {different:#?}");
 }
