@@ -1,4 +1,4 @@
-//! Low-priority threads for work that no client waits for.
+//! Keeps long work away from the threads that answer requests.
 
 use std::io;
 
@@ -8,6 +8,8 @@ use tokio::runtime::{Builder, Handle, Runtime};
 const NICE: i32 = 5;
 
 /// Lowers the priority of the calling thread and of the threads that it starts.
+///
+/// Beside a busy task, the thread then gets a third of that task's CPU time. So this is only for work that no user waits for.
 pub fn lower_priority() {
     if getpriority_process(None).is_ok_and(|now| now < NICE) {
         // If the system refuses, the thread keeps its priority.
@@ -15,7 +17,9 @@ pub fn lower_priority() {
     }
 }
 
-/// A low-priority runtime with one thread for two processors. Dropping it ends its tasks.
+/// A runtime with one thread for two processors. Dropping it ends its tasks.
+///
+/// Its threads keep the priority of the process. Jobs wait for the scheduler, and variables for the first root key.
 #[derive(Debug)]
 pub struct Background {
     tasks: Handle,
@@ -33,7 +37,6 @@ impl Background {
         let runtime = Builder::new_multi_thread()
             .worker_threads(threads)
             .thread_name("background")
-            .on_thread_start(lower_priority)
             .enable_all()
             .build()?;
         Ok(Background { tasks: runtime.handle().clone(), runtime: Some(runtime) })
@@ -58,12 +61,22 @@ impl Drop for Background {
 mod tests {
     use super::*;
 
-    #[tokio::test]
-    async fn only_its_own_threads_get_a_lower_priority() {
+    #[test]
+    fn only_the_calling_thread_gets_a_lower_priority() {
         let before = getpriority_process(None).unwrap();
-        let background = Background::start().unwrap();
-        let theirs = background.tasks().spawn(async { getpriority_process(None).unwrap() }).await.unwrap();
-        assert_eq!(theirs, before.max(NICE), "a thread with a lower priority keeps it");
+        let lowered = std::thread::spawn(|| {
+            lower_priority();
+            getpriority_process(None).unwrap()
+        });
+        assert_eq!(lowered.join().unwrap(), before.max(NICE), "a thread with a lower priority keeps it");
         assert_eq!(getpriority_process(None).unwrap(), before);
+    }
+
+    #[tokio::test]
+    async fn scheduling_and_the_making_of_keys_get_as_much_cpu_time_as_a_busy_task() {
+        let niceness = || getpriority_process(None).unwrap();
+        let background = Background::start().unwrap();
+        assert_eq!(background.tasks().spawn(async move { niceness() }).await.unwrap(), niceness());
+        assert_eq!(background.tasks().spawn_blocking(niceness).await.unwrap(), niceness());
     }
 }
