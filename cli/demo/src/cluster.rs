@@ -7,10 +7,11 @@ use commands::console::Console;
 use config::END_TASKS_WITH_AGENT;
 use serde_json::{Value, json};
 use std::io;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tempfile::TempDir;
+use tokio::net::TcpSocket;
 
 pub(super) const SERVERS: usize = 3;
 pub(super) const CLIENTS: usize = 2;
@@ -26,6 +27,7 @@ pub(super) struct Cluster {
     pub(super) servers: Vec<Process>,
     pub(super) clients: Vec<Process>,
     dir: TempDir,
+    _reserved_ports: Vec<TcpSocket>,
 }
 
 struct Ports {
@@ -38,7 +40,7 @@ impl Cluster {
     /// Starts all agents without waiting for them.
     pub(super) fn start() -> io::Result<Cluster> {
         let dir = tempfile::Builder::new().prefix("drover-demo-").tempdir()?;
-        let ports = free_ports(SERVERS + CLIENTS)?;
+        let (ports, reserved) = reserve_ports(SERVERS + CLIENTS)?;
         let (server_ports, client_ports) = ports.split_at(SERVERS);
         let rpc: Vec<String> = server_ports.iter().map(|ports| format!("127.0.0.1:{}", ports.rpc)).collect();
         let start = |name: String, ports: &Ports, role: Value| {
@@ -71,7 +73,7 @@ impl Cluster {
             first += PORTS_PER_NODE;
             clients.push(start(format!("client-{}", index + 1), ports, role)?);
         }
-        Ok(Cluster { servers, clients, dir })
+        Ok(Cluster { servers, clients, dir, _reserved_ports: reserved })
     }
 
     pub(super) fn dir(&self) -> &Path {
@@ -172,17 +174,24 @@ fn config(name: &str, home: &Path, ports: &Ports, role: Value) -> Value {
     config
 }
 
-/// Ports that are free now. All are held until the last one is found, so that none is given twice.
-fn free_ports(agents: usize) -> io::Result<Vec<Ports>> {
-    let mut held = Vec::with_capacity(agents * 3);
-    for _ in 0..agents * 3 {
-        held.push(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?);
+/// Free ports, and the sockets that keep the kernel from giving them to a connection or to another program.
+///
+/// The sockets are bound but do not listen, so an agent can listen on the same port, also when it is started again.
+fn reserve_ports(agents: usize) -> io::Result<(Vec<Ports>, Vec<TcpSocket>)> {
+    let mut sockets = Vec::with_capacity(agents * 3);
+    let mut reserve = || -> io::Result<u16> {
+        let socket = TcpSocket::new_v4()?;
+        socket.set_reuseaddr(true)?;
+        socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;
+        let port = socket.local_addr()?.port();
+        sockets.push(socket);
+        Ok(port)
+    };
+    let mut ports = Vec::with_capacity(agents);
+    for _ in 0..agents {
+        ports.push(Ports { http: reserve()?, rpc: reserve()?, serf: reserve()? });
     }
-    let mut ports = Vec::with_capacity(held.len());
-    for listener in &held {
-        ports.push(listener.local_addr()?.port());
-    }
-    Ok(ports.chunks_exact(3).map(|three| Ports { http: three[0], rpc: three[1], serf: three[2] }).collect())
+    Ok((ports, sockets))
 }
 
 /// The name under which the user ran this program, quoted for a shell.

@@ -3,8 +3,10 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
+use serde_json::Value;
 use tests::agent_process::AgentProcess;
 use tests::eventually::eventually;
+use tokio::net::TcpSocket;
 
 use crate::commands::agent::{Done, drover};
 
@@ -27,7 +29,7 @@ async fn a_killed_demo_leaves_no_process() {
 }
 
 #[tokio::test]
-async fn an_agent_that_the_user_has_started_again_keeps_its_directory() {
+async fn an_agent_that_the_user_has_started_again_keeps_its_ports_and_its_directory() {
     let dir = tempfile::tempdir().unwrap();
     let mut demo =
         drover(dir.path()).arg("demo").stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -38,6 +40,12 @@ async fn an_agent_that_the_user_has_started_again_keeps_its_directory() {
     assert!(lines.any(|line| line == "--> client-1 has stopped."));
     let home = std::fs::read_dir(dir.path()).unwrap().next().unwrap().unwrap().path().join("client-1");
     let (config, log) = (home.join("agent.json"), home.join("again.log"));
+    let written: Value = serde_json::from_slice(&std::fs::read(&config).unwrap()).unwrap();
+    for name in ["http", "rpc", "serf"] {
+        // This is how the kernel would use the port for another program's connection.
+        let address = format!("127.0.0.1:{}", written["ports"][name]).parse().unwrap();
+        assert!(TcpSocket::new_v4().unwrap().bind(address).is_err(), "the demo has let go of {address}");
+    }
     let mut again = AgentProcess::start(&mut drover(dir.path()), &[], &config, log).unwrap();
     eventually("its start", async || again.log().contains("agent started!")).await;
     run(&format!("kill -INT {}", demo.id()));
