@@ -97,7 +97,7 @@ impl Keystore {
     fn new_signing_key(&self, mint: &Mint) -> io::Result<RsaPrivateKey> {
         // Only the first key is shared, so that a rotation changes the key also in tests.
         if !self.dir.exists()
-            && let Some(shared) = signing_key::of_test_run(mint)
+            && let Some(shared) = signing_key::of_test_run()
         {
             return shared;
         }

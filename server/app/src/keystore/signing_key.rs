@@ -2,6 +2,7 @@
 
 use std::io;
 
+use rsa::pkcs8::DecodePrivateKey;
 use rsa::{RsaPrivateKey, rand_core};
 use runtime::Mint;
 
@@ -12,34 +13,17 @@ pub(super) fn make(mint: &Mint) -> io::Result<RsaPrivateKey> {
     RsaPrivateKey::new(&mut MintRng(mint), BITS).map_err(io::Error::other)
 }
 
-/// The key that all servers of a run of the tests begin with, which spares them that second. It is in the file that
-/// `DROVER_TEST_SIGNING_KEY` names, and the first server that finds the file empty makes it. `None` without the variable.
+/// The key that all servers of a run of the tests begin with, which spares them that second. It is in the PEM file that
+/// `DROVER_TEST_SIGNING_KEY` names. `None` without the variable.
 ///
 /// Clusters that share a key accept each other's signatures, so an optimized build always gets `None`.
-pub(super) fn of_test_run(mint: &Mint) -> Option<io::Result<RsaPrivateKey>> {
-    use std::io::Read;
-    use std::os::unix::fs::FileExt;
-
-    use rsa::pkcs8::{DecodePrivateKey, EncodePrivateKey};
-
+pub(super) fn of_test_run() -> Option<io::Result<RsaPrivateKey>> {
     if !runtime::IS_QUICK_BUILD {
         return None;
     }
-    let path = std::env::var_os("DROVER_TEST_SIGNING_KEY")?;
     // A server that a test has confined cannot open the file, and makes its own key.
-    let mut file = std::fs::File::options().read(true).write(true).open(path).ok()?;
-    let mut read_or_make = || {
-        file.lock()?;
-        let mut document = Vec::new();
-        file.read_to_end(&mut document)?;
-        if !document.is_empty() {
-            return RsaPrivateKey::from_pkcs8_der(&document).map_err(io::Error::other);
-        }
-        let key = make(mint)?;
-        file.write_all_at(key.to_pkcs8_der().map_err(io::Error::other)?.as_bytes(), 0)?;
-        Ok(key)
-    };
-    Some(read_or_make())
+    let text = std::fs::read_to_string(std::env::var_os("DROVER_TEST_SIGNING_KEY")?).ok()?;
+    Some(RsaPrivateKey::from_pkcs8_pem(&text).map_err(io::Error::other))
 }
 
 /// Adapts the mint to the random number interface of the RSA crate.
