@@ -22,7 +22,7 @@ fn the_same_configuration_in_both_syntaxes() {
         datacenter = "west"  data_dir = "/var/lib/drover"  log_level = "warn"
         http_api_response_headers { "Access-Control-Allow-Origin" = "*" }
         ports { http = 5646 }
-        advertise { rpc = "10.0.0.1" }
+        advertise { http = "10.0.0.1" rpc = "10.0.0.1" serf = "10.0.0.1" }
         server {
           enabled = true
           bootstrap_expect = 3
@@ -44,7 +44,7 @@ fn the_same_configuration_in_both_syntaxes() {
     let json = r#"{
         "datacenter": "west", "data_dir": "/var/lib/drover", "log_level": "warn",
         "http_api_response_headers": {"Access-Control-Allow-Origin": "*"},
-        "ports": [{"http": "5646"}], "advertise": {"rpc": "10.0.0.1"},
+        "ports": [{"http": "5646"}], "advertise": {"http": "10.0.0.1", "rpc": "10.0.0.1", "serf": "10.0.0.1"},
         "server": {"enabled": "true", "bootstrap_expect": 3, "heartbeat_grace": "15s",
             "server_join": {"retry_join": ["a", "b:4648"], "retry_interval": "2s", "retry_max": 3},
             "job_gc_threshold": "1s"},
