@@ -11,6 +11,7 @@ pub mod loopback;
 pub mod outcome;
 pub mod pulse;
 pub mod run;
+mod settle;
 pub mod site;
 
 use std::fmt;

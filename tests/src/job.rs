@@ -29,9 +29,9 @@ pub fn unplaceable(id: &str) -> Value {
 
 /// An unplaceable job with a template of about that many bytes, which do not compress.
 pub fn of_size(id: &str, bytes: usize) -> Value {
-    let mint = runtime::Mint::random();
-    let text: String =
-        (0..bytes).map(|_| char::from(b'0' + u8::try_from(mint.below(64)).unwrap_or(0))).collect();
+    let mut random = vec![0; bytes];
+    runtime::Mint::random().fill(&mut random);
+    let text: String = random.into_iter().map(|byte| char::from(b'0' + byte % 64)).collect();
     let mut body = unplaceable(id);
     body["Job"]["TaskGroups"][0]["Tasks"][0]["Templates"] =
         json!([{ "DestPath": "local/data", "EmbeddedTmpl": text }]);

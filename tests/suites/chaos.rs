@@ -1,4 +1,4 @@
-//! A short fault run with every `cargo test`: real servers, faults, and every promise that a minute can check.
+//! A short fault run: real servers, faults, and every promise that a minute can check.
 
 use tests::chaos::loopback::{Loopback, Options};
 use tests::chaos::{Kind, Plan, run};
@@ -9,6 +9,8 @@ const KINDS: [Kind; 6] =
 
 /// Operations a second. The rate of the `chaos` program would take all processors from the quick build and the other tests.
 const RATE: f64 = 40.0;
+/// A busy machine cannot schedule at that rate, so the load slows down when the scheduler is this many evaluations behind.
+const BACKLOG_MAX: usize = 64;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn faults_under_load_break_no_promise() {
@@ -20,6 +22,7 @@ async fn faults_under_load_break_no_promise() {
         clients: 5,
         planted: None,
         seed: plan.seed,
+        backlog_max: BACKLOG_MAX,
     };
     let mut site = Loopback::start(&options).await.unwrap();
     let outcome = run::run(&mut site, &plan).await.unwrap();

@@ -237,6 +237,7 @@ async fn schedule(arguments: &Arguments, plan: &Plan, planted: Option<String>) -
         clients: 10,
         planted,
         seed: plan.seed,
+        backlog_max: 0,
     };
     go(Loopback::start(&options).await?, plan).await
 }

@@ -73,6 +73,8 @@ pub struct Options {
     /// The bug that is planted in every process.
     pub planted: Option<String>,
     pub seed: u64,
+    /// How many evaluations may wait for the scheduler before the servers hold new jobs back. 0 is the usual limit.
+    pub backlog_max: usize,
 }
 
 /// Servers, proxies, agents.
@@ -95,7 +97,8 @@ impl Loopback {
     /// # Errors
     /// If the cluster is not ready in time.
     pub async fn start(options: &Options) -> anyhow::Result<Loopback> {
-        let setup = Setup { server_lines: SERVER_LINES.into(), times: TIMES, ..Setup::default() };
+        let server_lines = format!("{SERVER_LINES}  eval_backlog_limit = {}\n", options.backlog_max);
+        let setup = Setup { server_lines, times: TIMES, ..Setup::default() };
         let (links, mut cluster) =
             Cluster::prepare_behind_proxies(&options.bin, &options.dir, options.servers, setup).await?;
         let built = BadHosts::build(cluster.dir());

@@ -7,12 +7,13 @@ use runtime::Mint;
 
 use super::outcome::Outcome;
 use super::pulse::Pulse;
+use super::settle::settle;
 use super::site::{FaultContext, Site};
 use super::{Kind, Plan, Step};
 use crate::history::Outcome as Answered;
 use crate::invariant::indexes::{self, Watchers};
 use crate::invariant::snapshot::{self, Saved};
-use crate::invariant::{Verdict, acknowledged, fits, registers, replicas, settled};
+use crate::invariant::{Verdict, acknowledged, fits, registers, replicas};
 use crate::workload::http::Http;
 use crate::workload::{self, Record, Workload};
 
@@ -20,11 +21,6 @@ use crate::workload::{self, Record, Workload};
 const WARM: Duration = Duration::from_secs(3);
 /// Duration of the load after the last fault.
 const AFTER: Duration = Duration::from_secs(1);
-/// Time for a healed cluster to settle once no evaluation is pending or delayed.
-const SETTLE: Duration = Duration::from_secs(60);
-/// Overall limit. An evaluation that fails three times is delayed by a minute, which may happen twice.
-const SETTLE_MAX: Duration = Duration::from_secs(300);
-const PAUSE: Duration = Duration::from_millis(500);
 /// Number of blocking query checks per server without faults.
 const WAKES: usize = 4;
 
@@ -125,33 +121,9 @@ async fn judge<S: Site>(
     if stop_at_violation && verdict.violations() > 0 {
         return Ok(lost);
     }
-    settle(site, verdict, addresses, record).await?;
+    settle(site, context, &addresses[0], record).await?;
     for saved in replicas::check(verdict, addresses).await {
         fits::check(verdict, "a settled server", &saved);
     }
     Ok(lost)
-}
-
-/// Waits for the cluster to settle, then checks its state.
-async fn settle<S: Site>(
-    site: &mut S,
-    verdict: &Verdict,
-    addresses: &[String],
-    record: &Record,
-) -> anyhow::Result<()> {
-    let began = Instant::now();
-    let (latest, mut deadline) = (began + SETTLE_MAX, began + SETTLE);
-    loop {
-        let (state, copies) = (snapshot::save(&addresses[0]).await, site.copies().await);
-        let open = |saved: &Saved| !settled::unsettled(&saved.state, &copies, &record.services).is_empty();
-        if state.as_ref().is_ok_and(|saved| settled::under_way(&saved.state)) {
-            deadline = latest.min(Instant::now() + SETTLE);
-        }
-        if Instant::now() < deadline && state.as_ref().map_or(true, open) {
-            tokio::time::sleep(PAUSE).await;
-            continue;
-        }
-        settled::judge(verdict, &state?.state, &copies, &record.services);
-        return Ok(());
-    }
 }

@@ -1,17 +1,13 @@
 //! `Durability`: every server has every acknowledged job.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
 
-use anyhow::Context;
+use eventually::{TIMEOUT, within};
 
 use super::{Promise, Verdict};
 use crate::workload::{Record, Wanted, once};
 
 const PER_PAGE: usize = 5_000;
-/// A server that has just started catches up first.
-const TIMEOUT: Duration = Duration::from_secs(60);
-const PAUSE: Duration = Duration::from_millis(200);
 
 /// Reads the jobs with this prefix, and whether each is stopped, consistently from one server. Paginates, because there
 /// may be hundreds of thousands.
@@ -19,19 +15,13 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// # Errors
 /// When the server does not answer in time.
 pub async fn stored(address: &str, prefix: &str) -> anyhow::Result<BTreeMap<String, bool>> {
-    let client = reqwest::Client::builder().timeout(Duration::from_secs(30)).build()?;
+    let client = reqwest::Client::builder().timeout(TIMEOUT).build()?;
     let mut jobs = BTreeMap::new();
     let mut token = String::new();
     loop {
         let url = format!("{address}/v1/jobs?prefix={prefix}&per_page={PER_PAGE}&next_token={token}");
-        let deadline = Instant::now() + TIMEOUT;
-        let (page, next) = loop {
-            match page(&client, &url).await {
-                Ok(answer) => break answer,
-                Err(error) if Instant::now() >= deadline => return Err(error).context(url),
-                Err(_) => tokio::time::sleep(PAUSE).await,
-            }
-        };
+        // A server that has just started catches up first.
+        let (page, next) = within(TIMEOUT, &url, || page(&client, &url)).await?;
         jobs.extend(page);
         match next {
             Some(next) => token = next,

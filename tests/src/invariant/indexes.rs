@@ -1,27 +1,34 @@
 //! `MonotonicIndex`: `X-Nomad-Index` never decreases on one server. A blocking query returns when its index is passed,
-//! never earlier and at most a second later.
+//! never earlier and not much later.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use anyhow::ensure;
+use eventually::{TIMEOUT, within};
+use futures::FutureExt;
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::task::JoinHandle;
+use tokio_util::task::AbortOnDropHandle;
 
 use super::{Promise, Verdict};
-use crate::workload::http::{Answer, Failure, Http};
+use crate::workload::http::{Answer, Http};
 
 /// The wait time of a watcher's query, and how much earlier it may time out.
 const WAIT: Duration = Duration::from_secs(2);
 const EARLY: Duration = Duration::from_millis(100);
-const TIMEOUT: Duration = Duration::from_secs(6);
-/// How long a query of [`wakes`] would wait if nothing woke it.
-const LONG_WAIT: Duration = Duration::from_secs(10);
-/// How much later than a plain read of the same server a query may show a change.
-const LATE: Duration = Duration::from_secs(1);
+const WATCH_TIMEOUT: Duration = Duration::from_secs(6);
+/// How many plain reads a server may answer with a change before a waiting query shows it. With their pauses, they take
+/// a second on an idle machine, and longer the busier it is.
+const LATE_READS: usize = 20;
+const READ_PAUSE: Duration = Duration::from_millis(50);
+/// A query of [`wakes`] that nothing wakes outlasts the check.
+const LONG_WAIT: Duration = Duration::from_secs(600);
 /// Long enough for a query to be waiting.
 const PARKED: Duration = Duration::from_millis(150);
+const VARIABLE: &str = "v1/var/chaos/wake";
 
 /// Runs blocking queries against every server in a loop.
 pub struct Watchers {
@@ -53,7 +60,7 @@ async fn watch(verdict: Verdict, http: Http, address: String, stop: Arc<AtomicBo
         let wait = WAIT.as_secs();
         let url = format!("{address}/v1/vars?prefix=chaos/&stale&index={last}&wait={wait}s");
         let asked = Instant::now();
-        let answer = http.ask_within(TIMEOUT, Method::GET, url, None).await;
+        let answer = http.ask_within(WATCH_TIMEOUT, Method::GET, url, None).await;
         let took = asked.elapsed();
         let Some(index) = answer.ok().filter(Answer::ok).and_then(|one| one.index) else {
             // The server may have been killed. After a restart, a stale read may lack unsynced entries.
@@ -79,8 +86,9 @@ pub async fn wakes(verdict: &Verdict, http: &Http, addresses: &[String], rounds:
     for round in 0..rounds {
         for (server, address) in addresses.iter().enumerate() {
             let other = &addresses[(server + round + 1) % addresses.len()];
-            if let Err(why) = wake(verdict, http, address, other, round).await {
-                verdict.broken(Promise::MonotonicIndex, format!("{address}: {why}"));
+            verdict.checked(Promise::MonotonicIndex, 1);
+            if let Err(why) = wake(http, address, other, round).await {
+                verdict.broken(Promise::MonotonicIndex, format!("{address}: {why:#}"));
             }
             if verdict.of(Promise::MonotonicIndex).broken > 0 {
                 return;
@@ -89,63 +97,53 @@ pub async fn wakes(verdict: &Verdict, http: &Http, addresses: &[String], rounds:
     }
 }
 
-/// Without faults, every write must succeed.
-fn taken(answer: Result<Answer, Failure>) -> Result<Answer, String> {
-    match answer {
-        Ok(answer) if answer.ok() => Ok(answer),
-        other => Err(format!("a write failed without a fault: {other:?}")),
+async fn wake(http: &Http, address: &str, other: &str, round: usize) -> anyhow::Result<()> {
+    let (read_at, write_at) = (format!("{address}/{VARIABLE}"), format!("{other}/{VARIABLE}"));
+    let write = async |value: String| {
+        succeed(http, Method::PUT, &write_at, Some(&json!({ "Items": { "value": value } }))).await
+    };
+    let index = write(format!("before-{round}")).await?.number("ModifyIndex");
+    let query = format!("{read_at}?index={index}&wait={}s", LONG_WAIT.as_secs());
+    let asking = http.clone();
+    let waiting =
+        AbortOnDropHandle::new(tokio::spawn(
+            async move { succeed(&asking, Method::GET, &query, None).await },
+        ));
+    tokio::time::sleep(PARKED).await;
+    write(format!("after-{round}")).await?;
+
+    // Only a consistent read is promised to show the write, but a follower must not stay behind in a quiet cluster.
+    let stale = format!("{read_at}?stale");
+    let shows_the_write = async || {
+        let shown = succeed(http, Method::GET, &stale, None).await?;
+        ensure!(shown.number("ModifyIndex") > index, "{shown:?}");
+        Ok(())
+    };
+    within(TIMEOUT, "a stale read of the write", shows_the_write).await?;
+    for _ in 0..LATE_READS {
+        if waiting.is_finished() {
+            break;
+        }
+        succeed(http, Method::GET, &read_at, None).await?;
+        tokio::time::sleep(READ_PAUSE).await;
     }
+    ensure!(
+        waiting.is_finished(),
+        "a query at {index} still waits after {LATE_READS} reads of a later write"
+    );
+    let shown = waiting.await??.index;
+    ensure!(shown > Some(index), "a query at {index} returned with {shown:?}");
+    Ok(())
 }
 
-async fn wake(
-    verdict: &Verdict,
-    http: &Http,
-    address: &str,
-    other: &str,
-    round: usize,
-) -> Result<(), String> {
-    let path = "v1/var/chaos/wake";
-    let write = |value: String| {
-        let body = json!({ "Items": { "value": value } });
-        async move { http.ask(Method::PUT, format!("{other}/{path}"), Some(&body)).await }
+/// Repeats a request until it succeeds. On a busy machine, servers hold elections without a fault, and refuse meanwhile.
+async fn succeed(http: &Http, method: Method, url: &str, body: Option<&Value>) -> anyhow::Result<Answer> {
+    let attempt = || {
+        let request = http.ask_within(TIMEOUT, method.clone(), url.to_owned(), body);
+        request.map(|outcome| match outcome {
+            Ok(answer) if answer.ok() => Ok(answer),
+            other => Err(other),
+        })
     };
-    let answered = |what: &str| format!("no answer to {what} without a fault");
-    let written = taken(write(format!("before-{round}")).await)?;
-    let index = written.number("ModifyIndex");
-    let url = format!("{address}/{path}?index={index}&wait={}s", LONG_WAIT.as_secs());
-    let asking = http.clone();
-    let waiting = tokio::spawn(async move {
-        let answer = asking.ask_within(LONG_WAIT + TIMEOUT, Method::GET, url, None).await;
-        (Instant::now(), answer)
-    });
-    tokio::time::sleep(PARKED).await;
-    taken(write(format!("after-{round}")).await)?;
-    // The index is passed on that server once a plain read of it shows the change.
-    let deadline = Instant::now() + LONG_WAIT;
-    let passed = loop {
-        let shown = http.get(format!("{address}/{path}?stale")).await.map_err(|_| answered("a read"))?;
-        if shown.number("ModifyIndex") > index {
-            break Instant::now();
-        }
-        if Instant::now() >= deadline {
-            return Err(format!(
-                "a plain read does not show within {LONG_WAIT:?} what was written: {}",
-                shown.body
-            ));
-        }
-    };
-    let (at, answer) = waiting.await.map_err(|error| error.to_string())?;
-    let answer = answer.map_err(|_| answered("a blocking query"))?;
-    let late = at.saturating_duration_since(passed);
-    verdict.expect(
-        Promise::MonotonicIndex,
-        late <= LATE && answer.index.is_some_and(|shown| shown > index),
-        || {
-            format!(
-                "{address}: a query at {index} returned {late:?} after a plain read, with {:?}",
-                answer.index
-            )
-        },
-    );
-    Ok(())
+    Ok(within(TIMEOUT, &format!("{method} {url}"), attempt).await?)
 }

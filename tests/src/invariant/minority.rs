@@ -1,7 +1,7 @@
 //! `MinorityRefusal`: a server cut off from the majority serves no write and no consistent read, and its stale reads
 //! report the lost contact.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use reqwest::Method;
 use serde_json::json;
@@ -9,11 +9,11 @@ use serde_json::json;
 use super::{Promise, Verdict};
 use crate::workload::http::{Answer, Http};
 
-/// Timeout of the probing write and read.
+/// Timeout of the probing write and read. A request that runs into it counts as refused.
 const TIMEOUT: Duration = Duration::from_millis(1_500);
-/// Time until stale reads must report lost contact. On a busy machine, messages sent before the partition may be
-/// processed seconds later and count as contact. A faulty server still claims contact after this time.
-const STALE_TIMEOUT: Duration = Duration::from_secs(4);
+/// One of this many stale reads must report lost contact. With their pauses, they take four seconds on an idle machine.
+/// They take longer on a busy one, where messages from before the partition are handled late and count as contact.
+const STALE_READS: usize = 40;
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Probes a server that has been partitioned for longer than a lease and stays so until this returns. `led` skips the
@@ -47,17 +47,16 @@ fn reports_lost_contact(stale: &Answer) -> bool {
     stale.ok() && (stale.known_leader == Some(false) || stale.last_contact.is_some_and(|ms| ms > 1_000))
 }
 
-/// Returns the first stale read that reports lost contact, or else the last response.
+/// Returns the first stale read that reports lost contact, or else the last response. `None` if a read gets none.
 async fn stale(http: &Http, address: &str) -> Option<Answer> {
-    let deadline = Instant::now() + STALE_TIMEOUT;
     let mut last = None;
-    while Instant::now() < deadline {
+    for _ in 0..STALE_READS {
         let url = format!("{address}/v1/jobs?per_page=1&stale");
-        match http.ask_within(TIMEOUT, Method::GET, url, None).await {
-            Ok(answer) if reports_lost_contact(&answer) => return Some(answer),
-            Ok(answer) => last = Some(answer),
-            Err(_) => {}
+        let answer = http.ask_within(eventually::TIMEOUT, Method::GET, url, None).await.ok()?;
+        if reports_lost_contact(&answer) {
+            return Some(answer);
         }
+        last = Some(answer);
         tokio::time::sleep(PAUSE).await;
     }
     last

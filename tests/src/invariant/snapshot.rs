@@ -2,15 +2,12 @@
 
 use std::io::Write;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context, ensure};
+use eventually::TIMEOUT;
 use raft::SnapshotArchive;
 use sha2::{Digest, Sha256};
 use state::State;
-
-/// Saving and sending may take this long on a loaded machine.
-const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A server's state.
 #[derive(Debug, Clone)]

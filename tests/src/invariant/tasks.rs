@@ -4,10 +4,8 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
-use anyhow::ensure;
-use eventually::within;
+use eventually::{TIMEOUT, within};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -17,7 +15,6 @@ use crate::workload::http::{Answer, Http};
 
 /// The pool of the real agents' nodes: nothing else is placed there.
 pub const POOL: &str = "real";
-const TIMEOUT: Duration = Duration::from_secs(60);
 const KEPT: &str = "kept";
 const COUNT: u64 = 3;
 /// The exit code of the short tasks.
@@ -53,21 +50,23 @@ impl Tasks {
             body["Job"]["TaskGroups"][0]["RestartPolicy"] = json!({ "Attempts": 0, "Mode": "fail" });
             body["Job"]["TaskGroups"][0]["ReschedulePolicy"] = json!({ "Attempts": 0, "Unlimited": false });
         }
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
+        let attempt = async || {
             for address in &self.addresses {
-                let url = format!("{address}/v1/jobs");
-                if self.http.ask(Method::PUT, url, Some(&body)).await.is_ok_and(|answer| answer.ok()) {
-                    return Ok(());
+                let request =
+                    self.http.ask_within(TIMEOUT, Method::PUT, format!("{address}/v1/jobs"), Some(&body));
+                if request.await.is_ok_and(|answer| answer.ok()) {
+                    return true;
                 }
             }
-            ensure!(Instant::now() < deadline, "{id} could not be registered");
-        }
+            false
+        };
+        Ok(within(TIMEOUT, &format!("the registration of {id}"), attempt).await?)
     }
 
     async fn allocs(&self, id: &str) -> Vec<Value> {
         for address in &self.addresses {
-            let answer = self.http.get(format!("{address}/v1/job/{id}/allocations")).await;
+            let url = format!("{address}/v1/job/{id}/allocations");
+            let answer = self.http.ask_within(TIMEOUT, Method::GET, url, None).await;
             if let Ok(Answer { status: 200, body: Value::Array(allocs), .. }) = answer {
                 return allocs;
             }
