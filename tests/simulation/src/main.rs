@@ -74,7 +74,7 @@ fn replay(seed: u64) -> bool {
 fn print_violation(report: &Report) -> bool {
     let Some(broken) = &report.broken else { return true };
     println!(
-        "seed {}: {} broken after {} ms: {}\n  replay: cargo run --release -p simulation -- --seed {}{}",
+        "seed {}: {} broken after {} ms: {}\n  replay: $(deploy/quick-build simulation) --seed {}{}",
         report.seed,
         broken.promise,
         broken.at_ms,

@@ -52,22 +52,44 @@ struct Arguments {
     /// Tell the story in this file, and print its course.
     #[arg(long)]
     file: Option<std::path::PathBuf>,
+    /// Tell the story of this seed, and print its course.
+    #[arg(long, conflicts_with_all = ["file", "bugs", "first", "seeds"])]
+    seed: Option<u64>,
 }
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
-    let kept = match &arguments.file {
-        Some(path) => match std::fs::read_to_string(path) {
-            Ok(story) => tell(&story, true).inspect_err(|breach| println!("{breach}")).is_ok(),
+    let kept = match (&arguments.file, arguments.seed) {
+        (Some(path), _) => match std::fs::read_to_string(path) {
+            Ok(story) => tell_one(&story),
             Err(error) => {
                 eprintln!("cannot read {}: {error}", path.display());
                 false
             }
         },
-        None if arguments.bugs => find_planted(&arguments),
-        None => tell_many(&arguments),
+        (None, Some(seed)) => tell_one(&arguments.generator()(seed)),
+        (None, None) if arguments.bugs => find_planted(&arguments),
+        (None, None) => tell_many(&arguments),
     };
     if kept { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+impl Arguments {
+    /// The function that makes a story of the chosen kind from a seed.
+    fn generator(&self) -> fn(u64) -> String {
+        match self {
+            Arguments { regions: true, .. } => invent_regions,
+            Arguments { volumes: true, .. } => invent_volumes,
+            Arguments { pacing: true, .. } => invent_pacing,
+            Arguments { restores: true, .. } => invent_restores,
+            Arguments { accidents: true, .. } => invent_accidents,
+            _ => invent,
+        }
+    }
+}
+
+fn tell_one(story: &str) -> bool {
+    tell(story, true).inspect_err(|breach| println!("{breach}")).is_ok()
 }
 
 fn find_planted(arguments: &Arguments) -> bool {
@@ -98,14 +120,7 @@ fn find_planted(arguments: &Arguments) -> bool {
 fn tell_many(arguments: &Arguments) -> bool {
     let (start, next, told) = (Instant::now(), AtomicU64::new(0), AtomicU64::new(0));
     let found: Mutex<BTreeMap<&str, Vec<(u64, Breach)>>> = Mutex::default();
-    let invent = match arguments {
-        Arguments { regions: true, .. } => invent_regions,
-        Arguments { volumes: true, .. } => invent_volumes,
-        Arguments { pacing: true, .. } => invent_pacing,
-        Arguments { restores: true, .. } => invent_restores,
-        Arguments { accidents: true, .. } => invent_accidents,
-        _ => invent,
-    };
+    let invent = arguments.generator();
     let work = || {
         while arguments.time.is_none_or(|seconds| start.elapsed().as_secs() < seconds) {
             let number = next.fetch_add(1, Ordering::Relaxed);

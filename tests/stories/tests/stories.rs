@@ -1,4 +1,4 @@
-//! The short stories of mended faults, and a few generated ones. `.ci/soak` tells thousands.
+//! The short stories of mended faults, and a few generated ones. The soak tells thousands.
 
 /// Rules of the scheduler and the controllers, as scripts that state what they expect.
 mod rules {
@@ -15,13 +15,17 @@ use stories::{
     Excuse, invent, invent_accidents, invent_pacing, invent_regions, invent_restores, invent_volumes, tell,
 };
 
-#[test]
-fn mended_faults_stay_mended() {
-    let stories = include_str!("mended.txt").split("\n## ").skip(1);
-    let told = stories.map(|story| story.split_once('\n').unwrap_or((story, "")));
-    let broken: Vec<_> =
-        told.filter_map(|(title, story)| Some(format!("{title}: {}", tell(story, false).err()?))).collect();
-    assert!(broken.is_empty(), "{broken:#?}");
+/// One test for each story of `mended.txt`, named by its title. `build.rs` writes them.
+mod mended {
+    include!(concat!(env!("OUT_DIR"), "/mended.rs"));
+}
+
+fn keeps_every_promise(story: &str) {
+    if let Err(breach) = tell(story, false) {
+        // The output of a failed test then has every change that led to the breach.
+        let _same_breach = tell(story, true);
+        panic!("{breach}");
+    }
 }
 
 #[test]

@@ -1,34 +1,50 @@
-//! A few seeds for every test run; `cargo run --release -p simulation -- --seeds 10000` runs thousands.
+//! A few seeds for every test run, each as a test of its own. The soak runs thousands.
 
 mod history;
 
 use simulation::{Promise, run};
 
-#[test]
-fn every_promise_is_checked_and_holds() {
-    let mut checked = [0; Promise::COUNT];
-    for seed in 1..=24 {
-        let report = run(seed, false);
-        assert!(
-            report.broken.is_none(),
-            "replay: cargo run -p simulation -- --seed {seed}: {:?}",
-            report.broken
-        );
-        for (total, one) in checked.iter_mut().zip(report.checked) {
-            *total += one;
+/// Makes a module with one test for each seed, which calls the function of the module's name.
+macro_rules! for_each_seed {
+    ($check:ident: $($name:ident = $seed:literal),+ $(,)?) => {
+        mod $check {
+            $(#[test] fn $name() { super::$check($seed); })+
         }
-    }
-    for (promise, times) in Promise::ALL.into_iter().zip(checked) {
-        assert!(times > 0, "{promise} was never checked");
-    }
+    };
+}
+
+for_each_seed!(every_promise_holds:
+    seed_01 = 1, seed_02 = 2, seed_03 = 3, seed_04 = 4, seed_05 = 5, seed_06 = 6,
+    seed_07 = 7, seed_08 = 8, seed_09 = 9, seed_10 = 10, seed_11 = 11, seed_12 = 12,
+    seed_13 = 13, seed_14 = 14, seed_15 = 15, seed_16 = 16, seed_17 = 17, seed_18 = 18,
+    seed_19 = 19, seed_20 = 20, seed_21 = 21, seed_22 = 22, seed_23 = 23, seed_24 = 24,
+);
+
+fn every_promise_holds(seed: u64) {
+    let broken = run(seed, false).broken;
+    assert!(broken.is_none(), "replay: $(deploy/quick-build simulation) --seed {seed}: {broken:?}");
 }
 
 #[test]
-fn the_same_seed_gives_the_same_events() {
-    for seed in 100..106 {
-        let (one, other) = (run(seed, true), run(seed, true));
-        assert_eq!(one.events, other.events, "seed {seed}");
-        assert_eq!(one.trace, other.trace, "seed {seed}");
-        assert!(one.checked.iter().any(|times| *times > 0), "seed {seed} checked nothing");
+fn those_seeds_check_every_promise() {
+    let mut unchecked = Promise::ALL.to_vec();
+    for seed in 1..=24 {
+        let report = run(seed, false);
+        unchecked.retain(|promise| report.checked[*promise as usize] == 0);
+        if unchecked.is_empty() {
+            return;
+        }
     }
+    panic!("{unchecked:?} were never checked");
+}
+
+for_each_seed!(a_seed_gives_the_same_events:
+    seed_100 = 100, seed_101 = 101, seed_102 = 102, seed_103 = 103, seed_104 = 104, seed_105 = 105,
+);
+
+fn a_seed_gives_the_same_events(seed: u64) {
+    let (one, other) = (run(seed, true), run(seed, true));
+    assert_eq!(one.events, other.events);
+    assert_eq!(one.trace, other.trace);
+    assert!(one.checked.iter().any(|times| *times > 0), "the seed checked nothing");
 }
