@@ -39,6 +39,14 @@ impl Cluster {
         write(self.http.put(format!("{}{path}", self.address(number))).json(body)).await
     }
 
+    /// Sends a POST with a JSON body.
+    ///
+    /// # Errors
+    /// If the request fails.
+    pub async fn post(&self, number: usize, path: &str, body: &Value) -> anyhow::Result<Value> {
+        write(self.http.post(format!("{}{path}", self.address(number))).json(body)).await
+    }
+
     /// Sends a DELETE.
     ///
     /// # Errors

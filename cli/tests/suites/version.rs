@@ -1,5 +1,4 @@
-//! Cargo builds a package's program for tests only if the package has a test like this one. The target has the name of
-//! the suites, so that `cargo test --workspace --test suites` builds the program that they run.
+//! The binary says which release and which commit it is.
 
 use std::process::Command;
 
