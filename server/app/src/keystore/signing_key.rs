@@ -13,8 +13,8 @@ pub(super) fn make(mint: &Mint) -> io::Result<RsaPrivateKey> {
     RsaPrivateKey::new(&mut MintRng(mint), BITS).map_err(io::Error::other)
 }
 
-/// The key that all servers of a run of the tests begin with, which spares them that second. It is in the PEM file that
-/// `DROVER_TEST_SIGNING_KEY` names. `None` without the variable.
+/// The key that all servers of a run of the tests begin with, which spares them that second. It is in the file that
+/// `DROVER_TEST_SIGNING_KEY` names, as DER, which the previous release reads too. `None` without the variable.
 ///
 /// Clusters that share a key accept each other's signatures, so an optimized build always gets `None`.
 pub(super) fn of_test_run() -> Option<io::Result<RsaPrivateKey>> {
@@ -22,8 +22,8 @@ pub(super) fn of_test_run() -> Option<io::Result<RsaPrivateKey>> {
         return None;
     }
     // A server that a test has confined cannot open the file, and makes its own key.
-    let text = std::fs::read_to_string(std::env::var_os("DROVER_TEST_SIGNING_KEY")?).ok()?;
-    Some(RsaPrivateKey::from_pkcs8_pem(&text).map_err(io::Error::other))
+    let document = std::fs::read(std::env::var_os("DROVER_TEST_SIGNING_KEY")?).ok()?;
+    Some(RsaPrivateKey::from_pkcs8_der(&document).map_err(io::Error::other))
 }
 
 /// Adapts the mint to the random number interface of the RSA crate.
