@@ -113,6 +113,9 @@ pub struct Plan {
     pub repeat_for: Duration,
     /// Operations a second that the workload attempts.
     pub rate: f64,
+    /// The load pauses after so many operations, until the next fault begins. Otherwise a slow machine gets more work
+    /// the longer it takes to recover.
+    pub operations_per_fault: Option<u64>,
 }
 
 /// The usual load, in operations a second.
@@ -156,6 +159,14 @@ impl Plan {
             pause: Duration::from_millis(200 + mint.below(800)),
         };
         let steps = kinds.iter().map(step).collect();
-        Plan { seed, servers: 3, steps, stop_at_violation: false, repeat_for: Duration::ZERO, rate: RATE }
+        Plan {
+            seed,
+            servers: 3,
+            steps,
+            stop_at_violation: false,
+            repeat_for: Duration::ZERO,
+            rate: RATE,
+            operations_per_fault: None,
+        }
     }
 }

@@ -74,6 +74,8 @@ pub(crate) struct WorkerContext {
     stop: AtomicBool,
     /// Operations with a definite answer.
     answered: AtomicU64,
+    /// How many more operations may begin.
+    allowed: AtomicU64,
     /// The due time of the last claimed operation.
     due: Mutex<Instant>,
     record: Mutex<Record>,
@@ -99,10 +101,18 @@ impl WorkerContext {
         &self.options.addresses[usize::try_from(choice).unwrap_or(0)]
     }
 
-    /// Claims the next operation and waits until it is due. Returns `false` once the workload has stopped.
+    /// Claims the next operation and waits until it is due and allowed. Returns `false` once the workload has stopped.
     pub(crate) async fn turn(&self) -> bool {
-        sleep_until(self.next_due().into()).await;
-        !self.stop.load(Ordering::Relaxed)
+        loop {
+            sleep_until(self.next_due().into()).await;
+            if self.stop.load(Ordering::Relaxed) {
+                return false;
+            }
+            let take_one = |allowed: u64| allowed.checked_sub(1);
+            if self.allowed.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take_one).is_ok() {
+                return true;
+            }
+        }
     }
 
     fn next_due(&self) -> Instant {
@@ -133,6 +143,7 @@ impl Workload {
             began: Instant::now(),
             stop: AtomicBool::new(false),
             answered: AtomicU64::new(0),
+            allowed: AtomicU64::new(u64::MAX),
             due: Mutex::new(Instant::now()),
             record: Mutex::default(),
             options,
@@ -148,6 +159,11 @@ impl Workload {
             workers.push(tokio::spawn(services::work(context.clone(), number)));
         }
         Ok(Workload { context, workers })
+    }
+
+    /// Lets so many more operations begin, and then pauses the load until the next call. `None` lifts the limit.
+    pub fn allow(&self, operations: Option<u64>) {
+        self.context.allowed.store(operations.unwrap_or(u64::MAX), Ordering::Relaxed);
     }
 
     /// Operations that were answered so far.

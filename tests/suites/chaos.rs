@@ -11,10 +11,12 @@ const KINDS: [Kind; 6] =
 const RATE: f64 = 40.0;
 /// A busy machine cannot schedule at that rate, so the load slows down when the scheduler is this many evaluations behind.
 const BACKLOG_MAX: usize = 64;
+/// Ten seconds of the load, which is more than a fault and its recovery take on an idle machine.
+const OPERATIONS_PER_FAULT: u64 = 400;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn faults_under_load_break_no_promise() {
-    let plan = Plan { rate: RATE, ..Plan::of(1, &KINDS) };
+    let plan = Plan { rate: RATE, operations_per_fault: Some(OPERATIONS_PER_FAULT), ..Plan::of(1, &KINDS) };
     let options = Options {
         bin: tests::bin().to_owned(),
         dir: std::env::temp_dir(),

@@ -59,6 +59,7 @@ pub async fn run<S: Site>(site: &mut S, plan: &Plan) -> anyhow::Result<Outcome> 
         if caught() {
             break;
         }
+        workload.allow(plan.operations_per_fault);
         let injected = Instant::now();
         fault(site, &context, step).await?;
         outcome.count(step.kind, 1, Some(pulse.longest_pause(injected)));
