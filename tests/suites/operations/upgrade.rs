@@ -22,7 +22,9 @@ use super::{attempt, bin, id_of, logged, voters};
 const SERVERS: usize = 3;
 const CLIENTS: usize = 2;
 /// The level of the previous release.
-const PREVIOUS: FeatureLevel = FeatureLevel::RELEASE_0_3;
+const PREVIOUS: FeatureLevel = FeatureLevel::RELEASE_0_4;
+/// Until this build has a level of its own, there is nothing that it could refuse to the previous release.
+const HAS_NEW_LEVEL: bool = FeatureLevel::KNOWN.0 > PREVIOUS.0;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn running_work_survives_an_upgrade_in_any_order() {
@@ -42,7 +44,7 @@ async fn running_work_survives_an_upgrade_in_any_order() {
         older.remove(&agent);
         for leader in shuffled(SERVERS, &format!("{seed}/{stage}")) {
             lead(&cluster, leader).await;
-            if !older.is_empty() {
+            if HAS_NEW_LEVEL && !older.is_empty() {
                 too_early(&cluster, leader, &older, &backup).await;
             }
             work::use_the_previous_features(&cluster, &format!("stage{stage}-leader{leader}")).await;
@@ -55,7 +57,9 @@ async fn running_work_survives_an_upgrade_in_any_order() {
     work::finish(&cluster).await;
     replicas_are_equal_at(&cluster, FeatureLevel::KNOWN).await;
     none_has_ended(&mut cluster);
-    older_servers_stay_out(&mut cluster, &previous).await;
+    if HAS_NEW_LEVEL {
+        older_servers_stay_out(&mut cluster, &previous).await;
+    }
 }
 
 /// The numbers below `count`, in an order that depends only on `seed`.
@@ -111,7 +115,8 @@ async fn too_early(cluster: &Cluster, leader: usize, older: &BTreeSet<usize>, ba
         format!("the cluster is at level {PREVIOUS}; upgrade these servers first: {}", names.join(", "));
     let restore = ["operator", "snapshot", "restore", backup.to_str().unwrap()];
     let refusal = attempt(cluster, leader, &restore).unwrap_err();
-    let expected = if older.contains(&leader) { "this program knows only level 5" } else { &remedy };
+    let unknown = format!("this program knows only level {PREVIOUS}");
+    let expected = if older.contains(&leader) { &unknown } else { &remedy };
     assert!(refusal.contains(expected), "{refusal}");
 }
 
