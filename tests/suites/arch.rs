@@ -8,6 +8,7 @@ mod files;
 mod job_files;
 mod layers;
 mod licences;
+mod map;
 mod openapi;
 mod paths;
 mod purity;

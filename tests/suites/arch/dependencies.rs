@@ -1,135 +1,11 @@
-//! Compares `cargo metadata` with the arrows of `ARCHITECTURE.md`.
+//! Compares `cargo metadata` with the map of `ARCHITECTURE.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand};
 
-/// The crates that each crate may depend on, beside `sorting`. `tests`, `simulation`, `stories`, `growth` and `bench` may depend on any.
-const ARROWS: &[(&str, &[&str])] = &[
-    ("acl", &["gotext", "hcl1", "model"]),
-    ("hcl1", &[]),
-    ("sorting", &[]),
-    ("memory", &[]),
-    ("shipping", &["config", "model", "runtime", "transport", "workdir"]),
-    ("authority", &[]),
-    ("sidecar", &["model"]),
-    ("eventually", &[]),
-    ("require", &[]),
-    ("test-features", &[]),
-    ("test-cluster", &["model", "scheduler", "state"]),
-    ("cloud", &["gotext", "transport"]),
-    ("artifact", &["cloud"]),
-    ("gotext", &[]),
-    ("model", &["gotext"]),
-    ("filter", &["gotext"]),
-    ("jobspec", &["gotext"]),
-    ("sentinel", &["gotext"]),
-    ("template", &["gotext"]),
-    ("transport", &[]),
-    ("proto", &["gotext", "model", "transport"]),
-    ("api", &["gotext", "model"]),
-    ("state", &["model"]),
-    ("scheduler", &["gotext", "model", "state"]),
-    ("controllers", &["model", "scheduler", "state"]),
-    ("catalog", &["api", "filter", "gotext", "model", "state"]),
-    ("ui", &["acl", "api", "gotext", "model", "scheduler", "state"]),
-    ("runtime", &[]),
-    ("config", &["cloud", "gotext", "hcl1", "model", "runtime"]),
-    ("disk", &[]),
-    ("wal", &["disk", "model", "runtime"]),
-    ("tables", &["disk", "model", "runtime", "state"]),
-    ("raft", &["disk", "model", "proto", "runtime", "state", "tables", "transport", "wal"]),
-    (
-        "app",
-        &[
-            "acl",
-            "api",
-            "authority",
-            "catalog",
-            "cloud",
-            "config",
-            "controllers",
-            "filter",
-            "gotext",
-            "model",
-            "proto",
-            "raft",
-            "runtime",
-            "scheduler",
-            "sentinel",
-            "state",
-            "transport",
-            "workdir",
-        ],
-    ),
-    (
-        "server",
-        &[
-            "acl",
-            "api",
-            "app",
-            "catalog",
-            "config",
-            "controllers",
-            "filter",
-            "gotext",
-            "jobspec",
-            "model",
-            "proto",
-            "raft",
-            "runtime",
-            "scheduler",
-            "state",
-            "transport",
-            "ui",
-        ],
-    ),
-    ("workdir", &["model"]),
-    ("supervisor", &["artifact", "model", "runtime", "workdir"]),
-    ("drivers", &["config", "model", "runtime", "supervisor", "workdir"]),
-    (
-        "client-agent",
-        &[
-            "artifact",
-            "authority",
-            "cloud",
-            "config",
-            "drivers",
-            "gotext",
-            "model",
-            "proto",
-            "runtime",
-            "shipping",
-            "sidecar",
-            "supervisor",
-            "template",
-            "transport",
-            "workdir",
-        ],
-    ),
-    ("commands", &["api", "config", "gotext", "jobspec", "model", "runtime", "template", "transport"]),
-    ("import", &["api", "artifact", "client-agent", "commands", "config", "model", "template"]),
-    ("demo", &["api", "client-agent", "commands", "config", "model", "runtime"]),
-    (
-        "drover",
-        &[
-            "api",
-            "client-agent",
-            "cloud",
-            "commands",
-            "config",
-            "demo",
-            "gotext",
-            "import",
-            "memory",
-            "model",
-            "runtime",
-            "server",
-            "sidecar",
-            "transport",
-        ],
-    ),
-];
+use super::files::root;
+use super::map;
 
 /// Libraries and the only crates that may use them.
 const FENCED: [(&str, &[&str]); 6] = [
@@ -161,22 +37,20 @@ fn dependencies(metadata: &Metadata) -> BTreeMap<String, BTreeSet<String>> {
 }
 
 #[test]
-fn crates_depend_only_on_the_allowed_crates() {
-    let metadata = metadata();
+fn the_map_names_every_crate_and_what_it_depends_on() {
+    let (metadata, rows) = (metadata(), map::rows());
     let dependencies = dependencies(&metadata);
-    let members: BTreeSet<&str> = dependencies.keys().map(String::as_str).collect();
-    let known: BTreeSet<&str> = ARROWS
-        .iter()
-        .map(|(member, _)| *member)
-        .chain(["tests", "simulation", "stories", "growth", "bench"])
-        .collect();
-    assert_eq!(members, known, "every crate has a line in the list of arrows");
-    for (member, allowed) in ARROWS.iter().copied() {
-        let inside = dependencies[member].iter().filter(|name| members.contains(name.as_str()));
-        let forbidden: Vec<_> =
-            inside.filter(|name| *name != "sorting" && !allowed.contains(&name.as_str())).collect();
-        assert!(forbidden.is_empty(), "{member} must not depend on {forbidden:?}");
+    let members = metadata.workspace_packages();
+    for package in &members {
+        let folder = package.manifest_path.parent().unwrap();
+        let row = rows.iter().find(|row| root().join(&row.folder) == folder.as_std_path());
+        let row = row.unwrap_or_else(|| panic!("the map of ARCHITECTURE.md lacks {folder}"));
+        let Some(listed) = &row.dependencies else { continue };
+        let mut used = dependencies[package.name.as_str()].clone();
+        used.retain(|name| name != "sorting" && dependencies.contains_key(name));
+        assert_eq!(&used, listed, "Cargo.toml and the map of ARCHITECTURE.md differ about {}", package.name);
     }
+    assert_eq!(rows.len(), members.len(), "the map has a row that is no crate");
 }
 
 #[test]
