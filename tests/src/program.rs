@@ -15,7 +15,7 @@ pub fn find() -> anyhow::Result<PathBuf> {
     let mut places = own.ancestors().skip(1).take(2).map(|dir| dir.join("drover"));
     places
         .find(|path| path.is_file())
-        .context("drover is not built; run tests/run, or cargo with --workspace")
+        .context("drover is not built; run `tests/run suites`, or cargo with --workspace")
 }
 
 /// Like [`find`], for tests.
@@ -26,7 +26,7 @@ pub fn bin() -> &'static Path {
     static PATH: LazyLock<PathBuf> = LazyLock::new(|| {
         // Only other packages of the workspace turn this feature on.
         let whole_workspace = model::injected_faults::can_plant();
-        assert!(whole_workspace, "drover may be out of date; run tests/run, or cargo test with --workspace");
+        assert!(whole_workspace, "drover may be out of date; use `tests/run suites`");
         find().expect("a test of the workspace builds the program")
     });
     &PATH

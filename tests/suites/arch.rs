@@ -14,4 +14,5 @@ mod paths;
 mod purity;
 mod recorded;
 mod test_programs;
+mod tiers;
 mod wording;

@@ -14,7 +14,7 @@ mod terminal;
 
 use std::path::{Path, PathBuf};
 
-const REWRITE: &str = "DROVER_GOLDEN=write tests/run session::";
+const REWRITE: &str = "DROVER_GOLDEN=write tests/run suites session::";
 
 /// The directory of the session and its job files.
 pub(crate) fn place() -> PathBuf {
