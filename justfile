@@ -11,9 +11,9 @@ test *arguments:
 ci:
     bash .ci/run
 
-# The long checks; CONTRIBUTING.md says when to run them.
-soak minutes='60' *stages:
-    bash .ci/soak {{minutes}} {{stages}}
+# The long checks that have not passed on these sources; `just soak 20` works on them for 20 minutes.
+soak *arguments:
+    bash .ci/soak {{arguments}}
 
 # The same requests and command lines for Nomad and for Drover; docs/internals/comparing.md has the options.
 compare *arguments:
@@ -31,7 +31,7 @@ package *arguments:
 
 # The shell blocks of the README and the guides, or of the pages that are named.
 manual *pages:
-    cargo build --workspace --bins
+    cargo build --workspace --locked --bin drover --bin chaos
     python3 -B tests/manual/run.py target/debug/drover {{pages}}
 
 # The manual with a search, in target/book.
@@ -43,8 +43,9 @@ image:
 
 # The benchmark suite; `--nomad PATH` compares.
 bench *arguments:
-    cargo build --release -p drover -p bench
-    target/release/bench suite --bin target/release/drover {{arguments}}
+    .ci/optimized
+    cargo build --release --locked --package drover --package bench --bin bench
+    target/release/bench suite --bin "$(.ci/optimized)" {{arguments}}
 
 # Measures all that the page of benchmarks shows, and writes it there.
 figures *arguments: (bench '--nomad "$(command -v nomad)" --pictures docs/internals/pictures --page docs/internals/benchmarks.md' arguments)

@@ -1,0 +1,145 @@
+"""Checks that the soak keeps its results, and that it builds the optimized binary only when the product changes."""
+
+import signal
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from checkout import ROOT, Checkout
+from rig.wait import eventually
+
+ALL = ["first", "second", "third"]
+FAILED = 1
+UNFINISHED = 3
+
+
+class Soak(unittest.TestCase):
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory(prefix="soak with a space ")
+        self.addCleanup(folder.cleanup)
+        self.checkout = Checkout(Path(folder.name))
+
+    def expect(self, status: int, stages: list[str], *words: str) -> str:
+        """Runs the soak, which has to begin exactly these stages. Returns what it printed."""
+        done = self.checkout.soak(*words)
+        self.assertEqual((done.returncode, self.checkout.take_stages()), (status, stages), done.stdout + done.stderr)
+        return done.stdout
+
+    def test_a_stage_that_has_passed_runs_again_only_on_request(self) -> None:
+        self.assertIn("3 of 3 stages have passed", self.expect(0, ALL))
+        self.expect(0, [])
+        self.expect(0, ["second"], "--again", "second")
+        self.expect(0, ["last"], "--release")
+        self.expect(0, ALL, "--size", "61")
+        self.expect(0, [])
+
+    def test_an_interrupted_soak_goes_on_with_the_same_seed(self) -> None:
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGKILL):
+            with self.subTest(signal=number):
+                hold = self.checkout.write("target/hold-second")
+                with self.checkout.start_soak("--again") as soak:
+                    self.checkout.await_start("second")
+                    self.assertIn("another soak", self.checkout.soak().stderr)
+                    soak.signal(number)
+                    eventually("the end of the soak", soak.has_ended)
+                seed = self.checkout.take_seeds()["second"]
+                hold.unlink()
+                self.assertIn("left: second third", self.expect(UNFINISHED, [], "--status"))
+                self.assertEqual(self.checkout.soak().returncode, 0)
+                seeds = self.checkout.take_seeds()
+                self.assertEqual((sorted(seeds), seeds["second"]), (["second", "slow_build", "third"], seed))
+
+    def test_when_the_time_is_over_builds_stop_and_stages_finish(self) -> None:
+        holds = [self.checkout.write(f"target/hold-{step}") for step in ("first", "slow_build")]
+        with self.checkout.start_soak("0.01") as soak:
+            eventually("the end of the build", lambda: "s: interrupted" in soak.log.read_text())
+            for hold in holds:
+                hold.unlink()
+            eventually("the end of the soak", soak.has_ended)
+        self.assertIn("left: second third", soak.log.read_text())
+        self.assertEqual(self.checkout.take_stages(), ["first"])
+        self.expect(0, ["second", "third"])
+
+    def test_a_skipped_stage_has_not_passed(self) -> None:
+        skip = self.checkout.write("target/skip-first")
+        self.assertIn("skipped: first needs a teapot", self.expect(UNFINISHED, ALL))
+        skip.unlink()
+        self.expect(0, ["first"])
+
+    def test_a_stage_waits_for_its_build(self) -> None:
+        skip = self.checkout.write("target/skip-slow_build")
+        self.assertIn("the build slow_build needs a teapot", self.expect(UNFINISHED, ["first", "second"]))
+        skip.unlink()
+        self.checkout.write("target/fail-slow_build")
+        self.assertIn("FAILED: the build slow_build", self.expect(FAILED, []))
+
+    def test_a_failed_stage_keeps_its_seed_and_its_failure_is_not_forgotten(self) -> None:
+        failure = self.checkout.write("target/fail-first")
+        self.assertEqual(self.checkout.soak().returncode, FAILED)
+        seed = self.checkout.take_seeds()["first"]
+        self.checkout.write("docs/README.md")
+        self.expect(FAILED, ["second", "first"])
+        failure.unlink()
+        self.assertIn(f"passed, but FAILED before: first with seed {seed}", self.expect(0, ["first"]))
+
+    def test_a_change_repeats_the_stages_that_depend_on_it(self) -> None:
+        self.expect(0, ALL)
+        for path, stages in [
+            ("docs/README.md", ["second"]),
+            ("tests/first/run.py", ["first"]),
+            ("bench/src/main.rs", []),
+            ("tests/unclaimed/run.py", ALL),
+            ("crates/model/src/lib.rs", ALL),
+            ("crates/ui/assets/help.md", ALL),
+        ]:
+            with self.subTest(path):
+                self.checkout.write(path, "changed")
+                self.expect(0, stages)
+        script = self.checkout.root / ".ci/soak-stages"
+        script.write_text(script.read_text().replace("follow_orders third;", "follow_orders third; true;"))
+        self.expect(0, ["third"])
+
+    def test_a_pass_does_not_count_if_the_sources_changed_under_it(self) -> None:
+        hold = self.checkout.write("target/hold-first")
+        with self.checkout.start_soak("first") as soak:
+            self.checkout.await_start("first")
+            added = self.checkout.write("tests/first/run.py")
+            hold.unlink()
+            eventually("the end of the soak", soak.has_ended)
+        added.unlink()
+        self.checkout.take_stages()
+        self.expect(0, ["first"], "first")
+
+    def test_a_damaged_record_means_that_the_stage_is_left(self) -> None:
+        self.expect(0, ALL)
+        self.checkout.write("target/soak/first.json", '{"inputs": ')
+        self.expect(0, ["first"])
+
+    def test_only_a_change_of_the_product_needs_a_new_optimized_build(self) -> None:
+        def optimized() -> tuple[str, list[str]]:
+            return Path(self.checkout.run(".ci/optimized").stdout.strip()).read_text(), self.checkout.take_stages()
+
+        self.assertEqual(optimized(), ("the product", ["cargo"]))
+        for path in ("README.md", "docs/README.md", "tests/suites/main.rs", "crates/model/tests/a.rs", "bench/a.rs"):
+            self.checkout.write(path, "changed")
+        self.assertEqual(optimized(), ("the product", []))
+        self.checkout.write("crates/model/src/lib.rs", "a fix")
+        self.assertEqual(optimized(), ("a fix", ["cargo"]))
+
+
+class RealStages(unittest.TestCase):
+    def test_each_has_a_lane_and_names_builds_and_paths_that_exist(self) -> None:
+        listing = subprocess.run([ROOT / ".ci/soak-stages", "--list"], capture_output=True, text=True, check=True)
+        rows = [line.split("\t") for line in listing.stdout.splitlines()]
+        builds = {name for kind, name, *_ in rows if kind == "build"}
+        self.assertGreater(len(rows), len(builds))
+        for _, name, lane, needs, reads, _ in rows:
+            with self.subTest(name):
+                self.assertIn(lane, ("computing", "apart", "timed"))
+                self.assertLessEqual(set(needs.split()), builds)
+                self.assertEqual([path for path in reads.split() if "*" not in path and not (ROOT / path).exists()], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
