@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use eventually::within;
 use reqwest::Method;
 use serde_json::json;
 
@@ -47,12 +48,13 @@ fn reports_lost_contact(stale: &Answer) -> bool {
     stale.ok() && (stale.known_leader == Some(false) || stale.last_contact.is_some_and(|ms| ms > 1_000))
 }
 
-/// Returns the first stale read that reports lost contact, or else the last response. `None` if a read gets none.
+/// Returns the first stale read that reports lost contact, or else the last response. `None` if there is no response.
 async fn stale(http: &Http, address: &str) -> Option<Answer> {
+    let url = format!("{address}/v1/jobs?per_page=1&stale");
     let mut last = None;
     for _ in 0..STALE_READS {
-        let url = format!("{address}/v1/jobs?per_page=1&stale");
-        let answer = http.ask_within(eventually::TIMEOUT, Method::GET, url, None).await.ok()?;
+        let read = || http.ask_within(eventually::TIMEOUT, Method::GET, url.clone(), None);
+        let Ok(answer) = within(eventually::TIMEOUT, &url, read).await else { break };
         if reports_lost_contact(&answer) {
             return Some(answer);
         }
