@@ -8,18 +8,21 @@ mod banner;
 mod client;
 mod consul_search;
 mod data_dir;
+mod departure;
 mod discovery;
 mod error;
 mod expiry;
 mod leftovers;
 mod listeners;
 mod look_ups;
+mod membership;
 mod memory;
 mod metric_sinks;
 mod nomad_state;
 mod origin;
 mod proxy;
 mod reload;
+mod renewal;
 mod seeds;
 mod server;
 mod settings;
@@ -28,8 +31,10 @@ mod systemd;
 mod telemetry;
 mod through_consul;
 pub(crate) mod tls;
+mod warnings;
 
 pub(crate) use client::client_errors;
+pub(crate) use membership::is_only_server;
 
 use crate::command::agent::AgentArgs;
 use commands::console::Console;
@@ -37,7 +42,6 @@ use consul_search::ConsulSearch;
 use data_dir::DataDir;
 use error::AgentError;
 use futures::FutureExt;
-use model::node::DrainStrategy;
 use proxy::Local;
 use reload::Reloader;
 use runtime::task::{restarting, vital};
@@ -70,9 +74,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     let config = &settings.config;
     nomad_state::refuse(config)?;
     if args.end_tasks {
-        let engines = client::engines(config)?;
-        let (state, allocs) = (config.client_state_dir(), config.alloc_dir());
-        return client_agent::end_tasks(&state, &allocs, engines).await.map_err(AgentError::EndTasks);
+        return end_tasks(config).await;
     }
     let transport = Transport::default();
     let tls_warnings = tls::load(config, &transport)?;
@@ -81,7 +83,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     let process = Arc::new(runtime::metrics::Process::started());
     Metrics::global().configure(telemetry::settings(config));
     Metrics::global().register(&process);
-    runtime::task::spawn(vital("certificates", expiry::announce(transport.clone())));
+    runtime::task::spawn(vital("certificates", expiry::announce(transport.clone(), config.tls.managed)));
     let shutdown = Shutdown::new();
     shutdown.end_on_signals().map_err(AgentError::Signals)?;
     // Before the start, or a reload that comes during it would end the process.
@@ -104,17 +106,13 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     for warning in settings.warnings.iter().chain(&tls_warnings) {
         tracing::warn!("{warning}");
     }
-    let (http, client) = (running.http.clone(), running.client.clone());
-    let reloader = Reloader {
-        args: args.clone(),
-        certificate_names: commands::certificate::names_in(&config.tls.cert_file),
-        started_with: config.clone(),
-        written_at_start: settings.written.clone(),
-        addresses: running.sockets.clone(),
-        http,
-        client,
-        named_servers: running.named_servers.clone(),
-    };
+    let reloader = Reloader::new(args, &settings, &running);
+    if let Some(renewal) = renewal::Renewal::of(&settings, &running, reloader.additional_names.subscribe()) {
+        let shutdown = shutdown.clone();
+        let renewing = restarting("renewal", move || renewal.clone().run(shutdown.clone()));
+        running.front.spawn(running.cancel.child_token().run_until_cancelled_owned(renewing));
+    }
+    warnings::Warnings::of(config, &running).start(&running);
     let listening =
         runtime::task::spawn(vital("signals", on_signals(signals, asked, reloader, trace, shutdown.clone())));
     if config.client.drain_on_shutdown.is_some() && !config.leave_on_interrupt {
@@ -130,20 +128,21 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         shutdown::Reason::Terminate => config.leave_on_terminate,
         shutdown::Reason::Requested => false,
     };
-    if let Some((client, drain)) =
-        running.client.as_ref().zip(config.client.drain_on_shutdown.as_ref()).filter(|_| leaves)
-    {
-        let deadline_ns =
-            if drain.force { -1 } else { i64::try_from(drain.deadline.as_nanos()).unwrap_or(i64::MAX) };
-        let drain =
-            DrainStrategy { deadline_ns, ignore_system_jobs: drain.ignore_system_jobs, ..Default::default() };
-        systemd::with_more_time(client.drain(drain)).await;
+    if let Some(client) = &running.client {
+        departure::prepare(client, config, leaves).await;
     }
     running.stop(leaves).await;
     if let Ok(trace) = listening.await {
         trace.shutdown().await;
     }
     Ok(())
+}
+
+/// Stops the tasks that an earlier agent has left running.
+pub(crate) async fn end_tasks(config: &config::Config) -> Result<(), AgentError> {
+    let engines = client::engines(config)?;
+    let (state, allocs) = (config.client_state_dir(), config.alloc_dir());
+    client_agent::end_tasks(&state, &allocs, engines).await.map_err(AgentError::EndTasks)
 }
 
 /// The running components of an agent.
@@ -191,6 +190,7 @@ impl Running {
             let options = client_agent::Options {
                 transport,
                 consul_beside: beside.clone(),
+                machine_id: settings.grant.as_ref().map(|grant| grant.machine.id),
                 ..client::options(settings, &data_dir, &addresses)?
             };
             let started = client_agent::start(options, components.child_token()).await;
@@ -226,12 +226,13 @@ impl Running {
         let telemetry = config.telemetry.clone();
         until_stop(restarting("metric-sinks", move || metric_sinks::push(telemetry.clone())));
         if let Some(server) = &server {
+            let budget_mb = config.limits.http_answer_memory_mb;
             let (config, app, cancel) = (config.clone(), server.app().clone(), components.child_token());
             front.spawn(restarting("seeds", move || {
                 seeds::watch(config.clone(), app.clone(), cancel.clone())
             }));
             let app = server.app().clone();
-            until_stop(restarting("memory", move || memory::watch(app.clone())));
+            until_stop(restarting("memory", move || memory::watch(app.clone(), budget_mb)));
         }
         let named_servers = watch::Sender::new(client::servers(config, &addresses));
         let app = server.as_ref().map(|server| server.app().clone());

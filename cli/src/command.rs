@@ -1,6 +1,7 @@
 //! The commands that use the server's or the client agent's code, and the tree of all commands.
 
 pub(crate) mod agent;
+mod cluster;
 mod config;
 #[cfg(test)]
 mod reference;
@@ -17,6 +18,7 @@ pub(crate) fn root() -> Command {
         agent: agent::command(),
         version: version::command(),
         demo: demo::command(),
+        cluster: cluster::command(),
         config: config::command(),
         import: import::command(crate::agent::client_errors),
         operator_snapshot: snapshot::command(),

@@ -2,6 +2,7 @@
 
 mod drain;
 pub(crate) mod end_tasks;
+mod halt;
 mod lock;
 mod signals;
 mod start;
@@ -88,6 +89,7 @@ struct Inner {
     _metrics: Arc<ClientMetrics>,
     /// The configured addresses of servers.
     servers: watch::Sender<Vec<String>>,
+    told_servers: watch::Receiver<proto::v1::ServerList>,
     server: watch::Receiver<Option<SocketAddr>>,
     tracker: TaskTracker,
     allocations: mpsc::Sender<allocations::Message>,
@@ -122,26 +124,25 @@ impl ClientAgent {
         self.inner.allocs.consul.set_id_prefix(new.service_id_prefix);
         let tasks = Arc::clone(&self.inner.allocs.tasks);
         runtime::task::spawn(async move { tasks.secret_plugins.find(&tasks.node).await });
-        self.inner.responder.node.change(|node| {
+        self.inner.responder.volumes.configure(new.host_volumes, |node| {
             (node.tls_enabled, node.meta) = (new.tls_enabled, new.meta);
             crate::node::fingerprint::measure(&options, node);
-            node.host_volumes.retain(|name, _| node.dynamic_volumes.contains_key(name));
-            for (name, volume) in new.host_volumes {
-                if node.dynamic_volumes.contains_key(&name) {
-                    tracing::error!(
-                        volume = name,
-                        "a dynamic volume has the name of this host_volume, and stays"
-                    );
-                } else {
-                    node.host_volumes.insert(name, volume);
-                }
-            }
         });
     }
 
     /// Replaces [`Options::servers`] until the next reload. The session with a server goes on.
     pub fn set_servers(&self, servers: Vec<String>) {
         self.inner.servers.send_replace(servers);
+    }
+
+    /// The entries that [`Options::servers`] has now.
+    pub fn configured_servers(&self) -> Vec<String> {
+        self.inner.servers.borrow().clone()
+    }
+
+    /// The cluster's servers and their CA, as the last session has named them.
+    pub fn told_servers(&self) -> proto::v1::ServerList {
+        self.inner.told_servers.borrow().clone()
     }
 
     pub fn node_id(&self) -> NodeId {
@@ -151,6 +152,11 @@ impl ClientAgent {
     /// The node as it is registered with the servers.
     pub fn node(&self) -> Arc<model::Node> {
         self.inner.responder.node.now()
+    }
+
+    /// Reports a fault that the rest of the agent has found, or its end.
+    pub fn set_fault(&self, kind: model::condition::ConditionKind, text: Option<String>) {
+        self.inner.responder.node.set_fault(kind, text);
     }
 
     /// Handles a `/v1/client` request; `target` is the path and query. The caller must have authorized it.
@@ -214,6 +220,12 @@ impl ClientAgent {
     /// eligible again when its next agent registers.
     pub fn drain(&self, drain: model::node::DrainStrategy) -> BoxFuture<'_, ()> {
         drain::before_shutdown(&self.inner.allocs, drain).boxed()
+    }
+
+    /// Stops all tasks for the machine's shutdown, and waits for that. This agent starts none afterwards, so call
+    /// [`ClientAgent::shutdown`] next. The next agent starts them again once a server has confirmed their allocations.
+    pub fn halt_tasks(&self) -> BoxFuture<'_, ()> {
+        halt::all_tasks(&self.inner.allocs).boxed()
     }
 
     /// Stops the agent. Tasks keep running for the next agent to recover, except in development mode, which kills them

@@ -33,8 +33,11 @@ mod node {
     pub(crate) mod cores;
     pub(crate) mod csi;
     pub(crate) mod devices;
+    pub(crate) mod disk_probe;
+    pub(crate) mod disk_survey;
     pub(crate) mod disk_watch;
     pub(crate) mod fingerprint;
+    pub(crate) mod firmware;
     pub(crate) mod identity;
     pub(crate) mod live;
     pub(crate) mod marks;
@@ -42,6 +45,7 @@ mod node {
     pub(crate) mod secret_plugins;
     pub(crate) mod signing;
     pub(crate) mod store;
+    pub(crate) mod task_addresses;
     pub(crate) mod tokens;
     pub(crate) mod volumes;
 }
@@ -56,6 +60,7 @@ mod task {
     mod csi_plugin;
     pub(crate) mod env;
     pub(crate) mod event;
+    pub(crate) mod halt;
     pub(crate) mod hook;
     pub(crate) mod identities;
     pub(crate) mod interpolate;
@@ -64,6 +69,7 @@ mod task {
     mod key_walk;
     pub(crate) mod lifecycle;
     pub(crate) mod mesh;
+    pub(crate) mod oom;
     pub(crate) mod ports;
     mod redaction;
     pub(crate) mod resolv_conf;
@@ -74,6 +80,7 @@ mod task {
     pub(crate) mod scope;
     mod secret_blocks;
     pub(crate) mod services;
+    mod short_names;
     pub(crate) mod template_changes;
     pub(crate) mod template_data;
     pub(crate) mod templates;
@@ -100,6 +107,8 @@ mod alloc {
     mod max_run_duration;
     mod mesh_member;
     mod network_lease;
+    pub(crate) mod network_watch;
+    pub(crate) mod oom_watch;
     pub(crate) mod outbox;
     pub mod reconcile;
     mod record;

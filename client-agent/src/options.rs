@@ -60,6 +60,8 @@ pub struct Options {
     pub transport: transport::Transport,
     /// A new node takes the machine's UUID as its id.
     pub id_from_host: bool,
+    /// The id under which the machine has joined its cluster. Its node must have the same.
+    pub machine_id: Option<model::NodeId>,
     /// CPU of the node, MHz, instead of what is measured.
     pub cpu_total_compute: Option<i64>,
     /// Memory of the node, MiB, instead of what is measured.
@@ -136,6 +138,10 @@ pub struct Options {
     pub templates: config::Template,
     /// Where DNS for services listens, if it does.
     pub dns: Option<std::net::SocketAddr>,
+    /// A DNS name without a namespace covers only the asker's.
+    pub separate_namespaces: bool,
+    /// Tasks get the services of their namespace in `/etc/hosts`.
+    pub short_names: bool,
     pub consul: config::Consul,
     pub vault: config::Vault,
     /// Longest time that a task gets between its kill signal and SIGKILL, ns.
@@ -227,6 +233,7 @@ impl Default for Options {
             intro_token: String::new(),
             transport: transport::Transport::default(),
             id_from_host: false,
+            machine_id: None,
             cpu_total_compute: None,
             memory_total_mb: None,
             disk_total_mb: None,
@@ -269,6 +276,8 @@ impl Default for Options {
             mock_driver_enabled: false,
             templates: Default::default(),
             dns: None,
+            separate_namespaces: false,
+            short_names: false,
             consul: Default::default(),
             vault: Default::default(),
             max_kill_timeout_ns: 30_000_000_000,

@@ -79,6 +79,8 @@ pub(crate) struct Session {
     pub(crate) contact: watch::Sender<Option<i64>>,
     /// The server that holds the session.
     pub(crate) server: watch::Sender<Option<SocketAddr>>,
+    /// The cluster's servers, as the last session has named them.
+    pub(crate) told_servers: watch::Sender<v1::ServerList>,
     pub(crate) cancel: CancellationToken,
     pub(crate) secret: String,
     pub(crate) marks: Marks,
@@ -124,10 +126,19 @@ impl Session {
                     backoff.reset();
                     clock::set(established.welcome.time_ns);
                     self.store.put_clock_correction(clock::correction_ns());
+                    // Only an operator can have let a refused copy in.
+                    if self.marks.is_refused() {
+                        self.responder.firmware.admit_or_warn();
+                    }
                     self.marks.admitted();
                     self.access.learn(established.welcome.access.clone());
                     self.answers.ask_per_task(established.welcome.access.is_some());
-                    servers.learn(&established.welcome.servers);
+                    self.told_servers.send_replace(v1::ServerList {
+                        addresses: established.welcome.servers.clone(),
+                        ..Default::default()
+                    });
+                    self.signing.learn_keys(established.welcome.root_keys.clone());
+                    self.responder.node_tokens.renew_if_key_is_lost(&self.signing);
                     self.consul.decide(&established.welcome);
                     tracing::info!(server = %address, "session established");
                     self.server.send_replace(Some(address));
@@ -138,6 +149,7 @@ impl Session {
                         .send(allocations::Message::Epoch(established.welcome.epoch.clone()))
                         .await;
                     let why = self.serve_connection(address, established, node).await;
+                    servers.learn(&self.told_servers.borrow().addresses);
                     servers.left = self.server.send_replace(None);
                     self.contact.send_replace(Some(now_ns()));
                     tracing::warn!(server = %address, why, "session ended");
@@ -228,6 +240,7 @@ impl Session {
                             let store = self.store.clone();
                             runtime::task::spawn(async move { store.flush().await });
                         }
+                        Some(ServerBody::Servers(list)) => drop(self.told_servers.send_replace(list)),
                         Some(ServerBody::Signed(signed)) => self.signing.take(signed),
                         Some(ServerBody::Refused(refused)) => {
                             tracing::error!(reason = refused.reason, "the server ended the session");

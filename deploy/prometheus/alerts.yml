@@ -1,57 +1,114 @@
 # Alert rules for the agents of one region. Name this file in `rule_files`, and scrape with `honor_labels: true`.
-# Only the leader has most of these series, so the rules leave out which server it is. They look back for two minutes,
-# because no server has the series during an election.
+# Only the leader has most of these series, so the rules leave out which server it is. While no server has them, as in an
+# election, the rules look back for two minutes. `nomad_attention_ending` marks trouble that is over, but still listed.
 groups:
   - name: drover
     rules:
       - alert: DroverJobNeedsAttention
-        expr: max without (instance, host, state, stalled) (last_over_time(nomad_attention_job{parent_id=""}[2m]))
+        expr: |
+          max without (instance, host, state, stalled) (
+            nomad_attention_job{parent_id=""}
+            unless on (namespace, job) nomad_attention_ending
+            or last_over_time(nomad_attention_job{parent_id=""}[2m])
+            and on () absent(nomad_attention_items)
+          )
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: Job {{ $labels.job }} in {{ $labels.namespace }} needs attention; `drover job explain` says why.
       - alert: DroverRunsNeedAttention
-        expr: count by (namespace, parent_id) (last_over_time(nomad_attention_job{parent_id!=""}[2m]))
+        expr: |
+          count by (namespace, parent_id) (
+            nomad_attention_job{parent_id!=""}
+            unless on (namespace, job) nomad_attention_ending
+            or last_over_time(nomad_attention_job{parent_id!=""}[2m])
+            and on () absent(nomad_attention_items)
+          )
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: Runs of job {{ $labels.parent_id }} in {{ $labels.namespace }} need attention.
       - alert: DroverNodeUnreachable
-        expr: max by (node) (last_over_time(nomad_attention_node{state=~"down|disconnected"}[2m]))
+        expr: |
+          max by (node) (
+            nomad_attention_node{state=~"down|disconnected"}
+            unless on (node_id) nomad_attention_ending
+            or last_over_time(nomad_attention_node{state=~"down|disconnected"}[2m])
+            and on () absent(nomad_attention_items)
+          )
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: Node {{ $labels.node }} does not answer.
       - alert: DroverNodeTakesNoWork
-        expr: max by (node) (last_over_time(nomad_attention_node{state!~"down|disconnected|ready"}[2m]))
+        expr: |
+          max by (node) (
+            nomad_attention_node{state!~"down|disconnected|ready"}
+            unless on (node_id) nomad_attention_ending
+            or last_over_time(nomad_attention_node{state!~"down|disconnected|ready"}[2m])
+            and on () absent(nomad_attention_items)
+          )
         for: 60m
         labels: { severity: warning }
         annotations:
           summary: Node {{ $labels.node }} has taken no work for an hour.
       - alert: DroverNodeIsImpaired
-        expr: max by (node, kind) (last_over_time(nomad_attention_node{kind=~"copied|unknown|cannot write|address changed|clock is off"}[2m]))
+        expr: |
+          max by (node, kind) (
+            nomad_attention_node{kind=~"copied|cannot write|network broken|volume missing|unknown|address changed|clock is off|logs not shipped"}
+            unless on (node_id) nomad_attention_ending
+            or last_over_time(nomad_attention_node{kind=~"copied|cannot write|network broken|volume missing|unknown|address changed|clock is off|logs not shipped"}[2m])
+            and on () absent(nomad_attention_items)
+          )
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: "Node {{ $labels.node }} needs attention: {{ $labels.kind }}."
       - alert: DroverAlertsIncomplete
-        expr: max by (kind) (last_over_time(nomad_attention_items[2m])) > 1000
+        expr: |
+          max by (kind) (
+            nomad_attention_items
+            or last_over_time(nomad_attention_items[2m])
+            and on () absent(nomad_attention_items)
+          ) > 1000
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: Not every {{ $labels.kind }} that needs attention has a series.
       - alert: DroverVolumeWaits
-        expr: max by (namespace, volume) (last_over_time(nomad_attention_volume[2m]))
+        expr: |
+          max by (namespace, volume) (
+            nomad_attention_volume
+            or last_over_time(nomad_attention_volume[2m])
+            and on () absent(nomad_attention_items)
+          )
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: Volume {{ $labels.volume }} waits; `drover volume status` says why.
       - alert: DroverClusterNeedsAttention
-        expr: max by (kind) (last_over_time(nomad_attention_items{kind!~"job|node|volume"}[2m])) > 0
+        expr: |
+          max by (kind) (
+            nomad_attention_items{kind!~"job|node|volume"}
+            unless on (kind) nomad_attention_ending
+            or last_over_time(nomad_attention_items{kind!~"job|node|volume"}[2m])
+            and on () absent(nomad_attention_items)
+          ) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: The web interface has a warning about the {{ $labels.kind }}.
+          summary: Something is wrong with the {{ $labels.kind }}; `drover operator attention` says what.
+      - alert: DroverWarning
+        expr: |
+          max by (subject, name, kind) (
+            nomad_attention_warning
+            or last_over_time(nomad_attention_warning[2m])
+            and on () absent(nomad_attention_items)
+          )
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Warning for {{ $labels.subject }} {{ $labels.name }}: {{ $labels.kind }}."
       - alert: DroverHasNoLeader
         expr: absent(nomad_raft_is_leader == 1)
         for: 2m
@@ -65,7 +122,12 @@ groups:
         annotations:
           summary: The disk of server {{ $labels.instance }} is full.
       - alert: DroverVersionHeld
-        expr: max by (namespace, job) (last_over_time(nomad_held_seconds[2m])) > 3600
+        expr: |
+          max by (namespace, job) (
+            nomad_held_seconds
+            or last_over_time(nomad_held_seconds[2m])
+            and on () absent(nomad_attention_items)
+          ) > 3600
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -37,6 +37,9 @@ pub const MESSAGE_MAX: usize = 16 << 20;
 /// The most queries of templates that one session may have open.
 pub const QUESTIONS_MAX: usize = 100_000;
 
+/// The key of a task's `meta` that asks its agent for the API on a TCP port.
+pub const API_PORT_KEY: &str = "drover_api_port";
+
 impl v1::HttpRequestFrame {
     /// What a server signs once it has authorized a request: the session and every field but the signature.
     pub fn claim(&self, session: &v1::SessionAccess) -> Vec<u8> {

@@ -39,6 +39,8 @@ pub enum Topic {
     Raft,
     /// Small HTTP requests that a server forwards to the leader.
     Relay,
+    /// One request to join or to renew a certificate. The TLS handshake selects it, so it has no greeting.
+    Enrollment,
 }
 
 /// A failed request.

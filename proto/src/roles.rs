@@ -25,7 +25,7 @@ const LOGGED_NAME_MAX: usize = 100;
 ///
 /// # Errors
 /// Permission denied. The reason is logged.
-pub fn admit_call(peer: Peer, path: &str) -> Result<(), Status> {
+pub fn admit_call(peer: &Peer, path: &str) -> Result<(), Status> {
     let also: &[Role] = match path {
         _ if FORWARDING.contains(&path) => &[Role::Client, Role::ForeignServer],
         _ if OF_CLIENTS.contains(&path) => &[Role::Client],
@@ -35,15 +35,16 @@ pub fn admit_call(peer: Peer, path: &str) -> Result<(), Status> {
     require(peer, also, path)
 }
 
-pub(crate) fn admit_connection(peer: Peer, topic: Topic) -> Result<(), Status> {
+pub(crate) fn admit_connection(peer: &Peer, topic: Topic) -> Result<(), Status> {
     match topic {
         Topic::Raft => require(peer, &[], "a raft connection"),
         Topic::Relay => require(peer, &[Role::Client, Role::ForeignServer], "a relay connection"),
+        Topic::Enrollment => Ok(()),
     }
 }
 
 /// Admits the servers of this region, and the roles in `also`.
-fn require(peer: Peer, also: &[Role], what: &str) -> Result<(), Status> {
+fn require(peer: &Peer, also: &[Role], what: &str) -> Result<(), Status> {
     if peer.role >= Role::Server || also.contains(&peer.role) {
         return Ok(());
     }

@@ -74,6 +74,7 @@ impl Server {
         let background = Background::start().map_err(StartError::Threads)?;
         let raft = raft::start(options.raft.clone()).await.map_err(StartError::Raft)?;
         let app = App::new(options, raft);
+        app::machines::install_roster(&app);
         let tasks = TaskTracker::new();
         let http_app = http::HttpApp::new(app.clone(), http_options);
         for listener in listeners.rpc {

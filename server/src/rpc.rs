@@ -1,6 +1,7 @@
 //! The RPC listener for raft peers, other servers, other regions and client agents.
 
 pub mod agent;
+mod enroll;
 mod federation;
 mod peer;
 mod template_data;
@@ -48,7 +49,7 @@ pub(crate) async fn serve(app: Arc<HttpApp>, listener: TcpListener, cancel: Canc
 
 /// Refuses a call before its body is read, unless the peer's role allows the method.
 async fn require_role(Extension(peer): Extension<Peer>, request: Request, next: Next) -> Response {
-    match proto::roles::admit_call(peer, request.uri().path()) {
+    match proto::roles::admit_call(&peer, request.uri().path()) {
         Ok(()) => next.run(request).await,
         Err(status) => status.into_http(),
     }
@@ -62,5 +63,6 @@ fn handler(app: Arc<HttpApp>, peers: peer::PeerService) -> Handler {
             Box::pin(std::future::ready(()))
         }
         Topic::Relay => Box::pin(peers.clone().serve_connection(stream)),
+        Topic::Enrollment => Box::pin(enroll::serve(Arc::clone(&app), stream)),
     })
 }

@@ -72,7 +72,10 @@ impl Storage {
     /// # Errors
     /// Fails on I/O errors.
     pub fn set_fault(&self, call: &str, volume: &str, fault: &str) -> io::Result<()> {
-        fs::write(self.dir.join(format!("faults/{call}.{volume}")), fault)
+        // The plugin would take a file that is still empty for the end of the fault.
+        let next = self.dir.join(format!("faults/next.{call}.{volume}"));
+        fs::write(&next, fault)?;
+        fs::rename(next, self.dir.join(format!("faults/{call}.{volume}")))
     }
 
     pub fn calls(&self, volume: &str) -> Vec<Call> {

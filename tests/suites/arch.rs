@@ -1,5 +1,6 @@
 //! Checks the rules of `ARCHITECTURE.md` and `CONTRIBUTING.md`, and that the manual is current.
 
+mod conditions;
 mod configuration;
 mod decisions;
 mod dependencies;

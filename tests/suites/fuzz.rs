@@ -1,6 +1,7 @@
 //! Briefly fuzzes every decoder of external input; see `harness.rs`.
 
 mod budgets;
+mod enrolling;
 mod harness;
 mod paths;
 mod request;

@@ -6,6 +6,8 @@
 mod acl;
 mod agent_info;
 mod alloc;
+pub mod cluster;
+mod context;
 mod deployment;
 mod eval;
 mod fmt;
@@ -45,6 +47,7 @@ pub struct Supplied {
     pub agent: Command,
     pub version: Command,
     pub demo: Command,
+    pub cluster: Command,
     pub config: Command,
     pub import: Command,
     pub operator_snapshot: Command,
@@ -56,6 +59,7 @@ pub fn root(supplied: Supplied) -> Command {
         supplied.agent,
         supplied.version,
         supplied.demo,
+        supplied.cluster,
         job::command(),
         node::command(),
         alloc::command(),
@@ -74,6 +78,7 @@ pub fn root(supplied: Supplied) -> Command {
         supplied.config,
         acl::command(),
         login::command(),
+        context::command(),
         volume::command(),
         plugin::command(),
         quota::command(),

@@ -2,7 +2,7 @@
 //!
 //! A closed output ends the command silently, as a pipe into `head` expects.
 
-use crate::args::General;
+use crate::args::{Connection, General};
 use crate::http::{ApiClient, HttpError};
 use crate::output::{Paint, screened};
 use std::io::{BufRead, IsTerminal, Write};
@@ -17,6 +17,8 @@ pub struct Failure {
     pub exit: u8,
 }
 
+const NEEDS_TLS: &str = "\nThis agent uses TLS. Save a connection with \"drover context add\", or set NOMAD_ADDR to an https:// address.";
+
 impl Failure {
     /// A failure with status 1.
     pub fn new(message: impl Into<String>) -> Failure {
@@ -25,7 +27,10 @@ impl Failure {
 
     /// An HTTP error with a prefix, which follows Nomad's wording.
     pub fn because(error_prefix: &str, error: &HttpError) -> Failure {
-        Failure::new(format!("{error_prefix}: {error}"))
+        let needs_tls =
+            error.body_with_status(400).is_some_and(|body| body.contains("HTTP request to an HTTPS server"));
+        let hint = if needs_tls { NEEDS_TLS } else { "" };
+        Failure::new(format!("{error_prefix}: {error}{hint}"))
     }
 }
 
@@ -172,8 +177,13 @@ impl Console {
 
 /// A client for the general flags of a command.
 pub fn client(general: &General) -> Result<ApiClient, Failure> {
-    ApiClient::new(general.connection(environment))
+    ApiClient::new(connection(general)?)
         .map_err(|error| Failure::because("Error initializing client", &error))
+}
+
+/// The settings from a command's general flags, the environment and the context in use.
+pub fn connection(general: &General) -> Result<Connection, Failure> {
+    Ok(crate::context::connection(general, &environment)?)
 }
 
 /// An environment variable, if it is set and valid UTF-8.

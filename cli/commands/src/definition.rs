@@ -52,6 +52,8 @@ pub enum Completion {
     Ids(&'static [&'static str]),
     /// The names or IDs of these objects, which no search finds, for the first argument only.
     Acl(AclObject),
+    /// The names of saved connections, for the first argument only.
+    Contexts,
     /// Job files and directories.
     JobFiles,
     /// Any file or directory.

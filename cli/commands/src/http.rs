@@ -13,6 +13,7 @@ mod request;
 mod socket;
 mod whole;
 
+pub(crate) use agents::ADDRESSES_MAX;
 pub use error::HttpError;
 pub use escape::path_segment;
 pub(crate) use outage::Outage;
@@ -80,18 +81,25 @@ impl ApiClient {
 
     /// A client for the agent at `ip:port` that ignores the user's environment.
     pub fn at(listening: &str) -> Result<ApiClient, HttpError> {
-        ApiClient::new(Connection {
-            address: format!("http://{listening}"),
-            region: String::new(),
-            namespace: String::new(),
-            token: String::new(),
-            http_auth: String::new(),
-            tls: Default::default(),
-        })
+        ApiClient::new(Connection { address: format!("http://{listening}"), ..Connection::default() })
     }
 
     pub fn connection(&self) -> &Connection {
         &self.connection
+    }
+
+    /// Makes the first agent that responds the current one.
+    pub(crate) async fn find_agent(&self) -> Result<(), HttpError> {
+        match self.bytes("/v1/status/peers", &[]).await {
+            Ok(_) | Err(HttpError::Status { .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The address of the agent that has responded last, or else the first one.
+    pub(crate) fn current_address(&self) -> &str {
+        let at = self.agents.in_turn().next().map_or(0, |(at, _)| at);
+        self.connection.address.split(',').nth(at).unwrap_or_default().trim()
     }
 
     /// A copy of this client for another namespace.

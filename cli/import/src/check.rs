@@ -46,12 +46,22 @@ pub(crate) async fn run(
     agents::check(nomad, &nodes, client_errors, &mut verdict).await;
     console.error("==> Reading the jobs");
     jobs::check(nomad, &mut verdict).await;
+    verdict.add("cluster", "", backups(nomad).await);
     if regions.len() > 1 {
         let all = regions.join(", ");
         let text = format!("this check covers one of the regions {all}; run it with an address in each");
         verdict.add("cluster", "", [Finding::differs(text)]);
     }
     Ok(verdict)
+}
+
+/// Nomad's snapshots hold the keys of its variables, so its users do not expect to need one.
+async fn backups(nomad: &Cluster) -> Option<Finding> {
+    let listed = nomad.list::<Value>("/v1/vars", &[("namespace", "*"), ("per_page", "1")]).await;
+    let has_no_variables = listed.is_ok_and(|variables| variables.is_empty());
+    let text = "a backup of Drover restores variables on new servers only with a key, which Nomad's command and \
+                scripts for its API do not send; set server.snapshot_key_file on every server, and keep a copy of that key";
+    (!has_no_variables).then(|| Finding::differs(text.to_owned()))
 }
 
 /// A string of an answer; empty if it is missing.

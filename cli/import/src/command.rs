@@ -78,7 +78,7 @@ async fn run_check(args: &ImportArgs, client_errors: ClientErrors, console: Cons
 async fn run(args: &ImportArgs, console: Console) -> Result<u8, Failure> {
     let direction = direction(args)?;
     let failed = |error| failure(if direction.is_some() { "moving" } else { "importing" }, &error);
-    let connection = args.general.connection(environment);
+    let connection = commands::console::connection(&args.general)?;
     let clusters =
         Clusters::connect(args.from.clone(), connection.clone(), environment).await.map_err(failed)?;
     let (clusters, interrupt, dry_run, force) =

@@ -1,5 +1,8 @@
 //! Starts a job in one cluster and stops it in the other, or leaves it where it was. Both directions use this.
 
+mod near_data;
+mod one_writer;
+
 use std::time::Duration;
 
 use api::allocations::AllocStub;
@@ -80,9 +83,9 @@ impl Handover<'_> {
         if let Some(why) = volumes::other_user(self.from, self.name, &attached).await? {
             return Err(Error::Unfit(why));
         }
-        if self.running.is_none() && !attached.is_empty() {
-            self.until(Some(self.interrupt), async || remains(self.from, self.name, &wanted.job).await)
-                .await?;
+        self.check_within_reach(self.running.unwrap_or(&wanted.job)).await?;
+        if self.running.is_none() && (!attached.is_empty() || self.needs_one_writer(&wanted.job)) {
+            self.await_end(self.from, &wanted.job, Some(self.interrupt)).await?;
         }
         let asked = (!attached.is_empty())
             .then_some(volumes::ATTACHED)
@@ -96,6 +99,8 @@ impl Handover<'_> {
     /// The reason, and where the job runs now.
     pub(super) async fn run(&self, wanted: &Submission, index: u64) -> Result<(), Error> {
         let stops_first = self.plan(wanted).await.map_err(|error| self.told(error, "Nothing has changed"))?;
+        let homes =
+            self.homes_in(self.to, wanted).await.map_err(|error| self.told(error, "Nothing has changed"))?;
         // A stop changes the job's scaling policies, so the way back needs the job as it is now.
         let mut before = None;
         if let Some((why, old)) = stops_first.zip(self.running) {
@@ -103,15 +108,14 @@ impl Handover<'_> {
             self.check_unchanged(old).await.map_err(|error| self.told(error, "Nothing has changed"))?;
             self.say(&format!("stopping it on {} first ({why})", self.from.name));
             if let Err(error) = self.stop(self.from, old, Some(self.interrupt)).await {
-                return Err(self.told(error, &self.restore(kept).await));
+                return Err(self.told(error, &self.restore_after_end(kept).await));
             }
         }
         self.say(&format!("starting it on {}", self.to.name));
-        let registered =
-            match wanted.register(self.to, self.name, Some(index), self.rules.policy_override).await {
-                Ok(registered) => registered,
-                Err(error) => return Err(self.not_registered(error, &wanted.job, before.as_ref()).await),
-            };
+        let registered = match self.register_in(self.to, wanted, &homes, Some(index)).await {
+            Ok(registered) => registered,
+            Err(error) => return Err(self.not_registered(error, &wanted.job, before.as_ref()).await),
+        };
         // Which fields a release of Nomad has shows only in what it stores.
         if self.to.name == "Nomad"
             && let Ok(stored) = self.to.get(&self.name.job_path(""), &self.name.query()).await
@@ -160,6 +164,7 @@ impl Handover<'_> {
                 volume.id
             )));
         }
+        self.check_not_contested(old, present)?;
         let registered = RegisterResponse {
             job_modify_index: present.job_modify_index.unwrap_or(0),
             ..RegisterResponse::default()
@@ -223,7 +228,10 @@ impl Handover<'_> {
     async fn restore(&self, before: &Submission) -> String {
         let from = self.from.name;
         self.say(&format!("starting it on {from} again"));
-        let restored = match before.register(self.from, self.name, None, self.rules.policy_override).await {
+        let start = async {
+            self.register_in(self.from, before, &self.homes_in(self.from, before).await?, None).await
+        };
+        let restored = match start.await {
             Ok(registered) => self.healthy(self.from, &registered, None).await,
             Err(error) => return format!("It could not be started on {from} again ({error})"),
         };
@@ -240,7 +248,17 @@ impl Handover<'_> {
         interrupt: Option<&CancellationToken>,
     ) -> Result<(), Error> {
         cluster.delete(&self.name.job_path(""), &self.name.query()).await?;
-        self.until(interrupt, async || remains(cluster, self.name, job).await).await
+        self.await_end(cluster, job, interrupt).await
+    }
+
+    async fn await_end(
+        &self,
+        cluster: &Cluster,
+        job: &Job,
+        interrupt: Option<&CancellationToken>,
+    ) -> Result<(), Error> {
+        let proof = self.proof_of_end(job);
+        self.until(interrupt, async || remains(cluster, self.name, job, proof).await).await
     }
 
     async fn healthy(
@@ -291,6 +309,20 @@ impl Handover<'_> {
             }
             sleep(POLL_INTERVAL).await;
         }
+    }
+
+    /// Refuses the move for a loss, or with `-force` names it.
+    pub(super) fn unless_forced(&self, loss: &str, advice: &str) -> Result<(), Error> {
+        self.refuse_unless_forced(loss, &format!("{advice}. Nothing has changed."))
+    }
+
+    /// The same for a caller that says itself where the job runs.
+    fn refuse_unless_forced(&self, loss: &str, advice: &str) -> Result<(), Error> {
+        if !self.rules.force {
+            return Err(Error::Unfit(format!("{loss}; {advice}")));
+        }
+        self.say(&format!("{loss}; going on because of -force"));
+        Ok(())
     }
 
     /// Progress goes to standard error, because a closed standard output would end the program in the middle of a move.

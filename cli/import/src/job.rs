@@ -1,15 +1,18 @@
 //! A job as either cluster shows it, and the requests about it that both understand.
 
+use std::time::Duration;
+
 use api::allocations::AllocStub;
 use api::job::{Job, Task, TaskGroup};
 use api::jobs::{JobStub, JobVersions, RegisterResponse};
 use api::plan::PlanResponse;
 use commands::http::Whole;
-use model::job::{VolumeKind, VolumeRequest};
+use model::job::VolumeRequest;
 use model::{ClientStatus, DesiredStatus, JobType};
 use serde_json::{Value, json};
 
 use super::cluster::{Cluster, decode, items, text};
+use super::data::JobData;
 use super::{Error, Name, keys};
 
 /// The version tag that keeps a stopped job from being collected in Drover.
@@ -17,9 +20,6 @@ const TAG: &str = "imported";
 /// Fields that a cluster sets itself. Without `Region`, a job belongs to the region that gets it.
 const OF_THE_CLUSTER: &str = "Region Status StatusDescription Stable Version VersionTag SubmitTime CreateIndex \
     ModifyIndex JobModifyIndex NomadTokenID";
-/// Access modes with which both clusters can use a volume at once, unless its plugin attaches it.
-const SHARED_MODES: [&str; 3] =
-    ["multi-node-multi-writer", "multi-node-reader-only", "single-node-multi-writer"];
 
 /// A job with its source, ready to be registered.
 pub(super) struct Submission {
@@ -221,13 +221,24 @@ pub(super) fn exclusive(job: &Job) -> Option<&'static str> {
     if networks.any(|network| !network.reserved_ports.is_empty()) {
         return Some("a static port");
     }
-    let is_shared = |volume: &VolumeRequest| match volume.access_mode.as_str() {
-        mode if SHARED_MODES.contains(&mode) => true,
-        // A CSI volume for a single node is attached to one machine, also for readers.
-        mode if volume.kind == VolumeKind::Csi => mode.starts_with("multi-node") && volume.read_only,
-        mode => volume.read_only || mode == "single-node-reader-only",
+    JobData::of(job).exclusive()
+}
+
+/// How long the slowest group may take to end, if its tasks stop one after the other.
+pub(super) fn time_to_stop(job: &Job) -> Duration {
+    let of_group = |group: &TaskGroup| {
+        let of_tasks = items(&group.tasks).iter().flat_map(|task| [task.shutdown_delay, task.kill_timeout]);
+        of_tasks
+            .chain([group.shutdown_delay])
+            .flatten()
+            .map(|ns| Duration::from_nanos(ns.0.unsigned_abs()))
+            .sum()
     };
-    volumes(job).any(|volume| !is_shared(volume)).then_some("a single-writer volume")
+    groups(job).iter().map(of_group).max().unwrap_or_default()
+}
+
+pub(super) fn is_csi_plugin(job: &Job) -> bool {
+    tasks(job).any(|task| task.csi_plugin_config.is_some())
 }
 
 /// What makes a move stop the job in the old cluster before it starts it in the new one.

@@ -184,11 +184,8 @@ impl Moves<'_> {
         }
         let own = Vec::from_iter(wanted.rewrite(keys::strip_drovers)?).join(", ");
         if !own.is_empty() {
-            self.unless_forced(
-                handover,
-                &format!("Nomad does not have {own}"),
-                "-force starts the job without that",
-            )?;
+            handover
+                .unless_forced(&format!("Nomad does not have {own}"), "-force starts the job without that")?;
             // It no longer describes the job.
             wanted.source = Value::Null;
         }
@@ -220,7 +217,7 @@ impl Moves<'_> {
                 }
                 Direction::ToNomad => "change them on Nomad too, or give -force to use Nomad's",
             };
-            self.unless_forced(handover, &what, advice)?;
+            handover.unless_forced(&what, advice)?;
         }
         if !found.others.is_empty() {
             handover.say(&format!(
@@ -229,15 +226,6 @@ impl Moves<'_> {
             ));
         }
         inputs::services(from, name, job).await?.iter().for_each(|note| handover.say(note));
-        Ok(())
-    }
-
-    /// Refuses the move for a loss, or with `-force` names it.
-    fn unless_forced(&self, handover: &Handover<'_>, loss: &str, advice: &str) -> Result<(), Error> {
-        if !self.rules.force {
-            return Err(Error::Unfit(format!("{loss}; {advice}. Nothing has changed.")));
-        }
-        handover.say(&format!("{loss}; going on because of -force"));
         Ok(())
     }
 
@@ -263,7 +251,9 @@ impl Moves<'_> {
         }
         obstacles::cautions(&wanted.job).for_each(|caution| handover.say(caution));
         if self.dry_run {
-            return Ok(match handover.plan(wanted).await? {
+            let stops_first = handover.plan(wanted).await?;
+            handover.homes_in(handover.to, wanted).await?;
+            return Ok(match stops_first {
                 Some(why) => format!("would stop on {from} first ({why}), and then start on {to}"),
                 None => format!("would start on {to}, and then stop on {from}"),
             });

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::evaluations::Metric;
-use api::job::{Job, TaskGroup};
+use api::job::Job;
 use client_agent::ConfigError;
 use commands::http::Whole;
 use model::job::VolumeRequest;
 use serde_json::{Value, json};
 
 use super::cluster::{Cluster, decode, text};
+use super::data::JobData;
 use super::{Error, Name, contents, job, volumes};
 
 /// The drivers that Drover has. It loads no others.
@@ -160,19 +161,20 @@ pub(super) fn of_plan(failed: &Option<BTreeMap<String, Metric>>) -> Vec<String> 
 pub(super) fn advised(refusal: &str, needs_consul: bool) -> String {
     let advice = match needs_consul {
         true => "remove that setting, or leave the job on Nomad",
-        false => "change the job file, run it with `drover job run`, and then use -move",
+        false => {
+            "change the job file, run it with `drover job run`, and then use -move; if it writes data, stop it on \
+                  Nomad before you run it"
+        }
     };
     format!("{refusal}; {advice}")
 }
 
 /// What a user should know before the job moves.
 pub(super) fn cautions(job: &Job) -> impl Iterator<Item = &'static str> {
-    let keeps = |group: &TaskGroup| {
-        group.ephemeral_disk.as_ref().is_some_and(|disk| [disk.sticky, disk.migrate].contains(&Some(true)))
-    };
+    let data = JobData::of(job);
     let all = [
         (
-            job::tasks(job).any(|task| task.csi_plugin_config.is_some()),
+            job::is_csi_plugin(job),
             "it is a CSI plugin, which both clusters need until the jobs that use its volumes have moved",
         ),
         (
@@ -182,7 +184,11 @@ pub(super) fn cautions(job: &Job) -> impl Iterator<Item = &'static str> {
                 .any(|scaling| scaling.enabled == Some(false)),
             "a scaling policy is disabled and stays so; if the job's file enables it, `job run` that file",
         ),
-        (job::groups(job).iter().any(keeps), "the data of its ephemeral_disk does not move with it"),
+        (data.has_disk(), "the data of its ephemeral_disk does not move with it"),
+        (
+            data.is_on_machine() && job::is_batch(job) && !job::is_on_every_node(job),
+            "it writes data on its machine, which a move does not copy; see that no other node can run it",
+        ),
     ];
     all.into_iter().filter_map(|(applies, caution)| applies.then_some(caution))
 }

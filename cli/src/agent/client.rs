@@ -101,6 +101,8 @@ pub(super) fn options(
         mock_driver_enabled: mock_enabled(config),
         templates: templates(&client.template),
         dns: super::discovery::address(config, config.discovery.dns_port, "dns_port"),
+        separate_namespaces: config.discovery.separate_namespaces,
+        short_names: config.discovery.short_names,
         consul: config.consul.clone(),
         vault: config.vault.clone(),
         max_kill_timeout_ns: i64::try_from(client.max_kill_timeout.as_nanos()).unwrap_or(i64::MAX),
@@ -282,6 +284,7 @@ fn cni(client: &Client) -> CniSettings {
         bridge: or(&client.bridge_network_name, usual.bridge),
         subnet: or(&client.bridge_network_subnet, usual.subnet),
         hairpin: client.bridge_network_hairpin_mode,
+        repairs: client.repair_networks,
     }
 }
 

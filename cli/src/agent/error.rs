@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use thiserror::Error;
 
 #[derive(Debug, Error)]
-pub(super) enum AgentError {
+pub(crate) enum AgentError {
     #[error("{0}")]
     Flag(String),
     #[error("Error loading configuration: {0}")]
@@ -16,6 +16,21 @@ pub(super) enum AgentError {
     Address(#[from] config::EndpointError),
     #[error("Error loading TLS configuration: {0}")]
     Tls(#[from] transport::TlsError),
+    #[error("Error loading TLS configuration: {0}")]
+    Membership(#[from] enrollment::Error),
+    #[error("tls.managed is set, but {} has no certificate; run `drover cluster init` or `drover cluster join`", .0.display())]
+    NotJoined(PathBuf),
+    #[error(
+        "this is the cluster's only server, and its state in {} is gone; put that back, or run `drover cluster reset` and \
+         `drover cluster init`, and restore a backup",
+        .0.display()
+    )]
+    StateIsLost(PathBuf),
+    #[error(
+        "{key} does not fit this machine, which has joined with {joined_with}; change it back, or remove the machine and \
+         join again"
+    )]
+    NotAsJoined { key: &'static str, joined_with: String },
     #[error("Error opening the audit log: {0}")]
     Audit(std::io::Error),
     #[error("Error setting up logging: {0}")]

@@ -12,12 +12,12 @@ const WARNING_SECONDS: i64 = 14 * DAY_SECONDS;
 
 struct Ends(Transport);
 
-/// Runs as long as the agent.
-pub(super) async fn announce(transport: Transport) {
+/// Runs as long as the agent. A managed certificate gets no line here, because its renewal logs any failure.
+pub(super) async fn announce(transport: Transport, is_managed: bool) {
     let ends = Arc::new(Ends(transport));
     Metrics::global().register(&ends);
     loop {
-        for (which, seconds) in ends.left().filter(|(_, seconds)| *seconds < WARNING_SECONDS) {
+        for (which, seconds) in ends.left().filter(|(_, seconds)| !is_managed && *seconds < WARNING_SECONDS) {
             tracing::warn!(
                 key = format!("tls.{which}_file"),
                 hours_left = seconds / 3600,

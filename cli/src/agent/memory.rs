@@ -1,5 +1,5 @@
-//! Enables huge pages once a server has grown large, so that a small server stays small. On a small machine it
-//! saves memory instead.
+//! Enables huge pages once a server has grown large, so that a small server stays small. On a small machine, or
+//! with a small budget for answers, it saves memory instead.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,10 +14,12 @@ const STEP: u64 = 64 << 20;
 const AREA: usize = 64 << 20;
 /// Huge pages and the allocator keep freed memory, which a server with fewer bytes than this cannot spare.
 const SMALL_MACHINE: u64 = 3 << 30;
+/// The default budget of such a machine, in MiB. What huge pages add under a crowd can exceed a smaller one.
+const SMALL_BUDGET_MB: u32 = 768;
 
-/// Monitors the memory use of this process until it is dropped.
-pub(super) async fn watch(server: Arc<server::App>) {
-    if runtime::machine::own_memory() < SMALL_MACHINE {
+/// Monitors the memory use of this process until it is dropped. `budget_mb` is `limits.http_answer_memory_mb`.
+pub(super) async fn watch(server: Arc<server::App>, budget_mb: Option<u32>) {
+    if runtime::machine::own_memory() < SMALL_MACHINE || matches!(budget_mb, Some(1..SMALL_BUDGET_MB)) {
         return memory::return_freed_at_once();
     }
     let mut next = STEP;

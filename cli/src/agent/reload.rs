@@ -29,20 +29,37 @@ const RELOADED: [&str; 13] = [
 ];
 
 pub(super) struct Reloader {
-    pub(super) args: AgentArgs,
+    args: AgentArgs,
     /// The names and addresses of the certificate that is in use.
-    pub(super) certificate_names: Vec<String>,
+    certificate_names: Vec<String>,
+    /// `tls.additional_names`, which the renewal follows.
+    pub(super) additional_names: tokio::sync::watch::Sender<Vec<String>>,
     /// The configuration at the start, which stays in force for all other keys.
-    pub(super) started_with: Config,
-    pub(super) written_at_start: Written,
-    pub(super) addresses: Addresses,
-    pub(super) http: HttpOptions,
-    pub(super) client: Option<Arc<ClientAgent>>,
+    started_with: Config,
+    written_at_start: Written,
+    addresses: Addresses,
+    http: HttpOptions,
+    client: Option<Arc<ClientAgent>>,
     /// The client agent's entries for its servers, from which its look-ups start again.
-    pub(super) named_servers: tokio::sync::watch::Sender<Vec<String>>,
+    named_servers: tokio::sync::watch::Sender<Vec<String>>,
 }
 
 impl Reloader {
+    pub(super) fn new(args: &AgentArgs, settings: &settings::Settings, running: &super::Running) -> Reloader {
+        let config = &settings.config;
+        Reloader {
+            args: args.clone(),
+            certificate_names: commands::certificate::names_in(&config.tls.cert_file),
+            additional_names: tokio::sync::watch::Sender::new(config.tls.additional_names.clone()),
+            started_with: config.clone(),
+            written_at_start: settings.written.clone(),
+            addresses: running.sockets.clone(),
+            http: running.http.clone(),
+            client: running.client.clone(),
+            named_servers: running.named_servers.clone(),
+        }
+    }
+
     /// Logs the outcome. The error says what is wrong with the configuration.
     pub(super) fn reload(&mut self, trace: &Trace) -> Result<(), String> {
         systemd::tell(&systemd::reloading());
@@ -63,18 +80,21 @@ impl Reloader {
         let for_client = client::reloaded(&new, &self.addresses);
         // An interface that was missing from the start must not keep a certificate from being renewed.
         if new.client.network_interface != self.started_with.client.network_interface
-            && let Some(name) =
-                for_client.network_interface.as_ref().filter(|name| !runtime::network::has_device(name))
+            && let Some(name) = for_client.network_interface.as_ref().filter(|name| !is_here(name))
         {
             return Err(AgentError::Flag(format!(
                 "client.network_interface: {name:?} has no address on this machine"
             )));
+        }
+        if new.tls.managed != self.started_with.tls.managed {
+            return Err(AgentError::Flag("tls.managed cannot change while the agent runs".to_owned()));
         }
         let config = Config { tls: new.tls.clone(), ..self.started_with.clone() };
         for warning in tls::load(&config, &self.http.transport)? {
             tracing::warn!("{warning}");
         }
         self.warn_of_lost_names(&config.tls.cert_file);
+        self.additional_names.send_replace(config.tls.additional_names);
         if let Some(agent) = &self.client {
             let servers = for_client.servers.clone();
             agent.reload(for_client);
@@ -110,4 +130,11 @@ fn is_reloaded(key: &str) -> bool {
     let covers =
         |block: &&str| key.strip_prefix(*block).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
     RELOADED.iter().any(covers)
+}
+
+/// Whether this machine has the interface or the IP address that `client.network_interface` names.
+fn is_here(name: &str) -> bool {
+    let mut addresses =
+        runtime::network::devices().into_iter().flatten().flat_map(|(_, addresses)| addresses);
+    runtime::network::has_device(name) || addresses.any(|address| name.parse() == Ok(address.addr()))
 }

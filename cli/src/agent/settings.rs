@@ -7,6 +7,8 @@ use std::path::PathBuf;
 
 pub(super) struct Settings {
     pub(super) config: Config,
+    /// What the machine held at the start, if the cluster issues its own certificates.
+    pub(super) grant: Option<enrollment::Grant>,
     /// The files that were loaded.
     pub(super) files: Vec<PathBuf>,
     pub(super) written: config::Written,
@@ -55,7 +57,8 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
                 .to_owned(),
         );
     }
-    Ok(Settings { config, files: loaded.files, written: loaded.written, warnings })
+    let grant = super::membership::complete(&mut config)?;
+    Ok(Settings { config, grant, files: loaded.files, written: loaded.written, warnings })
 }
 
 /// A template may select several addresses.

@@ -1,4 +1,4 @@
-//! Tells systemd what the agent is doing, for a unit with `Type=notify`. See sd_notify(3).
+//! Tells systemd what the agent is doing, as sd_notify(3) describes, and asks it whether the machine shuts down.
 
 use std::io;
 use std::os::linux::net::SocketAddrExt;
@@ -8,6 +8,8 @@ use std::time::Duration;
 
 pub(super) const READY: &str = "READY=1";
 pub(super) const STOPPING: &str = "STOPPING=1";
+/// How long `systemctl` may take. It is well below the default of `TimeoutStopSec`.
+const ANSWER_TIME: Duration = Duration::from_secs(30);
 
 /// A unit with `Type=notify-reload` takes the message only with the time at which the reload began.
 pub(super) fn reloading() -> String {
@@ -24,6 +26,24 @@ pub(super) async fn with_more_time(work: impl Future<Output = ()>) {
             return;
         }
     }
+}
+
+/// True if systemd runs this agent and is shutting the machine down. Its signal is the same as for a restart of the unit.
+pub(super) async fn is_shutting_down() -> bool {
+    if std::env::var_os("NOTIFY_SOCKET").is_none() {
+        return false;
+    }
+    let mut systemctl = tokio::process::Command::new("systemctl");
+    systemctl.arg("is-system-running").env_remove("NOTIFY_SOCKET").kill_on_drop(true);
+    // Its exit status is a failure for every state but `running`.
+    let error = match tokio::time::timeout(ANSWER_TIME, systemctl.output()).await {
+        Ok(Ok(output)) if output.stdout.is_empty() => String::from_utf8_lossy(&output.stderr).into_owned(),
+        Ok(Ok(output)) => return output.stdout.trim_ascii() == b"stopping",
+        Ok(Err(error)) => error.to_string(),
+        Err(late) => late.to_string(),
+    };
+    tracing::warn!(error, "cannot ask systemctl whether the machine shuts down; the tasks run on");
+    false
 }
 
 /// Does nothing unless a service manager listens.

@@ -6,13 +6,18 @@ use transport::{Role, Settings, TlsError, Transport};
 /// Reads the certificates into `transport`. Returns warnings about settings that work but protect less than it seems.
 pub(crate) fn load(config: &Config, transport: &Transport) -> Result<Vec<String>, TlsError> {
     let tls = &config.tls;
+    let [ca_file, cert_file, key_file] = match super::membership::dir(config) {
+        Some(dir) => [dir.ca_file(), dir.cert_file(), dir.key_file()].map(|path| path.display().to_string()),
+        None => [&tls.ca_file, &tls.cert_file, &tls.key_file].map(String::clone),
+    };
     transport.load(&Settings {
+        managed: tls.managed,
         region: config.region.clone(),
         http: tls.http,
         rpc: tls.rpc,
-        ca_file: tls.ca_file.clone(),
-        cert_file: tls.cert_file.clone(),
-        key_file: tls.key_file.clone(),
+        ca_file,
+        cert_file,
+        key_file,
         verify_server_hostname: tls.verify_server_hostname,
         verify_https_client: tls.verify_https_client,
         rpc_upgrade_mode: tls.rpc_upgrade_mode,
@@ -39,5 +44,6 @@ pub(crate) fn load(config: &Config, transport: &Transport) -> Result<Vec<String>
     ];
     let warnings = gaps.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned());
     let role = if config.server.enabled { Role::Server } else { Role::Client };
-    Ok(warnings.chain(transport.own_fault(role)).collect())
+    // The agent renews a managed certificate at once.
+    Ok(warnings.chain(transport.own_fault(role).filter(|_| !tls.managed)).collect())
 }

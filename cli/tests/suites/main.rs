@@ -4,8 +4,11 @@
 //! large suites, so that `--test suites` builds the binary that those run.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
+mod contexts;
 mod jobs_api;
 mod lost_leader;
+mod machine;
+mod setup;
 mod version;
 
 use std::path::Path;

@@ -17,7 +17,7 @@ use workdir::AllocDir;
 use super::lock::take_lock;
 use super::{ClientAgent, Inner, StartError};
 use crate::alloc::context::AllocContext;
-use crate::alloc::{allocations, disk_usage, gc};
+use crate::alloc::{allocations, disk_usage, gc, network_watch, oom_watch};
 use crate::api::discovery;
 use crate::api::http::responder::Responder;
 use crate::api::metrics::ClientMetrics;
@@ -28,9 +28,9 @@ use crate::node::access::Access;
 use crate::node::consul_in_use;
 use crate::node::csi::Csi;
 use crate::node::devices::DeviceFinder;
-use crate::node::disk_watch;
 use crate::node::fingerprint;
-use crate::node::identity::{Identity, host_id};
+use crate::node::firmware::{Firmware, uuid_of_machine};
+use crate::node::identity::{Identity, first_id};
 use crate::node::live::{DynamicMeta, LiveNode};
 use crate::node::marks::Marks;
 use crate::node::secret_plugins::SecretPlugins;
@@ -39,6 +39,7 @@ use crate::node::store::rows::Restored;
 use crate::node::store::task_row::Phase;
 use crate::node::tokens::NodeTokens;
 use crate::node::volumes::Volumes;
+use crate::node::{disk_survey, disk_watch};
 use crate::options::Options;
 use crate::peers::api_client::ApiAddress;
 use crate::peers::consul::Consul;
@@ -60,7 +61,7 @@ pub(super) async fn begin(
     super::signals::handle_ignored();
     make_directories(&mut options)?;
     let lock = take_lock(&options.state_dir).await?;
-    let identity = Identity::load(&options.state_dir, options.id_from_host.then(host_id).flatten())?;
+    let identity = Identity::load(&options.state_dir, first_id(&options))?;
     let (store, mut restored) = open_store(&options).await?;
     let marks = Marks::renew(&options.state_dir);
     if let Some(correction_ns) = store.clock_correction_ns() {
@@ -113,7 +114,7 @@ pub(super) async fn begin(
         cluster_id,
     );
     let servers = watch::Sender::new(options.servers.clone());
-    let server = session.server.subscribe();
+    let (server, told_servers) = (session.server.subscribe(), session.told_servers.subscribe());
     tracker.spawn(vital("session", session.run(servers.subscribe(), directory)));
 
     let inner = Arc::new(Inner {
@@ -126,6 +127,7 @@ pub(super) async fn begin(
         responder,
         servers,
         server,
+        told_servers,
         tracker,
         allocations,
         lock: Mutex::new(Some(lock)),
@@ -214,6 +216,7 @@ fn task_context(
     let secrets_from_variables = options.vault.secrets_from_variables && !options.vault.enabled;
     let cancel = CancellationToken::new();
     Ok(TaskContext {
+        halts: Default::default(),
         inputs: Arc::new(ConfigInputs {
             node: Arc::clone(&node),
             env: host_env(&options.env_denylist),
@@ -229,6 +232,9 @@ fn task_context(
         consul: Arc::clone(consul),
         remotes: SharedSources::new(consul, secrets_from_variables, &options.templates),
         answers: Arc::default(),
+        inquiries: Arc::default(),
+        short_names: options.short_names,
+        addresses: options.separate_namespaces.then(Arc::default),
         signing: Arc::default(),
         secret_plugins: SecretPlugins::new(options.secret_plugin_dir.clone()),
         templates: Arc::new(options.templates.clone()),
@@ -255,12 +261,14 @@ fn task_context(
 async fn responder(options: &Options, allocs: &AllocContext) -> Responder {
     let tasks = &allocs.tasks;
     Responder {
+        firmware: Firmware::compare(&options.state_dir, uuid_of_machine(), Arc::clone(&tasks.node)),
         node_tokens: NodeTokens::load(&options.state_dir, &options.intro_token),
         volumes: Volumes::open(options.volumes.clone(), &options.state_dir, Arc::clone(&tasks.node)).await,
         node: Arc::clone(&tasks.node),
         inputs: Arc::clone(&tasks.inputs),
         access: Arc::clone(&tasks.access),
         tallies: Arc::clone(&tasks.tallies),
+        inquiries: Arc::clone(&tasks.inquiries),
         registry: Arc::clone(&allocs.registry),
         drivers: tasks.drivers.clone(),
         remote_exec: options.remote_exec,
@@ -288,6 +296,14 @@ fn spawn_watchers(
     until_end(restarting("disk-watch", move || {
         disk_watch::watch(Arc::clone(&tasks.node), tasks.store.clone(), Arc::clone(&tasks.disk))
     }));
+    let (surveyed, own) = (Arc::clone(responder), [options.alloc_dir.clone(), options.state_dir.clone()]);
+    until_end(restarting("disk-survey", move || {
+        let (responder, own) = (Arc::clone(&surveyed), own.clone());
+        async move {
+            let Responder { node, volumes, drivers, .. } = &*responder;
+            tokio::join!(disk_survey::watch(node, volumes, drivers, &own), volumes.restore());
+        }
+    }));
     if let Some(docker) = drivers.docker() {
         until_end(restarting("image-collection", move || {
             let docker = docker.clone();
@@ -296,6 +312,12 @@ fn spawn_watchers(
     }
     until_end(restarting("driver-health", move || {
         fingerprint::driver::watch(drivers.clone(), Arc::clone(&node))
+    }));
+    let watched = Arc::clone(allocs);
+    until_end(restarting("oom-watch", move || oom_watch::watch(Arc::clone(&watched))));
+    let (watched, state_dir) = (Arc::clone(allocs), options.state_dir.clone());
+    until_end(restarting("network-watch", move || {
+        network_watch::watch(Arc::clone(&watched), state_dir.clone())
     }));
     if let Some(limits) = options.gc {
         let allocs = Arc::clone(allocs);
@@ -319,6 +341,7 @@ fn session(
 ) -> Session {
     let tasks = &allocs.tasks;
     Session {
+        told_servers: watch::Sender::default(),
         transport: options.transport.clone(),
         pace: SessionTiming {
             reconnect_min_ms: options.reconnect_min_ms,

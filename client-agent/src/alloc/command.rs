@@ -32,6 +32,8 @@ pub(crate) enum AllocCommand {
     RestartAll { why: String, reply: Reply },
     /// Add an event to every task.
     Note(TaskEvent),
+    /// Add an event to one task.
+    NoteTask { task: String, event: TaskEvent },
     /// Remove the directory if the allocation is terminal.
     Collect(Reply),
     /// Kill all tasks because the agent is shutting down. The reply is sent when none runs.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::condition::FAILING_SINK;
+use model::condition::ConditionKind::LogsStuck;
 use model::{AllocId, Allocation, TaskRunState, TaskState};
 use shipping::Shipper;
 use sorting::Inserted;
@@ -70,13 +70,8 @@ pub(crate) async fn run(shipper: Arc<Shipper>, live: Arc<LiveNode>) {
         loop {
             tokio::time::sleep(POLL).await;
             // Each change is a write on the servers, so the first error stays.
-            match (shipper.failing_sink(PATIENCE), live.now().attributes.contains_key(FAILING_SINK)) {
-                (Some(why), false) => {
-                    live.change(|node| drop(node.attributes.insert(FAILING_SINK.to_owned(), why)))
-                }
-                (None, true) => live.change(|node| drop(node.attributes.remove(FAILING_SINK))),
-                _ => {}
-            }
+            let first = live.now().fault(LogsStuck);
+            live.set_fault(LogsStuck, shipper.failing_sink(PATIENCE).map(|why| first.unwrap_or(why)));
         }
     };
     tokio::select! {

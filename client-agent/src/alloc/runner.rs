@@ -34,6 +34,7 @@ use crate::clock::now_ns;
 use crate::node::store::rows::AllocRow;
 use crate::node::store::task_row::TaskRow;
 use crate::task::event;
+use crate::task::halt::Halt;
 use crate::task::lifecycle::KillReason;
 use crate::task::role::TaskRole;
 use crate::task::runner::{Control, Report, TaskRunner};
@@ -77,6 +78,7 @@ pub(crate) fn begin(
         context: Arc::clone(context),
         status: StatusReporter::new(Arc::clone(&context.outbox), &alloc, saved.acknowledged),
         predecessors: Predecessors::of(&alloc, &row.line, &context.registry),
+        halt: context.tasks.halts.of(&alloc),
         setup: Setup::of(&alloc),
         volumes: VolumeLease::new(&context.tasks.inputs.csi.mounts, &alloc, &root),
         record: AllocRecord::new(&context.tasks, alloc, row),
@@ -134,6 +136,7 @@ struct AllocRunner {
     rolling: RollingRestart,
     disconnect: DisconnectTimer,
     status: StatusReporter,
+    halt: Halt,
     /// Set while the agent is shutting down and waits for the tasks to be killed.
     shutdown: Option<oneshot::Sender<()>>,
 }
@@ -174,6 +177,8 @@ impl AllocRunner {
                 context: Arc::clone(&self.context.tasks),
                 alloc: self.record.subscribe(),
                 network: self.network.subscribe(),
+                halt: self.halt.clone(),
+                counted: row.may_have_process().then(|| self.halt.count_process()),
                 role,
                 row,
                 row_may_be_old: !self.record.is_confirmed(),
@@ -189,6 +194,7 @@ impl AllocRunner {
                 handover: None,
                 vault: None,
                 api: None,
+                api_port: None,
                 plugin: None,
                 trace: self.status.traceparent().unwrap_or(&alloc.trace).to_owned(),
             };
@@ -203,6 +209,7 @@ impl AllocRunner {
         }
         loop {
             let has_trouble = self.has_trouble();
+            let withholds_end = self.withholds_end();
             let mut sleep = self.step().await;
             if self.has_ended() {
                 if let Some(done) = self.shutdown.take() {
@@ -224,9 +231,11 @@ impl AllocRunner {
                     None => return,
                 },
                 open = self.tasks.receive_reports() => if !open { return },
+                () = self.halt.begun(), if self.record.is_confirmed() => {}
                 () = self.health.checks_changed() => {}
                 () = self.predecessors.wait() => {}
                 () = self.context.tasks.node.until_sound(), if has_trouble => {}
+                () = self.context.tasks.node.until_admitted(), if withholds_end => {}
                 result = self.setup.finished() => self.finish_setup(result),
                 change = self.network.changed() => self.network.apply(change, self.record.alloc(), &self.tasks),
                 () = self.volumes.changed() => {}
@@ -238,6 +247,7 @@ impl AllocRunner {
 
     /// Brings every part up to date. Returns the time until the earliest timer expires.
     async fn step(&mut self) -> Duration {
+        let halts = self.follow_halt().await;
         let run_timer = max_run_duration::enforce(&mut self.record, &self.tasks).await;
         let disconnect_timer = self.disconnect.enforce(&mut self.record).await;
         let alloc = self.record.alloc();
@@ -253,7 +263,7 @@ impl AllocRunner {
                 }
             }
         }
-        let stopping = self.record.stopping() || self.shutdown.is_some();
+        let stopping = self.record.stopping() || self.shutdown.is_some() || halts;
         let mut of_group = self.withdrawal.of_group(&self.record, &self.tasks, self.ends());
         let services = self.services.update(&alloc, &self.tasks, &self.network, stopping, &mut of_group);
         let is_withdrawn = of_group != GroupServices::Offered;
@@ -261,17 +271,19 @@ impl AllocRunner {
         if !is_withdrawn {
             withdrawal::end(&mut self.record).await;
         }
-        let health_timer = self.health.evaluate(&mut self.record, &self.tasks).await;
+        let health_timer =
+            if halts { None } else { self.health.evaluate(&mut self.record, &self.tasks).await };
         let turn_timer = match self.shutdown {
-            None => self.rolling.advance(&mut self.record, &self.tasks).await,
-            Some(_) => None,
+            None if !halts => self.rolling.advance(&mut self.record, &self.tasks).await,
+            _ => None,
         };
         self.status.report(
             self.record.row(),
             &self.tasks,
             services,
             &self.network.current().ip,
-            self.volumes.is_released(),
+            self.why_not_ended(),
+            halts,
         );
         let signal_timer = self
             .withdrawal
@@ -292,12 +304,38 @@ impl AllocRunner {
             .fold(SLEEP_MAX, Duration::min)
     }
 
+    /// Returns true if the machine shuts down. From then on no task starts, as after the boot.
+    async fn follow_halt(&mut self) -> bool {
+        if !self.halt.has_begun() {
+            return false;
+        }
+        if self.record.is_confirmed() {
+            self.record.doubt().await;
+        }
+        self.tasks.end_in_order();
+        true
+    }
+
     fn ends(&self) -> bool {
-        ends(self.tasks.roles(), self.tasks.states(), self.record.kill_reason())
+        self.halt.has_begun() || ends(self.tasks.roles(), self.tasks.states(), self.record.kill_reason())
     }
 
     fn has_ended(&self) -> bool {
         self.tasks.all_dead() && self.volumes.is_released()
+    }
+
+    /// What keeps the allocation from being reported as ended once its tasks have.
+    fn why_not_ended(&self) -> Option<&'static str> {
+        if !self.volumes.is_released() {
+            return Some("Tasks have ended, and volumes are being unmounted");
+        }
+        self.withholds_end()
+            .then_some("Tasks may still run on the node's former machine; see `drover node admit`")
+    }
+
+    fn withholds_end(&self) -> bool {
+        let alloc = self.record.alloc();
+        alloc.occupies() && self.context.tasks.node.now().withholds_end(&alloc)
     }
 
     fn has_trouble(&self) -> bool {
@@ -331,7 +369,8 @@ impl AllocRunner {
         let confirms = matches!(command, AllocCommand::Update(_) | AllocCommand::Forget);
         match command {
             AllocCommand::Update(alloc) => {
-                if alloc.client_status == ClientStatus::Unknown {
+                // While this agent was refused, another machine may have reported on the allocation.
+                if alloc.client_status == ClientStatus::Unknown || !self.record.is_confirmed() {
                     self.status.force_resend();
                 }
                 let is_readdressed = alloc.resources.ports != self.record.alloc().resources.ports;
@@ -357,6 +396,7 @@ impl AllocRunner {
                 let _ =
                     reply.send(ready.and_then(|()| self.tasks.restart_group(&why, false, true, self.ends())));
             }
+            AllocCommand::NoteTask { task, event } => _ = self.tasks.add_event(&task, event),
             AllocCommand::Note(event) => self.tasks.broadcast(&Control::Note(event)),
             AllocCommand::Collect(reply) => {
                 let _ = reply.send(self.collect().await);
@@ -366,7 +406,7 @@ impl AllocRunner {
                 self.tasks.broadcast(&Control::Kill(KillReason::Shutdown));
             }
         }
-        if confirms {
+        if confirms && !self.halt.has_begun() {
             self.record.confirm();
         }
     }

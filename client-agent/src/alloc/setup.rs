@@ -96,9 +96,12 @@ async fn prepare(
             log_alloc!(warn, alloc, why, "disk migration failed");
             match sticky_disk::has_data(&root, &alloc) {
                 true => format!("Started with the data of an allocation that never began, although {why}"),
-                false => format!("Started with empty directories: {why}"),
+                false => format!("{}: {why}", model::TaskEvent::EMPTY_DISK),
             }
         }));
+    }
+    if may_wait {
+        super::network_watch::await_plugins(&context, &alloc).await;
     }
     let names = network_names(&alloc, &root, &node.now(), node.region());
     let network = context.networks.provide(&alloc, &root, names).await;

@@ -58,16 +58,22 @@ impl StatusReporter {
         tasks: &TaskSet,
         services: Option<Vec<ServiceRegistration>>,
         network_ip: &str,
-        unmounted: bool,
+        why_not_ended: Option<&str>,
+        halts: bool,
     ) {
-        let (client_status, description) = match tasks.roles().is_empty() {
-            _ if tasks.all_dead() && !unmounted => {
-                let status = if tasks.any_started() { ClientStatus::Running } else { ClientStatus::Pending };
-                (status, "Tasks have ended, and volumes are being unmounted")
+        let was_running = self.published.borrow().client_status == ClientStatus::Running;
+        let (client_status, description) = match why_not_ended.filter(|_| tasks.all_dead()) {
+            Some(why) if tasks.any_started() => (ClientStatus::Running, why),
+            Some(why) => (ClientStatus::Pending, why),
+            None if tasks.roles().is_empty() => {
+                (ClientStatus::Failed, "The job holds no task for this allocation")
             }
-            true => (ClientStatus::Failed, "The job holds no task for this allocation"),
-            false if row.overtime && tasks.all_dead() => (ClientStatus::Complete, model::alloc::OUT_OF_TIME),
-            false => client_status::rollup(tasks.states()),
+            None if row.overtime && tasks.all_dead() => (ClientStatus::Complete, model::alloc::OUT_OF_TIME),
+            // The servers give up a pending allocation on a silent node, whatever its `disconnect` block says.
+            None if halts && was_running && !tasks.all_dead() => {
+                (ClientStatus::Running, "The machine is shutting down")
+            }
+            None => client_status::rollup(tasks.states()),
         };
         let update = AllocUpdate {
             id: row.alloc.id,

@@ -23,7 +23,7 @@ pub(super) struct TaskSet {
     /// The tasks whose state is still the stored one, which their drivers have not confirmed.
     unrecovered: BTreeSet<String>,
     rolling: BTreeMap<String, Rolling>,
-    /// The processes that a restart of the whole group has yet to end, by task and generation.
+    /// The processes that a restart or a halt of the whole group has yet to end, by task and generation.
     old_processes: BTreeMap<String, u64>,
     controls: BTreeMap<String, mpsc::Sender<Control>>,
     /// The last start or kill order delivered to each task.
@@ -248,6 +248,12 @@ impl TaskSet {
             self.old_processes.extend(runs.map(|rolling| (task, rolling.generation)));
         }
         Ok(())
+    }
+
+    /// Has all running processes end in lifecycle order, also those whose runners have not reported a departure yet.
+    pub(super) fn end_in_order(&mut self) {
+        let running = self.rolling.iter().filter(|(_, rolling)| rolling.runs);
+        self.old_processes.extend(running.map(|(task, rolling)| (task.clone(), rolling.generation)));
     }
 
     /// True while a restart of the whole group has processes left to end. Nothing starts meanwhile.

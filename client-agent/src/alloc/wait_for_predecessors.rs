@@ -26,7 +26,8 @@ impl Predecessors {
         // A plan may give what one allocation leaves to any of those that it places.
         let holders = registry.all().into_iter().map(|(_, listing)| listing).filter(|listing| {
             let other = listing.alloc.borrow();
-            other.create_index < alloc.create_index && alloc.resources.collide_with(&other.resources)
+            other.create_index < alloc.create_index
+                && (alloc.resources.collide_with(&other.resources) || writes_after(alloc, &other))
         });
         let all = replaced.chain(holders.map(|listing| (listing, runs_no_task as IsOver)));
         let running = all.filter(|(listing, is_over)| !is_over(&listing.update.borrow()));
@@ -44,6 +45,15 @@ impl Predecessors {
         let _ = next.wait_for(*is_over).await;
         self.0.pop();
     }
+}
+
+/// A protected group returns to a node that was lost. Its lost allocation may still run there, although the servers have
+/// forgotten it.
+fn writes_after(alloc: &Allocation, other: &Allocation) -> bool {
+    (&alloc.name, &alloc.namespace, &alloc.job_id) == (&other.name, &other.namespace, &other.job_id)
+        && !alloc.is_canary()
+        && !other.is_canary()
+        && alloc.group().is_some_and(|group| group.pinning_volumes().next().is_some())
 }
 
 fn has_ended(update: &AllocUpdate) -> bool {

@@ -44,8 +44,7 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
     tracker.spawn(cancel().run_until_cancelled_owned(vital("consul-in-use", following)).boxed());
     start_consul(allocs, tracker);
     let Some(address) = dns else { return };
-    let resolver =
-        Resolver::new(Arc::clone(node), Arc::clone(&allocs.tasks.answers), allocs.tasks.mint.clone());
+    let resolver = Resolver::new(&allocs.tasks);
     match Sockets::bind(address).await {
         Ok(sockets) => drop(
             tracker.spawn(

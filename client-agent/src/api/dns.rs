@@ -9,17 +9,20 @@ mod name;
 mod records;
 mod reply;
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use runtime::Mint;
 use simple_dns::rdata::{CNAME, RData};
 use simple_dns::{CLASS, OPCODE, Packet, PacketFlag, QTYPE, Question, RCODE, TYPE};
 use sorting::SliceOrder;
+use tokio::time::timeout;
 
 use crate::node::live::LiveNode;
-use crate::task::template_data::TemplateData;
+use crate::node::task_addresses::TaskAddresses;
+use crate::task::context::TaskContext;
 pub(crate) use listen::Sockets;
-use lookup::Lookups;
+use lookup::{ANSWER_TIMEOUT, Lookups};
 use name::{Asked, Subject};
 use reply::{Entry, Reply};
 
@@ -28,19 +31,28 @@ pub(crate) struct Resolver {
     node: Arc<LiveNode>,
     lookups: Lookups,
     mint: Mint,
+    /// `None` if a name without a namespace covers all of them.
+    addresses: Option<Arc<TaskAddresses>>,
 }
 
 /// How a question arrived.
 #[derive(Clone, Copy)]
 struct Route {
     tcp: bool,
+    /// The sender, if it has asked the tasks' listener on the bridge.
+    task: Option<IpAddr>,
     /// Names outside the cluster go to the machine's resolvers.
     forwards: bool,
 }
 
 impl Resolver {
-    pub(crate) fn new(node: Arc<LiveNode>, data: Arc<TemplateData>, mint: Mint) -> Arc<Self> {
-        Arc::new(Resolver { node, lookups: Lookups::new(data), mint })
+    pub(crate) fn new(tasks: &TaskContext) -> Arc<Self> {
+        Arc::new(Resolver {
+            node: Arc::clone(&tasks.node),
+            lookups: Lookups::new(Arc::clone(&tasks.answers)),
+            mint: tasks.mint.clone(),
+            addresses: tasks.addresses.clone(),
+        })
     }
 
     /// The response to a message; `None` for one that is no question.
@@ -61,11 +73,11 @@ impl Resolver {
         };
         let written = question.qname.to_string().to_ascii_lowercase();
         let mut reply = match Asked::parse(&written) {
-            Some(asked) => self.resolve(&asked, question).await,
+            Some(asked) => self.resolve(&asked, question, route).await,
             None => None,
         };
         if let Some(reply) = reply.as_mut().filter(|_| route.forwards) {
-            self.follow_alias(reply, question.qtype).await;
+            self.follow_alias(reply, question.qtype, route).await;
         }
         if reply.is_none()
             && route.forwards
@@ -79,13 +91,13 @@ impl Resolver {
     }
 
     /// Adds the addresses of a service that is registered with a host name. A task's C library does not ask for them.
-    async fn follow_alias(&self, reply: &mut Reply, kind: QTYPE) {
+    async fn follow_alias(&self, reply: &mut Reply, kind: QTYPE, route: Route) {
         let ([only], QTYPE::TYPE(TYPE::A | TYPE::AAAA)) = (&reply.entries[..], kind) else { return };
         let RData::CNAME(CNAME(host)) = &only.answer.rdata else { return };
         let found = match Asked::parse(&host.to_string().to_ascii_lowercase()) {
             Some(asked) => {
                 let question = Question::new(host.clone(), kind, CLASS::IN.into(), false);
-                self.resolve(&asked, &question).await.map(|answer| answer.entries)
+                self.resolve(&asked, &question, route).await.map(|answer| answer.entries)
             }
             None => {
                 let found = forward::addresses(host, kind, self.mint.below(1 << 16) as u16).await;
@@ -96,9 +108,21 @@ impl Resolver {
     }
 
     /// `None` for an address that is not the cluster's.
-    async fn resolve(&self, asked: &Asked<'_>, question: &Question<'_>) -> Option<Reply> {
+    async fn resolve(&self, asked: &Asked<'_>, question: &Question<'_>, route: Route) -> Option<Reply> {
         let node = self.node.now();
-        let found = self.lookups.find(asked, &node.datacenter).await;
+        let lacks_namespace = matches!(asked.subject, Subject::Service { .. }) && asked.namespace.is_none();
+        let implied = match (self.addresses.as_ref().filter(|_| lacks_namespace), route.task) {
+            (None, _) => None,
+            (Some(_), None) => Some(model::id::DEFAULT_NAMESPACE.to_owned()),
+            (Some(addresses), Some(task)) => {
+                match timeout(ANSWER_TIMEOUT, addresses.namespace_of(task)).await {
+                    Ok(Some(namespace)) => Some(namespace),
+                    // A guess could send a task of staging to production.
+                    _ => return Some(Reply::new(RCODE::ServerFailure)),
+                }
+            }
+        };
+        let found = self.lookups.find(asked, implied.as_deref(), &node.datacenter).await;
         if matches!(asked.subject, Subject::Reverse(_)) && found.as_ref().is_none_or(Vec::is_empty) {
             return None;
         }

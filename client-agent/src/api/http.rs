@@ -70,7 +70,8 @@ pub(crate) async fn answer(
     let query = Query::parse(query);
     let (read, write) = (matches!(method, "GET" | "HEAD"), matches!(method, "PUT" | "POST"));
     let elsewhere = query.get("node_id");
-    let of_node = matches!(rest, "stats" | "gc" | "metadata" | "identity") || rest.starts_with("volume");
+    let of_node =
+        matches!(rest, "stats" | "gc" | "metadata" | "identity" | "admit") || rest.starts_with("volume");
     if of_node && !elsewhere.is_empty() && elsewhere != responder.node.id().to_string() {
         return HttpAnswer::text(404, format!("Unknown node {elsewhere}"));
     }
@@ -88,6 +89,10 @@ pub(crate) async fn answer(
             responder.node_tokens.ask_for_renewal();
             HttpAnswer::json(&serde_json::json!({}))
         }
+        ["admit"] if write => match responder.firmware.admit() {
+            Ok(()) => HttpAnswer::json(&serde_json::json!({})),
+            Err(error) => HttpAnswer::text(500, format!("cannot record the firmware UUID: {error}")),
+        },
         ["volume"] if write => volume::put(Arc::clone(responder), body).await,
         ["volume", id] if method == "DELETE" => volume::delete(Arc::clone(responder), (*id).to_owned()).await,
         ["fs", what] if read => fs::answer(responder, what, "", &query).await,
@@ -96,6 +101,7 @@ pub(crate) async fn answer(
         ["allocation", alloc, "signal"] if write => alloc::signal(responder, alloc, body).await,
         ["allocation", alloc, "restart"] => alloc::restart(responder, alloc, body).await,
         ["allocation", alloc, "checks"] => alloc::checks(responder, alloc),
+        ["allocation", alloc, "templates"] if read => alloc::templates(responder, alloc).await,
         ["allocation", alloc, "snapshot"] if read => snapshot::answer(responder, alloc),
         ["allocation", alloc, "gc"] => alloc::collect(responder, alloc).await,
         ["allocation", _, "signal"] | ["fs", ..] | ["stats" | "gc" | "metadata" | "identity"] => {

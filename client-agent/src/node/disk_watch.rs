@@ -45,13 +45,26 @@ fn trouble_of(dir: &Path) -> Option<String> {
 pub(crate) async fn look(node: &LiveNode, store: &Store, probe: &Probe) {
     let stored = store.heal().await.and(store.flush().await);
     let unstored = stored.err().map(|error| format!("The agent cannot write its {error}"));
-    set_trouble(node, probe().or(unstored).unwrap_or_default());
+    set_trouble(node, cause(node, probe).or(unstored).unwrap_or_default());
+}
+
+/// Takes the result of a write. It is reported at once, because a disk that hangs also holds up [`look`].
+pub(super) fn set_failure(node: &LiveNode, failure: Option<String>) {
+    node.disk_failure.lock().clone_from(&failure);
+    if let Some(trouble) = failure {
+        set_trouble(node, trouble);
+    }
+}
+
+fn cause(node: &LiveNode, probe: &Probe) -> Option<String> {
+    let failure = node.disk_failure.lock().clone();
+    failure.or_else(|| probe())
 }
 
 /// Call this when work on the disk has failed, because the last look may be too old to explain that. Returns true if
 /// the node has trouble.
 pub(crate) fn suspect(node: &LiveNode, probe: &Probe) -> bool {
-    if let Some(trouble) = probe() {
+    if let Some(trouble) = cause(node, probe) {
         set_trouble(node, trouble);
     }
     !node.now().trouble.is_empty()

@@ -6,7 +6,7 @@
 
 pub(crate) mod address_watch;
 mod cgroup;
-mod cni;
+pub(crate) mod cni;
 pub(crate) mod consul;
 mod cpu;
 pub(crate) mod driver;

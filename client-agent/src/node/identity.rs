@@ -13,8 +13,7 @@ use workdir::durable_file;
 
 pub(crate) const ID_FILE: &str = "client-id";
 pub(crate) const SECRET_FILE: &str = "secret-id";
-/// Only root can read the first, and not every machine has it.
-const HOST_ID_FILES: [&str; 2] = ["/sys/class/dmi/id/product_uuid", "/etc/machine-id"];
+const HOST_ID_FILES: [&str; 2] = [super::firmware::UUID_FILE, "/etc/machine-id"];
 
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
@@ -41,8 +40,13 @@ impl Identity {
     }
 }
 
+/// The id of a new node; `None` if it is random.
+pub(crate) fn first_id(options: &crate::options::Options) -> Option<Uuid> {
+    options.machine_id.map(|id| id.0).or_else(|| options.id_from_host.then(host_id).flatten())
+}
+
 /// The machine's own UUID; `None`, with a warning, if it has none.
-pub(crate) fn host_id() -> Option<Uuid> {
+fn host_id() -> Option<Uuid> {
     let read = |path| Uuid::parse_str(fs::read_to_string(path).ok()?.trim()).ok().filter(|id| !id.is_nil());
     let id = HOST_ID_FILES.into_iter().find_map(read);
     if id.is_none() {

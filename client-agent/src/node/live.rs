@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::condition::CLOCK_SKEW;
+use model::condition::ConditionKind;
+use model::node::faults::CLOCK_SKEW;
 use model::{Node, NodeId};
 use parking_lot::{Mutex, MutexGuard};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use crate::node::devices::inventory::Inventory;
 use crate::node::store::{Store, StoreError};
@@ -20,6 +21,8 @@ const KEYS_MAX: usize = 1024;
 const TEXT_MAX: usize = 16 << 10;
 /// The most bytes of all keys and values, because the node travels in one message.
 const BYTES_MAX: usize = 1 << 20;
+/// The sentences of one fault.
+const SENTENCES_MAX: usize = 5;
 
 /// Metadata that cannot be set.
 #[derive(Debug, thiserror::Error)]
@@ -50,13 +53,25 @@ pub(crate) struct LiveNode {
     now: watch::Sender<Arc<Node>>,
     /// What lies behind the devices that the node reports.
     pub(crate) devices: Mutex<Arc<Inventory>>,
+    /// Why the last probe of the agent's directories has failed.
+    pub(super) disk_failure: Mutex<Option<String>>,
+    /// Has the host volumes probed at once.
+    pub(crate) volumes_in_doubt: Notify,
 }
 
 impl LiveNode {
     pub(crate) fn new(fixed: Node, region: String, dynamic: DynamicMeta) -> Self {
         let now = watch::Sender::new(Arc::new(merged(&fixed, &dynamic)));
         let devices = Mutex::default();
-        LiveNode { id: fixed.id, region, parts: Mutex::new(Parts { found: fixed, dynamic }), now, devices }
+        LiveNode {
+            id: fixed.id,
+            region,
+            parts: Mutex::new(Parts { found: fixed, dynamic }),
+            now,
+            devices,
+            disk_failure: Mutex::default(),
+            volumes_in_doubt: Notify::new(),
+        }
     }
 
     pub(crate) fn id(&self) -> NodeId {
@@ -85,6 +100,12 @@ impl LiveNode {
     pub(crate) async fn until_sound(&self) {
         // The sender lives as long as `self`.
         let _ = self.subscribe().wait_for(|node| node.trouble.is_empty()).await;
+    }
+
+    /// Waits until the machine needs no operator's admission.
+    pub(crate) async fn until_admitted(&self) {
+        // The sender lives as long as `self`.
+        let _ = self.subscribe().wait_for(|node| !node.awaits_admission()).await;
     }
 
     /// The body of `GET /v1/client/metadata`.
@@ -127,6 +148,28 @@ impl LiveNode {
             tracing::warn!(seconds_ahead = seconds, "this machine's clock differs from the server's");
             self.change(|node| drop(node.attributes.insert(CLOCK_SKEW.to_owned(), seconds.to_string())));
         }
+    }
+
+    /// Reports a fault, or its end. Each new text is a write on the servers.
+    pub(crate) fn set_fault(&self, kind: ConditionKind, text: Option<String>) {
+        if self.now().fault(kind) != text {
+            self.change(|node| node.set_fault(kind, text));
+        }
+    }
+
+    /// Reports the first few of these sentences as one fault, and logs each change. Without any, the fault ends.
+    pub(crate) fn set_faults(&self, kind: ConditionKind, mut sentences: Vec<String>) {
+        if sentences.len() > SENTENCES_MAX {
+            sentences.truncate(SENTENCES_MAX);
+            sentences.push("There are more".to_owned());
+        }
+        let text = (!sentences.is_empty()).then(|| sentences.join(". "));
+        match &text {
+            _ if self.now().fault(kind) == text => return,
+            Some(why) => tracing::warn!(kind = kind.as_str(), why, "the node has a fault"),
+            None => tracing::info!(kind = kind.as_str(), "a fault of the node has ended"),
+        }
+        self.set_fault(kind, text);
     }
 
     /// Changes the fingerprinted node and notifies subscribers.

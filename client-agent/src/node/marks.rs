@@ -80,8 +80,12 @@ impl Marks {
         }
     }
 
+    pub(crate) fn is_refused(&self) -> bool {
+        !self.stored.refused.is_nil()
+    }
+
     pub(crate) fn refused(&mut self) {
-        if self.stored.refused.is_nil() {
+        if !self.is_refused() {
             self.stored.refused = self.run;
             self.save();
         }

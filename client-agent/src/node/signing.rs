@@ -6,7 +6,7 @@ use std::sync::Arc;
 use model::AllocId;
 use parking_lot::Mutex;
 use proto::CONSUL_SERVICE_IDENTITY;
-use proto::v1::{Sign, Signed, SignedIdentity};
+use proto::v1::{RootKeyIds, Sign, Signed, SignedIdentity};
 use tokio::sync::{oneshot, watch};
 
 use crate::peers::services::ServiceIdentity;
@@ -16,6 +16,8 @@ pub(crate) struct Signing {
     inner: Mutex<Inner>,
     /// Incremented when a request is added.
     requests: watch::Sender<u64>,
+    /// The servers' keys, once they have been restored from a backup.
+    keys: watch::Sender<Option<RootKeyIds>>,
 }
 
 #[derive(Default)]
@@ -26,7 +28,7 @@ struct Inner {
 
 impl Default for Signing {
     fn default() -> Self {
-        Signing { inner: Mutex::default(), requests: watch::Sender::new(0) }
+        Signing { inner: Mutex::default(), requests: watch::Sender::new(0), keys: watch::Sender::new(None) }
     }
 }
 
@@ -103,13 +105,43 @@ impl Signing {
         due
     }
 
+    /// Takes the keys that a new session names.
+    pub(crate) fn learn_keys(&self, keys: Option<RootKeyIds>) {
+        self.keys.send_if_modified(|known| std::mem::replace(known, keys) != *known);
+    }
+
+    /// Tells when [`Signing::has_lost_key_of`] may have become true for a token.
+    pub(crate) fn key_changes(&self) -> watch::Receiver<Option<RootKeyIds>> {
+        self.keys.subscribe()
+    }
+
+    /// True if the servers refuse this token, because their backup was older than its key.
+    pub(crate) fn has_lost_key_of(&self, token: &str) -> bool {
+        self.keys
+            .borrow()
+            .as_ref()
+            .is_some_and(|keys| key_of(token).is_some_and(|id| !keys.ids.contains(&id)))
+    }
+
     /// Delivers a server's response.
     pub(crate) fn take(&self, signed: Signed) {
+        // The key may have been made since the session began.
+        self.keys.send_if_modified(|keys| {
+            if let Some(RootKeyIds { ids }) = keys {
+                let used = signed.identities.first().and_then(|identity| key_of(&identity.token));
+                ids.extend(used.filter(|id| !ids.contains(id)));
+            }
+            false
+        });
         if let Some((_, asker)) = self.inner.lock().waiting.remove(&signed.number) {
             // The requester may have been cancelled.
             let _ = asker.send(signed);
         }
     }
+}
+
+fn key_of(token: &str) -> Option<String> {
+    jsonwebtoken::decode_header(token).ok()?.kid
 }
 
 #[cfg(test)]

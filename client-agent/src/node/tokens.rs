@@ -69,6 +69,12 @@ impl NodeTokens {
         self.renewal_asked.notify_one();
     }
 
+    pub(crate) fn renew_if_key_is_lost(&self, signing: &Signing) {
+        if signing.has_lost_key_of(&self.identity.borrow()) {
+            self.ask_for_renewal();
+        }
+    }
+
     /// Renews the identity after half of its lifetime and on request. Never returns.
     pub(crate) async fn keep_renewed(&self, signing: &Arc<Signing>, node: &Node) {
         let stored = claims_of(&self.identity.borrow()).filter(|claims| describes(claims, node));

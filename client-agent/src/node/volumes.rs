@@ -5,7 +5,9 @@
     reason = "the paths of volumes, plugins and records are the operator's"
 )]
 
+mod availability;
 mod mkdir;
+mod mount_points;
 mod plugin;
 mod records;
 
@@ -20,6 +22,7 @@ use tokio::sync::Mutex;
 
 use super::live::LiveNode;
 use crate::options::VolumeSettings;
+use availability::Availability;
 use records::Records;
 
 /// Volumes of one node: all of them have to fit into one registration.
@@ -32,6 +35,7 @@ pub(crate) struct Volumes {
     settings: VolumeSettings,
     node: Arc<LiveNode>,
     records: Mutex<Records>,
+    availability: parking_lot::Mutex<Availability>,
 }
 
 impl Volumes {
@@ -40,6 +44,7 @@ impl Volumes {
         let attributes = settings.fingerprint().await;
         let records = Records::new(state_dir);
         let configured = live.now();
+        let mut availability = Availability::new(configured.host_volumes.clone(), state_dir);
         let mut found = Vec::new();
         for mut volume in records.all() {
             if configured.host_volumes.contains_key(&volume.name) {
@@ -49,23 +54,22 @@ impl Volumes {
                 );
                 continue;
             }
-            let usable = match volume.plugin_id.as_str() {
-                // Do not recreate the directory: its disk may just be unmounted, and tasks would start without their
-                // data.
-                "" | MKDIR => exists(&volume),
-                // A plugin may have to mount it again after a reboot.
-                _ => settings.create(&mut volume).await,
-            };
-            if let Err(error) = &usable {
-                tracing::error!(volume = volume.name, error, "a host volume is unavailable");
+            // A plugin may have to mount it again after a reboot.
+            if !matches!(volume.plugin_id.as_str(), "" | MKDIR)
+                && let Err(error) = settings.create(&mut volume).await
+            {
+                availability.unrestored.insert(volume.name.clone(), error);
             }
-            found.push((volume, usable.is_ok()));
+            found.push(volume);
         }
         live.change(|node| {
             node.attributes.extend(attributes);
-            found.into_iter().for_each(|(volume, usable)| enter(node, volume, usable));
+            found.into_iter().for_each(|volume| enter(node, volume, false));
         });
-        Volumes { settings, node: live, records: Mutex::new(records) }
+        let volumes =
+            Volumes { settings, node: live, records: Mutex::new(records), availability: availability.into() };
+        volumes.look_once().await;
+        volumes
     }
 
     /// Creates, registers or updates a volume.
@@ -73,7 +77,11 @@ impl Volumes {
         let records = self.records.lock().await;
         admit(&self.node.now(), &volume)?;
         let is_reclaimed = std::mem::take(&mut volume.state) == RECLAIMED;
+        let known = self.node.now().dynamic_volumes.get(&volume.name).cloned();
         match volume.plugin_id.as_str() {
+            MKDIR if let Some(Err(why)) = known.as_ref().map(exists) => {
+                return Err(format!("volume {:?} is unavailable: {why}", volume.name));
+            }
             // An empty directory in its place would let a database begin from nothing.
             MKDIR if is_reclaimed => exists(&volume)
                 .map_err(|why| format!("volume {:?} is not on this machine: {why}", volume.name))?,
@@ -82,6 +90,7 @@ impl Volumes {
             _ => self.settings.create(&mut volume).await?,
         }
         records.put(&volume)?;
+        self.availability.lock().unrestored.remove(&volume.name);
         tracing::info!(volume = volume.name, path = volume.host_path, "host volume ready");
         self.node.change(|node| enter(node, volume, true));
         Ok(())
@@ -141,7 +150,9 @@ fn admit(node: &Node, volume: &DynamicVolume) -> Result<(), String> {
     match node.dynamic_volumes.values().find(|old| old.id == volume.id) {
         Some(old) if old.name == *name => Ok(()),
         Some(_) => Err("the name of a volume cannot change".to_owned()),
-        None if node.host_volumes.contains_key(name) || node.dynamic_volumes.contains_key(name) => {
+        None if node.host_volumes.contains_key(name)
+            || node.missing_volumes().any(|(other, _)| other == name) =>
+        {
             Err(format!("node {} has a volume {name:?} already", node.name))
         }
         None if node.dynamic_volumes.len() >= VOLUMES_MAX => {
@@ -162,12 +173,13 @@ fn exists(volume: &DynamicVolume) -> Result<(), String> {
 fn enter(node: &mut Node, volume: DynamicVolume, usable: bool) {
     let name = volume.name.clone();
     if usable {
-        node.host_volumes.insert(
-            name.clone(),
-            HostVolume { name: name.clone(), path: volume.host_path.clone(), read_only: false },
-        );
+        node.host_volumes.insert(name.clone(), host_volume(&volume));
     }
     node.dynamic_volumes.insert(name, volume);
+}
+
+fn host_volume(volume: &DynamicVolume) -> HostVolume {
+    HostVolume { name: volume.name.clone(), path: volume.host_path.clone(), read_only: false }
 }
 
 #[cfg(test)]

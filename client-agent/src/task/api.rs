@@ -1,7 +1,9 @@
 //! Exposes the agent's HTTP API to a task as the socket `secrets/api.sock`, which works in any network mode.
+//! A task can ask for the same on a TCP port.
 
 mod guarded;
 mod identity;
+pub(super) mod port;
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -10,8 +12,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use futures::FutureExt;
 use model::AllocId;
-use tokio::net::UnixListener;
+use tokio::net::{TcpListener, UnixListener};
 use tokio::task::JoinSet;
+use tokio_util::either::Either;
 use tokio_util::task::AbortOnDropHandle;
 use workdir::TaskDirs;
 
@@ -31,9 +34,18 @@ pub(super) fn serve(
 ) -> io::Result<AbortOnDropHandle<()>> {
     let listener = dirs.open_secrets()?.listen(SOCKET, 0o666)?;
     listener.set_nonblocking(true)?;
-    let listener = UnixListener::from_std(listener)?;
+    Ok(serve_on(Either::Left(UnixListener::from_std(listener)?), alloc, address, acls_enabled))
+}
+
+/// Like [`serve`], for a listener that is open already.
+pub(super) fn serve_on(
+    listener: Either<UnixListener, TcpListener>,
+    alloc: AllocId,
+    address: &ApiAddress,
+    acls_enabled: impl Fn() -> bool + Clone + Send + 'static,
+) -> AbortOnDropHandle<()> {
     let address = ApiAddress { source: Some(next_source()), ..address.clone() };
-    Ok(runtime::task::spawn_owned("task-api", listen(listener, alloc, address, acls_enabled)))
+    runtime::task::spawn_owned("task-api", listen(listener, alloc, address, acls_enabled))
 }
 
 /// An address of 127.128.0.0/10 for one task, so that its connections do not count against the machine's own.
@@ -45,7 +57,7 @@ pub(super) fn next_source() -> Ipv4Addr {
 }
 
 async fn listen(
-    listener: UnixListener,
+    listener: Either<UnixListener, TcpListener>,
     alloc: AllocId,
     address: ApiAddress,
     acls_enabled: impl Fn() -> bool + Clone + Send + 'static,
@@ -56,8 +68,12 @@ async fn listen(
         if connections.len() >= CONNECTIONS_MAX {
             connections.join_next().await;
         }
+        let accepted = match &listener {
+            Either::Left(socket) => socket.accept().await.map(|(task, _)| Either::Left(task)),
+            Either::Right(port) => port.accept().await.map(|(task, _)| Either::Right(task)),
+        };
         // Out of descriptors, most likely: the next attempt may have one.
-        let Ok((task, _)) = listener.accept().await else {
+        let Ok(task) = accepted else {
             tokio::task::yield_now().await;
             continue;
         };
@@ -70,7 +86,7 @@ async fn listen(
 mod tests {
     use super::*;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
-    use tokio::net::{TcpListener, UnixStream};
+    use tokio::net::UnixStream;
 
     #[tokio::test]
     async fn a_task_reaches_the_agent_from_an_address_of_its_own() {

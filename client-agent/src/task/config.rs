@@ -119,6 +119,7 @@ pub(crate) fn task_config_within(
         mounts,
         is_csi_plugin: task.csi_plugin_config.is_some(),
         dns,
+        short_names: None,
         ports: ports::of_task(alloc, &task.name),
         own_ports: ports::of_task_alone(alloc, &task.name),
         network: network.task.clone(),

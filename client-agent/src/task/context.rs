@@ -10,12 +10,14 @@ use tokio_util::sync::CancellationToken;
 use super::config::ConfigInputs;
 use super::consul_token::SharedSources;
 use super::counters::Tallies;
+use super::halt::Halts;
 use crate::node::access::Access;
 use crate::node::disk_watch::Probe;
 use crate::node::live::LiveNode;
 use crate::node::secret_plugins::SecretPlugins;
 use crate::node::signing::Signing;
 use crate::node::store::Store;
+use crate::node::task_addresses::TaskAddresses;
 use crate::peers::consul::Consul;
 use crate::task::hook::artifacts::ArtifactFetcher;
 use crate::task::template_data::TemplateData;
@@ -30,6 +32,11 @@ pub(crate) struct TaskContext {
     pub(crate) consul: Arc<Consul>,
     pub(crate) remotes: SharedSources,
     pub(crate) answers: Arc<TemplateData>,
+    pub(crate) inquiries: Arc<super::templates::inquiries::Inquiries>,
+    /// Tasks get the services of their namespace in `/etc/hosts`.
+    pub(crate) short_names: bool,
+    /// `None` unless DNS keeps namespaces apart.
+    pub(crate) addresses: Option<Arc<TaskAddresses>>,
     pub(crate) signing: Arc<Signing>,
     pub(crate) secret_plugins: SecretPlugins,
     pub(crate) store: Store,
@@ -44,6 +51,7 @@ pub(crate) struct TaskContext {
     pub(crate) mint: Mint,
     /// Longest time between a kill signal and SIGKILL, ns.
     pub(crate) max_kill_timeout_ns: i64,
+    pub(crate) halts: Halts,
     /// Cancelled at agent shutdown. It stops runners, not task processes.
     pub(crate) cancel: CancellationToken,
 }

@@ -25,7 +25,7 @@ use super::config::{TaskSite, task_config_within};
 use super::context::TaskContext;
 use super::interpolate::Budget;
 use super::scope::Scope;
-use super::{event, identities, unused_keys};
+use super::{event, identities, short_names, unused_keys};
 use crate::clock::now_ns;
 use crate::task::templates::Templates;
 use crate::task::vault_token::Token;
@@ -130,6 +130,11 @@ impl Preparation {
         })?;
         driver.prepare(&config, &self.progress).await?;
         self.done("driver");
+        Box::pin(short_names::prepare(&self.context, &self.site.task, driver.as_ref(), &config))
+            .await
+            .map_err(|error| {
+                HookFailure::retriable(event::hook_failed(now_ns(), &format!("short_names: {error}")))
+            })?;
         Ok(templates)
     }
 

@@ -21,6 +21,7 @@ use super::config::TaskSite;
 use super::context::TaskContext;
 use super::kept;
 use crate::clock::now_ns;
+use crate::node::signing::Signing;
 
 /// File with everything that was signed for the task.
 const KEPT: &str = "identities.json";
@@ -204,7 +205,7 @@ pub(crate) struct Renewals {
 }
 
 impl Renewals {
-    /// Waits for the next renewal; never returns if no identity expires. Cancel-safe.
+    /// Waits for the next renewal; never returns if the task sees no identity. Cancel-safe.
     pub(crate) async fn next(&mut self) -> WorkloadIdentity {
         match self.renewed.recv().await {
             Some(identity) => identity,
@@ -213,7 +214,7 @@ impl Renewals {
     }
 }
 
-/// Renews the identities of a running task that expire. `user` gives its user with references replaced.
+/// Renews the identities of a running task. `user` gives its user with references replaced.
 pub(crate) fn follow(
     context: &Arc<TaskContext>,
     site: &TaskSite,
@@ -221,13 +222,12 @@ pub(crate) fn follow(
     user: impl FnOnce() -> String,
 ) -> Renewals {
     let (sender, renewed) = mpsc::channel(RENEWALS_MAX);
-    let expires = needed(&site.task) && wanted(&site.task).any(|identity| identity.ttl.0 > 0);
-    let renewing = expires.then(|| {
+    let renewing = needed(&site.task).then(|| {
         let (context, task) = (Arc::clone(context), Task { user: user(), ..Task::clone(&site.task) });
         let (dirs, alloc) = (site.dirs.clone(), Arc::clone(&site.alloc));
         runtime::task::spawn_owned("identities", async move {
-            while let Some((pause, due)) = next_renewal(&task, &kept(&dirs), now_ns()) {
-                tokio::time::sleep(pause).await;
+            loop {
+                let due = until_due(&context.signing, &task, &kept(&dirs)).await;
                 while let Err(error) =
                     sign(&context, alloc.id, &task, &dirs, Due::Only(&due, overlay_pid)).await
                 {
@@ -248,6 +248,27 @@ pub(crate) fn follow(
         })
     });
     Renewals { renewed, _task: renewing }
+}
+
+/// Waits until identities near their end or have lost their key, and returns them.
+async fn until_due(signing: &Signing, task: &Task, kept: &[SavedIdentity]) -> Vec<WorkloadIdentity> {
+    let mut keys = signing.key_changes();
+    let is_refused = |identity: &&WorkloadIdentity| {
+        (identity.env || identity.file)
+            && kept.iter().any(|old| old.name == identity.name && signing.has_lost_key_of(&old.token))
+    };
+    loop {
+        let refused = Vec::from_iter(wanted(task).filter(is_refused).cloned());
+        if !refused.is_empty() {
+            return refused;
+        }
+        let (pause, due) = next_renewal(task, kept, now_ns()).unwrap_or_default();
+        tokio::select! {
+            () = tokio::time::sleep(pause), if !due.is_empty() => return due,
+            // `signing` has the sender.
+            _ = keys.changed() => {}
+        }
+    }
 }
 
 /// The time until the next identities have only a third of their lifetime left, and these; `None` if none expires.

@@ -70,7 +70,7 @@ impl TaskRow {
         match self.phase {
             Phase::Dead => Standing::Staying,
             _ if self.paused => Standing::Paused,
-            Phase::Running if self.killing || self.restarting => Standing::Leaving,
+            Phase::Running if self.killing || self.restarting || self.halting => Standing::Leaving,
             _ => Standing::Staying,
         }
     }
@@ -105,7 +105,7 @@ impl TaskRow {
     pub(crate) fn intend(&mut self) {
         self.generation += 1;
         self.generation_started_ns = 0;
-        (self.restarting, self.restart_anew) = (false, false);
+        (self.restarting, self.restart_anew, self.halting) = (false, false, false);
         self.rolling.owed = false;
         self.phase = Phase::Intended;
     }
@@ -123,7 +123,7 @@ impl TaskRow {
         if generation > self.generation {
             // What was decided concerned an earlier process.
             (self.restarting, self.restart_asked, self.restart_anew) = (false, false, false);
-            (self.state.failed, self.state.finished_at_ns) = (false, 0);
+            (self.halting, self.state.failed, self.state.finished_at_ns) = (false, false, 0);
         }
         self.generation = generation;
         self.started(started_at_ns);
@@ -134,6 +134,10 @@ impl TaskRow {
         if self.killing {
             self.state.push(event::killed(now_ns));
             return self.die(self.failing, now_ns);
+        }
+        if self.halting {
+            (self.phase, self.state.last_restart_ns) = (Phase::Pending, now_ns);
+            return self.start_anew(now_ns);
         }
         if self.paused {
             // A pause is no restart: it uses up no attempt, and a deployment does not judge the allocation again.
@@ -155,6 +159,17 @@ impl TaskRow {
             // The tasks that come after this one wait for its next start.
             self.state.started_at_ns = 0;
         }
+    }
+
+    /// Records that the machine shuts down under the running task.
+    pub(crate) fn halt(&mut self, now_ns: i64) {
+        if !std::mem::replace(&mut self.halting, true) && !self.killing {
+            self.state.push(event::restart_signaled(now_ns, "The machine is shutting down"));
+        }
+    }
+
+    pub(crate) fn may_have_process(&self) -> bool {
+        matches!(self.phase, Phase::Intended | Phase::Running)
     }
 
     /// Records that the task's schedule has stopped or started to allow it to run.

@@ -4,6 +4,7 @@ mod answers;
 pub(crate) mod native;
 pub(crate) mod ports;
 mod source;
+pub(crate) mod upstreams;
 
 use std::io::{self, Write};
 use std::sync::Arc;

@@ -13,6 +13,7 @@ macro_rules! log {
 mod conditions;
 mod csi_plugin;
 mod handover;
+mod host_volumes;
 mod leave;
 mod recover;
 mod restart_and_signal;
@@ -30,10 +31,12 @@ use supervisor::ExitResult;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
+use tokio_util::task::task_tracker::TaskTrackerToken;
 use workdir::TaskDirs;
 
 use super::config::{TaskSite, cores, own_cores, task_config, task_of};
 use super::context::TaskContext;
+use super::halt::Halt;
 use super::lifecycle::{Departure, KillReason, Policy, Rolling, Standing};
 use super::redaction::Redaction;
 use super::{event, kept, restart};
@@ -118,12 +121,17 @@ pub(crate) struct TaskRunner {
     pub(crate) reports: mpsc::Sender<Report>,
     pub(crate) dirs: TaskDirs,
     pub(crate) handle: Option<Arc<dyn TaskHandle>>,
+    pub(crate) halt: Halt,
+    /// Has the halt wait while the task may have a process.
+    pub(crate) counted: Option<TaskTrackerToken>,
     /// The task's reserved cores, held from before its start until its exit.
     pub(crate) hold: Option<CoreReservation>,
     /// The cores to which this agent last pinned the task.
     pub(crate) started_on: Option<Vec<u16>>,
     /// Serves the task's API socket.
     pub(crate) api: Option<AbortOnDropHandle<()>>,
+    /// Serves the same on a TCP port, if the task asks for one.
+    pub(crate) api_port: Option<AbortOnDropHandle<()>>,
     /// The templates rendered for the last start.
     pub(crate) templates: Option<Templates>,
     /// Since when the kill signal of a CSI plugin waits for unmounts.
@@ -153,14 +161,24 @@ impl TaskRunner {
         self.network.wait_for(Option::is_some).await.map_err(|_| RunnerCancelled)?;
         self.recover().await?;
         loop {
+            self.counted = self.row.may_have_process().then(|| self.halt.count_process());
             match self.row.phase {
                 Phase::Dead => self.dead().await?,
                 Phase::Pending => self.pending().await?,
                 Phase::Intended => self.launch().await?,
-                Phase::Running => self.running().await?,
+                Phase::Running => {
+                    self.follow_oom_kills();
+                    self.running().await?;
+                }
                 Phase::Waiting { until_ns } => self.waiting(until_ns).await?,
             }
         }
+    }
+
+    /// `alloc/oom_watch.rs` makes the events.
+    fn follow_oom_kills(&self) {
+        let (alloc, told) = (self.alloc.borrow().id, super::oom::told(&self.row.state));
+        self.context.tallies.count(alloc, &self.role.name, |tally| tally.follow(self.handle.as_ref(), told));
     }
 
     fn task(&self) -> Task {
@@ -217,7 +235,7 @@ impl TaskRunner {
 
     /// Handles control messages for a dead task.
     async fn dead(&mut self) -> Result<(), RunnerCancelled> {
-        (self.api, self.vault, self.templates, self.plugin) = (None, None, None, None);
+        (self.api, self.api_port, self.vault, self.templates, self.plugin) = (None, None, None, None, None);
         kept::forget_start(&self.dirs);
         match self.control.recv().await.ok_or(RunnerCancelled)? {
             Control::Note(event) => self.note(event).await,
@@ -255,6 +273,10 @@ impl TaskRunner {
         let policy = self.policy(&task);
         if exit.oom_killed {
             self.context.tallies.count(self.alloc.borrow().id, &self.role.name, |tally| tally.oom_kills += 1);
+            // A task that has succeeded all the same has no message that says it.
+            if exit.message.is_empty() && super::oom::told(&self.row.state) == 0 {
+                self.row.state.push(super::oom::killed(now_ns(), 1));
+            }
         }
         let mut exit = exit.clone();
         if !exit.message.is_empty() {

@@ -1,5 +1,8 @@
 //! Connects a task runner to its templates, so that a changed file restarts or signals the task.
 
+mod next_start;
+
+use std::collections::BTreeSet;
 use std::future;
 use std::sync::Arc;
 
@@ -15,6 +18,15 @@ use crate::task::services::{Up, active_services};
 use crate::task::templates::remote::Remotes;
 use crate::task::templates::{Change, HeldSecrets, Scripts, Site, TemplateWatch, Templates};
 use crate::task::vault_token::Token;
+use next_start::NextStart;
+
+/// All that is watched for a running task.
+pub(super) struct Following {
+    own: Option<TemplateWatch>,
+    /// What `own` has last reported as missing.
+    missing: BTreeSet<String>,
+    next_start: NextStart,
+}
 
 /// The task's templates, if it has any. They go on with what an earlier agent has kept of the same start of the task.
 pub(crate) fn templates(
@@ -55,20 +67,26 @@ pub(super) fn follow(
     rendered: Option<Templates>,
     vault: Option<&Token>,
     overlay_pid: Option<i32>,
-) -> Option<TemplateWatch> {
-    let templates = rendered.or_else(|| templates(context, site, driver.as_ref(), vault))?;
-    let task = task_config(&context.inputs, site, driver.abilities());
-    let context = Arc::clone(context);
-    Some(templates.follow(Scripts { driver, task }, overlay_pid, move || context.jitter()))
+) -> Following {
+    let own = rendered.or_else(|| templates(context, site, driver.as_ref(), vault)).map(|templates| {
+        let task = task_config(&context.inputs, site, driver.abilities());
+        let context = Arc::clone(context);
+        let inbox = context.inquiries.inbox(site.alloc.id.to_string(), site.task.name.clone());
+        templates.follow(Scripts { driver, task }, inbox, overlay_pid, move || context.jitter())
+    });
+    Following { own, missing: BTreeSet::new(), next_start: NextStart::watch(context, site) }
 }
 
-/// Waits for the next change; never returns if nothing is watched.
-pub(super) async fn next(following: &mut Option<TemplateWatch>) -> Change {
-    match following {
-        Some(following) => match following.changes.recv().await {
-            Some(change) => change,
-            None => future::pending().await,
+/// Waits for the next change; never returns if nothing is watched. Cancel-safe.
+pub(super) async fn next(following: &mut Option<Following>) -> Change {
+    let Some(Following { own, missing, next_start }) = following else { return future::pending().await };
+    tokio::select! {
+        Some(change) = async { own.as_mut()?.changes.recv().await } => match change {
+            Change::Missing(names) => *missing = names,
+            other => return other,
         },
-        None => future::pending().await,
+        Ok(()) = next_start.missing.changed() => {}
+        else => future::pending().await,
     }
+    Change::Missing(next_start.missing.borrow().values().flatten().chain(&*missing).cloned().inserted())
 }

@@ -142,10 +142,12 @@ fn question(number: u64, (query, asker): &Asked) -> DataQuestion {
         Query::Catalog(Lookup::Node(name)) => (String::new(), About::DnsNode(name)),
         Query::Catalog(Lookup::Address(address)) => (String::new(), About::DnsAddress(address)),
         Query::Catalog(Lookup::Datacenter(name)) => (String::new(), About::DnsDatacenter(name)),
+        Query::Catalog(Lookup::ShortNames(namespace)) => (namespace, About::ShortNames(true)),
         Query::Nodes(NodeQuery::Datacenters) => (String::new(), About::Datacenters(true)),
         Query::Nodes(NodeQuery::All) => (String::new(), About::Nodes(true)),
         Query::Nodes(NodeQuery::One(name)) => (String::new(), About::Node(name)),
         Query::Nodes(NodeQuery::Mesh(path)) => (String::new(), About::Mesh(path)),
+        Query::Nodes(NodeQuery::Routes(list)) => (String::new(), About::Routes(list)),
     };
     let (alloc_id, task) = asker.clone().unwrap_or_default();
     DataQuestion { number, namespace, alloc_id, task, about: Some(about) }

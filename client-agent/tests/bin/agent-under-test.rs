@@ -10,7 +10,10 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-use client_agent::{DockerSettings, JavaOptions, Options, QemuOptions, QemuSettings, start, supervisor_main};
+use client_agent::{
+    DockerSettings, ExecSettings, JavaOptions, Options, QemuOptions, QemuSettings, start, supervisor_main,
+};
+use model::node::HostVolume;
 use nix::sys::signal::{Signal, kill};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
@@ -59,10 +62,20 @@ fn observe() {
 }
 
 /// Settings: `java` enables that driver, `images` enables qemu with that image directory, `docker` is the plugin's
-/// `config` block, and `vault` is the address of a Vault. `DROVER_PODMAN` names the socket for the `podman` driver.
+/// `config` block, `vault` is the address of a Vault, `chroot_env` is that block, and `volume` is the path of the host
+/// volume `data`. `DROVER_PODMAN` names the socket for the `podman` driver.
 fn apply(settings: &Value, options: &mut Options) -> Option<()> {
     options.java =
         JavaOptions { enabled: settings["java"].as_bool().unwrap_or(false), ..JavaOptions::default() };
+    if settings["chroot_env"].is_object() {
+        let parts = serde_json::from_value(settings["chroot_env"].clone()).ok()?;
+        options.exec = ExecSettings::read("exec", &BTreeMap::new(), &parts).ok()?;
+        options.java.isolation = options.exec.clone();
+    }
+    if let Some(path) = settings["volume"].as_str() {
+        let volume = HostVolume { name: "data".into(), path: path.into(), read_only: false };
+        options.host_volumes.insert("data".into(), volume);
+    }
     if let Some(images) = settings["images"].as_str() {
         let config = BTreeMap::from([("image_paths".to_owned(), json!([images]))]);
         options.qemu = QemuOptions { enabled: true, settings: QemuSettings::read(&config).0 };

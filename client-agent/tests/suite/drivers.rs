@@ -13,12 +13,14 @@ pub(crate) mod image;
 mod many;
 mod neighbours;
 mod networks;
+mod oom;
 mod own_root;
 mod podman;
 mod reach;
 mod registry;
 mod remains;
 mod resolvers;
+mod second_start;
 mod steps;
 mod streams;
 

@@ -2,7 +2,7 @@
 //!
 //! The places are not listed. They are whatever an undisturbed allocation has in its directory at its end.
 
-mod scene;
+pub(crate) mod scene;
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;

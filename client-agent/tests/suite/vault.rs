@@ -168,3 +168,22 @@ async fn a_restart_needs_vault_only_with_render_templates() {
     server.write("app", "key", "two").await;
     until_written(file(starts, "lease"), "2|two").await;
 }
+
+#[tokio::test]
+async fn an_inquiry_polls_the_secrets_of_rolling_templates_and_makes_no_lease() {
+    let (home, server, vault) = (Home::new(), FakeServer::start().await, MockVault::start(3600).await);
+    let _agent = agent(&home, &server, &vault);
+    server.node_id().await;
+    let text = "{{ with secret `changing/app` }}{{ .Data.version }}{{ end }} \
+                {{ with secret `database/creds/app` }}{{ .Data.user }}{{ end }}";
+    let id = server
+        .place(&batch("rolls", vec![task("exec sleep 600", vec![template("v", text, "rolling")])]))
+        .await;
+    server.until(id, ClientStatus::Running).await;
+    let path = format!("/v1/client/allocation/{id}/templates");
+    // Each read of the secret gives a new version.
+    assert_eq!(server.http(1, "GET", &path, "").await.2, r#"{"Pending":true}"#);
+    assert_eq!(vault.count("GET database/creds/app"), 1);
+    server.stop(id);
+    server.until(id, ClientStatus::Complete).await;
+}

@@ -1,6 +1,6 @@
 //! What needs attention, a Drover extension.
 
-use model::condition::{Condition, Subject};
+use model::condition::{Condition, Conditions, Subject, SubjectType};
 
 use crate::shape::shape;
 use crate::time::rfc3339_or_null;
@@ -14,41 +14,80 @@ shape! {
         "Omitted" omitted: u64,
         /// What the caller may not read: `servers`, `nodes`, and `volumes` or `jobs` if that is so in any namespace.
         "Unchecked" unchecked: Vec<String>,
+        /// What has not failed yet, but will run out.
+        "Warnings" warnings: Vec<Attention>,
     }
     /// Something that does not do its work, or waits for an operator.
     Attention {
-        /// The id of the job, node or volume, or the name of the server.
+        /// What the operator should do.
+        "Advice" advice: String,
+        /// The id of the job, node or volume, the name of the server, or the accessor id of the token.
         "ID" id: String,
         /// What is wrong, such as `unhealthy`, `crash loop` or `not placed`. More kinds may come.
         "Kind" kind: String,
         /// The namespace of a job or volume.
         "Namespace" namespace: String,
+        /// The subject's further conditions, the worst first.
+        "Others" others: Vec<OtherCondition>,
         /// The cause, in words.
         "Reason" reason: String,
-        /// When it began, in RFC 3339. Null in the first half minute, and for volumes, backups and replication.
+        /// When it began, in RFC 3339. Null in the first half minute, and for warnings and other subjects than jobs, nodes
+        /// and servers.
         "Since" since: Option<String>,
-        /// `job`, `node`, `server`, `volume`, `backup` or `replication`.
+        /// `job`, `node`, `server`, `machine`, `volume`, `token`, `backup` or `replication`.
         "Subject" subject: String,
         /// Since when all has been well again, in RFC 3339. It is listed for a minute from then on.
         "WellSince" well_since: Option<String>,
     }
+    /// A condition beside a subject's worst.
+    OtherCondition {
+        /// What the operator should do.
+        "Advice" advice: String,
+        /// What is wrong.
+        "Kind" kind: String,
+        /// The cause, in words.
+        "Reason" reason: String,
+        /// When it began, in RFC 3339. Null in the first half minute.
+        "Since" since: Option<String>,
+    }
+    /// The result of an acknowledgment.
+    Acknowledged {
+        /// The kinds that no longer need attention. Empty if the job has no condition about a past event.
+        "Kinds" kinds: Vec<String>,
+    }
 }
 
 impl Attention {
-    pub fn of(subject: &Subject, condition: &Condition) -> Attention {
-        let (subject, namespace, id) = match subject {
-            Subject::Job(key) => ("job", key.namespace(), key.id().to_owned()),
-            Subject::Node(id) => ("node", "", id.text()),
-            Subject::Server(name) => ("server", "", name.clone()),
-        };
+    pub fn of(subject: &Subject, conditions: &Conditions) -> Attention {
+        match subject {
+            Subject::Job(key) => Attention::new(SubjectType::Job, key.namespace(), key.id(), conditions),
+            Subject::Node(id) => Attention::new(SubjectType::Node, "", &id.text(), conditions),
+            Subject::Server(name) => Attention::new(SubjectType::Server, "", name, conditions),
+        }
+    }
+
+    pub fn new(subject: SubjectType, namespace: &str, id: &str, conditions: &Conditions) -> Attention {
         Attention {
-            id,
-            kind: condition.kind.as_str().to_owned(),
+            advice: conditions.kind.policy().advice.to_owned(),
+            id: id.to_owned(),
+            kind: conditions.kind.as_str().to_owned(),
             namespace: namespace.to_owned(),
+            others: conditions.others().map(OtherCondition::from).collect(),
+            reason: conditions.reason.clone(),
+            since: rfc3339_or_null(conditions.since_ns),
+            subject: subject.as_str().to_owned(),
+            well_since: rfc3339_or_null(conditions.well_since_ns),
+        }
+    }
+}
+
+impl From<&Condition> for OtherCondition {
+    fn from(condition: &Condition) -> Self {
+        OtherCondition {
+            advice: condition.kind.policy().advice.to_owned(),
+            kind: condition.kind.as_str().to_owned(),
             reason: condition.reason.clone(),
             since: rfc3339_or_null(condition.since_ns),
-            subject: subject.to_owned(),
-            well_since: rfc3339_or_null(condition.well_since_ns),
         }
     }
 }

@@ -31,6 +31,11 @@ shape! {
         /// The claims by name.
         "Claims" claims: BTreeMap<String, serde_json::Value>,
     }
+    /// What a node says about an allocation's templates with `change_mode = "rolling"`.
+    AllocTemplates {
+        /// True if a change may still restart a task.
+        "Pending" pending: bool,
+    }
     /// The node whose identity is renewed.
     NodeIdentityRenewRequest like NodeMetaApplyRequest { "NodeID" node_id: String }
     /// The result of stopping an allocation.

@@ -50,6 +50,13 @@ shape! {
         "TakenOver" taken_over: u64,
         /// True while the servers wait for the nodes, and place or stop nothing unasked.
         "Waiting" waiting: bool,
+        /// The jobs whose groups with data still wait, because a node that has not reported may know a newer version.
+        "WaitingJobs" waiting_jobs: List<WaitingJob>,
+    }
+    /// A job that waits for a node after a restore.
+    WaitingJob as "RestoreWaitingJob" {
+        "JobID" job_id: String,
+        "Namespace" namespace: String,
     }
     /// A job of which a newer version than the backup's runs on.
     Kept as "RestoreKeptJob" {
@@ -73,7 +80,7 @@ shape! {
 
 /// Request header: the operator's key, which seals and unseals the root keys.
 pub const KEY_HEADER: &str = "x-drover-snapshot-key";
-/// Response header of a restore: the number of variables whose root key no server has.
+/// Response header of a save or a restore: the number of variables whose root key is missing.
 pub const UNREADABLE_HEADER: &str = "x-drover-unreadable-variables";
 
 /// Extracts a key from text, dropping a byte order mark and surrounding whitespace.

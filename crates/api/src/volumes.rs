@@ -41,7 +41,7 @@ shape! {
     }
     /// The result of deleting a host volume.
     HostVolumeDeleted { "Index" index: u64 }
-    /// Binds an allocation and its replacements to a sticky host volume.
+    /// Binds an allocation and its replacements to a host volume that is sticky, or that a protected group writes.
     VolumeClaim as "HostVolumeClaim" {
         /// The allocation that made the claim. Empty for a claim from before release 0.3.
         "AllocID" alloc_id: String,
@@ -54,7 +54,7 @@ shape! {
         "Namespace" namespace: String,
         /// The name of the task group.
         "TaskGroupName" task_group_name: String,
-        /// The id of the volume.
+        /// The id of the volume. Empty for one from a node's configuration.
         "VolumeID" volume_id: String,
         /// The name of the volume.
         "VolumeName" volume_name: String,

@@ -48,9 +48,13 @@ shape! {
         /// The name of the task group.
         "Group" group: String,
         "JobID" job_id: String,
+        /// The data that a replacement on another node would lack, in words.
+        "LeftBehind" left_behind: Option<Vec<String>> = empty,
         /// The name of the allocation.
         "Name" name: String,
         "Namespace" namespace: String,
+        /// The id of the claim that keeps a protected allocation with its host volume, unless the drain is forced.
+        "PinnedBy" pinned_by: Option<String> = empty,
         /// The id of the node that it would go to. Empty if it would only stop.
         "To" to: String,
         /// The reason, in words.

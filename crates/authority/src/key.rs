@@ -1,8 +1,8 @@
 //! Keys of the curve P-256, which sign without chance as RFC 6979 says.
 
 use p256::SecretKey;
-use p256::ecdsa::signature::Signer;
-use p256::ecdsa::{DerSignature, SigningKey};
+use p256::ecdsa::signature::{Signer, Verifier};
+use p256::ecdsa::{DerSignature, Signature, SigningKey, VerifyingKey};
 use p256::pkcs8::{DecodePrivateKey, EncodePrivateKey, LineEnding};
 use rcgen::{PKCS_ECDSA_P256_SHA256, PublicKeyData, SignatureAlgorithm};
 use sha2::{Digest, Sha256};
@@ -52,8 +52,11 @@ impl PublicKey {
     /// # Errors
     /// The text is not what [`PublicKey::to_hex`] gives.
     pub fn from_hex(text: &str) -> Result<PublicKey, Error> {
-        let point = hex::decode(text).ok().filter(|point| p256::PublicKey::from_sec1_bytes(point).is_ok());
-        point.map(PublicKey).ok_or(Error::Key)
+        PublicKey::from_point(&hex::decode(text).map_err(|_| Error::Key)?)
+    }
+
+    pub(crate) fn from_point(point: &[u8]) -> Result<PublicKey, Error> {
+        p256::PublicKey::from_sec1_bytes(point).map(|_| PublicKey(point.to_vec())).map_err(|_| Error::Key)
     }
 
     pub fn to_hex(&self) -> String {
@@ -62,7 +65,23 @@ impl PublicKey {
 
     /// A digest, as hexadecimal pairs between colons.
     pub fn id(&self) -> String {
-        crate::with_colons(&Sha256::digest(self.subject_public_key_info())[..20])
+        crate::with_colons(&self.digest()[..20])
+    }
+
+    /// The SHA-256 of its SubjectPublicKeyInfo.
+    pub fn digest(&self) -> [u8; 32] {
+        Sha256::digest(self.subject_public_key_info()).into()
+    }
+
+    /// That digest in hexadecimal.
+    pub fn pin(&self) -> String {
+        hex::encode(self.digest())
+    }
+
+    pub(crate) fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
+        VerifyingKey::from_sec1_bytes(&self.0)
+            .and_then(|key| key.verify(message, &Signature::from_der(signature)?))
+            .is_ok()
     }
 }
 

@@ -1,6 +1,7 @@
-//! Makes the certificates of the service mesh in Consul's form. The same input always gives the same bytes.
-//! See `docs/internals/mesh.md`.
+//! Makes the certificates of the service mesh in Consul's form (`docs/internals/mesh.md`), and in [`cluster`] those of
+//! machines. The same input always gives the same bytes.
 
+pub mod cluster;
 mod key;
 
 use std::ops::Range;
@@ -40,7 +41,7 @@ impl Signer {
     /// # Errors
     /// The trust domain is not ASCII.
     pub fn root(&self, of: &PublicKey, valid: Range<i64>) -> Result<Certificate, Error> {
-        self.sign(root_params(of), format!("spiffe://{}", self.trust_domain), of, valid)
+        self.sign(root_params(of), &format!("spiffe://{}", self.trust_domain), of, valid)
     }
 
     /// Certifies the holder of `key` as the service with this URI.
@@ -48,43 +49,61 @@ impl Signer {
     /// # Errors
     /// The URI is not ASCII.
     pub fn leaf(&self, uri: &str, key: &PublicKey, valid: Range<i64>) -> Result<Certificate, Error> {
-        let mut params = named(uri.rsplit('/').next().unwrap_or_default());
-        params.is_ca = IsCa::ExplicitNoCa;
-        params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        params.extended_key_usages =
-            vec![ExtendedKeyUsagePurpose::ClientAuth, ExtendedKeyUsagePurpose::ServerAuth];
-        self.sign(params, uri.to_owned(), key, valid)
+        self.sign(leaf_params(uri.rsplit('/').next().unwrap_or_default()), uri, key, valid)
     }
 
     fn sign(
         &self,
         mut params: CertificateParams,
-        uri: String,
+        uri: &str,
         key: &PublicKey,
         valid: Range<i64>,
     ) -> Result<Certificate, Error> {
-        let time = |seconds: i64| {
-            rcgen::date_time_ymd(1970, 1, 1) + Duration::from_secs(seconds.max(0).unsigned_abs())
-        };
-        let mut serial =
-            Sha256::digest(format!("{uri} {} {} {valid:?}", key.id(), self.key.public().id()))[..8].to_vec();
-        // A serial number is positive, and has no leading zero.
-        serial[0] = serial[0] & 0x7f | 0x40;
-        params.serial_number = Some(serial.clone().into());
-        (params.not_before, params.not_after) = (time(valid.start), time(valid.end));
         params.subject_alt_names = vec![SanType::URI(uri.try_into()?)];
-        params.use_authority_key_identifier_extension = true;
-        let issuer = Issuer::new(root_params(self.key.public()), &self.key);
-        Ok(Certificate { pem: params.signed_by(key, &issuer)?.pem(), serial: with_colons(&serial) })
+        sign(params, uri, key, valid, &Issuer::new(root_params(self.key.public()), &self.key))
     }
+}
+
+/// `subject` tells this certificate from others for the same key, and goes into its serial number.
+fn sign(
+    mut params: CertificateParams,
+    subject: &str,
+    key: &PublicKey,
+    valid: Range<i64>,
+    issuer: &Issuer<'_, &Key>,
+) -> Result<Certificate, Error> {
+    let time =
+        |seconds: i64| rcgen::date_time_ymd(1970, 1, 1) + Duration::from_secs(seconds.max(0).unsigned_abs());
+    let mut serial =
+        Sha256::digest(format!("{subject} {} {} {valid:?}", key.id(), issuer.key().public().id()))[..8]
+            .to_vec();
+    // A serial number is positive, and has no leading zero.
+    serial[0] = serial[0] & 0x7f | 0x40;
+    params.serial_number = Some(serial.clone().into());
+    (params.not_before, params.not_after) = (time(valid.start), time(valid.end));
+    params.use_authority_key_identifier_extension = true;
+    Ok(Certificate { pem: params.signed_by(key, issuer)?.pem(), serial: with_colons(&serial) })
 }
 
 /// Stored roots have these names, so they must not change.
 fn root_params(key: &PublicKey) -> CertificateParams {
-    let mut params = named(&format!("Drover mesh {:.23}", key.id()));
+    ca_params(&format!("Drover mesh {:.23}", key.id()))
+}
+
+fn ca_params(common_name: &str) -> CertificateParams {
+    let mut params = named(common_name);
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages =
         vec![KeyUsagePurpose::DigitalSignature, KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    params
+}
+
+fn leaf_params(common_name: &str) -> CertificateParams {
+    let mut params = named(common_name);
+    params.is_ca = IsCa::ExplicitNoCa;
+    params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+    params.extended_key_usages =
+        vec![ExtendedKeyUsagePurpose::ClientAuth, ExtendedKeyUsagePurpose::ServerAuth];
     params
 }
 

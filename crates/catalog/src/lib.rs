@@ -7,7 +7,9 @@ pub mod intentions;
 pub mod keys;
 mod lists;
 mod query;
+mod routes;
 mod shapes;
+mod short_names;
 mod templates;
 
 use model::{Node, ServiceRegistration};
@@ -16,6 +18,8 @@ use state::State;
 
 pub use instance::{Instance, node_address};
 pub use query::Query;
+pub use routes::Routes;
+pub use short_names::ShortNames;
 
 /// A snapshot as one caller may see it.
 pub struct Catalog<'a> {

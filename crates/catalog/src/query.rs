@@ -27,6 +27,14 @@ impl Query {
     /// # Errors
     /// Consul's answer to a bad parameter.
     pub fn parse(text: &str) -> Result<Query, ConsulResponse> {
+        Query::parse_for(text, false)
+    }
+
+    /// Like [`Query::parse`]. A catalog that keeps namespaces apart also takes `ns`.
+    ///
+    /// # Errors
+    /// Consul's answer to a bad parameter.
+    pub fn parse_for(text: &str, has_namespaces: bool) -> Result<Query, ConsulResponse> {
         let pairs = text.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
         let pairs = pairs.map(|(name, value)| (percent_decode(name, true), percent_decode(value, true)));
         let query = Query { pairs: pairs.collect(), ..Query::default() };
@@ -34,7 +42,7 @@ impl Query {
         if query.has("stale") && query.has("consistent") {
             return Err(bad("Cannot specify ?stale with ?consistent, conflicting semantics."));
         }
-        if query.get("ns").is_some() {
+        if !has_namespaces && query.namespace().is_some() {
             return Err(bad(
                 "Bad request: Invalid query parameter: \"ns\" - Namespaces is a Consul Enterprise feature",
             ));
@@ -69,6 +77,11 @@ impl Query {
     /// The first value that is not empty.
     pub(crate) fn get<'a>(&'a self, name: &'a str) -> Option<&'a str> {
         self.all(name).find(|value| !value.is_empty())
+    }
+
+    /// The parameter `ns`.
+    pub fn namespace(&self) -> Option<&str> {
+        self.get("ns")
     }
 
     pub(crate) fn datacenter(&self) -> Option<&str> {

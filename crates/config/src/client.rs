@@ -27,9 +27,8 @@ pub struct Client {
     pub server_join: ServerJoin,
     /// The value of `${node.class}` in constraints.
     pub node_class: String,
-    /// A new node gets a random id. With `false` it gets the machine's UUID; if it then loses its `state_dir`, purge it
-    /// so that it can register again.
-    #[serde(rename(serialize = "NoHostUUID"))]
+    /// A new node gets a random id. With `false` it gets the machine's UUID; if it then loses its `state_dir`, it
+    /// is refused until it gets a new id in `client/client-id`, and `node reclaim` then gives it its volumes back.
     pub no_host_uuid: bool,
     /// The node pool.
     pub node_pool: String,
@@ -41,7 +40,7 @@ pub struct Client {
     /// Lists with commas: `driver.allowlist` and `driver.denylist` say which drivers the node offers, `env.denylist` which
     /// of the agent's variables tasks do not get, and `user.denylist` as whom the `user.checked_drivers` run nothing.
     pub options: BTreeMap<String, String>,
-    /// The interface whose address tasks get. Default: that of the default route.
+    /// The interface whose addresses tasks get, or one IP address. Default: that of the default route.
     pub network_interface: String,
     /// `ipv4` or `ipv6`: which of the interface's addresses tasks get if it has both. Default: `ipv4`.
     pub preferred_address_family: String,
@@ -114,6 +113,8 @@ pub struct Client {
     pub bridge_network_subnet: String,
     /// Whether the bridge lets an allocation reach itself through its own published port.
     pub bridge_network_hairpin_mode: bool,
+    /// Whether the agent puts back the firewall rules and bridges of CNI networks. If not, it only reports their loss.
+    pub repair_networks: bool,
     /// Whether the node takes jobs with services of `provider = "nomad"`.
     pub nomad_service_discovery: bool,
     /// Most allocations on this node; 0 for no limit.
@@ -185,6 +186,7 @@ impl Default for Client {
             bridge_network_name: String::new(),
             bridge_network_subnet: String::new(),
             bridge_network_hairpin_mode: false,
+            repair_networks: true,
             nomad_service_discovery: true,
             node_max_allocs: 0,
             default_ineligible: false,

@@ -7,7 +7,7 @@ use super::{Config, Consul};
 /// Where a Consul agent listens unless it is told otherwise.
 pub const USUAL_CONSUL_URL: &str = "http://127.0.0.1:8500";
 
-/// `discovery { dns_port consul_port find_consul }`.
+/// `discovery { dns_port consul_port find_consul short_names separate_namespaces }`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Discovery {
@@ -19,6 +19,10 @@ pub struct Discovery {
     pub bind_addr: std::net::IpAddr,
     /// Look for [a Consul that no key names](services.md#a-consul-that-you-do-not-name).
     pub find_consul: bool,
+    /// Give tasks the [short names](services.md#short-names) of the services in their namespace.
+    pub short_names: bool,
+    /// A DNS name or a read of Consul's API covers [one namespace](services.md#namespaces), not all. Set it on every agent.
+    pub separate_namespaces: bool,
 }
 
 impl Default for Discovery {
@@ -28,6 +32,8 @@ impl Default for Discovery {
             consul_port: 0,
             bind_addr: std::net::Ipv4Addr::LOCALHOST.into(),
             find_consul: true,
+            short_names: false,
+            separate_namespaces: false,
         }
     }
 }

@@ -61,6 +61,7 @@ pub fn load_all(paths: &[PathBuf], dev: bool) -> (Loaded, Vec<ConfigError>) {
     let Findings { errors, mut warnings, tolerated, mut newly_refused } = found;
     docker_options::apply(&mut config, &mut warnings, &mut newly_refused);
     config.dev_mode = dev;
+    config.tls.complete();
     let written = Written::of(tree.into_json());
     (Loaded { config, files, written, warnings, tolerated, newly_refused }, errors)
 }

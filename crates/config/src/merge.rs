@@ -20,6 +20,8 @@ const EXPLICIT: &[&str] = &[
     "client.template.use_client_consul_token",
     "client.template.vault_retry",
     "discovery.find_consul",
+    "discovery.separate_namespaces",
+    "discovery.short_names",
     "limits",
     "plugin",
     "ports",

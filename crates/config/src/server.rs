@@ -158,9 +158,14 @@ pub struct Server {
     /// The built-in [autoscaler](../guides/autoscaling.md). Give every server the same block. Nomad has none.
     #[serde(skip_serializing_if = "super::Autoscaling::is_unset")]
     pub autoscaling: super::Autoscaling,
+    /// Refuses reads of services until [a backup is restored](../operate/recovery.md#restore-a-backup) or a service is registered, so that a proxy keeps its routes. Nomad has none.
+    pub await_restore: bool,
     /// With this block, the leader writes [backups by the clock](../operate/backups.md). Give it to every server. Nomad has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_schedule: Option<super::SnapshotSchedule>,
+    /// With this block, the leader [posts what needs attention](../operate/notifications.md). Give it to every server. Nomad has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub notifications: Option<super::Notifications>,
 }
 
 /// The three timings of consensus.
@@ -249,7 +254,9 @@ impl Default for Server {
             search: Search::default(),
             client_introduction: Default::default(),
             autoscaling: Default::default(),
+            await_restore: false,
             snapshot_schedule: None,
+            notifications: None,
         }
     }
 }

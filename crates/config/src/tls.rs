@@ -1,11 +1,22 @@
-//! The `tls` block. SIGHUP reloads all of it.
+//! The `tls` block. SIGHUP reloads all of it but `managed`.
 
 use serde::{Deserialize, Serialize};
+
+use crate::{Config, ValidateError};
+
+const ADDITIONAL_NAMES_MAX: usize = 24;
 
 /// `tls { … }`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Tls {
+    /// Use and renew [the certificates of `drover cluster init` and `join`](machines.md), in `<data_dir>/cluster`. This
+    /// turns on `http`, `rpc` and `verify_server_hostname`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub managed: bool,
+    /// With `managed`, up to 24 further DNS names or IP addresses under which users reach this server.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub additional_names: Vec<String>,
     /// Serve the API over HTTPS only.
     #[serde(rename(serialize = "EnableHTTP"))]
     pub http: bool,
@@ -37,4 +48,59 @@ pub struct Tls {
     /// Choose the cipher suite by this agent's order instead of the caller's.
     #[serde(skip_serializing)]
     pub tls_prefer_server_cipher_suites: bool,
+}
+
+impl Tls {
+    /// Turns on what `managed` implies.
+    pub(crate) fn complete(&mut self) {
+        for switch in [&mut self.http, &mut self.rpc, &mut self.verify_server_hostname] {
+            *switch |= self.managed;
+        }
+    }
+}
+
+impl Config {
+    pub(crate) fn validate_tls(&self, faults: &mut Vec<ValidateError>) {
+        let mut refuse =
+            |key, problem: &str| faults.push(ValidateError::Range { key, problem: problem.to_owned() });
+        let (tls, names) = (&self.tls, &self.tls.additional_names);
+        if !(names.is_empty() || tls.managed && self.server.enabled) {
+            refuse("tls.additional_names", "can be set only on a server with tls.managed");
+        }
+        let is_name =
+            |name: &String| model::machine::is_plain_name(name) || name.parse::<std::net::IpAddr>().is_ok();
+        if names.len() > ADDITIONAL_NAMES_MAX || !names.iter().all(is_name) {
+            refuse(
+                "tls.additional_names",
+                "must be at most 24 DNS names or IP addresses, without ports or wildcards",
+            );
+        }
+        if !tls.managed {
+            return;
+        }
+        let conflicts = [
+            ("tls.ca_file", !tls.ca_file.is_empty()),
+            ("tls.cert_file", !tls.cert_file.is_empty()),
+            ("tls.key_file", !tls.key_file.is_empty()),
+            ("tls.verify_https_client", tls.verify_https_client),
+            ("tls.rpc_upgrade_mode", tls.rpc_upgrade_mode),
+            ("server.bootstrap_expect", self.server.bootstrap_expect != 0),
+            (
+                "server.authoritative_region",
+                !["", &self.region].contains(&self.server.authoritative_region.as_str()),
+            ),
+        ];
+        for (key, _) in conflicts.into_iter().filter(|(_, is_set)| *is_set) {
+            refuse(key, "cannot be set together with tls.managed");
+        }
+        if self.data_dir.is_empty() {
+            refuse("data_dir", "must be set together with tls.managed");
+        }
+        if !self.acl.enabled {
+            refuse(
+                "acl.enabled",
+                "must be true together with tls.managed, or anyone could make a server's join token",
+            );
+        }
+    }
 }

@@ -50,6 +50,7 @@ impl Config {
         }
         self.validate_names(&mut faults);
         self.validate_directories(&mut faults);
+        self.validate_tls(&mut faults);
         if self.server.enabled {
             self.validate_server(&mut faults);
         }
@@ -67,6 +68,9 @@ impl Config {
         if let Some(schedule) = &self.server.snapshot_schedule {
             schedule.validate(&mut faults);
         }
+        if let Some(notifications) = &self.server.notifications {
+            notifications.validate(&mut faults);
+        }
         self.validate_ports(&mut faults);
         faults.extend(self.endpoint_faults().into_iter().map(ValidateError::from));
         faults
@@ -76,7 +80,7 @@ impl Config {
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
         let expect = self.server.bootstrap_expect;
-        if self.server.enabled && expect.is_multiple_of(2) {
+        if self.server.enabled && expect.is_multiple_of(2) && !self.tls.managed {
             warnings.push("Number of bootstrap servers should ideally be set to an odd number.".to_owned());
         }
         if expect > 0 && !self.server.enabled {

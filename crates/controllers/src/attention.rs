@@ -2,12 +2,13 @@
 //!
 //! It looks only at what has changed or has a time running, so a large cluster at rest costs nothing.
 
+pub mod notifications;
 mod watch;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::condition::{Condition, ConditionKind, Subject};
-use scheduler::explain::{PATIENCE_NS, Sign, node_fault, signs};
+use model::condition::{ConditionKind, Conditions, Fault, Subject};
+use scheduler::explain::{Sign, node_faults, signs};
 use state::{Rule, State};
 
 use crate::leader::Now;
@@ -21,7 +22,7 @@ const WORK_MAX: i64 = 4_096;
 const WORK_OF_SUBJECT: i64 = 8;
 
 /// What is wrong with each member of the cluster now, by its name.
-pub type ServerFaults = BTreeMap<String, Option<(ConditionKind, String)>>;
+pub type ServerFaults = BTreeMap<String, Vec<Fault>>;
 
 #[derive(Default)]
 pub struct Attention {
@@ -48,7 +49,7 @@ impl Attention {
     }
 
     /// The conditions to store or clear. It returns a change again until the state shows it.
-    pub fn tick(&mut self, state: &State, now: Now) -> Vec<(Subject, Option<Condition>)> {
+    pub fn tick(&mut self, state: &State, now: Now) -> Vec<(Subject, Option<Conditions>)> {
         let mut changes = Vec::new();
         if !state.has_rule(Rule::ConditionsAreStored) {
             return changes;
@@ -64,11 +65,14 @@ impl Attention {
             let mut watch = self.watches.remove(&subject).unwrap_or_default();
             let signs = self.signs_of(state, &subject, now);
             let polls = signs.as_deref().is_some_and(|signs| changes_unseen(state, &subject, signs));
-            let look = watch.look(signs.as_deref(), state.condition(&subject), now);
+            let look = watch.look(signs.as_deref(), state.condition(&subject), state.feature_level(), now);
             changes.extend(look.change.map(|condition| (subject.clone(), condition)));
-            if let Some(after_ns) = look.again_after_ns.into_iter().chain(polls.then_some(POLL_NS)).min() {
+            let again_after_ns = look.again_after_ns.into_iter().chain(polls.then_some(POLL_NS)).min();
+            if again_after_ns.is_some() || watch.has_times() {
                 watch.due_ns = None;
                 self.watches.insert(subject.clone(), watch);
+            }
+            if let Some(after_ns) = again_after_ns {
                 self.look_at(subject, now.ticks_ns.saturating_add(after_ns.max(SECOND_NS)));
             }
         }
@@ -82,8 +86,21 @@ impl Attention {
 
     fn note_changes(&mut self, state: &State, now_ns: i64) {
         let known = std::mem::replace(&mut self.known, state.clone());
-        let mut subjects: Vec<_> =
-            state.jobs_that_differ(&known).into_iter().cloned().map(Subject::Job).collect();
+        let mut subjects = Vec::new();
+        for key in state.jobs_that_differ(&known) {
+            subjects.push(Subject::Job(key.clone()));
+            // A good run ends the conditions of the earlier ones.
+            let succeeded = |state: &State| state.periodic_history(key).map(|history| history.succeeded_ns);
+            if succeeded(state) != succeeded(&known) {
+                let prefix = format!("{}/", key.id());
+                let runs =
+                    state.jobs_with_prefix(key.namespace(), &prefix).map(|(run, _)| Subject::Job(run.key()));
+                subjects.extend(runs.filter(|run| state.condition(run).is_some()));
+            }
+        }
+        if state.feature_level() != known.feature_level() {
+            subjects.extend(self.watches.keys().cloned());
+        }
         for &id in state.nodes_that_differ(&known) {
             subjects.push(Subject::Node(id));
             let written = |state: &State| state.node(id).map(|node| node.modify_index);
@@ -111,12 +128,13 @@ impl Attention {
 
     /// `None` if the subject is gone or has no work to do.
     fn signs_of<'a>(&self, state: &'a State, subject: &Subject, now: Now) -> Option<Vec<Sign<'a>>> {
-        let fault = match subject {
+        let faults = match subject {
             Subject::Job(key) => return signs(state, state.job(key)?, now.wall_ns),
-            Subject::Node(id) => node_fault(state, state.node(*id)?),
+            Subject::Node(id) => node_faults(state, state.node(*id)?),
             Subject::Server(name) => self.servers.as_ref()?.get(name)?.clone(),
         };
-        Some(fault.into_iter().map(|(kind, reason)| Sign::new(kind, PATIENCE_NS, reason)).collect())
+        let failures = faults.into_iter().filter(|fault| !fault.kind.is_warning());
+        Some(failures.map(|fault| Sign::new(fault.kind, fault.reason)).collect())
     }
 }
 
@@ -132,8 +150,6 @@ fn changes_unseen(state: &State, subject: &Subject, signs: &[Sign<'_>]) -> bool 
     use ConditionKind::{CrashLoop, NotRunning, Stalled, WaitsForVolume};
     let Subject::Job(key) = subject else { return false };
     state.job(key).is_some_and(|job| job.hold.is_some() && !job.is_queued())
-        || matches!(
-            signs.iter().map(|sign| sign.kind).min(),
-            Some(CrashLoop | NotRunning | Stalled | WaitsForVolume)
-        )
+        || signs.iter().any(|sign| matches!(sign.kind, CrashLoop | Stalled | WaitsForVolume))
+        || signs.iter().map(|sign| sign.kind).min() == Some(NotRunning)
 }

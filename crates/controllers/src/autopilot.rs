@@ -59,7 +59,10 @@ impl Autopilot {
         };
         let spare = |server: &&ServerStatus| !server.voter || can_do_without_one(servers, config);
         let gone = servers.iter().filter(gone).filter(spare);
-        gone.min_by_key(|server| self.silent_since_ms[&server.id]).map(|server| server.id)
+        let id = gone.min_by_key(|server| self.silent_since_ms[&server.id])?.id;
+        // A server whose own port is closed joins again before the next check.
+        self.silent_since_ms.remove(&id);
+        Some(id)
     }
 }
 

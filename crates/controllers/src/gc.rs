@@ -72,11 +72,13 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
             && !state.needs_deployment(deployment)
     });
     collect.deployments = ended.map(|deployment| deployment.id).take(COLLECT_MAX).collect();
+    let taken_over = jobs_that_nodes_may_bring_back(state, ages.wall_ns);
     let finished = state.jobs().filter(|(key, job, _)| {
         state.is_finished(job)
             && old(job.submit_time_ns, job.job_modify_index, thresholds.job_ns)
             && state.allocs_of_job(key).all(|alloc| old_alloc(alloc))
             && state.evals_of_job(key).all(|eval| old_eval(eval))
+            && !is_pinned(state, job) && !taken_over(job)
             // As in Nomad, a tag keeps its version, and so the job.
             && state.job_versions(key).iter().all(|version| version.version_tag.is_none())
     });
@@ -90,28 +92,33 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
     }
     let gone = state.nodes().filter(|node| {
         node.is_down()
-            && !node.volume_claims.iter().any(|claim| state.claim_holds(claim))
             && old(
                 node.status_updated_at.saturating_mul(1_000_000_000),
                 node.modify_index,
                 thresholds.node_ns,
             )
             && state.allocs_of_node(node.id).next().is_none()
-            && !has_awaited_volume(state, node)
+            && state.awaited_volume(node).is_none()
     });
     collect.nodes = gone.map(|node| node.id).take(COLLECT_MAX).collect();
     collect
 }
 
-/// True if a job lacks a node and asks for one of this node's dynamic volumes. `node reclaim` needs their definitions.
-fn has_awaited_volume(state: &State, node: &model::Node) -> bool {
-    node.dynamic_volumes.values().any(|volume| {
-        let name = volume.name.split('[').next();
-        let blocked = state
-            .evals()
-            .filter(|eval| eval.status == model::EvalStatus::Blocked && eval.namespace == volume.namespace);
-        let mut groups =
-            blocked.filter_map(|eval| state.job(&eval.job_key())).flat_map(|job| job.task_groups.iter());
-        groups.any(|group| group.volumes.values().any(|request| request.source.split('[').next() == name))
-    })
+/// A job's claims end with it, and its next start would then take any volume of the same name. A child never starts again.
+fn is_pinned(state: &State, job: &model::Job) -> bool {
+    job.parent_id.is_empty()
+        && state.volume_claims(job, None).iter().any(|(_, claim)| state.claim_pins(claim))
+}
+
+/// Tells the work that was submitted between a backup and its restore, for as long as an inventory may still come. That
+/// would bring a collected job back without the other nodes' allocations, whose work would then run again.
+fn jobs_that_nodes_may_bring_back(state: &State, now_ns: i64) -> impl Fn(&model::Job) -> bool {
+    let open = state
+        .takeover()
+        .filter(|_| state.asks_strangers(now_ns) || state.nodes().any(|node| node.owes_inventory));
+    let indexes = open.map(|takeover| takeover.saved_index + 1..=state.restored_index());
+    move |job| {
+        job.kind.runs_to_completion()
+            && indexes.as_ref().is_some_and(|indexes| indexes.contains(&job.create_index))
+    }
 }

@@ -5,9 +5,11 @@
 
 mod arguments;
 pub mod configuration;
+pub(crate) mod footprint;
 pub(crate) mod forwarding;
 pub mod namespace;
 mod plugin;
+pub(crate) mod rules;
 mod stale_ports;
 
 use std::path::PathBuf;
@@ -18,8 +20,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use workdir::{AllocDir, Owner};
 
+use crate::firewall::Firewall;
 use crate::{Dns, SharedNetwork};
 use configuration::Network;
+pub(crate) use plugin::PATH;
 use plugin::{Call, Command};
 
 /// The saved attachment, in the allocation's control directory.
@@ -40,6 +44,8 @@ pub struct Settings {
     pub subnet: String,
     /// An allocation reaches itself through its own published ports.
     pub hairpin: bool,
+    /// Lost firewall rules and bridges are put back.
+    pub repairs: bool,
 }
 
 impl Default for Settings {
@@ -50,14 +56,15 @@ impl Default for Settings {
             bridge: "nomad".to_owned(),
             subnet: "172.26.64.0/20".to_owned(),
             hairpin: false,
+            repairs: true,
         }
     }
 }
 
 /// One allocation's attachment to a network.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-struct Attachment {
-    network: Network,
+pub(crate) struct Attachment {
+    pub(crate) network: Network,
     /// Path of the namespace.
     namespace: PathBuf,
     /// The container that holds the namespace; empty for one that is bound to a file.
@@ -67,11 +74,18 @@ struct Attachment {
     ports: Value,
     /// The last plugin's result.
     result: Value,
+    /// Records of 0.4.0 lack it.
+    #[serde(default)]
+    pub(crate) footprint: Option<footprint::Footprint>,
 }
 
 impl Attachment {
+    pub(crate) fn save(&self, root: &AllocDir) -> std::io::Result<()> {
+        root.open_control()?.write(FILE, &serde_json::to_vec(self)?, Owner::agent(0o600)).map(drop)
+    }
+
     /// True while the path leads to the namespace that was attached. Another process can get a holder's pid.
-    fn stands(&self) -> bool {
+    pub(crate) fn stands(&self) -> bool {
         match self.holder.as_str() {
             "" => namespace::exists(&self.namespace),
             holder => namespace::is_of_container(&self.namespace, holder),
@@ -79,7 +93,7 @@ impl Attachment {
     }
 }
 
-fn noted(root: &AllocDir) -> Option<Attachment> {
+pub(crate) fn noted(root: &AllocDir) -> Option<Attachment> {
     serde_json::from_slice(&root.open_control().ok()?.read(FILE).ok()?).ok()
 }
 
@@ -122,6 +136,7 @@ impl Settings {
             args: arguments::text(alloc, &own_args).map_err(|error| error.to_string())?,
             ports: ports.iter().flat_map(mappings).collect(),
             result: Value::Null,
+            footprint: None,
         };
         // A killed agent may have left a partial attachment. Mostly there is none, which some plugins call a failure.
         for why in self.delete(&attachment, alloc.id).await {
@@ -141,10 +156,9 @@ impl Settings {
             self.release(&attachment, alloc.id).await;
             return Err(format!("CNI network {:?}: {why}", attachment.network.name));
         }
-        let written = serde_json::to_vec(&attachment).map_err(std::io::Error::other);
-        written
-            .and_then(|bytes| root.open_control()?.write(FILE, &bytes, Owner::agent(0o600)))
-            .map_err(|error| format!("cannot save the network state: {error}"))?;
+        let firewall = Firewall::read(attachment.has_v6()).await.ok();
+        attachment.footprint = firewall.map(|firewall| self.footprint(&attachment, alloc.id, &firewall));
+        attachment.save(root).map_err(|error| format!("cannot save the network state: {error}"))?;
         Ok(assigned(&attachment.result))
     }
 

@@ -7,12 +7,14 @@ mod address;
 mod assigned_devices;
 mod bridge;
 mod capabilities;
+mod cgroups;
 mod create_request;
 mod devices;
 mod engine;
 mod exec_in_container;
 pub mod fingerprint;
 mod handle;
+mod hosts;
 mod image_gc;
 mod image_pull;
 mod infra;
@@ -39,7 +41,7 @@ mod usage;
 mod without_effect;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -83,6 +85,7 @@ pub struct Docker {
     node_id: NodeId,
     /// The engine has responded at least once.
     seen: AtomicBool,
+    data_dir: parking_lot::Mutex<Option<PathBuf>>,
 }
 
 /// Name of a task's container.
@@ -114,6 +117,7 @@ impl Docker {
             node_mhz,
             node_id,
             seen: AtomicBool::new(false),
+            data_dir: parking_lot::Mutex::default(),
         }
     }
 
@@ -121,6 +125,11 @@ impl Docker {
     #[expect(clippy::disallowed_methods, reason = "the path is the operator's")]
     pub fn is_installed(&self) -> bool {
         Path::new(&self.settings.socket).exists()
+    }
+
+    /// Where the engine keeps images and containers, once it has said so.
+    pub fn data_dir(&self) -> Option<PathBuf> {
+        self.data_dir.lock().clone()
     }
 
     /// True on cgroups of version 1. Engines refuse the setting, or warn about it, on version 2.
@@ -223,7 +232,7 @@ impl Driver for Docker {
 
     fn fingerprint(&self, now_ns: i64) -> BoxFuture<'_, DriverInfo> {
         async move {
-            let info = fingerprint::probe(&self.engine, &self.settings, now_ns).await;
+            let info = fingerprint::probe(self, now_ns).await;
             if info.healthy {
                 self.seen.store(true, Ordering::Relaxed);
             }
@@ -234,6 +243,17 @@ impl Driver for Docker {
 
     fn abilities(&self) -> Abilities {
         Abilities { root: Root::Image, mounts: true }
+    }
+
+    fn takes_short_names(&self, task: &TaskConfig) -> bool {
+        self.options_of(task).is_ok_and(|options| names::takes_short_names(task, &options))
+    }
+
+    fn hosts_file<'a>(
+        &'a self,
+        task: &'a TaskConfig,
+    ) -> BoxFuture<'a, std::io::Result<Option<crate::HostsFile>>> {
+        self.find_hosts(task).boxed()
     }
 
     fn validate(&self, config: &BTreeMap<String, Value>) -> Result<(), ConfigError> {

@@ -21,6 +21,8 @@ mod dns;
 pub mod docker;
 pub mod exec;
 pub mod exec_process;
+mod firewall;
+mod hosts_file;
 mod installed;
 mod java;
 mod mock;
@@ -53,6 +55,7 @@ use workdir::TaskDirs;
 pub use config_reader::ConfigError;
 pub use device_edits::{DeviceEdits, RuntimeEdit};
 pub use dns::{Dns, machine_resolvers};
+pub use hosts_file::{HostsFile, ShortName};
 pub use offered::{DriverSettings, Drivers, JavaOptions, NodeFacts, QemuOptions};
 pub use supervisor::wire::DeviceNode;
 pub use supervisor::{ExitResult, Mount};
@@ -91,6 +94,8 @@ pub struct TaskConfig {
     /// The task is a CSI plugin. It may share mounts with the machine, and a container gets the machine's `/dev`.
     pub is_csi_plugin: bool,
     pub dns: Dns,
+    /// The services in `/etc/hosts` at the start; `None` unless the driver [takes them](Driver::takes_short_names).
+    pub short_names: Option<Vec<ShortName>>,
     /// The allocation's ports that the task may use.
     pub ports: Vec<AllocatedPort>,
     /// Ports from the task's own `network` block, which older job files use.
@@ -236,6 +241,10 @@ pub trait TaskHandle: Send + Sync {
     fn acknowledge(&self) -> BoxFuture<'_, ()>;
     /// The main process id, for logs; `None` if there is none.
     fn pid(&self) -> Option<i32>;
+    /// How many of its processes the OOM killer has killed since this start; 0 once the task has ended.
+    fn oom_kills(&self) -> u64 {
+        0
+    }
     /// `None` if the driver has given the task no address of its own.
     fn address(&self) -> Option<TaskAddress> {
         None
@@ -285,6 +294,14 @@ pub trait Driver: Send + Sync {
     fn fingerprint(&self, now_ns: i64) -> BoxFuture<'_, DriverInfo>;
     fn abilities(&self) -> Abilities {
         Abilities { root: Root::Host, mounts: false }
+    }
+    /// True if the task can have the short names of services in an `/etc/hosts` of its own.
+    fn takes_short_names(&self, _task: &TaskConfig) -> bool {
+        false
+    }
+    /// The file of a running task that has started with short names; `None` if the job has mounted its own.
+    fn hosts_file<'a>(&'a self, task: &'a TaskConfig) -> BoxFuture<'a, std::io::Result<Option<HostsFile>>> {
+        async { Ok(Some(HostsFile { dir: task.dirs.open_control()? })) }.boxed()
     }
     /// Checks that tasks may run as this user. The error is user-facing.
     fn admit(&self, user: &str) -> Result<(), String> {

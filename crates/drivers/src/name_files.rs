@@ -7,7 +7,7 @@ use std::path::Path;
 
 use workdir::Owner;
 
-use crate::{Dns, Mount, SharedNetwork, TaskConfig, TaskNetwork};
+use crate::{Dns, Mount, SharedNetwork, TaskConfig, TaskNetwork, hosts_file};
 
 const LOOPBACK: &str = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n\
                         fe00::0\tip6-localnet\nff00::0\tip6-mcastprefix\n\
@@ -38,7 +38,21 @@ impl NameFile {
         for (name, address) in extra {
             text.push_str(&format!("{address} {name}\n"));
         }
-        NameFile { name: "hosts", text }
+        NameFile { name: hosts_file::NAME, text }
+    }
+
+    /// Adds the task's short names to a file of hosts.
+    pub(crate) fn with_short_names(mut self, task: &TaskConfig) -> Self {
+        for (name, address) in hosts_file::first_entries(task, &self.text) {
+            self.text.push_str(&format!("{address} {name}\n"));
+        }
+        self
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "the file is the machine's")]
+    fn hosts_of_machine() -> Self {
+        let text = std::fs::read_to_string(hosts_file::TARGET).unwrap_or_else(|_| LOOPBACK.to_owned());
+        NameFile { name: hosts_file::NAME, text: text + "\n" }
     }
 
     /// The files in which an isolated process differs from the machine.
@@ -51,8 +65,10 @@ impl NameFile {
         if let TaskNetwork::Shared(network) = &task.network
             && !network.hostname.is_empty()
         {
-            files.push(NameFile::hosts(network, &[]));
+            files.push(NameFile::hosts(network, &[]).with_short_names(task));
             files.push(NameFile { name: "hostname", text: format!("{}\n", network.hostname) });
+        } else if task.short_names.is_some() {
+            files.push(NameFile::hosts_of_machine().with_short_names(task));
         }
         files
     }

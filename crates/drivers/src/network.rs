@@ -4,7 +4,15 @@
 //! of any driver join it. Without Docker, or for a CNI network, the namespace is bound to a file and CNI plugins
 //! configure it.
 
+mod engine_rules;
+mod operator_rules;
+mod plugins;
+mod repair;
+pub mod upkeep;
+
+use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use ipnet::IpNet;
@@ -70,6 +78,17 @@ pub struct Networks {
     docker: Option<Arc<Docker>>,
     cni: Settings,
     bridge: BridgeNetwork,
+    shared: Arc<Shared>,
+}
+
+#[derive(Default)]
+struct Shared {
+    /// A repair holds this alone, or it could put back the rules of an allocation that is just ending.
+    changing: tokio::sync::RwLock<()>,
+    /// An attachment has come or gone since the upkeep has read them.
+    has_changed: AtomicBool,
+    /// The plugins that the machine is known to have had.
+    plugins: parking_lot::Mutex<BTreeSet<String>>,
 }
 
 /// The group's network block, unless it uses the host network.
@@ -107,7 +126,7 @@ impl Networks {
                  bridge groups join the Docker engine's default network"
             );
         }
-        Networks { docker, bridge, cni: cni.clone() }
+        Networks { docker, bridge, cni: cni.clone(), shared: Arc::default() }
     }
 
     /// The machine's IPv4 address on the bridge, with the length of the bridge's subnet.
@@ -129,7 +148,7 @@ impl Networks {
         let Some(asked) = own(alloc) else { return Ok(AllocNetwork::default()) };
         let containers =
             alloc.group().is_some_and(|group| group.tasks.iter().any(|task| task.driver == "docker"));
-        let engine = self.docker.as_ref().is_some_and(|docker| docker.is_installed());
+        let engine = self.has_engine();
         let furnished = match (asked.mode.as_str(), asked.mode.strip_prefix("cni/")) {
             (_, Some(name)) => Some(self.cni.find(name)?),
             ("bridge", _) if !engine => Some(configuration::bridge(&self.cni)),
@@ -147,6 +166,7 @@ impl Networks {
         };
         let lacks_port_mapping = furnished.as_ref().map_or(isolated, |plugins| !plugins.maps_ports());
         if let Some(plugins) = furnished {
+            let _changing = self.begin_change().await;
             if !isolated {
                 match forwarding::accept(&self.cni).await {
                     Err(error) if is_new => return Err(error.to_string()),
@@ -164,6 +184,19 @@ impl Networks {
             is_new,
             lacks_port_mapping,
         })
+    }
+
+    async fn begin_change(&self) -> tokio::sync::RwLockReadGuard<'_, ()> {
+        let changing = self.shared.changing.read().await;
+        self.shared.has_changed.store(true, Ordering::Relaxed);
+        changing
+    }
+
+    async fn detach(&self, alloc: AllocId, root: &AllocDir) {
+        if crate::cni::noted(root).is_some() {
+            let _changing = self.begin_change().await;
+            self.cni.detach(alloc, root).await;
+        }
     }
 
     fn published(&self, alloc: &Allocation) -> Vec<AllocatedPort> {
@@ -185,7 +218,7 @@ impl Networks {
         if is_new {
             // An attachment that has outlived its namespace, as after a reboot, must not pass for the new one's.
             namespace::remove(alloc);
-            self.cni.detach(alloc, root).await;
+            self.detach(alloc, root).await;
             let made = runtime::task::spawn_blocking(move || namespace::make(alloc)).await;
             let made = made.map_err(|error| error.to_string())?;
             made.map_err(|error| format!("cannot make a network namespace: {error}"))?;
@@ -206,7 +239,7 @@ impl Networks {
 
     /// Releases the CNI attachment and namespace of a removed allocation.
     pub async fn clear(&self, alloc: AllocId, root: &AllocDir) {
-        self.cni.detach(alloc, root).await;
+        self.detach(alloc, root).await;
         namespace::remove(alloc);
     }
 

@@ -163,6 +163,12 @@ impl<P: Program> Driver for SupervisedDriver<P> {
         self.program.abilities()
     }
 
+    fn takes_short_names(&self, task: &TaskConfig) -> bool {
+        self.abilities().root == Root::Own
+            && task.network != TaskNetwork::Host
+            && crate::hosts_file::is_wanted(task, &Dns::of_task(task))
+    }
+
     fn admit(&self, user: &str) -> Result<(), String> {
         self.program.admit(user)
     }

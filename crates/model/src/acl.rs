@@ -141,6 +141,15 @@ impl Token {
     pub fn is_expired(&self, now_ns: i64) -> bool {
         self.expires_ns != 0 && self.expires_ns <= now_ns
     }
+
+    /// False for a token of a day or less, such as a login's, which is meant to expire.
+    pub fn expires_soon(&self, now_ns: i64) -> bool {
+        const DAY_NS: i64 = 86_400_000_000_000;
+        let lifetime_ns = self.expires_ns.saturating_sub(self.written.create_time_ns);
+        // The expiry is set a moment before or after the creation time.
+        lifetime_ns > DAY_NS + DAY_NS / 24
+            && self.expires_ns.saturating_sub(now_ns) < (lifetime_ns / 5).min(14 * DAY_NS)
+    }
 }
 
 impl Object {

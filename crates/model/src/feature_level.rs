@@ -25,8 +25,10 @@ impl FeatureLevel {
     pub const RELEASE_0_3: FeatureLevel = FeatureLevel(5);
     /// All that release 0.4 adds.
     pub const RELEASE_0_4: FeatureLevel = FeatureLevel(6);
+    /// All that release 0.5 adds.
+    pub const RELEASE_0_5: FeatureLevel = FeatureLevel(7);
     /// The highest level that this program knows.
-    pub const KNOWN: FeatureLevel = FeatureLevel::RELEASE_0_4;
+    pub const KNOWN: FeatureLevel = FeatureLevel::RELEASE_0_5;
 
     /// Checks that this program can work with data of this level.
     ///

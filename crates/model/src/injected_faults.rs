@@ -90,6 +90,16 @@ pub enum Bug {
     ChecksIgnoredAfterDeployment,
     /// A condition stays although its job works again.
     ConditionNeverClears,
+    /// A protected allocation is preempted like any other.
+    ProtectedEvicted,
+    /// A protected allocation's replacement may take another volume of the same name.
+    ProtectedLeavesItsVolume,
+    /// A clone becomes the node while the server of the holder's session cannot be asked.
+    SilentServerAdmitsCopy,
+    /// An agent does not notice that its firmware UUID has changed.
+    FirmwareIgnored,
+    /// After a restore, a group with data is replaced although its node has not reported.
+    LateNodeNotAwaited,
     /// The scheduler panics at each job whose id begins with `panic`.
     SchedulerPanics,
 }
@@ -116,7 +126,7 @@ impl Bug {
     ];
 
     /// The bugs that the stories have to find.
-    pub const OF_SCHEDULING: [Bug; 24] = [
+    pub const OF_SCHEDULING: [Bug; 29] = [
         Bug::CrashFreesItsPlace,
         Bug::EndedCountsAsHealthy,
         Bug::FailedDeploymentCollected,
@@ -141,6 +151,11 @@ impl Bug {
         Bug::WeakAffinityRepels,
         Bug::ChecksIgnoredAfterDeployment,
         Bug::ConditionNeverClears,
+        Bug::ProtectedEvicted,
+        Bug::ProtectedLeavesItsVolume,
+        Bug::SilentServerAdmitsCopy,
+        Bug::FirmwareIgnored,
+        Bug::LateNodeNotAwaited,
     ];
 
     /// The bug of that name, as [`fmt::Display`] writes it.

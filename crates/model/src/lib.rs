@@ -20,6 +20,7 @@ pub mod id;
 pub mod injected_faults;
 pub mod job;
 mod keyword;
+pub mod machine;
 pub mod mesh;
 pub mod metric;
 pub mod name_rules;

@@ -3,6 +3,8 @@
 pub mod class;
 mod consul;
 pub mod drain;
+pub mod faults;
+pub mod firmware;
 pub mod holder;
 pub mod resources;
 pub mod target;
@@ -128,7 +130,7 @@ pub struct Node {
     pub host_volumes: BTreeMap<String, HostVolume>,
     /// Volumes created at run time, by name. Usable ones also appear in `host_volumes`.
     pub dynamic_volumes: BTreeMap<String, DynamicVolume>,
-    /// Claims on the node's sticky volumes, maintained by the servers.
+    /// Claims on the node's host volumes, maintained by the servers.
     pub volume_claims: Vec<VolumeClaim>,
     /// The CSI plugins that run here as controllers, by id. A monolith is in both lists.
     pub csi_controllers: BTreeMap<String, PluginInfo>,

@@ -1,6 +1,6 @@
 //! After a restore, the servers take over what the nodes run. See `docs/internals/restore.md`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -9,7 +9,7 @@ use sorting::SliceOrder;
 use crate::codec::encode;
 use crate::csi::VolumeKey;
 use crate::node::volume::VolumeCapability;
-use crate::{AllocId, AllocUpdate, Allocation, Job, NodeId};
+use crate::{AllocId, AllocUpdate, Allocation, Job, JobKey, NodeId};
 
 /// How far the servers have come since the last restore.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
@@ -31,6 +31,18 @@ pub struct Takeover {
     pub stopped_list: Vec<Stopped>,
     /// The first [`Takeover::LISTED_MAX`] mounts of volumes that the backup lacks, until those are registered again.
     pub unregistered_mounts: Vec<(NodeId, Mounted)>,
+    /// The servers are new, so they do not know which nodes have joined since the backup.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub may_lack_nodes: bool,
+    /// During the wait: the jobs with data that an operator has run.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub decided_jobs: BTreeSet<JobKey>,
+    /// After the wait: the jobs whose groups with data get no new allocation, because a late node may know a newer version.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub waiting_jobs: BTreeSet<JobKey>,
+    /// While jobs wait: the nodes that have not reported, with their pools. One that is purged or collected stays here.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub late_nodes: BTreeMap<NodeId, String>,
 }
 
 impl Takeover {

@@ -71,18 +71,15 @@ async fn step(inner: &Inner) -> bool {
     }
     let leader = inner.leader();
     let is_namesake = |other: &Member| other.name == inner.me.name && other.id != inner.me.id;
-    let (mine, has_log, has_namesake) = {
+    let (mine, has_log, members) = {
         let metrics = inner.core.metrics();
         let metrics = metrics.borrow();
-        (
-            member_of(&metrics, inner.me.id),
-            metrics.last_log_index.is_some(),
-            members_of(&metrics).iter().any(is_namesake),
-        )
+        (member_of(&metrics, inner.me.id), metrics.last_log_index.is_some(), members_of(&metrics))
     };
     if let Some(mine) = mine {
         // The leader removes the namesake, which is this server before it was wiped, when this one asks to join.
-        let has_its_place = mine.voter || mine.may_stand_by() && !has_namesake;
+        let has_its_place = mine.voter
+            || membership::stands_by(inner, &mine, members.len()) && !members.iter().any(is_namesake);
         let right = has_its_place && Member { voter: false, ..mine } == inner.me;
         if right && leader.is_some() {
             membership::end_change(inner).await;

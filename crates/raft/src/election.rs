@@ -28,12 +28,13 @@ const SILENT_LEASES: u64 = 2;
 pub(crate) async fn run(inner: Arc<Inner>) {
     let mut server = inner.core.server_metrics();
     let mut pause = None;
+    let may_stand_by = inner.me.may_stand_by() || inner.options.waits_for_third;
     loop {
         let Some(voters) = candidacy(&inner, &server.borrow_and_update()) else {
             tokio::select! {
                 biased;
                 changed = server.changed() => if changed.is_err() { return },
-                () = notice_silence(&inner), if inner.me.may_stand_by() && !is_leader(&inner.core) => {}
+                () = notice_silence(&inner), if may_stand_by && !is_leader(&inner.core) => {}
             }
             continue;
         };

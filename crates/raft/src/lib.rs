@@ -5,6 +5,7 @@
 
 mod apply;
 mod bootstrap;
+mod copy;
 mod core_runtime;
 mod depart;
 mod election;

@@ -158,7 +158,8 @@ async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
     let votes = members.iter().any(|member| member.id == id && member.voter);
     let voters: BTreeSet<u64> = members.iter().filter(|old| old.voter).map(|old| old.id).inserted();
     // A server that may stand by only takes over the vote that it had before it was wiped. `zones` decides the rest.
-    let gets_vote = votes || !member.may_stand_by() || !voters.is_disjoint(&replaced);
+    let gets_vote =
+        votes || !stands_by(inner, &member, members.len() - replaced.len()) || !voters.is_disjoint(&replaced);
     if gets_vote && !votes && !caught_up(inner, id).await {
         return Ok(false);
     }
@@ -177,6 +178,12 @@ async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
         within(inner, inner.core.change_membership(ChangeMembers::RemoveNodes(left), false)).await?;
     }
     Ok(gets_vote)
+}
+
+/// True if a server that has no vote does not get one by asking, in a cluster of this many servers. Two voters would stop
+/// when either fails.
+pub(crate) fn stands_by(inner: &Inner, member: &Member, servers: usize) -> bool {
+    member.may_stand_by() || inner.options.waits_for_third && servers == 2
 }
 
 /// Makes these members the voters, and keeps the others as learners. Call it while you hold `inner.change`.

@@ -31,6 +31,8 @@ pub struct Options {
     pub zone: String,
     /// This server votes only if the cluster would otherwise have fewer than three voters.
     pub abstains: bool,
+    /// A second server gets no vote until a third has joined. All servers of a cluster must agree on this.
+    pub waits_for_third: bool,
     /// How many servers form the cluster: 1 forms at once, 0 only ever joins.
     pub bootstrap_expect: usize,
     /// Seeds: ip or name, with or without port. 4648 is understood as 4647.
@@ -100,6 +102,7 @@ impl Default for Options {
             feature_level: FeatureLevel::KNOWN,
             zone: String::new(),
             abstains: false,
+            waits_for_third: false,
             bootstrap_expect: 0,
             retry_join: Vec::new(),
             heartbeat_ms: 100,

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use disk::host;
-use futures::future::{BoxFuture, FutureExt};
+use futures::future::{BoxFuture, FutureExt, TryFutureExt};
 use openraft::{Config, SnapshotPolicy};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -55,7 +55,7 @@ pub enum StartError {
     State(#[from] LoadError),
     /// The seeds are of another cluster than the data directory.
     #[error(
-        "data directory {dir} belongs to cluster {mine}, but {peer} is of cluster {theirs}; stop the server that is out of date and remove its data directory"
+        "data directory {dir} belongs to cluster {mine}, but {peer} is of cluster {theirs}; stop the server that is out of date and remove its data directory; an id with a + is that of the survivors in a peers.json"
     )]
     OtherCluster {
         dir: PathBuf,
@@ -66,6 +66,11 @@ pub enum StartError {
         /// The seed's cluster.
         theirs: String,
     },
+    /// Another server with this one's id has answered at its former address.
+    #[error(
+        "the data directory is a copy of that of server {name} at {address}; to make this a further machine, run `drover cluster reset` or empty the directory, and join again; to let it replace that server, turn that off for good and remove {mark}"
+    )]
+    Copy { name: String, address: String, mark: PathBuf },
     /// `peers.json` cannot be used.
     #[error("{path}: {why}")]
     Recovery { path: PathBuf, why: std::io::Error },
@@ -178,7 +183,8 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
         last_logged: Mutex::new(BTreeMap::new()),
     });
     let raft = Raft { inner };
-    if let Err(error) = check_cluster(&raft.inner).await {
+    let checks = crate::copy::refuse(&raft.inner).and_then(|()| check_cluster(&raft.inner));
+    if let Err(error) = checks.await {
         raft.shutdown().await;
         return Err(error);
     }

@@ -11,6 +11,7 @@ mod funnel;
 mod health;
 mod history;
 mod holds;
+mod left_behind;
 mod members;
 mod nearest;
 mod next_attempt;
@@ -39,20 +40,21 @@ use funnel::Funnel;
 use members::Members;
 use nearest::nearest;
 
-pub use condition::{job_condition, node_condition, node_fault, with_stored};
+pub use condition::{job_condition, node_condition, node_faults};
 pub use current::{current, is_broken, is_restarting, runs_everywhere, sort_living_first, worst};
 pub use defect::failing_check_count;
 pub use drivers::missing_drivers;
 pub use failure::{Failure, failures};
 pub use health::{Health, failed_placement, node_state, stalls};
 pub use holds::{dependencies, holds};
+pub use left_behind::{data_warnings, left_behind};
 pub use next_attempt::NextAttempt;
 pub use notice::{Notice, Outlook, notices};
 pub use outcome::{Progress, failed_deployment, failed_evaluation, halted, progress};
 pub use paced::{may_stall, paced};
 pub use reason::shortage;
-pub use signs::{PATIENCE_NS, PlaceKey, Sign, signs};
-pub use volumes::{missing_host_volumes, volume_waits};
+pub use signs::{PATIENCE_NS, Sign, Timer, signs};
+pub use volumes::{missing_host_volumes, pinned_wait, volume_waits};
 pub use waiting::{awaits_promotion, deployment_wait, drain_waits};
 
 /// One filter step and its node counts.
@@ -133,12 +135,13 @@ fn explain_group(
     let served = members.served_nodes(job);
     let open = || funnel.feasible().filter(|(node, _)| !served.contains(node));
     let only = open().next().map(|(node, _)| node).filter(|_| !served.is_empty());
-    let choice = stack.select(group, &PlacementHints { index, only, ..PlacementHints::default() }).ok();
+    let hints = PlacementHints { index, only, ..PlacementHints::default() };
+    let choice = stack.select(group, &hints).ok();
     let (found, over_quota) =
         (choice.is_some(), choice.and_then(|choice| quota_rule(state, job, group, &choice.given)));
     let best =
         stack.placed().filter(|_| over_quota.is_none()).map(|metric| metric.scores).unwrap_or_default();
-    let is_allowed = |(node, _): &(NodeId, _)| !stack.is_excluded_by_siblings(*node);
+    let is_allowed = |(node, _): &(NodeId, _)| !stack.is_excluded(*node, &hints);
     let nearest = if found { Vec::new() } else { nearest(state, group, open().filter(is_allowed)) };
     let room = stack.leave_group().unwrap_or_default();
     if found {

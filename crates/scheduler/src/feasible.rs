@@ -8,6 +8,7 @@ pub mod driver;
 pub mod network;
 pub mod quantity;
 pub mod volume;
+pub mod waits;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -32,6 +33,8 @@ pub struct Checker<'a> {
     /// The constraints of the group and its tasks.
     second: Vec<Condition<'a>>,
     devices: device::Devices<'a>,
+    /// Set if the question is where a new allocation may start, and not whether one may stay.
+    waits: Option<waits::Waits>,
 }
 
 impl<'a> Checker<'a> {
@@ -44,7 +47,13 @@ impl<'a> Checker<'a> {
             drivers: driver::Drivers::of(group),
             second: conditions(group.constraints.iter().chain(tasks)),
             devices: device::Devices::of(group),
+            waits: None,
         }
+    }
+
+    /// Also applies what keeps new allocations from a node for a while, and stops none.
+    pub fn for_placing(state: &State, job: &'a Job, group: &'a TaskGroup) -> Self {
+        Checker { waits: Some(waits::Waits::of(state, job, group)), ..Checker::new(job, group) }
     }
 
     pub fn devices(&self) -> &device::Devices<'a> {
@@ -79,6 +88,7 @@ impl<'a> Checker<'a> {
             .or_else(|| broken(&self.second))
             .or_else(|| volume::reason_against(self.namespace, self.group, node))
             .or_else(|| self.devices.reason_against(node))
+            .or_else(|| self.waits?.reason_against(self.group, node))
     }
 }
 

@@ -8,7 +8,7 @@ mod site;
 use std::sync::Arc;
 
 use model::alloc::AskedMove;
-use model::job::VolumeKind;
+use model::job::{Data, Store};
 use model::{AllocId, Allocation, DeploymentStatus, Job, JobType, NodeId, TaskGroup};
 use state::State;
 
@@ -85,14 +85,11 @@ fn obstacle(state: &State, job: &Job, group: &TaskGroup, living: &Living<'_>) ->
         .filter(|deployment| deployment.is_of(job))
         .map(|deployment| deployment.status);
     let is_short = living.of_group(group).len() < group.count.unsigned_abs() as usize;
-    let has_data = group
-        .volumes
-        .values()
-        .any(|volume| volume.kind == VolumeKind::Csi || !volume.read_only || volume.per_alloc);
+    if let Some(obstacle) = group.data().iter().find_map(data_obstacle) {
+        return Some(obstacle);
+    }
     let surges = group.asks_for_surge() && group.surge_warning().is_none();
     Some(match () {
-        () if has_data => "it has a volume that is writable or of a CSI plugin",
-        () if group.ephemeral_disk.sticky && !group.ephemeral_disk.migrate => "its disk is sticky",
         () if group.migrate.as_ref().is_some_and(|migrate| migrate.max_parallel == 0) => {
             "its migrate block allows no move"
         }
@@ -108,4 +105,18 @@ fn obstacle(state: &State, job: &Job, group: &TaskGroup, living: &Living<'_>) ->
         }
         () => return None,
     })
+}
+
+/// The planner does not know who else uses a volume, so it also leaves alone those that another node could mount.
+fn data_obstacle(data: &Data<'_>) -> Option<&'static str> {
+    match data.store {
+        Store::HostVolume { request, .. } if request.read_only && !request.per_alloc => None,
+        Store::HostVolume { .. } | Store::CsiVolume { .. } => {
+            Some("it has a volume that is writable or of a CSI plugin")
+        }
+        Store::HostPath { .. } | Store::NamedVolume { .. } => {
+            Some("it writes to a host path or a Docker volume")
+        }
+        Store::Disk { .. } => data.stays_behind().then_some("its disk is sticky"),
+    }
 }

@@ -45,6 +45,10 @@ pub struct PlacementHints {
     pub only: Option<NodeId>,
     /// The index in the allocation's name.
     pub index: u64,
+    /// The allocation that this one replaces, and whose claims on host volumes it gets. Nil for none.
+    pub previous: AllocId,
+    /// It runs beside the allocation of its name.
+    pub canary: bool,
 }
 
 /// The result of a successful placement.
@@ -132,10 +136,9 @@ impl<'a> Stack<'a> {
         self.current.as_mut().is_some_and(|current| current.nodes().find(&self.cluster, node).is_some())
     }
 
-    /// Whether `distinct_hosts` or `distinct_property` keeps the present group from the node.
-    pub(crate) fn is_excluded_by_siblings(&mut self, node: NodeId) -> bool {
-        let Some(nodes) = self.current.as_mut().map(GroupPlacement::nodes) else { return false };
-        nodes.find(&self.cluster, node).is_some_and(|at| nodes.excluded_by_siblings(at))
+    /// Whether `distinct_hosts`, `distinct_property` or its volumes keep an allocation of the present group from the node.
+    pub(crate) fn is_excluded(&mut self, node: NodeId, hints: &PlacementHints) -> bool {
+        self.current.as_mut().is_some_and(|current| current.is_excluded(&self.cluster, node, hints))
     }
 
     pub(crate) fn job(&self) -> &'a Job {

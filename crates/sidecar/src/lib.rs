@@ -1,5 +1,6 @@
 //! The proxy beside a service in the mesh: `drover connect-proxy`. See `docs/internals/mesh.md`.
 
+mod failing;
 mod inbound;
 mod listen;
 mod outbound;
@@ -26,6 +27,7 @@ struct Proxy {
     /// A permit for each connection that the memory allows.
     room: Semaphore,
     report: report::Report,
+    failing: failing::Failing,
 }
 
 /// The settings in force.

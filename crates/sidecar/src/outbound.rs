@@ -50,19 +50,25 @@ pub(crate) async fn serve(proxy: &'static Proxy, listener: TcpListener, service:
         let (local, upstream) = (listen::accept(proxy, &listener).await, upstream.clone());
         tokio::spawn(async move {
             let Ok(_room) = proxy.room.try_acquire() else {
-                return proxy.report.refusal(&upstream.pair, Refusal::Full, "the caller's own");
+                return upstream.failed(Refusal::Full, "the caller's own");
             };
             match Box::pin(upstream.call(number)).await {
                 Ok(mut peer) => {
+                    proxy.failing.worked(&upstream.service);
                     _ = pump::both_ways(&mut peer.stream, local, &upstream.pair, std::future::pending()).await
                 }
-                Err((refusal, detail)) => proxy.report.refusal(&upstream.pair, refusal, &detail),
+                Err((refusal, detail)) => upstream.failed(refusal, &detail),
             }
         });
     }
 }
 
 impl Upstream {
+    fn failed(&self, refusal: Refusal, detail: &str) {
+        self.proxy.report.refusal(&self.pair, refusal, detail);
+        self.proxy.failing.failed(&self.service, refusal, detail, Instant::now());
+    }
+
     async fn call(&self, number: usize) -> Result<Secured, (Refusal, String)> {
         let began = Instant::now();
         loop {

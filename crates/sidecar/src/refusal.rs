@@ -28,6 +28,11 @@ impl Refusal {
         sent.into_iter().find(|known| *known as u8 == byte).unwrap_or(Refusal::Unreachable)
     }
 
+    /// The reason in words. The detail may be empty.
+    pub(crate) fn with(self, detail: &str) -> String {
+        if detail.is_empty() { self.to_string() } else { format!("{self} ({detail})") }
+    }
+
     /// The value of the label `cause`.
     pub(crate) fn label(self) -> &'static str {
         match self {

@@ -55,8 +55,7 @@ impl Report {
 
     pub(crate) fn refusal(&self, pair: &Pair, refusal: Refusal, detail: &str) {
         *pair.refusals.lock().entry(refusal).or_default() += 1;
-        let detail = if detail.is_empty() { String::new() } else { format!(" ({detail})") };
-        self.log(format!("{}: {refusal}{detail}", pair.names));
+        self.log(format!("{}: {}", pair.names, refusal.with(detail)));
     }
 
     /// Writes the same line once a second at most.

@@ -17,6 +17,10 @@ pub enum Order {
     Stopping(bool),
 }
 
+/// The reason for each upstream whose calls keep failing. A connection without an order gets them as lines of JSON. A
+/// proxy of 0.4.0 closes such a connection, whereas it would log an unknown order as an error.
+pub type FailingUpstreams = BTreeMap<String, String>;
+
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Settings {

@@ -54,6 +54,7 @@ pub fn run() -> Result<(), StartError> {
         is_stopping: false.into(),
         room: Semaphore::new(connections),
         report: Default::default(),
+        failing: Default::default(),
     }));
     tokio::runtime::Builder::new_current_thread().enable_all().max_blocking_threads(2).build()?.block_on(
         async {
@@ -110,7 +111,7 @@ fn give_up_privileges() -> nix::Result<()> {
     nix::sys::prctl::set_no_new_privs()
 }
 
-async fn obey(proxy: &Proxy, orders: UnixListener) {
+async fn obey(proxy: &'static Proxy, orders: UnixListener) {
     let next = async || {
         let (mut stream, mut text) = (orders.accept().await?.0, Vec::new());
         timeout(ORDER_LIMIT, stream.read_to_end(&mut text)).await??;
@@ -125,7 +126,7 @@ async fn obey(proxy: &Proxy, orders: UnixListener) {
                 };
                 proxy.current.send_replace(Arc::new(Current { settings: *settings, tls }));
             }
-            None => {}
+            None => drop(tokio::spawn(proxy.failing.tell(stream))),
         }
         io::Result::Ok(())
     };

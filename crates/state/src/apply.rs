@@ -22,6 +22,7 @@ mod node;
 mod node_evals;
 mod operation;
 mod periodic_launch;
+mod pins;
 mod plan;
 mod restarts;
 mod restore;

@@ -43,7 +43,11 @@ impl State {
     }
 
     fn check_volumes(&self) -> Result<(), String> {
-        if self.reindexed_csi() != *self.csi {
+        let mut nodes = crate::table::nodes::Nodes::default();
+        for node in self.nodes().filter(|node| !node.volume_claims.is_empty()) {
+            nodes.put(node.clone());
+        }
+        if self.reindexed_csi() != *self.csi || nodes.claims != self.nodes.claims {
             return Err("the indexes of claims and plugins differ from a recount".to_owned());
         }
         // What was taken over after a restore may use a volume that the backup lacks.

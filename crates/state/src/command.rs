@@ -13,6 +13,7 @@ pub mod acl;
 pub mod csi;
 pub mod job_operation;
 mod level;
+pub mod membership;
 pub mod operation;
 pub mod restore;
 pub mod urgency;

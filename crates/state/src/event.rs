@@ -4,7 +4,7 @@ mod cause;
 
 use std::sync::Arc;
 
-use model::condition::{Condition, Subject};
+use model::condition::{Conditions, Subject};
 use model::csi::Volume;
 use model::id::{JobKey, NodeId};
 use model::node::DynamicVolume;
@@ -60,7 +60,7 @@ pub enum Event {
     /// A claim on a CSI volume or its attachment has changed on this node.
     VolumeUse { volume: Arc<Volume>, node: NodeId },
     /// Something has begun or ceased to need attention, or does so for another reason.
-    Condition { subject: Box<Subject>, condition: Arc<Condition>, deleted: bool },
+    Condition { subject: Box<Subject>, condition: Arc<Conditions>, deleted: bool },
     /// A CSI plugin's instance on this node has come, changed or gone.
     Plugin { id: String, node: NodeId },
 }

@@ -111,6 +111,8 @@ pub enum Refusal {
     NodeIsHeld,
     #[error("the service mesh has just changed; try again")]
     MeshHasChanged,
+    #[error(transparent)]
+    Machine(#[from] model::machine::MachineRefusal),
     #[error(
         "the service {name:?} in the mesh belongs to another namespace, while a job or an intention has that name"
     )]

@@ -29,6 +29,9 @@
 //! | 74 | the namespaces of CSI snapshots | length of the plugin's id (u64, big-endian), plugin id, snapshot id |
 //! | 80 | what needs attention | `j` namespace NUL id, `n` node id (16 bytes), or `s` and a server's name |
 //! | 81 | the service mesh | destination NUL source for an intention, none for the authority |
+//! | 82 | the cluster's CA | none |
+//! | 83 | its machines | id |
+//! | 84 | its join tokens | the hash of the secret (text) |
 //! | 96 | parts of a snapshot that is being restored | number (u64, big-endian) |
 //!
 //! Job versions sort before the rows that refer to them. Ids are random, so keys start with the create index: rows
@@ -39,6 +42,7 @@ mod cluster;
 mod condition;
 mod csi;
 pub mod load;
+mod membership;
 mod mesh;
 mod of_job;
 mod restore;
@@ -171,6 +175,9 @@ impl RowKey {
             csi::SNAPSHOT => "CSI Snapshots",
             condition::CONDITION => "Conditions",
             mesh::MESH => "Service Mesh",
+            membership::CA => "Cluster CA",
+            membership::MACHINE => "Machines",
+            membership::JOIN_TOKEN => "Join Tokens",
             restore::PART => "Restore Parts",
             _ => return None,
         })
@@ -303,6 +310,7 @@ impl State {
             csi::VOLUME..=csi::SNAPSHOT => self.csi_row(key),
             condition::CONDITION => self.condition_row(key),
             mesh::MESH => self.mesh_row(key),
+            membership::CA..=membership::JOIN_TOKEN => self.membership_row(key),
             restore::PART => self.row_of_restore(key),
             _ => self.cluster_row(key),
         }
@@ -343,6 +351,7 @@ impl State {
             .chain(self.csi_keys())
             .chain(self.conditions.keys().map(RowKey::condition))
             .chain(self.mesh_keys())
+            .chain(self.membership_keys())
             .chain(self.keys_of_restore())
     }
 
@@ -354,6 +363,7 @@ impl State {
             csi::VOLUME..=csi::SNAPSHOT => self.load_csi_row(&key, value),
             condition::CONDITION => self.load_condition_row(&key, value),
             mesh::MESH => self.load_mesh_row(&key, value),
+            membership::CA..=membership::JOIN_TOKEN => self.load_membership_row(&key, value),
             restore::PART => self.load_row_of_restore(&key, value),
             _ => self.load_cluster_row(key, value),
         }

@@ -118,6 +118,9 @@ pub enum Rule {
     ConditionsAreStored,
     /// A periodic job with one fixed time of day launches once when the clocks change. Before, it did twice or never.
     FixedTimesComeOnce,
+    /// After a restore, a group with data waits for the nodes that may have run it, and a container's mounts are data.
+    /// Before, the backup's version started when the wait was over.
+    DataAwaitsLateNodes,
     /// After a restore, a job with data that the backup lacks runs on. Before, it was stopped.
     NewJobsWithDataStay,
     /// Lost batch work keeps its job alive while the evaluation that replaces it is open. Before, the job was dead for a
@@ -131,8 +134,12 @@ pub enum Rule {
     NodesHaveOneHolder,
     /// The ports of services move to a node's new address. Before, they stayed on the old one.
     PortsFollowTheAddress,
+    /// After a restore, they move once the node has reported. Before, the move hid what the node knew of its allocations.
+    PortsMoveAfterTheInventory,
     /// A system job that lacks room is evaluated when a node takes no more work. Before, it went on waiting for that node.
     SystemJobsAwaitOnlyReadyNodes,
+    /// A protected group claims the host volumes that it writes. Before, any volume of the same name would do.
+    ProtectedGroupsKeepTheirVolumes,
 }
 
 impl Rule {
@@ -156,6 +163,7 @@ impl Rule {
             | EvaluationsAreCappedOnce
             | NamespacesAreCheckedInApply
             | StopsAreVersions => FeatureLevel::PROMISES,
+
             CopiesKeepTheirTime => FeatureLevel::REGIONS,
             VolumesAreStored => FeatureLevel::STORAGE,
             LateCanariesAreStale
@@ -197,6 +205,9 @@ impl Rule {
             | NodesHaveOneHolder
             | PortsFollowTheAddress
             | LateFinishesAreEvaluated => FeatureLevel::RELEASE_0_4,
+            ProtectedGroupsKeepTheirVolumes | DataAwaitsLateNodes | PortsMoveAfterTheInventory => {
+                FeatureLevel::RELEASE_0_5
+            }
         }
     }
 }

@@ -7,6 +7,7 @@ pub(crate) mod dependencies;
 pub(crate) mod difference;
 mod disks;
 pub(crate) mod gate;
+pub(crate) mod membership;
 pub(crate) mod mesh;
 pub(crate) mod pacing;
 pub(crate) mod progress;
@@ -17,7 +18,8 @@ mod root_keys;
 mod schedule;
 pub(crate) mod seek;
 pub(crate) mod standing;
-mod takeover;
+pub(crate) mod takeover;
+mod volume_claims;
 pub(crate) mod work;
 
 use std::collections::BTreeSet;
@@ -25,7 +27,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use model::alloc::DesiredAlloc;
-use model::condition::{Condition, Subject};
+use model::condition::{Conditions, Subject};
 use model::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId, Seed};
 use model::job::{JobSubmission, ScalingEvents};
 use model::plan::{Placement, Plan};
@@ -61,7 +63,8 @@ pub struct State {
     pub(crate) variables: Variables,
     pub(crate) services: Services,
     pub(crate) mesh: Arc<mesh::Mesh>,
-    pub(crate) conditions: OrdMap<Subject, Arc<Condition>>,
+    pub(crate) membership: Arc<membership::Membership>,
+    pub(crate) conditions: OrdMap<Subject, Arc<Conditions>>,
     /// Behind one pointer, because every command clones the state and few change these tables.
     pub(crate) acl: Arc<crate::table::acl::Acl>,
     pub(crate) csi: Arc<crate::table::csi::Csi>,
@@ -235,12 +238,12 @@ impl State {
     // ----- conditions -----
 
     /// What the leader has stored about a subject that needs attention.
-    pub fn condition(&self, subject: &Subject) -> Option<&Condition> {
+    pub fn condition(&self, subject: &Subject) -> Option<&Conditions> {
         self.conditions.get(subject).map(|condition| &**condition)
     }
 
     /// The stored conditions of servers, by name.
-    pub fn server_conditions(&self) -> impl Iterator<Item = (&Subject, &Condition)> {
+    pub fn server_conditions(&self) -> impl Iterator<Item = (&Subject, &Conditions)> {
         self.conditions
             .range(Subject::Server(String::new())..)
             .map(|(subject, condition)| (subject, &**condition))
@@ -346,6 +349,14 @@ impl State {
         service: &str,
     ) -> impl Iterator<Item = &'a Arc<ServiceRegistration>> + use<'a> {
         self.services.everywhere(service)
+    }
+
+    /// Registrations of one namespace, by name and id.
+    pub fn services_of_namespace<'a>(
+        &'a self,
+        namespace: &str,
+    ) -> impl Iterator<Item = &'a Arc<ServiceRegistration>> + use<'a> {
+        self.services.starting_with(&format!("{namespace}\0"))
     }
 
     /// All registrations, by namespace, name and id.

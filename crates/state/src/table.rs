@@ -29,7 +29,7 @@ pub enum Table {
     /// Namespaces and their quotas.
     Namespaces,
     NodePools,
-    /// The configurations of the whole cluster, and its Sentinel policies.
+    /// The configurations of the whole cluster, its Sentinel policies, and its CA, members and join tokens.
     Configurations,
     Variables,
     Services,

@@ -109,8 +109,15 @@ impl Cgroups {
 
     /// True if the OOM killer has killed a process in the cgroups.
     pub fn out_of_memory(&self) -> bool {
-        let killed = |file: &str| self.number(file, "oom_kill ").is_some_and(|count| count > 0);
-        killed("memory.events") || killed("memory.oom_control")
+        self.oom_kills() > 0
+    }
+
+    /// How many processes the OOM killer has killed; 0 also if the cgroups are gone.
+    pub fn oom_kills(&self) -> u64 {
+        ["memory.events", "memory.oom_control"]
+            .iter()
+            .find_map(|file| self.number(file, "oom_kill "))
+            .unwrap_or(0)
     }
 
     /// Kills all processes and removes the cgroups, if they exist.

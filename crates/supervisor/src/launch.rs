@@ -16,6 +16,7 @@ mod devices;
 mod host_parts;
 mod mounts;
 mod new_root;
+mod own_files;
 pub(crate) mod program;
 mod root;
 mod shared_mounts;

@@ -21,6 +21,7 @@ mod node;
 pub(crate) mod parse;
 mod reading;
 pub(crate) mod refused;
+mod routes;
 pub(crate) mod scratch;
 mod service;
 mod spew;
@@ -98,7 +99,7 @@ const GO: [&[Function]; 3] = [builtin::TABLE, compare::TABLE, escape::TABLE];
 
 pub(crate) static FUNCTIONS: LazyLock<BTreeMap<&'static str, (&'static Function, Reading)>> =
     LazyLock::new(|| {
-        let tables: [&'static [Function]; 20] = [
+        let tables: [&'static [Function]; 21] = [
             address::TABLE,
             collection::TABLE,
             encode::TABLE,
@@ -109,6 +110,7 @@ pub(crate) static FUNCTIONS: LazyLock<BTreeMap<&'static str, (&'static Function,
             math::TABLE,
             node::TABLE,
             mesh::TABLE,
+            routes::TABLE,
             parse::TABLE,
             refused::TABLE,
             scratch::TABLE,

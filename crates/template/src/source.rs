@@ -73,7 +73,7 @@ pub enum Query {
     Nodes(NodeQuery),
 }
 
-/// What the servers answer in Consul's form: nodes, and the service mesh.
+/// What the servers answer as JSON: nodes and the service mesh in Consul's form, and routes.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum NodeQuery {
     /// The names of their datacenters.
@@ -83,6 +83,8 @@ pub enum NodeQuery {
     One(String),
     /// A read of Consul's API about the service mesh, by its path below `/v1/`.
     Mesh(String),
+    /// The routes of the tags `https=HOST`, for this allow list of namespaces.
+    Routes(String),
 }
 
 /// A search of all namespaces, without regard to case.
@@ -94,6 +96,8 @@ pub enum Lookup {
     Address(String),
     /// Any node of a datacenter.
     Datacenter(String),
+    /// The entries of `/etc/hosts` for the tasks of this one namespace.
+    ShortNames(String),
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

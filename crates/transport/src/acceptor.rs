@@ -10,6 +10,8 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 
+use crate::agent::Loaded;
+use crate::credentials::Accepted;
 use crate::stream::{Socket, peek};
 use crate::{Port, Stream, Transport, log_refusal};
 
@@ -96,7 +98,7 @@ impl Acceptor {
 
     async fn handshake(&self, tcp: TcpStream, ip: IpAddr) -> io::Result<Stream> {
         let loaded = self.transport.current();
-        let admit = |socket| Ok(Stream::new(socket, ip, self.port, &self.transport, &loaded));
+        let admit = |socket| io::Result::Ok(Stream::new(socket, ip, self.port, &self.transport, &loaded));
         let credentials = loaded.credentials(self.port);
         // A pool may open a plain HTTP connection long before its first request.
         if credentials.is_none() && self.port == Port::Http {
@@ -104,18 +106,40 @@ impl Acceptor {
         }
         let uses_tls = peek(&tcp).await?.ok_or(io::ErrorKind::UnexpectedEof)? == TLS_FIRST_BYTE;
         let (reason, tcp) = match (credentials, uses_tls) {
-            (Some(tls), true) => match tls.acceptor.accept(tcp).into_fallible().await {
-                Ok(stream) => return admit(Socket::Tls(Box::new(stream.into()))),
+            (Some(tls), true) => match tls.accept(tcp).await {
+                Ok(Accepted { stream, is_applicant }) => {
+                    let stream = admit(Socket::Tls(Box::new(stream.into())))?;
+                    return if is_applicant {
+                        Ok(stream.of_applicant())
+                    } else {
+                        of_member(stream, &loaded).await
+                    };
+                }
                 Err((error, tcp)) => (format!("TLS handshake failed: {error}"), tcp),
             },
-            (None, true) => ("the peer uses TLS, but tls.rpc is off here".to_owned(), tcp),
-            (Some(tls), false) if !tls.is_optional => ("the peer does not use TLS".to_owned(), tcp),
+            (None, true) => ("the peer uses TLS, but tls.rpc is off here".to_owned(), Some(tcp)),
+            (Some(tls), false) if !tls.is_optional => ("the peer does not use TLS".to_owned(), Some(tcp)),
             (_, false) => return admit(Socket::Plain(tcp)),
         };
         log_refusal(ip, &reason);
-        close_with(tcp, if self.port == Port::Http && !uses_tls { NOT_HTTPS } else { b"" }).await;
+        if let Some(tcp) = tcp {
+            close_with(tcp, if self.port == Port::Http && !uses_tls { NOT_HTTPS } else { b"" }).await;
+        }
         Err(io::Error::other(reason))
     }
+}
+
+/// Fails if there is a roster, and that refuses the caller.
+async fn of_member(stream: Stream, loaded: &Loaded) -> io::Result<Stream> {
+    let peer = stream.peer();
+    if let Some((roster, certificate)) = loaded.roster.as_ref().zip(peer.certificate)
+        && !roster.admits(&certificate, peer.role).await
+    {
+        let reason = "the peer is not a member of the cluster";
+        log_refusal(peer.ip, reason);
+        return Err(io::Error::other(reason));
+    }
+    Ok(stream)
 }
 
 /// Sends a last message and closes the connection, within a second.

@@ -1,19 +1,18 @@
 //! An agent's current TLS settings, shared by all its listeners and outgoing connections.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
 use parking_lot::Mutex;
-use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::credentials::Credentials;
-use crate::dial::dial;
+use crate::dial::{dial, dial_from};
 use crate::stream::Socket;
-use crate::{Role, Settings, Stream, TlsError, log_refusal};
+use crate::{Role, Roster, Settings, Stream, TlsError, log_refusal};
 
 /// How long connecting to a server may take: two round trips of a far link, and a lost packet.
 pub const CONNECT_LIMIT: Duration = Duration::from_secs(2);
@@ -43,18 +42,20 @@ pub enum Target {
 }
 
 /// The settings between two reloads.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Loaded {
-    http: Option<Credentials>,
-    rpc: Option<Credentials>,
+    pub(crate) settings: Settings,
+    http: Option<Arc<Credentials>>,
+    rpc: Option<Arc<Credentials>>,
+    pub(crate) roster: Option<Arc<dyn Roster>>,
     pub(crate) replaced: CancellationToken,
 }
 
 impl Loaded {
     pub(crate) fn credentials(&self, port: Port) -> Option<&Credentials> {
         match port {
-            Port::Http => self.http.as_ref(),
-            Port::Rpc => self.rpc.as_ref(),
+            Port::Http => self.http.as_deref(),
+            Port::Rpc => self.rpc.as_deref(),
         }
     }
 }
@@ -65,12 +66,38 @@ impl Transport {
     /// # Errors
     /// A setting or file cannot be used. The previous settings stay.
     pub fn load(&self, settings: &Settings) -> Result<(), TlsError> {
-        let load = |is_on: bool, port| is_on.then(|| Credentials::load(settings, port)).transpose();
+        let load =
+            |is_on: bool, port| is_on.then(|| Credentials::load(settings, port).map(Arc::new)).transpose();
         let (http, rpc) = (load(settings.http, Port::Http)?, load(settings.rpc, Port::Rpc)?);
-        let loaded = Arc::new(Loaded { http, rpc, replaced: CancellationToken::new() });
-        let previous = std::mem::replace(&mut *self.loaded.lock(), loaded);
-        previous.replaced.cancel();
+        self.change(|loaded| (loaded.settings, loaded.http, loaded.rpc) = (settings.clone(), http, rpc));
         Ok(())
+    }
+
+    /// Reads the files of the present settings again.
+    ///
+    /// # Errors
+    /// A file cannot be used. The previous certificates stay.
+    pub fn reload(&self) -> Result<(), TlsError> {
+        self.load(&self.current().settings)
+    }
+
+    /// From now on, the roster decides on the peers of RPC connections too.
+    pub fn set_roster(&self, roster: Arc<dyn Roster>) {
+        self.change(|loaded| loaded.roster = Some(roster));
+    }
+
+    /// Closes the open connections whose peers the roster no longer tolerates.
+    pub fn review_connections(&self) {
+        self.change(|_| {});
+    }
+
+    fn change(&self, change: impl FnOnce(&mut Loaded)) {
+        let mut current = self.loaded.lock();
+        let mut next = Loaded { replaced: CancellationToken::new(), ..Loaded::clone(&current) };
+        change(&mut next);
+        let previous = std::mem::replace(&mut *current, Arc::new(next));
+        drop(current);
+        previous.replaced.cancel();
     }
 
     /// A handle to the same settings for connections to other servers than this region's.
@@ -125,7 +152,7 @@ impl Transport {
     ) -> io::Result<Stream> {
         let loaded = self.current();
         let tcp = match source {
-            Some(source) if let Ok(tcp) = dial_from(source, address).await => tcp,
+            Some(source) if let Ok(tcp) = dial_from(source.into(), address).await => tcp,
             _ => dial(address).await?,
         };
         let ip = tcp.peer_addr()?.ip();
@@ -142,7 +169,11 @@ impl Transport {
                 }
             },
         };
-        Ok(Stream::new(socket, ip, port, self, &loaded))
+        let stream = Stream::new(socket, ip, port, self, &loaded);
+        if !stream.is_tolerated_by(&loaded) {
+            return Err(io::Error::other(format!("the server at {address} is not a member of the cluster")));
+        }
+        Ok(stream)
     }
 
     pub(crate) fn current(&self) -> Arc<Loaded> {
@@ -160,16 +191,4 @@ impl fmt::Debug for Transport {
 fn lacks_tls(error: &io::Error) -> bool {
     let cause = error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>());
     matches!(cause, None | Some(rustls::Error::InvalidMessage(_)))
-}
-
-async fn dial_from(source: Ipv4Addr, address: &str) -> io::Result<TcpStream> {
-    let target = crate::addresses_of(address)
-        .await?
-        .into_iter()
-        .find(SocketAddr::is_ipv4)
-        .ok_or(io::ErrorKind::AddrNotAvailable)?;
-    let socket = TcpSocket::new_v4()?;
-    socket.set_nodelay(true)?;
-    socket.bind((source, 0).into())?;
-    socket.connect(target).await
 }

@@ -12,14 +12,16 @@ use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, Error, ServerConfig};
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
-use tokio_rustls::{TlsAcceptor, TlsConnector};
+use tokio_rustls::{LazyConfigAcceptor, TlsAcceptor, TlsConnector};
 
 use crate::settings::{Settings, TlsError, about};
 use crate::verifier::{Check, Verifier, is_current};
-use crate::{Expiry, Port, Role, Target, pem};
+use crate::{Expiry, Port, Role, Target, enrollment, pem};
 
 pub(crate) struct Credentials {
-    pub(crate) acceptor: TlsAcceptor,
+    accepting: Arc<ServerConfig>,
+    /// For machines that join or renew, if the cluster issues its own certificates.
+    enrolling: Option<Arc<ServerConfig>>,
     connector: TlsConnector,
     /// Like `connector`, but it checks no name.
     nameless_connector: TlsConnector,
@@ -33,6 +35,12 @@ pub(crate) struct Credentials {
     servers: Arc<Verifier>,
     /// The region in the names of roles; `None` if roles are not checked.
     region: Option<String>,
+}
+
+pub(crate) struct Accepted {
+    pub(crate) stream: tokio_rustls::server::TlsStream<TcpStream>,
+    /// Its certificate was not verified. The negotiated protocol would not tell, because a second hello may omit it.
+    pub(crate) is_applicant: bool,
 }
 
 impl Credentials {
@@ -60,9 +68,12 @@ impl Credentials {
         };
         let servers = match port {
             Port::Rpc => authorities()?,
+            // A renewal may come between the two ends of a handshake.
+            Port::Http if settings.managed => authorities()?,
             // Over HTTP an agent calls only itself.
             Port::Http => Verifier::new(chain[..1].to_vec(), check).map_err(about("tls.cert_file"))?,
         };
+        let enrolling = (is_rpc && settings.managed).then(|| enrollment::server_config(own.clone()));
         let mut accepting = ServerConfig::builder_with_provider(provider.clone())
             .with_protocol_versions(versions)
             .map_err(about("tls.tls_min_version"))?
@@ -83,7 +94,8 @@ impl Credentials {
         nameless.dangerous().set_certificate_verifier(servers.without_name());
         Ok(Credentials {
             nameless_connector: Arc::new(nameless).into(),
-            acceptor: Arc::new(accepting).into(),
+            accepting: Arc::new(accepting),
+            enrolling: enrolling.transpose().map_err(about("tls.managed"))?,
             connector: Arc::new(connecting).into(),
             server_name: Role::Server.name_in(&settings.region).try_into().map_err(about("region"))?,
             is_optional: is_rpc && settings.rpc_upgrade_mode,
@@ -93,6 +105,26 @@ impl Credentials {
             servers,
             region,
         })
+    }
+
+    /// Performs the handshake with a caller. A failure returns the socket if that is left.
+    pub(crate) async fn accept(&self, tcp: TcpStream) -> Result<Accepted, (io::Error, Option<TcpStream>)> {
+        let (handshake, is_applicant) = match &self.enrolling {
+            None => (TlsAcceptor::from(Arc::clone(&self.accepting)).accept(tcp), false),
+            Some(enrolling) => {
+                let start =
+                    LazyConfigAcceptor::new(Default::default(), tcp).await.map_err(|error| (error, None))?;
+                let enrolls = start
+                    .client_hello()
+                    .alpn()
+                    .into_iter()
+                    .flatten()
+                    .any(|name| name == enrollment::PROTOCOL);
+                (start.into_stream(Arc::clone(if enrolls { enrolling } else { &self.accepting })), enrolls)
+            }
+        };
+        let stream = handshake.into_fallible().await.map_err(|(error, tcp)| (error, Some(tcp)))?;
+        Ok(Accepted { stream, is_applicant })
     }
 
     /// The role of a peer whose chain has been verified.

@@ -1,12 +1,12 @@
 //! Opens a TCP connection to a name that may have several addresses.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use tokio::net::TcpStream;
+use tokio::net::{TcpSocket, TcpStream};
 
 use crate::addresses_of;
 
@@ -19,6 +19,15 @@ pub async fn dial(address: &str) -> io::Result<TcpStream> {
     // Without this, a small message waits 40 ms for the other end's delayed ACK.
     tcp.set_nodelay(true)?;
     Ok(tcp)
+}
+
+/// Connects from `source` to the first address of its family.
+pub(crate) async fn dial_from(source: IpAddr, address: &str) -> io::Result<TcpStream> {
+    let target = addresses_of(address).await?.into_iter().find(|target| target.is_ipv4() == source.is_ipv4());
+    let socket = if source.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
+    socket.set_nodelay(true)?;
+    socket.bind((source, 0).into())?;
+    socket.connect(target.ok_or(io::ErrorKind::AddrNotAvailable)?).await
 }
 
 async fn first_to_answer<T, F: Future<Output = io::Result<T>>>(

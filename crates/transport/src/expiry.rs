@@ -3,13 +3,15 @@
 use rustls::pki_types::CertificateDer;
 use x509_parser::certificate::X509Certificate;
 
-/// Both are seconds since 1970.
+/// The ends are seconds since 1970.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Expiry {
     /// The earliest end in the agent's chain.
     pub certificate: Option<i64>,
     /// The end of the authority that has issued the chain, or else the earliest of all that are trusted.
     pub authority: Option<i64>,
+    /// The whole lifetime of the certificate that ends first, seconds.
+    pub lifetime: i64,
 }
 
 impl Expiry {
@@ -22,6 +24,10 @@ impl Expiry {
             .filter(|one| chain.iter().any(|certificate| certificate.issuer() == one.subject()));
         Expiry {
             certificate: chain.iter().map(end).min(),
+            lifetime: chain
+                .iter()
+                .min_by_key(|one| end(one))
+                .map_or(0, |one| end(one) - one.validity().not_before.timestamp()),
             authority: issuers.map(end).min().or_else(|| authorities.iter().map(end).min()),
         }
     }

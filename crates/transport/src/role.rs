@@ -1,6 +1,7 @@
 //! The role of a peer, from the names in its certificate.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use rustls::pki_types::CertificateDer;
 use x509_parser::extensions::GeneralName;
@@ -8,6 +9,8 @@ use x509_parser::extensions::GeneralName;
 /// What a peer has proved to be. A later role is trusted more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
+    /// It has proved only its key, and may do nothing but join or renew.
+    Applicant,
     /// The certificate names no agent of this region. That of the command line is one.
     Other,
     /// `server.<region>.nomad` of another region.
@@ -21,10 +24,12 @@ pub enum Role {
 }
 
 /// The other end of a connection.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub struct Peer {
     pub ip: IpAddr,
     pub role: Role,
+    /// In DER. It is kept only on the RPC port of a cluster that issues its own certificates.
+    pub certificate: Option<Arc<[u8]>>,
 }
 
 impl Role {
@@ -53,7 +58,7 @@ impl Role {
     /// The name in a certificate for this role.
     pub fn name_in(self, region: &str) -> String {
         let word = match self {
-            Role::Other => "cli",
+            Role::Applicant | Role::Other => "cli",
             Role::Client => "client",
             Role::ForeignServer | Role::Server | Role::Unchecked => "server",
         };

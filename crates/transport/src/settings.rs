@@ -11,6 +11,7 @@ static ONLY_TLS13: &[&SupportedProtocolVersion] = &[&rustls::version::TLS13];
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
     pub region: String,
+    pub managed: bool,
     pub http: bool,
     pub rpc: bool,
     pub ca_file: String,

@@ -52,9 +52,13 @@ impl Stream {
             (Socket::Tls(tls), Some(credentials)) => credentials.role_of(chain_of(tls)),
             _ => Role::Unchecked,
         };
+        let certificate = match &socket {
+            Socket::Tls(tls) if port == Port::Rpc && loaded.settings.managed => chain_of(tls).first(),
+            _ => None,
+        };
         Stream {
+            peer: Peer { ip, role, certificate: certificate.map(|der| der.as_ref().into()) },
             socket,
-            peer: Peer { ip, role },
             port,
             transport: transport.clone(),
             reloaded: next_reload(loaded),
@@ -64,8 +68,13 @@ impl Stream {
         }
     }
 
+    pub(crate) fn of_applicant(mut self) -> Stream {
+        self.peer.role = Role::Applicant;
+        self
+    }
+
     pub fn peer(&self) -> Peer {
-        self.peer
+        self.peer.clone()
     }
 
     /// The socket, for setting options.
@@ -132,7 +141,17 @@ impl Stream {
         Ok(self)
     }
 
+    pub(crate) fn is_tolerated_by(&self, loaded: &Loaded) -> bool {
+        let judged = loaded.roster.as_ref().zip(self.peer.certificate.as_ref());
+        self.peer.role == Role::Applicant
+            || judged.is_none_or(|(roster, certificate)| roster.tolerates(certificate, self.peer.role))
+    }
+
     fn is_allowed_by(&self, loaded: &Loaded) -> bool {
+        // The peer has renewed the certificate of this handshake since, so only its membership counts.
+        if loaded.settings.managed {
+            return self.is_tolerated_by(loaded);
+        }
         let Some(credentials) = loaded.credentials(self.port) else { return true };
         let Socket::Tls(tls) = &self.socket else { return credentials.is_optional };
         let chain = chain_of(tls);

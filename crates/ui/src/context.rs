@@ -30,8 +30,8 @@ pub struct Context<'a> {
     pub now_ns: i64,
     /// False while this server knows no leader with a majority, and its snapshot may be old.
     pub has_leader: bool,
-    /// Why the last scheduled backup failed; empty if it did not.
-    pub backup_failure: &'a str,
+    /// What is wrong with the backups, in whole sentences.
+    pub backup_warnings: &'a [String],
     /// A sentence for each server that does not gain on the leader.
     pub server_warnings: &'a [String],
     /// Says what the autoscaler does about a job's groups.

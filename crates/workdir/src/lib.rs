@@ -16,6 +16,7 @@ mod pins;
 mod remove;
 mod resolve;
 mod secrets;
+pub mod space;
 mod special_files;
 mod task_dirs;
 mod users;

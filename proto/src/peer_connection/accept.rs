@@ -11,7 +11,7 @@ use futures::stream::{self, BoxStream};
 use futures::{FutureExt, StreamExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
-use transport::{Acceptor, Lane, Patience, Stream};
+use transport::{Acceptor, Lane, Patience, Role, Stream};
 
 use super::Topic;
 use super::wire::{FIRST_BYTE, greet};
@@ -76,6 +76,9 @@ async fn dispatch(
     let Some(mut stream) = acceptor.accept(tcp, ip).await else { return };
     stream.hold(slot);
     let handshake = async {
+        if stream.peer().role == Role::Applicant {
+            return Ok(Some(Topic::Enrollment));
+        }
         if stream.peek().await? != Some(FIRST_BYTE) {
             return stream.end_when_silent(Patience::new(Lane::Requests, Duration::ZERO)).map(|()| None);
         }

@@ -87,7 +87,7 @@ pub(super) async fn greet(stream: &mut Stream) -> io::Result<Topic> {
     stream.read_exact(&mut greeted).await?;
     let topic = [Topic::Raft, Topic::Relay].into_iter().find(|topic| greeting(*topic) == greeted);
     let topic = topic.ok_or_else(|| io::Error::other("unsupported peer protocol version"))?;
-    crate::roles::admit_connection(stream.peer(), topic).map_err(io::Error::other)?;
+    crate::roles::admit_connection(&stream.peer(), topic).map_err(io::Error::other)?;
     configure_socket(stream.tcp())?;
     stream.write_all(&greeted).await?;
     stream.flush().await?;
@@ -100,6 +100,7 @@ fn greeting(topic: Topic) -> Greeting {
     greeting[GREETING.len()] = match topic {
         Topic::Raft => 1,
         Topic::Relay => 2,
+        Topic::Enrollment => 0,
     };
     greeting
 }

@@ -48,7 +48,7 @@ impl Access<'_> {
         if !self.app.acls_enabled() {
             return Ok(Caller::UNCHECKED);
         }
-        match self.resolve(secret) {
+        let found = match self.resolve(secret) {
             Ok(caller) if self.is_fresh_for(&caller) => Ok(caller),
             // The token may be newer than this server's state, or deleted since.
             Ok(_) | Err(Denial::Unknown(_)) => {
@@ -56,7 +56,14 @@ impl Access<'_> {
                 self.resolve(secret)
             }
             refused => refused,
+        };
+        match &found {
+            Ok(caller) => caller.token().into_iter().for_each(|token| self.app.note_use_of(token)),
+            Err(_) => {
+                self.former_token(secret).into_iter().for_each(|token| self.app.note_refusal_of(&token))
+            }
         }
+        found
     }
 
     /// Sets the request's caller and applies the rule. `subject` is the id or name in the request's path.

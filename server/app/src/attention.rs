@@ -1,6 +1,10 @@
-//! Lists what needs attention. The API and the metrics both read these lists.
+//! Lists what needs attention. The API, the metrics and the webhook all read these lists.
 
+mod acknowledge;
+mod backups;
+mod notes;
 mod servers;
+mod tokens;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,18 +12,59 @@ use acl::{Capability, Rights, Scope};
 use api::attention::{Attention, AttentionList};
 pub use controllers::clock_skew::ClockSkew;
 use model::Job;
-use model::condition::{Condition, ConditionKind, Subject};
+use model::condition::{ConditionKind, Conditions, Fault, SubjectType};
 use model::csi::VolumeKey;
-use scheduler::explain::{Health, deployment_wait, job_condition, node_condition};
+use scheduler::explain::{Health, deployment_wait, job_condition, node_condition, node_faults};
 use sorting::{Inserted, SliceOrder};
 use state::State;
 
+pub(crate) use self::notes::Notes;
+pub(crate) use self::tokens::RefusedTokens;
 use crate::App;
 use crate::access::require;
 use crate::error::ApiError;
 
 /// The most jobs, nodes or volumes that are listed.
 const LISTED_MAX: usize = 1_000;
+
+/// A subject with its conditions, or with one warning.
+pub(crate) struct Item {
+    pub(crate) subject: SubjectType,
+    pub(crate) namespace: String,
+    pub(crate) id: String,
+    pub(crate) conditions: Conditions,
+}
+
+impl Item {
+    fn new(subject: SubjectType, id: String, conditions: impl Into<Conditions>) -> Item {
+        Item { subject, namespace: String::new(), id, conditions: conditions.into() }
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Listing {
+    pub(crate) items: Vec<Item>,
+    omitted: u64,
+}
+
+impl Listing {
+    fn add<T>(&mut self, mut found: impl Iterator<Item = T>, describe: impl Fn(T) -> Item) {
+        self.items.extend(found.by_ref().take(LISTED_MAX).map(describe));
+        self.omitted += found.count() as u64;
+    }
+}
+
+/// The namespace counts only for jobs and volumes.
+fn may_read(rights: &Rights, subject: SubjectType, namespace: &str) -> bool {
+    match subject {
+        SubjectType::Job => rights.namespace(namespace, &[Capability::ReadJob]),
+        SubjectType::Volume => rights.namespace(namespace, &[Capability::CsiReadVolume]),
+        SubjectType::Node | SubjectType::Machine => rights.cluster(Scope::Node, Capability::Read),
+        SubjectType::Server | SubjectType::Backup | SubjectType::Replication | SubjectType::Token => {
+            rights.cluster(Scope::Operator, Capability::Read)
+        }
+    }
+}
 
 impl App {
     /// What needs attention and may be read with these rights. `namespace` may be `*`, and limits jobs and volumes.
@@ -30,58 +75,67 @@ impl App {
         let state = self.state();
         let is_asked = |name: &str| namespace == "*" || namespace == name;
         let asked = || state.namespaces("").map(|one| one.name.as_str()).filter(|name| is_asked(name));
-        let reads_jobs = |name: &str| is_asked(name) && rights.namespace(name, &[Capability::ReadJob]);
-        let reads_volumes =
-            |name: &str| is_asked(name) && rights.namespace(name, &[Capability::CsiReadVolume]);
-        let reads_servers = rights.cluster(Scope::Operator, Capability::Read);
-        let reads_nodes = rights.cluster(Scope::Node, Capability::Read);
+        let reads =
+            |subject, name: &str| (name.is_empty() || is_asked(name)) && may_read(rights, subject, name);
         if namespace == "*" {
+            let reads_a_job = asked().any(|name| reads(SubjectType::Job, name));
             require(
-                reads_servers || reads_nodes || asked().any(reads_jobs),
+                reads_a_job || reads(SubjectType::Server, "") || reads(SubjectType::Node, ""),
                 "read-job, node:read or operator:read",
             )?;
         } else {
-            require(reads_jobs(namespace), acl::Right::In(namespace, &[Capability::ReadJob]))?;
+            require(reads(SubjectType::Job, namespace), acl::Right::In(namespace, &[Capability::ReadJob]))?;
             asked()
                 .next()
                 .ok_or_else(|| ApiError::BadRequest(format!("namespace {namespace:?} does not exist")))?;
         }
-        let parts = [
-            ("servers", reads_servers),
-            ("nodes", reads_nodes),
-            ("volumes", asked().all(reads_volumes)),
-            ("jobs", asked().all(reads_jobs)),
-        ];
-        let unchecked =
-            parts.iter().filter(|(_, reads)| !reads).map(|(name, _)| (*name).to_owned()).collect();
-        let mut list = AttentionList { unchecked, ..AttentionList::default() };
-        if reads_servers {
-            list.items = self.attention_of_cluster();
+        let Listing { items, omitted } = self.list_attention(&state, &reads);
+        let mut list = AttentionList { omitted, ..AttentionList::default() };
+        for subject in [SubjectType::Server, SubjectType::Node, SubjectType::Volume, SubjectType::Job] {
+            if !asked().all(|name| reads(subject, name)) {
+                list.unchecked.push(format!("{}s", subject.as_str()));
+            }
         }
-        if reads_nodes {
-            let nodes = state.nodes().filter_map(|node| Some((node.id, node_condition(&state, node)?)));
-            add(&mut list, nodes, |(id, condition)| Attention::of(&Subject::Node(id), &condition));
+        for Item { subject, namespace, id, conditions } in items {
+            let mut shown = Attention::new(subject, &namespace, &id, &conditions);
+            // Only a management token may read other tokens.
+            if subject == SubjectType::Token && !rights.is_management() {
+                shown.id.clear();
+                shown.reason = format!("{} A management token sees which.", conditions.kind.policy().meaning);
+            }
+            if conditions.kind.is_warning() { list.warnings.push(shown) } else { list.items.push(shown) }
         }
-        let volumes = waiting_volumes(&state).into_iter().filter(|key| reads_volumes(&key.namespace));
-        add(&mut list, volumes, |key| {
+        Ok(list)
+    }
+
+    /// `reads` gets a type of subject, and its namespace if it has one.
+    pub(crate) fn list_attention(&self, state: &State, reads: &dyn Fn(SubjectType, &str) -> bool) -> Listing {
+        let mut list = Listing { items: self.cluster_items(), omitted: 0 };
+        list.items.retain(|item| reads(item.subject, ""));
+        if reads(SubjectType::Node, "") {
+            let nodes = state.nodes().filter_map(|node| Some((node.id, node_condition(state, node)?)));
+            list.add(nodes, |(id, conditions)| Item::new(SubjectType::Node, id.text(), conditions));
+            list.add(node_warnings(state), |(node, fault)| {
+                Item::new(SubjectType::Node, node.id.text(), fault)
+            });
+        }
+        let volumes =
+            waiting_volumes(state).into_iter().filter(|key| reads(SubjectType::Volume, &key.namespace));
+        list.add(volumes, |key| {
             let reason = state.waits_of(key).next().map(|(.., wait)| wait).unwrap_or_default();
-            Attention {
-                id: key.id.clone(),
-                namespace: key.namespace.clone(),
-                ..item("volume", "waiting", reason)
+            let fault = Fault { kind: ConditionKind::VolumeWaits, reason };
+            Item { namespace: key.namespace.clone(), ..Item::new(SubjectType::Volume, key.id.clone(), fault) }
+        });
+        let jobs = self.jobs_needing_attention(state).into_iter();
+        list.add(jobs.filter(|(job, _)| reads(SubjectType::Job, &job.namespace)), |(job, kind)| {
+            let blocked = || Fault { kind, reason: deployment_wait(state, job).unwrap_or_default() }.into();
+            let conditions = job_condition(state, job).unwrap_or_else(blocked);
+            Item {
+                namespace: job.namespace.clone(),
+                ..Item::new(SubjectType::Job, job.id.clone(), conditions)
             }
         });
-        let jobs =
-            self.jobs_needing_attention(&state).into_iter().filter(|(job, _)| reads_jobs(&job.namespace));
-        add(&mut list, jobs, |(job, kind)| {
-            let blocked = || Condition {
-                kind,
-                reason: deployment_wait(&state, job).unwrap_or_default(),
-                ..Condition::default()
-            };
-            Attention::of(&Subject::Job(job.key()), &job_condition(&state, job).unwrap_or_else(blocked))
-        });
-        Ok(list)
+        list
     }
 
     /// The namespaces take turns, so that one team's backlog hides no other's job. In each, batch work comes last.
@@ -106,22 +160,21 @@ impl App {
         in_turns(jobs, |(job, _)| job.namespace.as_str())
     }
 
-    fn attention_of_cluster(&self) -> Vec<Attention> {
-        let mut items: Vec<_> = self
-            .server_conditions()
-            .iter()
-            .map(|(subject, condition)| Attention::of(subject, condition))
-            .collect();
-        let (backup, replication) = (self.backup_failure(), self.leader.replication.lock().clone());
-        if !backup.is_empty() {
-            items.push(item("backup", "failed", format!("The last scheduled backup failed: {backup}.")));
-        }
+    /// The items of all subjects but jobs, nodes and volumes.
+    pub(crate) fn cluster_items(&self) -> Vec<Item> {
+        let mut items = self.server_items();
+        let faults = self.backup_faults().into_iter().chain(self.replication_faults());
+        items.extend(faults.map(|fault| Item::new(fault.kind.policy().subjects[0], String::new(), fault)));
+        items.extend(self.noted());
+        items
+    }
+
+    fn replication_faults(&self) -> Vec<Fault> {
+        let replication = self.leader.replication.lock().clone();
+        let mut faults = Vec::new();
         if !replication.error.is_empty() {
-            items.push(item(
-                "replication",
-                "failed",
-                format!("Nothing is copied from the authoritative region: {}.", replication.error),
-            ));
+            let reason = format!("Nothing is copied from the authoritative region: {}.", replication.error);
+            faults.push(Fault { kind: ConditionKind::ReplicationFailed, reason });
         }
         if !replication.losing.is_empty() {
             let reason = format!(
@@ -129,10 +182,17 @@ impl App {
                 replication.losing_at,
                 replication.losing.len()
             );
-            items.push(item("replication", "waiting", reason));
+            faults.push(Fault { kind: ConditionKind::ReplicationWaits, reason });
         }
-        items
+        faults
     }
+}
+
+pub(crate) fn node_warnings(state: &State) -> impl Iterator<Item = (&model::Node, Fault)> {
+    let reporting = state.nodes().filter(|node| !node.faults().is_empty());
+    let faults =
+        reporting.flat_map(|node| node_faults(state, node).into_iter().map(move |fault| (&**node, fault)));
+    faults.filter(|(_, fault)| fault.kind.is_warning())
 }
 
 pub(crate) fn waiting_volumes(state: &State) -> Vec<&VolumeKey> {
@@ -150,13 +210,4 @@ pub(crate) fn in_turns<'a, T>(items: Vec<T>, namespace: impl Fn(&T) -> &'a str) 
     let mut items: Vec<_> = items.into_iter().map(with_turn).collect();
     items.order_by_key(|(turn, _)| *turn);
     items.into_iter().map(|(_, item)| item).collect()
-}
-
-fn add<T>(list: &mut AttentionList, mut items: impl Iterator<Item = T>, show: impl Fn(T) -> Attention) {
-    list.items.extend(items.by_ref().take(LISTED_MAX).map(show));
-    list.omitted += items.count() as u64;
-}
-
-fn item(subject: &str, kind: &str, reason: String) -> Attention {
-    Attention { subject: subject.to_owned(), kind: kind.to_owned(), reason, ..Attention::default() }
 }

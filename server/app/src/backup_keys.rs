@@ -2,27 +2,69 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
+use raft::SavedSnapshot;
 use sorting::Inserted;
 use state::State;
 
-use super::Keys;
+use super::{App, Keys};
+use crate::backup_notes::{self, Saved};
 use crate::error::ApiError;
 use crate::keystore::Secrets;
 use crate::keystore::snapshot_key::SnapshotKey;
 
+const IF_LOST: &str = "if that key is lost, start the servers without server.snapshot_key_file, and restore the rest with -no-key";
+
+impl App {
+    /// Saves the state, with its root keys sealed by the key that the operator has sent and by the server's own. Also
+    /// returns how many of the variables new servers could not read from it.
+    pub async fn save_backup(
+        self: &Arc<Self>,
+        sent_key: Option<SnapshotKey>,
+        own_key: Option<SnapshotKey>,
+    ) -> io::Result<(SavedSnapshot, u64)> {
+        let keys: Vec<_> = sent_key.iter().cloned().chain(own_key).collect();
+        if !keys.is_empty() {
+            self.keys().fetch_missing_keys().await;
+        }
+        let count = Arc::new(AtomicU64::new(0));
+        let seal = {
+            let app = Arc::clone(self);
+            let count = Arc::clone(&count);
+            move |state: &State| {
+                let is_left_out = |id: &str| keys.is_empty() || app.keystore.get(id).is_none();
+                count.store(variables_of_keys(state, is_left_out), Ordering::Relaxed);
+                app.keys().seal_root_keys(state, &keys)
+            }
+        };
+        let snapshot = self.raft.save_snapshot(self.clock.now_ns(), seal).await?;
+        let variables_without_key = count.load(Ordering::Relaxed);
+        backup_notes::update(self, Some(Saved { sent_key: sent_key.as_ref(), variables_without_key })).await;
+        Ok((snapshot, variables_without_key))
+    }
+}
+
 impl Keys<'_> {
+    /// How many variables are encrypted with a root key that this server lacks.
+    pub(crate) fn unreadable_variables(self, state: &State) -> u64 {
+        variables_of_keys(state, |id| self.app.keystore.get(id).is_none())
+    }
+
     /// The key in `server.snapshot_key_file`, if that is set.
-    pub fn snapshot_key(self) -> Result<Option<SnapshotKey>, ApiError> {
+    pub async fn snapshot_key(self) -> Result<Option<SnapshotKey>, ApiError> {
         let Some(path) = &self.app.options.snapshot_key_file else { return Ok(None) };
-        let key =
-            std::fs::read(path).map_err(|error| error.to_string()).and_then(|text| SnapshotKey::new(&text));
+        let key = tokio::fs::read(path)
+            .await
+            .map_err(|error| error.to_string())
+            .and_then(|text| SnapshotKey::new(&text));
         key.map(Some)
             .map_err(|why| ApiError::Internal(format!("server.snapshot_key_file {}: {why}", path.display())))
     }
 
     /// The root keys of a state that this server holds, sealed with each of the operator's keys.
-    pub fn seal_root_keys(self, state: &State, keys: &[SnapshotKey]) -> io::Result<Vec<String>> {
+    fn seal_root_keys(self, state: &State, keys: &[SnapshotKey]) -> io::Result<Vec<String>> {
         let held = state.root_keys().filter_map(|root_key| self.app.keystore.get(&root_key.id));
         let sealed: Option<_> =
             held.flat_map(|secrets| keys.iter().map(move |key| key.seal(&self.app.mint, &secrets))).collect();
@@ -63,9 +105,34 @@ impl Keys<'_> {
         }
         if wrong_key && unreadable > 0 {
             return Err(ApiError::BadRequest(format!(
-                "nothing was restored: the snapshot was saved with another key, and {unreadable} of its variables need it"
+                "nothing was restored: the snapshot was saved with another key, and {unreadable} of its variables need \
+                 it; {IF_LOST}"
+            )));
+        }
+        let ca_key = self
+            .app
+            .state()
+            .foreign_ca_of(saved)
+            .and_then(|ca| ca.roots.last())
+            .map(|root| &root.secret.key_id);
+        if let Some(id) = ca_key.filter(|_| wrong_key && self.app.machines().are_managed())
+            && self.key(id).await.is_none()
+        {
+            return Err(ApiError::BadRequest(format!(
+                "nothing was restored: the snapshot was saved with another key, without which its machines could not \
+                 connect; give the backup key of its cluster with -key-file; {IF_LOST}"
             )));
         }
         Ok((opened, unreadable))
     }
+}
+
+/// Counts the variables of the root keys whose ids are chosen. Usually none is, and then it reads no variable.
+fn variables_of_keys(state: &State, is_chosen: impl Fn(&str) -> bool) -> u64 {
+    let chosen: Vec<&String> = state.root_keys().map(|key| &key.id).filter(|id| is_chosen(id)).collect();
+    if chosen.is_empty() {
+        return 0;
+    }
+    let variables = state.variables_with_prefix(None, "").into_iter();
+    variables.filter(|variable| chosen.contains(&&variable.key_id)).count() as u64
 }

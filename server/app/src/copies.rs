@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
-use model::NodeId;
-use model::node::holder::{COPIES_MAX, Claim, ClaimVerdict, NEW_ID_ADVICE, NodeAgent};
+use model::node::holder::{Admission, Claim, ClaimVerdict, NEW_ID_ADVICE, NodeAgent, Pings, SERVER_PATIENCE};
+use model::{Node, NodeId};
 use proto::v1::{AgentPing, CopyRequest};
 use state::{Command, Operation, Rule};
 use tokio::time::{Instant, sleep, timeout};
@@ -18,8 +18,6 @@ use crate::{App, CommandError};
 /// How long a holder has to answer. An agent waits three seconds for its welcome.
 const ANSWER_LIMIT: Duration = Duration::from_secs(2);
 const ASK_AGAIN: Duration = Duration::from_millis(400);
-/// How long a new agent waits while a server cannot be asked. A holder leaves a silent server within this time.
-const SERVER_PATIENCE: Duration = Duration::from_secs(9);
 
 /// By node, the run of the agent that waits for a silent server, and since when.
 pub(crate) type Doubts = parking_lot::Mutex<std::collections::BTreeMap<NodeId, (Uuid, Instant)>>;
@@ -51,45 +49,40 @@ impl App {
             self.raft.read_barrier().await.map_err(|error| ClaimError::Undecided(error.to_string()))?;
             node = stored();
         }
-        let is_copy = match claim.verdict(node.as_deref()) {
-            _ if !self.state().has_rule(Rule::NodesHaveOneHolder) => false,
-            ClaimVerdict::Holder => false,
-            ClaimVerdict::Successor => match &node {
-                Some(node) => {
-                    let waits = !claim.is_restart && !node.is_unreachable();
-                    let answers = self.holder_answers(id, claim.run, waits).await;
-                    if answers.is_none()
-                        && waits
-                        && self.doubted_since(id, claim.run).elapsed() < SERVER_PATIENCE
-                    {
-                        return Err(ClaimError::Undecided(
-                            "a server cannot be asked whether this node has another agent".to_owned(),
-                        ));
-                    }
-                    answers == Some(true)
-                }
-                None => false,
-            },
-            ClaimVerdict::Copy => true,
+        let admission = match self.state().has_rule(Rule::NodesHaveOneHolder) {
+            true => claim.admission(node.as_deref(), self.ping_holder(claim, node.as_deref()).await),
+            false => Admission::Admitted,
         };
-        if !is_copy {
-            return Ok(claim.as_holder(node.as_deref(), address));
+        match admission {
+            Admission::Admitted => return Ok(claim.as_holder(node.as_deref(), address)),
+            Admission::Undecided => {
+                let why = "a server cannot be asked whether this node has another agent";
+                return Err(ClaimError::Undecided(why.to_owned()));
+            }
+            Admission::Refused => {}
         }
         let Some(node) = node else {
             return Err(ClaimError::Copy(format!(
                 "This agent was refused as a copy of a node that is gone. {NEW_ID_ADVICE}"
             )));
         };
-        let copy = claim.as_copy(&node, address);
-        // More copies than the list holds would push each other out, with a write each time.
-        let has_room = node.copies.len() < COPIES_MAX || !copy.follows.is_nil() || claim.refused.is_nil();
-        if has_room
-            && node.copies.iter().all(|known| known.run != claim.run)
+        if let Some(copy) = claim.to_list(&node, address)
             && let Err(error) = self.note_copy(id, copy).await
         {
             tracing::debug!(node = %id, %error, "cannot list a copy; its next attempt does");
         }
         Err(ClaimError::Copy(node.copy_advice(address)))
+    }
+
+    async fn ping_holder(&self, claim: &Claim, node: Option<&Node>) -> Pings {
+        let Some(node) = node.filter(|_| claim.verdict(node) == ClaimVerdict::Successor) else {
+            return Pings::Unanswered;
+        };
+        match self.holder_answers(node.id, claim.run, claim.waits_for_holder(node)).await {
+            Some(true) => Pings::Answered,
+            Some(false) => Pings::Unanswered,
+            None => Pings::ServerSilent(self.doubted_since(node.id, claim.run).elapsed()),
+        }
     }
 
     fn doubted_since(&self, node: NodeId, run: Uuid) -> Instant {

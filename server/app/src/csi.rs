@@ -122,7 +122,8 @@ impl Csi<'_> {
         }
     }
 
-    async fn send(self, node: NodeId, body: Bytes) -> Result<Bytes, String> {
+    /// Sends an encoded call to a node's agent, through the server that holds its session.
+    pub async fn send(self, node: NodeId, body: Bytes) -> Result<Bytes, String> {
         let Some(Route::Through(holder)) = route(self.app, node, 0).await else {
             return self.send_here(node, body).await;
         };

@@ -172,6 +172,16 @@ impl From<Guarded> for ApiError {
     }
 }
 
+impl From<raft::MemberError> for ApiError {
+    fn from(error: raft::MemberError) -> Self {
+        match error {
+            raft::MemberError::NotLeader => ApiError::NotLeader,
+            raft::MemberError::Unfinished(why) => ApiError::OutcomeUnknown(why),
+            refused => ApiError::Internal(refused.to_string()),
+        }
+    }
+}
+
 impl From<ReadError> for ApiError {
     fn from(error: ReadError) -> Self {
         match error {

@@ -37,6 +37,12 @@ impl App {
 
     /// Refuses a job with a setting that the cluster's level would accept and then not honour.
     pub(super) async fn require_level_for(&self, job: &Job) -> Result<(), CommandError> {
+        if let Some(key) = job.key_of_release_0_5() {
+            self.require_level(FeatureLevel::RELEASE_0_5, key).await?;
+        }
+        if job.task_groups.iter().any(crate::admission::api_port::is_asked) {
+            self.require_level(FeatureLevel::RELEASE_0_5, proto::API_PORT_KEY).await?;
+        }
         if let Some(key) = job.key_of_release_0_4() {
             self.require_level(FeatureLevel::RELEASE_0_4, key).await?;
         }

@@ -1,5 +1,7 @@
 //! Server health: each server probes all others once a second. Raft detects failures separately and does not use this.
 
+pub(crate) mod large_probes;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +28,8 @@ pub(crate) struct Health {
     unanswered: Notify,
     /// Notified after each round in which this server's disk was full.
     own_disk_full: Notify,
+    /// The ids of the servers that answer only small probes.
+    large_probes_lost: ArcSwap<Vec<u64>>,
 }
 
 #[derive(Clone)]
@@ -127,8 +131,12 @@ impl App {
             applied: stats.applied_log_index.unwrap_or(0),
             last_contact_ms: u64::try_from(last_contact.as_millis()).unwrap_or(u64::MAX),
             disk_full: self.raft.is_disk_full(),
+            large_probes_lost: self.health.large_probes_lost.load().to_vec(),
             serf_port: self.options.serf_port.into(),
             backup_failure: self.leader.backup_failure.lock().clone(),
+            backups: self.backup_notes.report(),
+            ca_pin: self.machines().own_ca_pin(),
+            notes: self.own_notes(),
             followers: self.raft.followers().iter().map(follower).collect(),
         }
     }
@@ -142,7 +150,7 @@ impl App {
     }
 
     /// Why the leader's last scheduled backup failed; empty if it did not. A follower knows from its probes.
-    pub fn backup_failure(&self) -> String {
+    pub(crate) fn backup_failure(&self) -> String {
         match self.known_leader() {
             Some(leader) if leader.id != self.raft.server_id() => {
                 self.seen(leader.id).condition.backup_failure

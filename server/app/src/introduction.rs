@@ -65,6 +65,9 @@ impl Identities<'_> {
         }
         tracing::warn!(node = %node.id, name = node.name, reason, refused = is_strict, "a node was not introduced");
         if is_strict {
+            self.app
+                .machines()
+                .note_refusal(node, &format!("{reason}; give it a token from `drover node intro create`"));
             return Err(
                 "Permission denied: this node needs a valid token from `drover node intro create`".to_owned()
             );

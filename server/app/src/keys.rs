@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use model::acl::Sealed;
 use model::{FeatureLevel, RootKey};
 use proto::v1::{RootKeyMaterial, RootKeyRequest};
 use state::{Command, Table};
@@ -53,6 +54,16 @@ impl Keys<'_> {
             }
             tokio::time::sleep(POLL).await;
         }
+    }
+
+    /// Encrypts a secret with the active key. Opening it takes the same `context`.
+    pub(crate) async fn seal(self, secret: &[u8], context: &[u8]) -> Result<Sealed, ApiError> {
+        let key = self.active_key().await?;
+        let data = key.seal(&self.app.mint, secret, context);
+        Ok(Sealed {
+            key_id: key.id.clone(),
+            data: data.ok_or_else(|| ApiError::Internal("cannot encrypt a secret".into()))?,
+        })
     }
 
     /// Waits up to [`FIRST_KEY_LIMIT`] for the first key of a new cluster.

@@ -11,6 +11,7 @@ pub(crate) mod keys;
 pub mod liveness;
 pub(crate) mod locks;
 mod node_status;
+mod notifications;
 mod orders;
 mod replication;
 mod restored_volumes;

@@ -12,6 +12,7 @@ pub mod attention;
 mod autoscaling;
 pub mod backlog;
 mod backup_keys;
+mod backup_notes;
 pub mod consul;
 pub mod copies;
 pub mod csi;
@@ -36,6 +37,7 @@ pub mod leader;
 pub mod limits;
 pub mod login;
 pub mod long_work;
+pub mod machines;
 pub mod mesh;
 pub mod message;
 pub mod metrics;
@@ -53,6 +55,7 @@ pub mod restore;
 pub mod route_to_agent;
 pub mod scaling;
 pub mod sessions;
+pub mod short_names;
 mod tasks;
 pub mod upload;
 pub mod variables;
@@ -69,7 +72,7 @@ use state::{Command, Envelope, Outcome, State, Urgency};
 use tokio::sync::watch::{Receiver, Sender};
 
 pub use self::parts::{
-    Access, Acls, Csi, Identities, Jobs, Keys, Logins, Mesh, Policies, Regions, Variables,
+    Access, Acls, Csi, Identities, Jobs, Keys, Logins, Machines, Mesh, Policies, Regions, Variables,
 };
 use crate::error::ApiError;
 use crate::events::Events;
@@ -93,9 +96,15 @@ pub struct App {
     pub metrics: &'static Metrics,
     pub tables: TableWatch,
     pub sessions: Sessions,
+    pub short_names: short_names::Listings,
     doubts: copies::Doubts,
+    notes: attention::Notes,
+    refused_tokens: attention::RefusedTokens,
+    /// See [`Machines::own_ca_pin`].
+    own_ca_pin: parking_lot::Mutex<String>,
     pub peers: peers::Peers,
     health: health::Health,
+    backup_notes: backup_notes::BackupNotes,
     federation: regions::Federation,
     callers: access::Cache,
     freshness: access::Freshness,
@@ -109,6 +118,8 @@ pub struct App {
     pub(crate) restoring: tokio::sync::Mutex<()>,
     /// Held from the check of a change to the mesh until it is applied.
     changing_mesh: tokio::sync::Mutex<()>,
+    /// Held from the check of a removal until it is applied, so that two removals cannot break the quorum together.
+    removing_machine: tokio::sync::Mutex<()>,
 }
 
 /// What requests share with the tasks in `leader`. Every server has it, and only the leader's is in use.
@@ -179,9 +190,14 @@ impl App {
             metrics: Metrics::global(),
             tables: TableWatch::new(&state),
             sessions: Sessions::default(),
+            short_names: Default::default(),
             doubts: copies::Doubts::default(),
+            notes: attention::Notes::default(),
+            refused_tokens: attention::RefusedTokens::default(),
+            own_ca_pin: parking_lot::Mutex::default(),
             peers: peers::Peers::new(options.raft.transport.clone()),
             health: health::Health::default(),
+            backup_notes: backup_notes::BackupNotes::default(),
             federation: regions::Federation::default(),
             callers: access::Cache::default(),
             freshness: access::Freshness::default(),
@@ -205,6 +221,7 @@ impl App {
             },
             restoring: tokio::sync::Mutex::default(),
             changing_mesh: tokio::sync::Mutex::default(),
+            removing_machine: tokio::sync::Mutex::default(),
             options,
             raft,
         })

@@ -41,6 +41,10 @@ impl Mesh<'_> {
         let broken = calls.filter_map(|(source, destination)| {
             let why = match verdict(state, source, destination) {
                 (true, _) => lack_of_instances(state, destination)?,
+                // A mistyped name matches only a wildcard, and no intention would make its calls work.
+                (false, _) if state.mesh_instances(destination).is_empty() => {
+                    lack_of_instances(state, destination)?
+                }
                 (false, why) => format!("the call is denied, because {why}"),
             };
             Some(format!("Service {source} cannot call its upstream {destination}: {why}."))

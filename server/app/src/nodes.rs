@@ -73,7 +73,8 @@ impl App {
                 .any(|member| member.id == me && *subject == Subject::Server(member.name))
         };
         let is_off = state.server_conditions().any(|(subject, condition)| {
-            condition.kind == ConditionKind::ClockOff && condition.well_since_ns == 0 && is_me(subject)
+            condition.each().iter().any(|own| own.kind == ConditionKind::ClockOff && own.well_since_ns == 0)
+                && is_me(subject)
         });
         if is_off { 0 } else { self.clock.now_ns() }
     }

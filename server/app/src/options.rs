@@ -15,9 +15,13 @@ pub struct Options {
     pub serf_port: u16,
     /// Where private keys are kept, mode 0700.
     pub keystore_dir: PathBuf,
+    /// This machine's key and grant, if the cluster issues its own certificates.
+    pub machine_dir: Option<enrollment::MachineDir>,
     /// The file with the operator's key for backups, if configured.
     pub snapshot_key_file: Option<PathBuf>,
+    pub await_restore: bool,
     pub snapshot_schedule: Option<config::SnapshotSchedule>,
+    pub notifications: Option<config::Notifications>,
     pub autoscaling: config::Autoscaling,
     pub limits: crate::Limits,
     /// The scheduler configuration until an operator changes it.
@@ -37,6 +41,8 @@ pub struct Options {
     /// Where client agents register services, and with which identities.
     pub consul: config::Consul,
     pub consul_search: crate::consul::ConsulSearch,
+    /// A read of Consul's API shows the services of one namespace.
+    pub separate_namespaces: bool,
     pub vault: config::Vault,
     /// How long an expired ACL token is kept.
     pub token_gc_ns: i64,

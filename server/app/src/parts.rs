@@ -33,6 +33,12 @@ pub struct Jobs<'a> {
     pub(super) app: &'a App,
 }
 
+/// The cluster's own CA, its members and their join tokens.
+#[derive(Clone, Copy)]
+pub struct Machines<'a> {
+    pub(super) app: &'a App,
+}
+
 /// The authority and the intentions of the service mesh.
 #[derive(Clone, Copy)]
 pub struct Mesh<'a> {
@@ -88,6 +94,10 @@ impl App {
 
     pub fn jobs(&self) -> Jobs<'_> {
         Jobs { app: self }
+    }
+
+    pub fn machines(&self) -> Machines<'_> {
+        Machines { app: self }
     }
 
     pub fn mesh(&self) -> Mesh<'_> {

@@ -15,6 +15,7 @@ use transport::{Channels, Lane, Transport};
 /// Connections by address.
 pub struct Peers {
     channels: Channels,
+    pub(crate) for_large_probes: Channels,
     /// Connections for small forwarded writes.
     connections: PeerConnections,
     /// The addresses whose last request failed, the most recent last.
@@ -24,7 +25,12 @@ pub struct Peers {
 impl Peers {
     pub fn new(transport: Transport) -> Peers {
         let connections = PeerConnections::new(transport.clone(), Topic::Relay);
-        Peers { channels: Channels::new(transport), connections, failing: Mutex::default() }
+        Peers {
+            for_large_probes: Channels::new(transport.clone()),
+            channels: Channels::new(transport),
+            connections,
+            failing: Mutex::default(),
+        }
     }
 
     /// Records whether the server at `address` could handle a request. If not, the next one gets new connections,

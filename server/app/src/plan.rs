@@ -70,15 +70,9 @@ impl Jobs<'_> {
         job.forced_ns = self.forced_time(&job, request.force);
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
         let failed = self.app.policies().judge_plan(caller, &job, request.policy_override).await?;
-        let warnings = warnings_text(
-            &[
-                self.warnings(&job),
-                failed,
-                self.dependency_warnings(caller, &job),
-                self.region_warnings(&job),
-            ]
-            .concat(),
-        );
+        let warnings =
+            [self.warnings(&job), failed, self.dependency_warnings(caller, &job), self.region_warnings(&job)]
+                .concat();
         let turn = self.app.long_work.turn(&caller.team()).await;
         let eval = self.new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
         let context = Context { now_ns: self.app.clock.now_ns(), seed: self.app.seed() };
@@ -101,7 +95,7 @@ fn plan(
     eval: Evaluation,
     context: &Context,
     with_diff: bool,
-    warnings: String,
+    mut warnings: Vec<String>,
 ) -> Result<PlanResponse, ApiError> {
     let (existing, now_ns) = (state.job(&job.key()).cloned(), context.now_ns);
     let next_launch = next_launch(&state, job, now_ns);
@@ -111,6 +105,13 @@ fn plan(
     let eval = state.eval(eval.id).map_or(eval, |eval| (**eval).clone());
     let mut decision = process(&state, &eval, context);
     stamp(&mut decision, now_ns, began.elapsed());
+    if let Some(job) = state.job(&job.key()) {
+        let unplaced = decision.eval.failed_tg_allocs.keys().filter_map(|name| job.group(name));
+        let mut protected = unplaced.filter(|group| group.pinning_volumes().next().is_some());
+        warnings
+            .extend(protected.next().and_then(|group| scheduler::explain::pinned_wait(&state, job, group)));
+        warnings.extend(scheduler::explain::data_warnings(&state, job));
+    }
     let updates = decision.eval.plan_annotations.clone().unwrap_or_default();
     let mut diff = with_diff.then(|| api::diff::job(existing.as_deref(), job));
     if let Some(diff) = &mut diff {
@@ -139,6 +140,6 @@ fn plan(
         job_modify_index: index,
         left_regions: Vec::new(),
         next_periodic_launch: next_launch,
-        warnings,
+        warnings: warnings_text(&warnings),
     })
 }

@@ -55,13 +55,24 @@ impl App {
 
     /// Restores the snapshot in a file. Returns the resulting state index and what has changed. Runs to completion even
     /// if the caller disconnects. Fails on a follower.
+    ///
+    /// A caller that does not read the report would take a restore without the variables for a success, so it is refused.
     pub async fn restore(
         self: &Arc<Self>,
         file: Arc<File>,
         keys: &[SnapshotKey],
+        reads_report: bool,
     ) -> Result<(u64, RestoreReport), ApiError> {
         let archive = SnapshotArchive::of(file);
         let (report, root_keys) = self.examine(archive.clone(), keys).await?;
+        if report.unreadable_variables > 0 && !reads_report {
+            return Err(ApiError::BadRequest(format!(
+                "nothing was restored: {} of the snapshot's variables could not be read, because it was saved without \
+                 root keys or their key is not in server.snapshot_key_file; `drover operator snapshot restore` takes the \
+                 key with -key-file, and without one restores all the rest, as this request does with ?report=true",
+                report.unreadable_variables
+            )));
+        }
         self.keys().take_root_keys(root_keys).await?;
         let app = self.clone();
         let work = runtime::task::spawn(async move { app.restore_checked(archive).await });

@@ -8,7 +8,7 @@ use runtime::task::restarting;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::{App, access, health, keys, leader, regions, sessions, watch};
+use crate::{App, access, backup_notes, health, keys, leader, machines, regions, sessions, watch};
 
 type Start = fn(Arc<App>, CancellationToken) -> BoxFuture<'static, ()>;
 
@@ -21,14 +21,23 @@ impl App {
         cancel: &CancellationToken,
     ) {
         self.metrics.register(self);
-        let all: [(&str, Start); 6] = [
+        let all: [(&str, Start); 9] = [
+            ("roster", |app, cancel| {
+                cancel.run_until_cancelled_owned(machines::review_connections(app)).map(drop).boxed()
+            }),
             ("watchers", |app, cancel| watch::run(app, cancel).boxed()),
             ("server-health", |app, cancel| health::probe(app, cancel).boxed()),
+            ("large-probes", |app, cancel| {
+                cancel.run_until_cancelled_owned(health::large_probes::run(app)).map(drop).boxed()
+            }),
             ("regions", |app, cancel| {
                 cancel.run_until_cancelled_owned(regions::keep_in_touch(app)).map(drop).boxed()
             }),
             ("access", |app, cancel| {
                 cancel.run_until_cancelled_owned(access::keep_fresh(app)).map(drop).boxed()
+            }),
+            ("backup-notes", |app, cancel| {
+                cancel.run_until_cancelled_owned(backup_notes::watch(app)).map(drop).boxed()
             }),
             ("root-keys", |app, cancel| keys::replicate(app, cancel).boxed()),
             ("node-reports", |app, cancel| sessions::report::report_alive(app, cancel).boxed()),

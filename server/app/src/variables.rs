@@ -34,6 +34,9 @@ impl Variables<'_> {
         if let Err(error) = self.app.acls().reseal_secrets(&key_id).await {
             tracing::warn!(?error, "failed to re-encrypt the secrets of tokens; they keep their old key");
         }
+        if let Err(error) = self.app.machines().reseal().await {
+            tracing::warn!(?error, "failed to re-encrypt the cluster's CA; it keeps its old key");
+        }
         if let Err(error) = self.app.mesh().reseal().await {
             tracing::warn!(?error, "failed to re-encrypt the authority of the mesh; it keeps its old key");
         }

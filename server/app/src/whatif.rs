@@ -129,8 +129,14 @@ impl Simulation<'_> {
         for number in 1..=count {
             let seed = self.app.seed();
             let name = format!("{}-new-{number}", like.name);
-            let fresh =
-                Node { id: NodeId(seed.uuid(0)), name, drain: None, last_drain: None, ..(*like).clone() };
+            let fresh = Node {
+                id: NodeId(seed.uuid(0)),
+                name,
+                drain: None,
+                last_drain: None,
+                volume_claims: Vec::new(),
+                ..(*like).clone()
+            };
             self.apply(Command::RegisterNode { node: Box::new(fresh), seed })?;
         }
         Ok(())

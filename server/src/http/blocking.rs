@@ -123,6 +123,7 @@ pub async fn read<T: Answer>(
     };
     let reads_services = tables.contains(&Table::Services);
     if reads_services {
+        app.require_known_services()?;
         app.until_services_are_current().await;
     }
     let mut unchanged = match run(options.wait_ns == 0, false) {

@@ -18,6 +18,7 @@ pub(crate) mod fuzzy;
 pub(crate) mod job_actions;
 pub(crate) mod jobs;
 pub(crate) mod keyring;
+pub(crate) mod machines;
 pub(crate) mod monitor;
 pub(crate) mod namespaces;
 pub(crate) mod node_actions;

@@ -18,7 +18,7 @@ use crate::scrapes::Scrapes;
 /// The [`App`], with what only HTTP needs: its options, and the answers that are made once for many readers.
 pub struct HttpApp {
     app: Arc<App>,
-    pub(super) http_options: HttpOptions,
+    pub(crate) http_options: HttpOptions,
     pub(super) json_cache: JsonCache,
     pub(super) equal_queries: EqualQueries,
     pub(super) pages: OpenPages,

@@ -69,12 +69,12 @@ impl AgentService {
         timers::SESSIONS.add(1);
         let (sender, receiver) = mpsc::channel(QUEUE);
         let (app, cancel, refusals) = (self.app.clone(), self.cancel.clone(), self.refusals.clone());
-        let from = request.extensions().get::<transport::Peer>().map(|peer| peer.ip);
+        let peer = super::peer::peer_of(&request)?;
         let messages = request.into_inner();
         runtime::task::spawn(async move {
             let ended = tokio::select! {
                 () = cancel.cancelled() => Ok(()),
-                ended = run_session(app, &refusals, from, messages, sender) => ended,
+                ended = run_session(app, &refusals, &peer, messages, sender) => ended,
             };
             if let Err(status) = ended {
                 tracing::debug!(%status, "agent session failed");
@@ -98,13 +98,13 @@ const CONSUL_TAKEN: &str = "the cluster has taken a Consul";
 async fn run_session(
     app: Arc<App>,
     refusals: &RefusalLog,
-    from: Option<std::net::IpAddr>,
+    peer: &transport::Peer,
     mut messages: Streaming<AgentMessage>,
     to_agent: AgentQueue,
 ) -> Result<(), Status> {
     let found_consul = app.uses_found_consul();
     // Boxed, so that thousands of open sessions keep no room for their openings.
-    let opened = Box::pin(open(&app, refusals, from, &mut messages, &to_agent)).await?;
+    let opened = Box::pin(open(&app, refusals, peer, &mut messages, &to_agent)).await?;
     let Some((agent, signer, session_guard)) = opened else { return Ok(()) };
     let pushing = push_desired(&app, &agent, &session_guard, &to_agent, found_consul);
     let subscriptions = Subscriptions::default();
@@ -126,7 +126,7 @@ async fn run_session(
 async fn open(
     app: &Arc<App>,
     refusals: &RefusalLog,
-    from: Option<std::net::IpAddr>,
+    peer: &transport::Peer,
     messages: &mut Streaming<AgentMessage>,
     to_agent: &AgentQueue,
 ) -> Result<Option<(Agent, Option<Arc<SessionSigner>>, SessionGuard)>, Status> {
@@ -138,7 +138,7 @@ async fn open(
     let epoch = app.raft.epoch();
     // After a backup is restored into a new cluster, agents keep their old cluster id.
     let known_cluster = Some(hello.cluster_id.clone()).filter(|id| !id.is_empty());
-    let agent = match admit(app, hello.clone(), from).await {
+    let agent = match admit(app, hello.clone(), peer).await {
         Ok(agent) => agent,
         Err(refused) => {
             refusals.write(&hello, &refused.reason, app.clock.ticks());
@@ -167,9 +167,10 @@ async fn open(
         epoch: epoch.clone(),
         heartbeat_ttl_ms: app.options.heartbeats.ttl_ms,
         index: app.state().index(),
-        servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
+        servers: app.machines().server_addresses(),
         answers: true,
         signs: true,
+        root_keys: app.root_keys_after_restore(),
         wants_inventory: owed.is_some(),
         time_ns: app.time_for_agents(),
     };

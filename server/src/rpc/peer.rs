@@ -47,7 +47,7 @@ impl PeerService {
 
 impl PeerService {
     /// Decodes a forwarded request and checks that this server may answer it.
-    fn admit(&self, wire: HttpRequest, peer: Peer) -> Result<message::Request, Status> {
+    fn admit(&self, wire: HttpRequest, peer: &Peer) -> Result<message::Request, Status> {
         let request = incoming(wire, peer)?;
         if let Some(crossing) = &request.crossing {
             super::federation::require_region(&self.app, &crossing.region)?;
@@ -60,7 +60,7 @@ impl PeerService {
         Ok(request)
     }
 
-    async fn answer(&self, request: message::Request, peer: Peer) -> Result<message::Response, Status> {
+    async fn answer(&self, request: message::Request, peer: &Peer) -> Result<message::Response, Status> {
         match forwarded::answer(&self.app, request, peer.ip).await {
             Ok(response) => Ok(response),
             Err(ApiError::NotLeader) => Err(Status::failed_precondition("not the leader")),
@@ -72,10 +72,11 @@ impl PeerService {
     pub(super) async fn serve_connection(self, stream: transport::Stream) {
         let (stop, peer) = (self.stop.clone(), stream.peer());
         let stream = peer_connection::serve(stream, move |question| {
-            let service = self.clone();
+            let (service, peer) = (self.clone(), peer.clone());
             async move {
                 // Spawned, so that the request completes even if the sender disconnects.
-                let relayed = runtime::task::spawn(async move { service.relayed(question.body, peer).await });
+                let relayed =
+                    runtime::task::spawn(async move { service.relayed(question.body, &peer).await });
                 relayed.await.unwrap_or_else(|error| Err(Status::internal(error.to_string())))
             }
         });
@@ -84,7 +85,7 @@ impl PeerService {
     }
 
     /// Answers one request from a peer connection with a single message.
-    async fn relayed(&self, request: Bytes, peer: Peer) -> Result<Bytes, Status> {
+    async fn relayed(&self, request: Bytes, peer: &Peer) -> Result<Bytes, Status> {
         let request = self.admit(HttpRequest::decode(request).map_err(malformed("request"))?, peer)?;
         let span = span_of(&request);
         let answer = self.answer(request, peer).instrument(span).await?;
@@ -138,13 +139,14 @@ impl Server for PeerService {
         call_about_volume(VolumeCall) -> Payload;
         ping_agent(AgentPing) -> AgentPong;
         note_copy(CopyRequest) -> WriteReply;
+        change_membership(Payload) -> WriteReply;
         store_root_key(RootKeyMaterial) -> RootKeyStored;
     }
 }
 
 impl PeerService {
     async fn forward(&self, request: Request<HttpRequest>) -> Result<Response<Chunks>, Status> {
-        let peer = peer_of(&request)?;
+        let peer = &peer_of(&request)?;
         let request = self.admit(request.into_inner(), peer)?;
         let span = span_of(&request);
         let is_about_copy = request.copy_order().is_some();
@@ -161,21 +163,21 @@ impl PeerService {
         let (peer, mut inputs) = (peer_of(&request)?, request.into_inner());
         let first = inputs.message().await?.unwrap_or_default();
         let head = first.request.ok_or_else(|| Status::invalid_argument("no request"))?;
-        let request = self.admit(head, peer)?;
+        let request = self.admit(head, &peer)?;
         let parts = inputs.map(|input| input.map(|input| input.body));
         let upload = match Upload::receive(parts, &self.app.options.raft.data_dir).await {
             Ok(upload) if upload.size() == first.size => upload,
             Ok(_) => return Err(Status::data_loss("a part of the body is missing")),
             Err(error) => return Ok(Response::new(chunks(error.into_response()))),
         };
-        let answer = self.answer(message::Request { upload: Some(upload), ..request }, peer).await?;
+        let answer = self.answer(message::Request { upload: Some(upload), ..request }, &peer).await?;
         Ok(Response::new(chunks(answer)))
     }
 
     async fn converse(&self, request: Request<Streaming<ConverseInput>>) -> Result<Response<Chunks>, Status> {
         let (peer, mut messages) = (peer_of(&request)?, request.into_inner());
         let first = messages.message().await?.and_then(|first| first.request);
-        let first = self.admit(first.ok_or_else(|| Status::invalid_argument("no request"))?, peer)?;
+        let first = self.admit(first.ok_or_else(|| Status::invalid_argument("no request"))?, &peer)?;
         let stream = match forwarded::open_exec_stream(&self.app, &first, peer.ip).await {
             Ok(stream) => stream,
             Err(error) => return Ok(Response::new(refusal(error.without_headers()))),
@@ -199,7 +201,7 @@ impl PeerService {
     }
 
     async fn identify(&self, request: Request<HttpRequest>) -> Result<Response<Payload>, Status> {
-        let peer = peer_of(&request)?;
+        let peer = &peer_of(&request)?;
         let requester = self.app.access().requester(incoming(request.into_inner(), peer)?.secret()).await;
         Ok(Response::new(Payload { body: serde_json::json!(requester).to_string().into() }))
     }
@@ -269,6 +271,11 @@ impl PeerService {
         Ok(Response::new(reply(self.app.note_copy_here(node, copy).await)))
     }
 
+    async fn change_membership(&self, request: Request<Payload>) -> Result<Response<WriteReply>, Status> {
+        let change = decode(&request.into_inner().body).map_err(malformed("change"))?;
+        Ok(Response::new(reply(self.app.machines().change_here(change).await)))
+    }
+
     async fn call_about_volume(&self, request: Request<VolumeCall>) -> Result<Response<Payload>, Status> {
         let VolumeCall { node_id, body } = request.into_inner();
         let answer = self.app.csi().send_here(node_id.parse().map_err(malformed("node id"))?, body).await;
@@ -290,11 +297,11 @@ pub(super) fn malformed<E: std::fmt::Display>(what: &'static str) -> impl Fn(E) 
     move |error| RpcError::Malformed { what, why: error.to_string() }.into()
 }
 
-fn peer_of<T>(request: &Request<T>) -> Result<Peer, Status> {
-    request.extensions().get().copied().ok_or_else(|| Status::internal("the peer is not known"))
+pub(super) fn peer_of<T>(request: &Request<T>) -> Result<Peer, Status> {
+    request.extensions().get().cloned().ok_or_else(|| Status::internal("the peer is not known"))
 }
 
-fn incoming(wire: HttpRequest, peer: Peer) -> Result<message::Request, Status> {
+fn incoming(wire: HttpRequest, peer: &Peer) -> Result<message::Request, Status> {
     let method = http::Method::from_bytes(wire.method.as_bytes()).map_err(malformed("method"))?;
     let mut headers = http::HeaderMap::new();
     for header in wire.headers {

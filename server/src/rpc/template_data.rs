@@ -6,6 +6,7 @@
 mod instances;
 mod mesh;
 mod nodes;
+mod routes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -31,6 +32,9 @@ use app::App;
 use app::sessions::AgentQueue;
 
 const TABLES: [Table; 5] = [Table::Mesh, Table::Nodes, Table::Acl, Table::Variables, Table::Services];
+/// Only routes depend on jobs, so other sessions do not wake for them.
+const TABLES_WITH_JOBS: [Table; 6] =
+    [Table::Mesh, Table::Nodes, Table::Acl, Table::Variables, Table::Services, Table::Jobs];
 /// Maximum size of one result, in bytes.
 const RESULT_BYTES_MAX: usize = 8 << 20;
 /// Changes within this window are sent together.
@@ -109,6 +113,10 @@ impl Subscriptions {
                 self.subscribed.lock().values().any(|one| {
                     !one.question.alloc_id.is_empty() && asker(&state, node, &one.question).is_none()
                 });
+            failed |= self.subscribed.lock().values().any(|one| {
+                matches!(one.question.about, Some(About::ShortNames(_)))
+                    && app.short_names.of(&state, &one.question.namespace).is_behind(&state)
+            });
             for (question, digest) in self.due(app, &state, node, rights) {
                 let result = run_query(app, &state, node, &rights(&question), &question).await;
                 let settled = ["", DENIED, nodes::DENIED, mesh::DENIED].contains(&result.error.as_str());
@@ -121,9 +129,14 @@ impl Subscriptions {
             let until = Instant::now() + if failed { RETRY_DELAY } else { WAIT_MAX };
             tokio::select! {
                 () = self.more.notified() => {}
-                () = app.tables.changed(&TABLES, state.index(), until) => tokio::time::sleep(BATCH_WINDOW).await,
+                () = app.tables.changed(self.tables(), state.index(), until) => tokio::time::sleep(BATCH_WINDOW).await,
             }
         }
+    }
+
+    fn tables(&self) -> &'static [Table] {
+        let reads_jobs = |one: &Subscription| matches!(one.question.about, Some(About::Routes(_)));
+        if self.subscribed.lock().values().any(reads_jobs) { &TABLES_WITH_JOBS } else { &TABLES }
     }
 
     /// The queries whose result differs from the one last sent.
@@ -207,6 +220,8 @@ fn digest(app: &App, state: &State, node: NodeId, rights: &Rights, question: &Da
             let alloc = asker(state, node, question).map(|alloc| &**alloc);
             mesh::Question { app, state, rights, alloc, path }.digest(&mut hasher);
         }
+        Some(About::Routes(list)) => routes::digest(state, rights, list, &mut hasher),
+        Some(About::ShortNames(_)) => app.short_names.of(state, namespace).digest.hash(&mut hasher),
         // These are answered once; the agent asks again for its next DNS question.
         Some(About::DnsNode(_) | About::DnsAddress(_) | About::DnsDatacenter(_)) | None => {}
     }
@@ -268,6 +283,10 @@ async fn run_query(
                 Err(why) => result.error = why,
             }
         }
+        Some(About::Routes(list)) => {
+            result = Told { number: question.number, ..routes::answer(state, rights, list) };
+        }
+        Some(About::ShortNames(_)) => result.instances = instances::short_names(app, state, namespace),
         Some(about) => result.instances = instances::answer(state, namespace, about),
         None => "this server does not support this kind of template query".clone_into(&mut result.error),
     }

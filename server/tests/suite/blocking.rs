@@ -13,7 +13,7 @@ use server::http::blocking::{Found, read};
 use state::{Command, Table};
 
 /// A single-server cluster without listeners.
-async fn leader(dir: &Path) -> Arc<HttpApp> {
+pub(crate) async fn leader(dir: &Path) -> Arc<HttpApp> {
     let raft = raft::Options {
         data_dir: dir.to_path_buf(),
         name: "one".to_owned(),
@@ -27,6 +27,7 @@ async fn leader(dir: &Path) -> Arc<HttpApp> {
     let options = Options {
         consul: Default::default(),
         consul_search: Default::default(),
+        separate_namespaces: false,
         vault: Default::default(),
         acl: Default::default(),
         authoritative_region: String::new(),
@@ -34,10 +35,13 @@ async fn leader(dir: &Path) -> Arc<HttpApp> {
         token_gc_ns: 0,
         serf_port: 0,
         snapshot_key_file: None,
+        await_restore: false,
         snapshot_schedule: None,
+        notifications: None,
         autoscaling: Default::default(),
         limits: app::Limits::default(),
         scheduler: model::SchedulerConfiguration::initial(),
+        machine_dir: None,
         keystore_dir: dir.join("keys"),
         heartbeats: controllers::heartbeat::HeartbeatTimes {
             ttl_ms: 3_000,

@@ -202,6 +202,7 @@ impl<'a> Session<'a> {
             | FromServer::Told(_)
             | FromServer::ClockSkewSeconds(_)
             | FromServer::TimeNs(_)
+            | FromServer::Servers(_)
             | FromServer::Signed(_) => {}
         }
         true

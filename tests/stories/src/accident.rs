@@ -14,13 +14,21 @@
 
 use std::collections::BTreeSet;
 
-use model::condition::CLOCK_SKEW;
+use model::node::faults::CLOCK_SKEW;
 
 use crate::process::Illness;
 use crate::world::World;
 
-/// The jobs whose secret is gone, and the nodes whose driver hangs.
-pub(crate) type Accidents = BTreeSet<String>;
+/// The lasting accidents that no machine's or process's own state shows.
+#[derive(Default)]
+pub(crate) struct Accidents {
+    /// The jobs whose secret is gone.
+    pub(crate) lost_secrets: BTreeSet<String>,
+    /// The nodes whose driver hangs.
+    pub(crate) jammed: BTreeSet<String>,
+    /// A call of the CSI plugin is broken, or its controller is down.
+    pub(crate) plugin_fails: bool,
+}
 
 impl World {
     pub(crate) fn have_accident(&mut self, verb: &str, name: &str, number: i64) {
@@ -28,7 +36,8 @@ impl World {
             "hang" => Illness::Hangs,
             "flap" => Illness::Flaps,
             "loop" => Illness::Loops,
-            "lose-secret" | "jam" => return self.accidents.extend([name.to_owned()]),
+            "lose-secret" => return self.accidents.lost_secrets.extend([name.to_owned()]),
+            "jam" => return self.accidents.jammed.extend([name.to_owned()]),
             _ => return self.befall_node(verb, name, number),
         };
         let all = self.machines.iter_mut().flat_map(|machine| machine.processes.values_mut());
@@ -40,8 +49,9 @@ impl World {
     }
 
     pub(crate) fn mend_all(&mut self) {
-        self.accidents.clear();
-        self.switch_copies_off();
+        self.accidents.lost_secrets.clear();
+        self.accidents.jammed.clear();
+        (0..self.machines.len()).for_each(|at| self.switch_copies_off(at));
         for machine in &mut self.machines {
             machine.processes.values_mut().for_each(|process| process.illness = None);
             for driver in machine.node.drivers.values_mut() {

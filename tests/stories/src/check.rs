@@ -11,7 +11,9 @@ mod finality;
 mod hangs;
 mod holds;
 mod moves;
+mod newer_data;
 mod outcomes;
+mod pins;
 mod protected;
 mod restarts;
 mod restores;
@@ -35,15 +37,11 @@ use model::{
 use state::{Event, State};
 
 use crate::SECOND_NS;
-use crate::machine::Machine;
+use crate::machine::{HOST_VOLUME, Machine};
 pub use excuse::Excuse;
 
 /// How long the leader may take to do what is due, with late commands and reports.
 const PATIENCE_NS: i64 = 12 * SECOND_NS;
-
-/// The promises that stories about volumes are judged by.
-const WITH_VOLUMES: [&str; 6] =
-    ["OneWriter", "DetachComesLast", "NoVolumeSticks", "VolumeDataStays", "Capacity", "RestoreKeepsServing"];
 
 /// A broken promise.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -71,10 +69,6 @@ type Version = (String, u64, u64);
 #[derive(Default)]
 pub(crate) struct Checker {
     breach: Option<Breach>,
-    /// A plugin that fails may hold up any allocation, so the promises about time and pace do not apply.
-    pub(crate) volumes_only: bool,
-    /// The story is judged only by the promises that hold in accidents. The other checks know nothing of its steps.
-    pub(crate) has_accidents: bool,
     silence: silence::Ledger,
     allocs: BTreeMap<AllocId, Arc<Allocation>>,
     pub(crate) deployments: BTreeMap<DeploymentId, Arc<Deployment>>,
@@ -82,6 +76,8 @@ pub(crate) struct Checker {
     given_up: BTreeMap<AllocId, i64>,
     /// When a double from a node's absence was last seen to be stopped on a node without its driver.
     unended: BTreeMap<AllocId, i64>,
+    /// The allocations that a clone of their silent node was free to start again.
+    cloned: BTreeSet<AllocId>,
     /// Since when each state that may not last has been seen, ns.
     lasting: BTreeMap<(&'static str, String), i64>,
     availability: availability::Ledger,
@@ -89,6 +85,8 @@ pub(crate) struct Checker {
     convergence: convergence::Ledger,
     holds: holds::Ledger,
     moves: moves::Ledger,
+    newer_data: newer_data::Ledger,
+    pins: pins::Ledger,
     restores: restores::Ledger,
     waits: waits::Ledger,
     /// The allocations whose agents last reported an unhealthy restart.
@@ -105,19 +103,13 @@ impl Checker {
     }
 
     pub(crate) fn broken(&mut self, promise: &'static str, rule: &'static str, subject: String) {
-        if self.has_accidents
-            && ![silence::PROMISE, "NoDoubles", "OneWriter", protected::PROMISE].contains(&promise)
-        {
-            return;
-        }
-        if !Excuse::FailingPlugin.covers(self.volumes_only && !WITH_VOLUMES.contains(&promise)) {
-            self.breach.get_or_insert(Breach { promise, rule, subject });
-        }
+        self.breach.get_or_insert(Breach { promise, rule, subject });
     }
 
     pub(crate) fn asked_to_stop(&mut self, state: &State, job: &JobKey) {
         self.restores.ordered.insert(job.id().to_owned());
         self.silence.note_stop(job.id());
+        self.convergence.at_rest = false;
         self.finality.stopped.insert(job.id().to_owned());
         self.finality.abandoned.extend(state.allocs_of_job(job).map(|alloc| alloc.id));
     }
@@ -131,6 +123,8 @@ impl Checker {
     /// Judges a plan by the state that it was made from. What the nodes report meanwhile is not its fault.
     pub(crate) fn before_plan(&mut self, state: &State, plan: &Plan) {
         self.plan_spares_what_runs(state, plan);
+        self.replacements_find_their_data(state, plan);
+        self.no_older_version_on_newer_data(state, plan);
         self.stopped_work_stays_stopped(state, plan);
         self.update_stops_few(state, plan);
         self.lower_count_is_careful(state, plan);
@@ -173,6 +167,7 @@ impl Checker {
                     }
                     self.claims_are_true(state, before.as_deref(), deployment, now_ns);
                 }
+                Event::Node(node) => self.note_forced_drain(node),
                 Event::Job { key, job } => self.note_job(key, Some(job)),
                 Event::JobRemoved { key, .. } => self.note_job(key, None),
                 _ => {}
@@ -182,10 +177,10 @@ impl Checker {
 
     pub(crate) fn after_second(&mut self, state: &State, machines: &[Machine], now_ns: i64) {
         self.note_absent_nodes(state, machines);
+        self.note_writers(state);
         self.no_doubles(machines, now_ns);
-        if self.has_accidents {
-            return;
-        }
+        self.no_doubles_of_displaced(machines);
+
         if !state.awaits_nodes() {
             self.nothing_hangs(state, machines, now_ns);
             self.waits_end_in_time(state, now_ns);
@@ -247,11 +242,31 @@ fn in_contact(state: &State, node: NodeId) -> bool {
 }
 
 fn allows(group: &TaskGroup, node: &Node) -> bool {
-    !group.constraints.iter().any(|constraint| constraint.operand == "!=" && constraint.r_target == node.name)
+    let has_volumes = !group.volumes.contains_key(HOST_VOLUME) || node.host_volumes.contains_key(HOST_VOLUME);
+    node.datacenter == "dc1"
+        && has_volumes
+        && !group
+            .constraints
+            .iter()
+            .any(|constraint| constraint.operand == "!=" && constraint.r_target == node.name)
+}
+
+/// True if the node may get a new allocation of the group, as far as it has room.
+fn takes(group: &TaskGroup, node: &Node) -> bool {
+    let needs_admission =
+        group.protected || group.disconnect.as_ref().is_some_and(|block| block.replace == Some(false));
+    node.ready()
+        && node.driver_healthy("raw_exec")
+        && allows(group, node)
+        && !(needs_admission && node.awaits_admission())
 }
 
 fn is_replaceable(alloc: &Allocation) -> bool {
     alloc.job.task_groups[0].disconnect.as_ref().is_none_or(|block| block.replace != Some(false))
+}
+
+fn is_protected(alloc: &Allocation) -> bool {
+    alloc.job.task_groups[0].protected
 }
 
 fn is_surplus(job: &Job, alloc: &Allocation) -> bool {

@@ -1,10 +1,11 @@
-//! The ending of every story: the nodes return, a good version is deployed, and then nothing may move.
+//! The ending of every story: all accidents end, the nodes return, a good version is deployed, and then nothing may move.
 
 use std::collections::BTreeSet;
 
-use model::{EvalStatus, Job, JobType};
+use model::{EvalStatus, Job, JobType, TaskGroup};
 
 use crate::check::{Breach, Excuse};
+use crate::job::is_pinned;
 use crate::process::Process;
 use crate::world::World;
 
@@ -34,8 +35,11 @@ impl World {
     }
 
     pub(crate) fn end(&mut self) -> Result<(), Breach> {
+        self.mend_all();
+        self.mend_storage();
         self.bring_nodes_back();
         self.calm_outside();
+        self.check_volumes_arrive();
         let quiet = self.settle(false)?;
         self.checker.after_healing(&self.state, &self.machines, quiet);
         self.checker.verdict()?;
@@ -53,19 +57,16 @@ impl World {
         for step in ["gc", "leader", "eval a", "eval b", "wait 2"] {
             self.step(step);
         }
-        if let Err(why) = self.state.check() {
-            self.checker.broken("Capacity", "the state contradicts itself", why);
-        }
+        self.check_state();
+        self.check_volumes_become_free();
+        self.check_state();
         self.checker.verdict()
     }
 
-    /// Everything is mended, and the jobs work for long enough that none may need attention.
-    pub(crate) fn end_with_accidents(&mut self) -> Result<(), Breach> {
-        self.mend_all();
-        self.bring_nodes_back();
-        self.calm_outside();
-        self.step("wait 330");
-        self.checker.verdict()
+    fn check_state(&mut self) {
+        if let Err(why) = self.state.check() {
+            self.checker.broken("Capacity", "the state contradicts itself", why);
+        }
     }
 
     /// Gives every job a version that works and enough room for it, as an operator would.
@@ -78,8 +79,15 @@ impl World {
             self.state.allocs_of_job(&job.key()).any(|alloc| alloc.occupies() && dead(alloc.node_id))
         };
         let periodic = |job: &&Job| job.periodic.is_some() || !job.parent_id.is_empty();
-        let stopped: Vec<_> =
-            jobs.iter().filter(|job| stranded(job) || periodic(job)).map(|job| job.id.clone()).collect();
+        let stopped: Vec<_> = jobs
+            .iter()
+            .filter(|job| {
+                stranded(job)
+                    || periodic(job)
+                    || job.id != "a" && job.task_groups.iter().any(has_contested_volume)
+            })
+            .map(|job| job.id.clone())
+            .collect();
         for id in stopped {
             self.step(&format!("stop {id}"));
             self.step("wait 1");
@@ -100,7 +108,7 @@ impl World {
         let counted = jobs.iter().filter(|job| matches!(job.kind, JobType::Service | JobType::Batch));
         for number in 0..counted.filter(distinct).map(needs).max().unwrap_or(0).max(1) {
             let plugin = if self.state.csi_volumes("*", "").next().is_some() { " csi" } else { "" };
-            self.step(&format!("node spare{number} cpu=3000{plugin}"));
+            self.step(&format!("node spare{number} cpu=3000 ports disk{plugin}"));
         }
         // A job that needs room on every node may never find it, and would hold the good version back.
         let will_run: Vec<_> = jobs
@@ -114,12 +122,11 @@ impl World {
             self.say(&format!("a good version of {}", job.id));
             for group in &mut job.task_groups {
                 group.depends_on.retain(|dependency| will_run.contains(&dependency.job));
-                group.tasks[0].env.extend([("run".into(), "good".into()), ("release".into(), "last".into())]);
-                if let Some(update) = group.update.as_mut().filter(|update| update.progress_deadline_ns > 0) {
-                    update.progress_deadline_ns = 60 * crate::SECOND_NS;
-                }
+                make_good(&job.id, group);
             }
+            let id = job.id.clone();
             self.register(job);
+            self.release_claims(&id);
         }
     }
 
@@ -175,5 +182,42 @@ impl World {
         let waiting =
             self.state.evals().filter(|eval| !eval.terminal() && eval.job_id.contains("/periodic-"));
         waiting.map(|eval| &eval.job_id).collect::<BTreeSet<_>>().len() > 10
+    }
+}
+
+/// Even a reader can keep a writer from its node.
+fn has_contested_volume(group: &TaskGroup) -> bool {
+    group.csi_claims(0).any(|claim| claim.request.access_mode != "multi-node-multi-writer")
+}
+
+/// Leaves the volume to one allocation of the first job.
+fn fit_contested_volume(job: &str, group: &mut TaskGroup) {
+    if (job, group.name.as_str()) == ("a", "g") {
+        group.count = group.count.min(1);
+    } else {
+        group.volumes.remove("data");
+    }
+}
+
+/// Gives the group a program that works, and settings with which it can be deployed.
+fn make_good(job: &str, group: &mut TaskGroup) {
+    // A canary would be a second writer, or be bound to a node that has no room for it.
+    if (has_contested_volume(group) || is_pinned(group) || group.volumes.values().any(|volume| volume.sticky))
+        && let Some(update) = &mut group.update
+    {
+        update.canary = 0;
+    }
+    if has_contested_volume(group) {
+        fit_contested_volume(job, group);
+    }
+    group.tasks[0].env.extend([("run".into(), "good".into()), ("release".into(), "last".into())]);
+    // The volume may have to leave another node first.
+    if group.csi_claims(0).next().is_some()
+        && let Some(update) = &mut group.update
+    {
+        update.healthy_deadline_ns = 30 * crate::SECOND_NS;
+    }
+    if let Some(update) = group.update.as_mut().filter(|update| update.progress_deadline_ns > 0) {
+        update.progress_deadline_ns = 60 * crate::SECOND_NS;
     }
 }

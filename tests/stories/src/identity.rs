@@ -2,10 +2,13 @@
 //!
 //! | step | what happens |
 //! |---|---|
-//! | `clone NODE` | A copy of its disk starts while it answers, and tries to become the node every second. |
+//! | `clone NODE` | A copy of its disk starts on another machine, and tries to become the node every second. With `same-uuid`, that has the same firmware UUID. With `silent-server`, the server of the node's session does not answer for a while. |
+//! | `admit NODE` | An operator turns the node's machine off, and admits its first copy. |
 //! | `restart NODE` | Its agent and those of its copies start again. Tasks run on. |
 //! | `lose-state NODE` | Its agent ends its tasks, and joins with a new id. |
 //! | `reclaim NODE` | An operator gives it the place of its former node. |
+
+mod rivals;
 
 use model::NodeId;
 use model::node::holder::{Claim, ClaimVerdict, NodeAgent};
@@ -14,9 +17,36 @@ use uuid::Uuid;
 
 use crate::machine::Machine;
 use crate::world::World;
+pub(crate) use rivals::Rival;
+
+/// What tells one agent of a node from another.
+#[derive(Clone)]
+pub(crate) struct Agent {
+    claim: Claim,
+    /// The firmware UUID of its machine, and the one that its disk has recorded.
+    firmware: Uuid,
+    recorded_firmware: Uuid,
+}
+
+impl Agent {
+    pub(crate) fn new(id: Uuid) -> Agent {
+        let mut agent = Agent { claim: Claim::default(), firmware: id, recorded_firmware: id };
+        agent.start(id);
+        agent
+    }
+
+    pub(crate) fn is_on_other_machine(&self) -> bool {
+        self.firmware != self.recorded_firmware
+    }
+
+    fn start(&mut self, run: Uuid) {
+        self.claim.run = run;
+        self.claim.marks.push(run);
+    }
+}
 
 impl World {
-    pub(crate) fn change_identity(&mut self, verb: &str, name: &str) {
+    pub(crate) fn change_identity(&mut self, verb: &str, name: &str, option: &str) {
         let Some(at) = self.machines.iter().position(|machine| machine.node.name == name && !machine.dead)
         else {
             return;
@@ -24,22 +54,27 @@ impl World {
         let (seed, former_name) = (self.seed(), format!("former-{name}"));
         let machine = &mut self.machines[at];
         match verb {
-            // A fresh copy of a node that does not answer looks like its reboot.
-            "clone"
-                if machine.connected() && !machine.has_changed && self.state.node(machine.id).is_some() =>
-            {
-                machine.copies.push(started(&machine.claim, seed.0));
+            "clone" => {
+                machine.copies.push(Rival::cloned_from(machine, option, seed.0, self.now_ns));
                 self.try_copies(at);
             }
+            "admit" => self.admit_copy(at),
             "restart" => {
-                for (claim, number) in machine.copies.iter_mut().chain([&mut machine.claim]).zip(0..) {
-                    *claim = started(claim, seed.uuid(number));
+                let others = machine.copies.iter_mut().map(|copy| &mut copy.agent);
+                for (agent, number) in others.chain([&mut machine.agent]).zip(0..) {
+                    agent.start(seed.uuid(number));
                 }
                 machine.has_changed = true;
             }
             "lose-state" => {
                 let mut fresh = Machine::new(NodeId(seed.0), name, std::iter::empty());
                 fresh.node = model::Node { id: fresh.id, ..machine.node.clone() };
+                // The modelled provider knows a machine by its node's id.
+                if !fresh.node.csi_nodes.is_empty() {
+                    crate::storage::install_plugin(&mut fresh.node);
+                }
+                fresh.report_firmware();
+                self.switch_copies_off(at);
                 self.step(&format!("die {name}"));
                 self.machines[at].node.name = former_name;
                 self.machines.push(fresh);
@@ -60,49 +95,9 @@ impl World {
     pub(crate) fn holder_entry(&mut self, at: usize) -> NodeAgent {
         let machine = &self.machines[at];
         let node = self.state.node(machine.id).map(|node| &**node);
-        if machine.claim.verdict(node) == ClaimVerdict::Copy {
+        if machine.agent.claim.verdict(node) == ClaimVerdict::Copy {
             self.checker.broken("NoDoubles", "a node is refused as its own copy", machine.node.name.clone());
         }
-        machine.claim.as_holder(node, "original")
+        machine.agent.claim.as_holder(node, "original")
     }
-
-    pub(crate) fn try_copies(&mut self, at: usize) {
-        for number in 0..self.machines[at].copies.len() {
-            let machine = &mut self.machines[at];
-            let (node_id, answers) = (machine.id, machine.connected() && !machine.has_changed);
-            let (claim, node) = (&mut machine.copies[number], self.state.node(node_id).map(|node| &**node));
-            match claim.verdict(node) {
-                ClaimVerdict::Copy => {}
-                ClaimVerdict::Successor if answers => {}
-                _ => {
-                    return self.checker.broken(
-                        "NoDoubles",
-                        "a copy becomes the node",
-                        machine.node.name.clone(),
-                    );
-                }
-            }
-            claim.refused = if claim.refused.is_nil() { claim.run } else { claim.refused };
-            if let Some(node) = node.filter(|node| node.copies.iter().all(|known| known.run != claim.run)) {
-                let operation = Operation::NoteCopy { node_id, copy: claim.as_copy(node, "copy") };
-                self.apply(Command::Operate { operation });
-            }
-        }
-    }
-
-    pub(crate) fn switch_copies_off(&mut self) {
-        for at in 0..self.machines.len() {
-            if !std::mem::take(&mut self.machines[at].copies).is_empty() {
-                self.checker.copies_are_forgotten(self.machines[at].node.name.trim_start_matches("former-"));
-                self.apply(Command::Operate {
-                    operation: Operation::SettleCopies { node_id: self.machines[at].id, admit: None },
-                });
-            }
-        }
-    }
-}
-
-/// The claim of an agent that starts on a disk with the marks of `before`.
-pub(crate) fn started(before: &Claim, run: Uuid) -> Claim {
-    Claim { run, marks: [&before.marks[..], &[run]].concat(), ..before.clone() }
 }

@@ -1,14 +1,15 @@
 //! Makes a story from a seed: some nodes, jobs with random policies, and things that happen to them.
 
 mod accidents;
+mod features;
 mod pacing;
 mod regions;
 mod restores;
+mod volumes;
 
-pub use accidents::invent_accidents;
-pub use pacing::invent_pacing;
-pub use regions::invent_regions;
-pub use restores::invent_restores;
+use model::FeatureLevel;
+
+pub use features::Feature;
 
 use crate::random::Random;
 
@@ -55,41 +56,39 @@ const VERBS: [&str; 33] = [
     "rare",
 ];
 
-/// The story of a seed.
-pub fn invent(seed: u64) -> String {
+/// The story of a seed. It has the `forced` features beside those that the seed draws.
+pub fn invent(seed: u64, forced: &[Feature]) -> String {
+    let mut random = Random::new(seed);
+    let features = features::draw(&mut random, forced);
+    let access_mode = *random.pick(&volumes::ACCESS_MODES);
     let mut author =
-        Author { random: Random::new(seed), lines: Vec::new(), nodes: 0, jobs: Vec::new(), release: 0 };
+        Author { random, features, access_mode, lines: Vec::new(), nodes: 0, jobs: Vec::new(), release: 0 };
     if author.random.percent(70) {
         author.lines.push(format!("delays {}", seed % 1_000));
     }
-    for _ in 0..author.random.between(2, 4) {
-        author.node();
+    if author.has(Feature::Regions) {
+        return author.story_of_regions();
     }
-    for name in ["a", "b"].into_iter().take(*author.random.pick(&[1, 1, 1, 2])) {
-        let policies = author.policies();
-        author.lines.push(format!("job {name} {policies}"));
-        author.jobs.push((name, policies));
+    author.set_up();
+    author.add_events();
+    if author.has(Feature::Accidents) {
+        author.add_accidents();
     }
-    author.lines.push(format!("wait {}", author.random.pick(&[1, 5, 5, 5, 5])));
-    // Faults show when the same thing happens twice or two things meet, so each story has favourites.
-    let favourites = ["update", *author.random.pick(&VERBS), *author.random.pick(&VERBS)];
-    for _ in 0..author.random.between(3, 10) {
-        let verb = *if author.random.percent(45) {
-            author.random.pick(&favourites)
-        } else {
-            author.random.pick(&VERBS)
-        };
-        author.act(verb);
-        match *author.random.pick(&[0, 0, 1, 1, 2, 3, 4, 5, 7, 12, 20]) {
-            0 => {}
-            seconds => author.lines.push(format!("wait {seconds}")),
-        }
+    if author.has(Feature::Restores) {
+        author.add_restores();
     }
-    author.story()
+    if author.has(Feature::Upgrade) {
+        author.add_upgrade();
+    }
+    author.lines.join("\n")
 }
 
 struct Author {
     random: Random,
+    features: Vec<Feature>,
+    /// That of the CSI volume, if the story has one.
+    access_mode: &'static str,
+    /// Nothing is inserted between the steps of one entry.
     lines: Vec<String>,
     nodes: u64,
     /// Each job's name and the words that all its versions share.
@@ -98,27 +97,97 @@ struct Author {
 }
 
 impl Author {
-    /// One story in eight begins before the last upgrade.
-    fn story(mut self) -> String {
-        if self.random.percent(12) {
-            let at = self.random.between(0, self.lines.len() as u64) as usize;
-            self.lines.insert(at, "raise".to_owned());
-            self.lines.insert(0, "level 4".to_owned());
+    fn has(&self, feature: Feature) -> bool {
+        self.features.contains(&feature)
+    }
+
+    fn set_up(&mut self) {
+        if self.has(Feature::Volumes) {
+            self.lines.push(format!("controller up\nvolume v {}", self.access_mode));
         }
-        self.lines.join("\n")
+        for _ in 0..self.random.between(2, 4) {
+            self.node();
+        }
+        for name in ["a", "b"].into_iter().take(*self.random.pick(&[1, 1, 1, 2, 2])) {
+            let mut policies = self.policies();
+            if self.has(Feature::Pacing) {
+                policies = self.with_pacing(name, policies);
+            }
+            policies = self.with_data(name, policies);
+            self.jobs.push((name, policies));
+        }
+        // A job may come before the one that it depends on.
+        let mut first: Vec<_> = self.jobs.iter().map(|(name, words)| format!("job {name} {words}")).collect();
+        if self.random.percent(50) {
+            first.reverse();
+        }
+        self.lines.extend(first);
+        self.lines.push(format!("wait {}", self.random.pick(&[1, 5, 5, 8, 8])));
+    }
+
+    fn add_events(&mut self) {
+        let mut vocabularies = vec![&VERBS[..]];
+        for (feature, verbs) in [
+            (Feature::Pacing, &pacing::VERBS[..]),
+            (Feature::Volumes, &volumes::CSI_VERBS),
+            (Feature::HostVolumes, &volumes::HOST_VERBS),
+        ] {
+            vocabularies.extend(self.has(feature).then_some(verbs));
+        }
+        let any_verb = |random: &mut Random| {
+            let verbs = *random.pick(&vocabularies);
+            *random.pick(verbs)
+        };
+        // Faults show when the same thing happens twice or two things meet, so each story has favourites.
+        let favourites = ["update", *self.random.pick(&VERBS), any_verb(&mut self.random)];
+        for _ in 0..self.random.between(3, 10) {
+            let verb = if self.random.percent(40) {
+                *self.random.pick(&favourites)
+            } else {
+                any_verb(&mut self.random)
+            };
+            self.act(verb);
+            match *self.random.pick(&[0, 0, 1, 1, 2, 3, 4, 5, 7, 12, 20]) {
+                0 => {}
+                seconds => self.lines.push(format!("wait {seconds}")),
+            }
+        }
+    }
+
+    /// Begins at the previous release's level, or at an older one that has all the story's features.
+    fn add_upgrade(&mut self) {
+        let previous = FeatureLevel::KNOWN.0 - 1;
+        let needs_0_4 = [Feature::Protected, Feature::Restores, Feature::Accidents];
+        let oldest = match needs_0_4.iter().any(|feature| self.has(*feature)) {
+            true => FeatureLevel::RELEASE_0_4,
+            false => FeatureLevel::PACING,
+        };
+        let at = self.random.between(0, self.lines.len() as u64) as usize;
+        self.lines.insert(at, "raise".to_owned());
+        self.lines.insert(0, format!("level {}", self.random.between(oldest.0.into(), previous.into())));
     }
 
     fn node(&mut self) {
         self.nodes += 1;
-        let rack = self.random.between(1, 3);
-        let small = if self.random.percent(20) { " cpu=200" } else { "" };
-        let old = if self.random.percent(10) { " old-agent" } else { "" };
-        self.lines.push(format!("node n{} rack={rack}{small}{old}", self.nodes));
+        let mut line = format!("node n{} rack={} ports", self.nodes, self.random.between(1, 3));
+        // The agents of the first release have no rolling templates, plugins, inventories or marks.
+        let needs_new_agents = [Feature::Pacing, Feature::Volumes, Feature::Restores, Feature::Accidents];
+        for (applies, chance, choices) in [
+            (true, 20, &[" cpu=200"][..]),
+            (!needs_new_agents.iter().any(|feature| self.has(*feature)), 12, &[" old-agent"]),
+            (self.has(Feature::Volumes), 100, &[" csi"]),
+            (self.has(Feature::HostVolumes), 85, &[" disk", " disk=dynamic"]),
+        ] {
+            if applies && self.random.percent(chance) {
+                line += *self.random.pick(choices);
+            }
+        }
+        self.lines.push(line);
     }
 
     fn policies(&mut self) -> String {
         let kind = *self.random.pick(&KINDS);
-        let mut words = vec![format!("type={kind}")];
+        let mut words = vec![format!("type={kind} checked")];
         let mut maybe = |chance, choices: &[&str]| {
             if self.random.percent(chance) {
                 words.push((*self.random.pick(choices)).to_owned());
@@ -157,7 +226,13 @@ impl Author {
     fn act(&mut self, verb: &str) {
         let (job, policies) = self.random.pick(&self.jobs).clone();
         let (node, number) = (self.random.between(1, self.nodes), self.random.between(0, 5));
+        if policies.contains("max_running") && self.random.percent(60) {
+            let count = self.random.between(1, 3);
+            self.lines.extend((0..count).map(|_| format!("dispatch {job}")));
+        }
         let line = match verb {
+            "secret" | "load" | "rebalance" | "backup" => self.paced_step(verb, job),
+            "break" | "mend" | "controller" | "delete" => self.storage_step(verb),
             "update" | "tweak" => self.update(job, &policies, verb == "update"),
             "node" => return self.node(),
             "scale" | "stop-alloc" | "interrupt" | "crash" => format!("{verb} {job} {number}"),
@@ -180,6 +255,7 @@ impl Author {
             "shrink" => format!("scale {job} 0"),
             "gc" => format!("{}\neval {job}", self.random.pick(&["gc", "gc allocs"])),
             "leader" => verb.to_owned(),
+            "stop-and-start" => format!("stop {job}\nwait {}\nstart {job}", number * 3),
             "rare" if self.random.percent(25) => format!("purge-node n{node}"),
             "rare" => format!("{} {job}", self.random.pick(&["stop", "purge", "reschedule"])),
             _ => format!("{verb} {job}"),

@@ -9,6 +9,7 @@ use model::wire::Ns;
 use model::{Job, JobType, PeriodicConfig, Task, TaskGroup};
 
 use crate::SECOND_NS;
+use crate::machine::HOST_VOLUME;
 
 pub(crate) const NODE_NAME: &str = "${node.unique.name}";
 pub(crate) const MIN_HEALTHY_NS: i64 = 2 * SECOND_NS;
@@ -133,14 +134,8 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
         "stop_after" => disconnect(group).stop_on_client_after = Some(Ns(seconds())),
         "replace" => disconnect(group).replace = Some(value == "true"),
         "reconcile" => disconnect(group).reconcile = Some(value.into()),
-        "volume" | "reads" => {
-            let (source, access_mode) =
-                value.split_once(':').map(|(id, mode)| (id.into(), mode.into())).unwrap_or_default();
-            let (kind, attachment_mode, read_only) = ("csi".into(), "file-system".into(), key == "reads");
-            let request =
-                VolumeRequest { kind, source, access_mode, attachment_mode, read_only, ..Default::default() };
-            group.volumes.insert("data".into(), request);
-        }
+        "volume" | "reads" => add_csi_volume(group, value, key == "reads"),
+        "host" => add_host_volume(group, value),
         "protected" => group.protected = true,
         "checked" => {
             let checks = vec![ServiceCheck::default()].into();
@@ -153,6 +148,39 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
         "release" | "run" | "shutdown" => drop(group.tasks[0].env.insert(key.into(), value.into())),
         other => panic!("no word of a job: {other}"),
     }
+}
+
+/// From `ID:MODE`.
+fn add_csi_volume(group: &mut TaskGroup, text: &str, read_only: bool) {
+    let (source, access_mode) =
+        text.split_once(':').map(|(id, mode)| (id.into(), mode.into())).unwrap_or_default();
+    let (kind, attachment_mode) = ("csi".into(), "file-system".into());
+    let request =
+        VolumeRequest { kind, source, access_mode, attachment_mode, read_only, ..Default::default() };
+    group.volumes.insert("data".into(), request);
+}
+
+fn add_host_volume(group: &mut TaskGroup, option: &str) {
+    let request = VolumeRequest {
+        kind: "host".into(),
+        source: HOST_VOLUME.into(),
+        sticky: option == "sticky",
+        read_only: option == "read-only",
+        ..VolumeRequest::default()
+    };
+    group.volumes.insert(HOST_VOLUME.into(), request);
+}
+
+/// True if the group's CSI volume cannot be written on two nodes.
+pub(crate) fn has_exclusive_volume(group: &TaskGroup) -> bool {
+    group
+        .csi_claims(0)
+        .any(|claim| !claim.request.read_only && claim.request.access_mode != "multi-node-multi-writer")
+}
+
+/// True if the group is protected and writes a host volume.
+pub(crate) fn is_pinned(group: &TaskGroup) -> bool {
+    group.protected && group.volumes.get(HOST_VOLUME).is_some_and(|volume| !volume.read_only)
 }
 
 fn liking(node: &str, weight: i64) -> Affinity {

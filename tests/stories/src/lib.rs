@@ -1,13 +1,11 @@
 //! Tells generated stories to the real state, scheduler and controllers, and checks the promises of
 //! `docs/reference/promises.md` after every command.
 //!
-//! A story is text, one step on a line; `step.rs`, `pacing.rs` and `restore.rs` list the steps. Nodes and the clock are modelled,
-//! and there is no raft.
+//! A story is text, one step on a line. `step.rs`, `pacing.rs`, `storage.rs`, `restore.rs`, `accident.rs` and
+//! `identity.rs` list the steps. Nodes and the clock are modelled, and there is no raft.
 //!
-//! A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps. One whose
-//! first line is `volumes` is judged by the promises about volumes; `storage.rs` lists its steps. One whose first
-//! line is `level N` begins at that feature level, until the step `raise`. One whose first line is `accidents` is
-//! judged by NothingFailsInSilence; `accident.rs` lists its steps.
+//! A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps. One whose first line
+//! is `level N` begins at that feature level, until the step `raise`.
 //!
 //! A test that expects more than the promises tells its story through a [`Script`].
 
@@ -16,6 +14,7 @@ mod check;
 mod ending;
 mod federation;
 mod identity;
+mod injected;
 mod invent;
 mod job;
 mod leader;
@@ -32,10 +31,10 @@ mod storage;
 mod world;
 
 pub use check::{Breach, Excuse};
-pub use invent::{invent, invent_accidents, invent_pacing, invent_regions, invent_restores};
+pub use injected::find_injected;
+pub use invent::{Feature, invent};
 pub use script::{Alloc, Script, Seen};
 pub use shrink::shrink;
-pub use storage::invent_volumes;
 
 use model::FeatureLevel;
 use world::World;
@@ -59,17 +58,9 @@ pub fn tell(story: &str, verbose: bool) -> Result<(), Breach> {
         lines.next_if(|line| line.starts_with("level ")).map(|line| job::number(&line["level ".len()..]));
     let mut world =
         World::new(verbose, level.map_or(FeatureLevel::KNOWN, |level| FeatureLevel(level as u32)));
-    world.checker.volumes_only = lines.next_if_eq(&"volumes").is_some();
-    world.checker.has_accidents = lines.next_if_eq(&"accidents").is_some();
     for line in lines {
         world.step(line);
         world.checker.verdict()?;
     }
-    if world.checker.has_accidents {
-        world.end_with_accidents()
-    } else if world.checker.volumes_only {
-        world.end_with_volumes()
-    } else {
-        world.end()
-    }
+    world.end()
 }

@@ -2,14 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use model::node::holder::Claim;
-use model::node::{DriverInfo, NodeNetwork, NodeResources};
-use model::{AllocId, DesiredStatus, Node, NodeId};
+use model::node::{DriverInfo, DynamicVolume, HostVolume, NodeNetwork, NodeResources};
+use model::{AllocId, ClientStatus, DesiredStatus, Node, NodeId};
 use state::Command;
 
+use crate::identity::{Agent, Rival};
 use crate::job::number;
 use crate::process::Process;
 use crate::world::World;
+
+/// The name of the host volume that a node with the word `disk` has.
+pub(crate) const HOST_VOLUME: &str = "disk";
 
 pub(crate) struct Machine {
     pub(crate) id: NodeId,
@@ -28,9 +31,9 @@ pub(crate) struct Machine {
     pub(crate) ended: BTreeMap<AllocId, Process>,
     /// The node has changed or a backup was restored, and the agent has not registered since.
     pub(crate) has_changed: bool,
-    pub(crate) claim: Claim,
-    /// The agents that have started on copies of its disk.
-    pub(crate) copies: Vec<Claim>,
+    pub(crate) agent: Agent,
+    /// The other machines that have this node's id, and do not hold it.
+    pub(crate) copies: Vec<Rival>,
 }
 
 impl Machine {
@@ -62,6 +65,8 @@ impl Machine {
                     node.resources.networks.push(NodeNetwork { mode, ip, aliases, ..NodeNetwork::default() });
                     (node.resources.min_dynamic_port, node.resources.max_dynamic_port) = (20_000, 21_000);
                 }
+                ("elsewhere", _) => node.datacenter = "dc2".into(),
+                ("disk", kind) => add_host_volume(&mut node, kind == "dynamic"),
                 ("csi", _) => crate::storage::install_plugin(&mut node),
                 (other, _) => panic!("no word of a node: {other}"),
             }
@@ -81,7 +86,7 @@ impl Machine {
             processes,
             ended: BTreeMap::new(),
             has_changed: false,
-            claim: crate::identity::started(&Claim::default(), id.0),
+            agent: Agent::new(id.0),
             copies: Vec::new(),
         }
     }
@@ -121,23 +126,32 @@ impl World {
         let Machine { processes, node, old_agent, silent_since_ns, .. } = &mut self.machines[at];
         let busy: Vec<AllocId> =
             processes.iter().filter(|(_, process)| !process.ended()).map(|(id, _)| *id).collect();
-        // Without its driver, the agent neither starts, ends nor sees a task.
+        // Without its driver, the agent neither starts, ends nor sees a task. Its checks and deadlines go on.
         let has_driver = node.driver_healthy("raw_exec");
-        for process in processes.values_mut().filter(|process| has_driver && !process.ended()) {
-            let lacks_secret = self.accidents.contains(&process.alloc.job_id);
+        for process in processes.values_mut().filter(|process| !process.ended()) {
+            if !has_driver {
+                process.take_turn(self.now_ns, &node.name, false);
+                process.judge(self.now_ns, &node.name, *old_agent);
+                continue;
+            }
+            let lacks_secret = self.accidents.lost_secrets.contains(&process.alloc.job_id);
             process.suffer(self.now_ns, lacks_secret);
             let waits = unmounted.contains(&process.alloc.id)
                 || lacks_secret
-                || self.accidents.contains(&node.name)
+                || node.holds_back(&process.alloc)
+                || self.accidents.jammed.contains(&node.name)
                 || !node.trouble.is_empty()
                 || busy.contains(&process.alloc.previous_allocation)
                 || process.alloc.preempted_allocations.iter().any(|id| busy.contains(id));
             if let Some(secret) = self.outside.secrets.get(&process.alloc.job_id).filter(|_| connected) {
                 process.render(*secret);
             }
-            process.take_turn(self.now_ns, &node.name);
+            process.take_turn(self.now_ns, &node.name, true);
             process.run(self.now_ns, waits, *silent_since_ns, &mut self.flaked);
             process.judge(self.now_ns, &node.name, *old_agent);
+        }
+        for process in processes.values_mut() {
+            process.is_end_withheld = node.withholds_end(&process.alloc);
         }
         let news = self.machines[at].processes.values().any(Process::has_news);
         if connected && news && !self.is_late() {
@@ -173,7 +187,10 @@ impl World {
             process.hear(alloc, followed_index == 0);
         }
         for process in machine.processes.values_mut() {
-            if !process.listed || process.alloc.desired_status != DesiredStatus::Run {
+            // A clone learns that the work has ended on the other machine.
+            let is_over =
+                matches!(process.alloc.client_status, ClientStatus::Complete | ClientStatus::Failed);
+            if !process.listed || is_over || process.alloc.desired_status != DesiredStatus::Run {
                 process.stop(self.now_ns);
             }
         }
@@ -181,6 +198,21 @@ impl World {
             .processes
             .extract_if(.., |_, process| process.ended() && !(process.listed && process.unreported));
         machine.ended.extend(over.filter(|(_, process)| process.listed));
+    }
+}
+
+fn add_host_volume(node: &mut Node, is_dynamic: bool) {
+    let name = HOST_VOLUME.to_owned();
+    node.host_volumes.insert(name.clone(), HostVolume { name: name.clone(), ..HostVolume::default() });
+    if is_dynamic {
+        let mut volume = DynamicVolume {
+            id: node.id.text(),
+            name: name.clone(),
+            namespace: "default".into(),
+            ..DynamicVolume::default()
+        };
+        volume.fill();
+        node.dynamic_volumes.insert(name, volume);
     }
 }
 

@@ -7,11 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use clap::Parser;
-use model::injected_faults::{self, Bug};
-use stories::{
-    Breach, Excuse, invent, invent_accidents, invent_pacing, invent_regions, invent_restores, invent_volumes,
-    shrink, tell,
-};
+use model::injected_faults::Bug;
+use stories::{Breach, Excuse, Feature, find_injected, invent, shrink, tell};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -34,21 +31,9 @@ struct Arguments {
     /// Plant each mended fault again, and fail unless one of the seeds finds it.
     #[arg(long)]
     bugs: bool,
-    /// Tell stories of several regions.
-    #[arg(long)]
-    regions: bool,
-    /// Tell stories about CSI volumes.
-    #[arg(long, conflicts_with = "regions")]
-    volumes: bool,
-    /// Tell stories with dependencies, queues, surges, rebalancing, rolling restarts, autoscaling and backups.
-    #[arg(long, conflicts_with_all = ["regions", "volumes"])]
-    pacing: bool,
-    /// Tell stories with all features of one region, in which a backup is restored.
-    #[arg(long, conflicts_with_all = ["regions", "volumes", "pacing"])]
-    restores: bool,
-    /// Tell stories in which parts stop working without a failure, and check what needs attention.
-    #[arg(long, conflicts_with_all = ["regions", "volumes", "pacing", "restores"])]
-    accidents: bool,
+    /// Give every story these features, beside those that its seed draws.
+    #[arg(long, value_delimiter = ',')]
+    with: Vec<Feature>,
     /// Tell the story in this file, and print its course.
     #[arg(long)]
     file: Option<std::path::PathBuf>,
@@ -67,25 +52,11 @@ fn main() -> ExitCode {
                 false
             }
         },
-        (None, Some(seed)) => tell_one(&arguments.generator()(seed)),
+        (None, Some(seed)) => tell_one(&invent(seed, &arguments.with)),
         (None, None) if arguments.bugs => find_planted(&arguments),
         (None, None) => tell_many(&arguments),
     };
     if kept { ExitCode::SUCCESS } else { ExitCode::FAILURE }
-}
-
-impl Arguments {
-    /// The function that makes a story of the chosen kind from a seed.
-    fn generator(&self) -> fn(u64) -> String {
-        match self {
-            Arguments { regions: true, .. } => invent_regions,
-            Arguments { volumes: true, .. } => invent_volumes,
-            Arguments { pacing: true, .. } => invent_pacing,
-            Arguments { restores: true, .. } => invent_restores,
-            Arguments { accidents: true, .. } => invent_accidents,
-            _ => invent,
-        }
-    }
 }
 
 fn tell_one(story: &str) -> bool {
@@ -95,18 +66,8 @@ fn tell_one(story: &str) -> bool {
 fn find_planted(arguments: &Arguments) -> bool {
     let mut all_found = true;
     for bug in Bug::OF_SCHEDULING {
-        assert!(injected_faults::plant(Some(bug)), "this package asks for the feature `planted`");
-        let mut seeds = arguments.first..arguments.first + arguments.seeds;
-        let invent = match bug {
-            Bug::AttachedBeforeDetach | Bug::DetachedWhileMounted => invent_volumes,
-            Bug::DependencyOnlyRuns
-            | Bug::QueuePlaceFreedEarly
-            | Bug::SurgeEndsEarly
-            | Bug::RoundIgnoresVerdict => invent_pacing,
-            Bug::ChecksIgnoredAfterDeployment | Bug::ConditionNeverClears => invent_accidents,
-            _ => invent,
-        };
-        match seeds.find_map(|seed| Some((seed, tell(&invent(seed), false).err()?))) {
+        let seeds = arguments.first..arguments.first + arguments.seeds;
+        match find_injected(bug, seeds) {
             Some((seed, breach)) => println!("{bug}: found by seed {seed}: {breach}"),
             None => {
                 println!("{bug}: NOT found in {} stories", arguments.seeds);
@@ -120,7 +81,7 @@ fn find_planted(arguments: &Arguments) -> bool {
 fn tell_many(arguments: &Arguments) -> bool {
     let (start, next, told) = (Instant::now(), AtomicU64::new(0), AtomicU64::new(0));
     let found: Mutex<BTreeMap<&str, Vec<(u64, Breach)>>> = Mutex::default();
-    let invent = arguments.generator();
+    let invent = |seed| invent(seed, &arguments.with);
     let work = || {
         while arguments.time.is_none_or(|seconds| start.elapsed().as_secs() < seconds) {
             let number = next.fetch_add(1, Ordering::Relaxed);

@@ -33,6 +33,7 @@ enum Phase {
     Ended(ClientStatus),
 }
 
+#[derive(Clone)]
 pub(crate) struct Process {
     pub(crate) alloc: Arc<Allocation>,
     /// The servers' last list had it.
@@ -40,6 +41,9 @@ pub(crate) struct Process {
     pub(crate) unreported: bool,
     /// Its end is reported only after its volumes are unmounted.
     pub(crate) has_mounts: bool,
+    /// Its agent may be a clone, and so cannot know that it has ended everywhere.
+    pub(crate) is_end_withheld: bool,
+    has_told_tasks_end: bool,
     phase: Phase,
     task: TaskState,
     /// The deployment that the verdict is for, and since when the agent has watched, ns.
@@ -64,6 +68,8 @@ impl Process {
             listed: true,
             unreported: false,
             has_mounts: false,
+            is_end_withheld: false,
+            has_told_tasks_end: false,
             phase,
             task,
             watched: None,
@@ -75,6 +81,20 @@ impl Process {
             crashes_ns: Vec::new(),
             history: TaskState::default(),
         }
+    }
+
+    /// What a machine has that starts from a copy of this one's disk.
+    pub(crate) fn rebooted(&self, now_ns: i64) -> Process {
+        let mut copy = Process { illness: None, ..self.clone() };
+        match self.phase {
+            Phase::Running(_) => {
+                (copy.phase, copy.unreported) = (Phase::Waiting(0), true);
+                copy.task.state = TaskRunState::Pending;
+            }
+            Phase::Stopping(_) => copy.end(ClientStatus::Complete, now_ns),
+            _ => {}
+        }
+        copy
     }
 
     /// Takes the servers' copy if they have changed it, or if the agent fetches all its allocations anew.
@@ -114,7 +134,12 @@ impl Process {
     }
 
     pub(crate) fn has_news(&self) -> bool {
-        self.unreported && self.listed && !(self.ended() && self.has_mounts)
+        self.unreported && self.listed && !(self.lingers() && self.has_told_tasks_end)
+    }
+
+    /// True if its task has ended, and its agent does not report the allocation's end yet.
+    fn lingers(&self) -> bool {
+        self.ended() && (self.has_mounts || self.is_end_withheld)
     }
 
     fn setting(&self, key: &str) -> &str {
@@ -202,15 +227,18 @@ impl Process {
             (self.watched, self.healthy, self.judged_again) = (Some((deployment, now_ns)), None, true);
         }
         let (None, Some((_, since_ns))) = (self.healthy, self.watched) else { return };
+        let update = self.alloc.job.task_groups[0].update.as_ref();
+        let deadline_ns = update.map_or(HEALTHY_DEADLINE_NS, |update| update.healthy_deadline_ns);
         if self.answers(node) && now_ns >= since_ns.max(self.task.started_at_ns) + MIN_HEALTHY_NS {
             (self.healthy, self.unreported) = (Some(true), true);
-        } else if self.task.failed || now_ns >= since_ns + HEALTHY_DEADLINE_NS {
+        } else if self.task.failed || now_ns >= since_ns + deadline_ns {
             (self.healthy, self.unreported) = (Some(false), true);
         }
     }
 
     pub(crate) fn report(&mut self, now_ns: i64, node: &str, old_agent: bool) -> AllocUpdate {
-        self.unreported = false;
+        self.unreported = self.lingers();
+        self.has_told_tasks_end = self.ended();
         self.status(now_ns, node, old_agent)
     }
 
@@ -218,7 +246,7 @@ impl Process {
         let client_status = match self.phase {
             Phase::Waiting(_) => ClientStatus::Pending,
             Phase::Running(_) | Phase::Stopping(_) => ClientStatus::Running,
-            Phase::Ended(_) if self.has_mounts => ClientStatus::Running,
+            Phase::Ended(_) if self.lingers() => ClientStatus::Running,
             Phase::Ended(status) => status,
         };
         let mut task = self.task.clone();

@@ -13,6 +13,8 @@ use crate::world::World;
 
 /// So small that most inventories have several parts.
 const PART_BYTES: usize = 2_000;
+/// A session breaks only during the first parts, or a long inventory would never arrive.
+const FRAGILE_PARTS: usize = 20;
 
 impl World {
     pub(crate) fn restore(&mut self, to_new_servers: bool) {
@@ -52,9 +54,10 @@ impl World {
             report: Some(process.status(self.now_ns, &machine.node.name, false)),
         });
         let (node_id, restored_index) = (machine.id, self.state.restored_index());
-        for part in Inventory::parts(found.collect(), self.storage.mounted_on(node_id), PART_BYTES) {
+        let parts = Inventory::parts(found.collect(), self.storage.mounted_on(node_id), PART_BYTES);
+        for (number, part) in parts.into_iter().enumerate() {
             // The session breaks, and the next one begins again.
-            if self.is_late() && self.is_late() {
+            if number < FRAGILE_PARTS && self.is_late() && self.is_late() {
                 return false;
             }
             let part = Box::new(part);

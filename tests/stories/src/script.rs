@@ -36,6 +36,11 @@ impl Script {
         self.check();
     }
 
+    /// Takes several steps, separated by commas.
+    pub fn steps(&mut self, lines: &str) {
+        lines.split(", ").for_each(|line| self.step(line));
+    }
+
     /// Submits a job, such as `web count=3 canary=1`. `job.rs` lists the words.
     pub fn run(&mut self, job: &str) {
         let (id, words) = job.split_once(' ').unwrap_or((job, ""));
@@ -84,6 +89,12 @@ impl Script {
     /// A job as it is now. Panics if it does not exist.
     pub fn see(&self, id: &str) -> Seen {
         Seen::new(&self.world.state, id)
+    }
+
+    /// Why a node needs attention now, if it does.
+    pub fn node_conditions(&self, name: &str) -> Option<model::condition::Conditions> {
+        let state = &self.world.state;
+        scheduler::explain::node_condition(state, state.nodes().find(|node| node.name == name)?)
     }
 
     /// Has a job evaluated, and returns it once the scheduler has nothing more to do for it now.

@@ -7,8 +7,14 @@ pub fn shrink(story: &str, breach: &Breach) -> String {
     let breaks =
         |lines: &[String]| tell(&lines.join("\n"), false).is_err_and(|found| found.rule == breach.rule);
     let mut lines: Vec<String> = story.lines().map(str::to_owned).collect();
-    while let Some(shorter) = simpler(&lines).into_iter().find(|candidate| breaks(candidate)) {
-        lines = shorter;
+    // The search goes on where the last cut was, because the cuts before it have just been tried.
+    let mut first = 0;
+    loop {
+        let mut candidates = simpler(&lines);
+        let mut order = (first..candidates.len()).chain(0..first.min(candidates.len()));
+        let Some(found) = order.find(|at| breaks(&candidates[*at])) else { break };
+        lines = candidates.swap_remove(found);
+        first = found;
     }
     lines.join("\n")
 }
@@ -16,7 +22,9 @@ pub fn shrink(story: &str, breach: &Breach) -> String {
 /// Every story that is one cut simpler, the larger cuts first.
 fn simpler(lines: &[String]) -> Vec<Vec<String>> {
     let steps = (0..lines.len()).rev().filter(|at| {
-        !lines[*at].starts_with("regions ") && !["volumes", "accidents", "raise"].contains(&&*lines[*at])
+        !lines[*at].starts_with("regions ")
+            && !["raise", "controller up"].contains(&&*lines[*at])
+            && !lines[*at].starts_with("volume ")
     });
     let without_line = steps.map(|at| [&lines[..at], &lines[at + 1..]].concat());
     let mut candidates: Vec<Vec<String>> = without_line.collect();
@@ -27,7 +35,10 @@ fn simpler(lines: &[String]) -> Vec<Vec<String>> {
     }) {
         let cut =
             |line: &String| line.split(' ').filter(|other| *other != word).collect::<Vec<_>>().join(" ");
-        candidates.push(lines.iter().map(cut).collect());
+        let without_word = lines.iter().map(cut).collect();
+        if !candidates.contains(&without_word) {
+            candidates.push(without_word);
+        }
     }
     for (at, line) in lines.iter().enumerate() {
         if let Some(seconds) =

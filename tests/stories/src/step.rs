@@ -48,8 +48,11 @@ impl World {
             | "driver-off" => {
                 self.have_accident(verb, name, words.next().map_or(0, number));
             }
-            "clone" | "restart" | "lose-state" | "reclaim" => self.change_identity(verb, name),
+            "clone" | "admit" | "restart" | "lose-state" | "reclaim" => {
+                self.change_identity(verb, name, words.next().unwrap_or_default())
+            }
             "mend-all" => self.mend_all(),
+            "release" => self.release_claims(name),
             "rebalance" => drop(self.rebalance()),
             "save" => self.backup = Some(self.state.clone()),
             "restore" => self.restore(name == "new"),
@@ -82,6 +85,11 @@ impl World {
     }
 
     pub(crate) fn register_copy(&mut self, job: Job) {
+        self.checker.asked_for_version(&job.id);
+        self.submit(job);
+    }
+
+    fn submit(&mut self, job: Job) {
         self.checker.asked_to_run(&job.id);
         let key = job.key();
         let eval = Box::new(self.eval(&job, Trigger::JobRegister));
@@ -97,6 +105,17 @@ impl World {
         let (id, namespace, job_id) = (self.seed().eval_id(0), job.namespace.clone(), job.id.clone());
         let (kind, priority) = (job.kind.clone(), job.priority);
         Evaluation { id, namespace, job_id, kind, priority, triggered_by, ..Evaluation::default() }
+    }
+
+    /// `volume claim delete` for all claims of a job.
+    pub(crate) fn release_claims(&mut self, job: &str) {
+        let own = self.state.sticky_claims().filter(|(_, claim)| claim.job_id == job);
+        let claims: Vec<_> = own.map(|(node, claim)| (node.id, claim.id(node.id))).collect();
+        self.checker.asked_to_release(job);
+        for (node_id, id) in claims {
+            let operation = Operation::DeleteVolumeClaim { node_id, id, seed: self.seed() };
+            self.apply(Command::Operate { operation });
+        }
     }
 
     /// Limits what all jobs together may use, in MHz.
@@ -139,9 +158,16 @@ impl World {
             "ineligible" => {
                 Command::SetNodeEligibility { node_id, eligibility: Eligibility::Ineligible, seed }
             }
+            "purge-node"
+                if self.state.node(node_id).is_some_and(|node| self.state.awaited_volume(node).is_some()) =>
+            {
+                return;
+            }
             "purge-node" => Command::Operate { operation: Operation::PurgeNode { node_id, seed } },
-            "back" if !machine.dead => return machine.silent_since_ns = None,
-            "back" => return,
+            "back" => {
+                machine.silent_since_ns.take_if(|_| !machine.dead);
+                return machine.copies.iter_mut().for_each(|copy| copy.silent_since_ns = None);
+            }
             _ => {
                 machine.silent_since_ns.get_or_insert(now_ns);
                 machine.dead |= verb == "die";
@@ -184,7 +210,7 @@ impl World {
                 self.apply(Command::DeregisterJob { job: key, purge: verb == "purge", eval, origin: None });
             }
             "eval" if !job.launches_children() => {
-                self.checker.asked_to_run(&job.id);
+                self.checker.asked_for_version(&job.id);
                 self.apply(Command::EvaluateJob { eval });
             }
             "revert" => {
@@ -208,7 +234,8 @@ impl World {
                 self.checker.asked_to_run(&job.id);
                 self.apply(Command::OperateJob { operation });
             }
-            "eval" | "scale" => {}
+            "start" if job.stop => self.submit(Job { stop: false, origin: None, ..job.clone() }),
+            "eval" | "scale" | "start" => {}
             other => panic!("no step: {other}"),
         }
     }

@@ -3,13 +3,12 @@
 //! | step | what happens |
 //! |---|---|
 //! | `volume ID MODE` | A volume is registered. A job names it with `volume=ID:MODE`, or `reads=ID:MODE`. |
-//! | `break CALL`, `mend CALL` | `attach`, `detach`, `mount`, `unmount` or `answer` fails from now on, or works again. With `answer`, a controller's call takes effect and reports a failure. With `refuse`, an attach fails for good. |
+//! | `break CALL`, `mend CALL` | `attach`, `detach`, `mount`, `unmount` or `answer` fails from now on, or works again. With `answer`, a controller's call takes effect and reports a failure. With `refuse`, an attach fails for good. With `delay`, a call may take any time. |
 //! | `controller down`, `controller up` | The controller's health changes. |
 //! | `delete ID` | A user deletes a volume, if the servers allow it. |
 
 mod check;
 mod errands;
-mod invent;
 mod mounts;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +23,6 @@ use state::{Command, Operation, Outcome, VolumeChange};
 
 use crate::world::World;
 use errands::UnderWay;
-pub use invent::invent_volumes;
 
 const PLUGIN: &str = "disks";
 
@@ -84,6 +82,16 @@ impl World {
             "volume" => self.register_volume(name, mode),
             _ => self.delete_volume(name),
         }
+        let mut controllers = self.machines.iter().flat_map(|machine| machine.node.csi_controllers.values());
+        self.accidents.plugin_fails =
+            !self.storage.broken.is_empty() || controllers.any(|info| !info.healthy);
+    }
+
+    pub(crate) fn mend_storage(&mut self) {
+        self.storage.broken.clear();
+        if !self.storage.disks.is_empty() {
+            self.step("controller up");
+        }
     }
 
     /// After a restore, the plugin says where its volumes are attached.
@@ -93,7 +101,9 @@ impl World {
             return;
         }
         // An operator detaches a volume that no job uses, and one on a machine that is no node.
-        let is_used = state.jobs().any(|(_, job, _)| !job.stop) || state.allocs().next().is_some();
+        let has_volume = |job: &model::Job| job.task_groups[0].csi_claims(0).next().is_some();
+        let is_used = state.jobs().any(|(_, job, _)| !job.stop && has_volume(job))
+            || state.allocs().any(|alloc| has_volume(&alloc.job));
         let mut attached = Vec::new();
         for (id, nodes) in &mut self.storage.disks {
             nodes.retain(|node| is_used && state.node(*node).is_some());
@@ -104,10 +114,10 @@ impl World {
         self.apply(Command::Operate { operation });
     }
 
-    /// The controller runs on a machine of its own, which has no room for other work.
+    /// The controller runs on a machine of its own, in a datacenter that no job uses.
     fn set_controller(&mut self, healthy: bool) {
         if self.machines.iter().all(|machine| machine.node.name != "controller") {
-            self.step("node controller cpu=0");
+            self.step("node controller elsewhere");
         }
         let Some(at) = self.machines.iter().position(|machine| machine.node.name == "controller") else {
             return;

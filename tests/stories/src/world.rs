@@ -50,7 +50,7 @@ impl World {
             checker: Checker::default(),
             storage: Storage::default(),
             outside: Outside::default(),
-            accidents: Accidents::new(),
+            accidents: Accidents::default(),
             backup: None,
             late: Vec::new(),
             delays: None,

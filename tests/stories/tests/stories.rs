@@ -4,16 +4,16 @@
 mod rules {
     mod attention;
     mod canaries;
+    mod clones;
     mod counts;
     mod finality;
+    mod late_nodes;
     mod nodes;
     mod updates;
     mod without_operator;
 }
 
-use stories::{
-    Excuse, invent, invent_accidents, invent_pacing, invent_regions, invent_restores, invent_volumes, tell,
-};
+use stories::{Excuse, Feature, invent, tell};
 
 /// One test for each story of `mended.txt`, named by its title. `build.rs` writes them.
 mod mended {
@@ -35,44 +35,18 @@ fn each_excuse_is_an_exception_in_the_manual() {
     assert!(unnamed.is_empty(), "{unnamed:?}");
 }
 
+fn seeds_keep_every_promise(count: u64, forced: &[Feature]) {
+    for seed in 1_000_000..1_000_000 + count {
+        assert_eq!(tell(&invent(seed, forced), false), Ok(()), "seed {seed} with {forced:?}");
+    }
+}
+
 #[test]
 fn generated_stories_keep_every_promise() {
-    for seed in 1_000_000..1_000_050 {
-        assert_eq!(tell(&invent(seed), false), Ok(()), "seed {seed}");
-    }
+    seeds_keep_every_promise(250, &[]);
 }
 
 #[test]
-fn generated_stories_of_several_regions_keep_every_promise() {
-    for seed in 1_000_000..1_000_020 {
-        assert_eq!(tell(&invent_regions(seed), false), Ok(()), "seed {seed}");
-    }
-}
-
-#[test]
-fn generated_stories_about_volumes_keep_every_promise() {
-    for seed in 1_000_000..1_000_100 {
-        assert_eq!(tell(&invent_volumes(seed), false), Ok(()), "seed {seed}");
-    }
-}
-
-#[test]
-fn generated_stories_of_waits_moves_and_restarts_keep_every_promise() {
-    for seed in 1_000_000..1_000_100 {
-        assert_eq!(tell(&invent_pacing(seed), false), Ok(()), "seed {seed}");
-    }
-}
-
-#[test]
-fn generated_stories_with_restores_keep_every_promise() {
-    for seed in 1_000_000..1_000_200 {
-        assert_eq!(tell(&invent_restores(seed), false), Ok(()), "seed {seed}");
-    }
-}
-
-#[test]
-fn generated_accidents_need_attention_for_as_long_as_they_last() {
-    for seed in 1_000_000..1_000_025 {
-        assert_eq!(tell(&invent_accidents(seed), false), Ok(()), "seed {seed}");
-    }
+fn generated_stories_with_data_and_restores_keep_every_promise() {
+    seeds_keep_every_promise(60, &[Feature::HostVolumes, Feature::Protected, Feature::Restores]);
 }

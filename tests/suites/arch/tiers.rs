@@ -13,8 +13,15 @@ use super::files::{root, sources};
 /// The scripts that begin the tiers. The tests in Rust call further scripts.
 const RUNNERS: [&str; 3] = ["tests/run", ".ci/run", ".ci/soak-stages"];
 /// Scripts that another one loads without naming them.
-const LOADED_BY_PATTERN: [&str; 6] =
-    ["/mesh/cases_", "/contract/scenarios/", "/mocks/", "/stand-ins/", ".bash", "/__init__.py"];
+const LOADED_BY_PATTERN: [&str; 7] = [
+    "/mesh/cases_",
+    "/contract/scenarios/",
+    "/mocks/",
+    "/game-day/steps/",
+    "/stand-ins/",
+    ".bash",
+    "/__init__.py",
+];
 
 /// The lines of `tests/tiers.txt`, as their words.
 fn tiers() -> Vec<Vec<String>> {

@@ -81,6 +81,26 @@ fn an_unusable_trace_collector_does_not_stop_the_agent() {
 }
 
 #[test]
+fn a_node_takes_the_address_that_its_device_gets_after_the_start() {
+    let setup = "ip link set lo up && ip link add eth0 type veth peer name eth1 && ip link set eth1 up";
+    if !can(&format!("unshare --net sh -c '{setup}'")) {
+        return;
+    }
+    let script = format!("{setup} && exec \"$@\"");
+    let wrapper = ["unshare", "--net", "sh", "-c", &script, "sh"];
+    let agent = Agent::start_under(&wrapper, &["-dev"], r#"client { network_interface = "eth0" }"#);
+    let inside = ["nsenter", "--net", "--target", &agent.pid().to_string()];
+    let mut ask = drover_under(&inside, agent.dir.path());
+    let shown = r#"{{.Status}} {{index .Attributes "unique.network.ip-address"}}"#;
+    ask.args(["node", "status", "-self", "-t", shown]).env("NOMAD_ADDR", &agent.address);
+    eventually("a ready node", || Done(ask.output().unwrap()).text().starts_with("ready"));
+    let lease = "ip addr add 192.0.2.7/24 dev eth0 && ip link set eth0 up";
+    Done(Command::new(inside[0]).args(&inside[1..]).args(["sh", "-c", lease]).output().unwrap()).ok();
+    agent.wait_for_log("the node's addresses have changed");
+    eventually("the address", || Done(ask.output().unwrap()).text().trim() == "ready 192.0.2.7");
+}
+
+#[test]
 fn a_host_with_only_lo_and_no_route_has_a_node() {
     if !can("unshare --net ip link set lo up") {
         return;

@@ -1,6 +1,7 @@
 //! `drover import`. A second Drover stands for Nomad; `tests/import` has the tests with a real one.
 
 mod check;
+mod data;
 mod moves;
 mod objects;
 mod refusals;
@@ -23,8 +24,10 @@ struct Side {
 
 impl Side {
     fn start(token: &'static str, name: &str) -> Side {
-        let config =
-            format!("name = \"one\"\nacl {{ enabled = true }}\nclient {{ meta {{ side = \"{name}\" }} }}\n");
+        let config = format!(
+            "name = \"one\"\nacl {{ enabled = true }}\nclient {{ meta {{ side = \"{name}\" }} }}\n\
+             plugin \"docker\" {{ config {{\nvolumes {{ enabled = true }}\ngc {{ image = false }}\n}} }}\n"
+        );
         let side = Side { agent: Agent::start(&["-dev"], &config), token };
         let bootstrap = json!({ "BootstrapSecret": token });
         eventually("the bootstrap", || side.send("", "PUT", "/v1/acl/bootstrap", &bootstrap).0 == 200);

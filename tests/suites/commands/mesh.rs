@@ -29,6 +29,11 @@ fn a_refused_call_says_why() {
 }
 
 #[test]
+fn calls_that_keep_failing_need_attention() {
+    case("failing_calls");
+}
+
+#[test]
 fn strangers_do_not_reach_a_task() {
     case("strangers");
 }

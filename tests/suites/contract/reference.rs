@@ -39,9 +39,19 @@ const WITHOUT_EXAMPLE: &[(&str, &str)] = &[
     ("put /v1/volumes/snapshot", NEEDS_PLUGIN),
     ("delete /v1/volumes/snapshot", NEEDS_PLUGIN),
     ("get /v1/plugin/csi/{plugin}", NEEDS_PLUGIN),
+    ("get /v1/cluster/ca", NEEDS_INIT),
+    ("put /v1/cluster/ca/rotate", NEEDS_INIT),
+    ("get /v1/cluster/machines", NEEDS_INIT),
+    ("get /v1/cluster/machine/{machine}/removal", NEEDS_INIT),
+    ("delete /v1/cluster/machine/{machine}", NEEDS_INIT),
+    ("get /v1/cluster/tokens", NEEDS_INIT),
+    ("put /v1/cluster/token", NEEDS_INIT),
+    ("delete /v1/cluster/token/{join_token}", NEEDS_INIT),
     ("put /ui/{rest}", "Only browsers send it."),
 ];
 
+const NEEDS_INIT: &str =
+    "It needs a cluster from `drover cluster init`. The commands of `drover cluster` send it.";
 const NEEDS_PLUGIN: &str = "It needs a running CSI plugin. The commands `volume` and `plugin` send it.";
 
 fn repository(path: &str) -> PathBuf {

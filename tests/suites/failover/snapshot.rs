@@ -178,7 +178,8 @@ async fn a_snapshot_restores_everything_on_other_servers() {
     let mut fresh = servers(3).await;
     fresh.put(0, "/v1/jobs", &unplaceable("of-the-fresh")).await.unwrap();
     let follower = (fresh.leader().await.unwrap() + 1) % 3;
-    succeeds(&snapshot(&fresh, follower, "restore", &busy));
+    let restored = snapshot(&fresh, follower, "restore", &busy);
+    assert_eq!(restored.status.code(), Some(2), "it was saved without the key of its variable");
     let jobs = fresh.get(follower, "/v1/jobs").await.unwrap();
     let has = |id: &str| jobs.as_array().unwrap().iter().any(|job| job["ID"] == id);
     assert!((0..=20).all(|number| has(&format!("job-{number}"))) && !has("of-the-fresh"));

@@ -2,6 +2,7 @@
 
 mod crowd;
 mod every_route;
+mod forwarded;
 mod large;
 
 use std::io::Read;
@@ -84,6 +85,14 @@ async fn readers_that_have_stopped_take_only_their_teams_part() {
     assert_eq!(large.request("a", &path).send().await.unwrap().status(), 429);
     assert_eq!(Reader::ask(&large, "b", "GET", &path, "").await.head().await.0, 200);
     assert!(large.put("a", "/v1/jobs?namespace=a", &wide_job("later", "batch", 1)).await.0 == 200);
+    // Nor must a refusal that the server passes on, such as the node's of a 65th reader.
+    let mut statuses = Vec::new();
+    for _ in 0..5 {
+        let mut reader = Reader::ask(&large, "b", "GET", &path, "").await;
+        statuses.push(reader.head().await.0);
+        stopped.push(reader);
+    }
+    assert!(statuses.contains(&429), "{statuses:?}");
     drop(stopped);
     large.await_no_answers().await;
 }

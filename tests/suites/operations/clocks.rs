@@ -1,6 +1,7 @@
-//! The leader's clock is two hours ahead, then two behind, then right.
+//! The clock of the leader or of a node is wrong by two hours, and is then set right.
 
 use serde_json::json;
+use tests::eventually::eventually;
 use tests::job::{raw_exec, unplaceable};
 
 use super::health::on_bad_hosts;
@@ -31,4 +32,35 @@ async fn periodic_jobs_and_deployments_go_on_through_jumps_of_the_clock() {
         .await;
     }
     assert_eq!(cluster.get(0, "/v1/job/slow/deployment").await.unwrap()["Status"], "running");
+}
+
+#[tokio::test]
+async fn a_clock_that_is_set_right_while_no_agent_runs_ends_no_batch_work() {
+    let (mut cluster, hosts) = on_bad_hosts(1);
+    hosts.clock("node", -7_200).unwrap();
+    let node = cluster.add_client_with("", &hosts.environment("node")).unwrap();
+    cluster.await_ready_nodes(1).await.unwrap();
+    let script = "trap 'exit 0' USR1; echo ready; sleep 600 & wait";
+    let mut work = raw_exec("work", "batch", 1, "/bin/sh", &["-c", script]);
+    work["Job"]["TaskGroups"][0]["MaxRunDuration"] = json!(3_600_000_000_000_u64);
+    cluster.put(0, "/v1/jobs", &work).await.unwrap();
+    let allocs = "/v1/job/work/allocations";
+    let running = cluster.until(0, allocs, |all| all[0]["ClientStatus"] == "running").await;
+    let id = running[0]["ID"].as_str().unwrap();
+    cluster
+        .until(0, &format!("/v1/client/fs/stat/{id}?path=alloc/logs/main.stdout.0"), |log| log["Size"] != 0)
+        .await;
+
+    // Without a server, the new agent has only the correction that the last one has stored.
+    cluster.stop(node).await.unwrap();
+    cluster.kill(0).unwrap();
+    cluster.spawn(node).unwrap();
+    let signal = format!("/v1/client/allocation/{id}/signal");
+    eventually("a signal to the task", async || {
+        cluster.put(node, &signal, &json!({ "Signal": "SIGUSR1" })).await
+    })
+    .await;
+    cluster.spawn(0).unwrap();
+    let ended = cluster.until(0, allocs, |all| all[0]["ClientStatus"] == "complete").await;
+    assert_eq!(ended[0]["ClientDescription"], "All tasks have completed");
 }

@@ -7,7 +7,7 @@ use tests::eventually::eventually;
 use super::tasks::{self, processes};
 use super::{attempt, succeeds};
 
-async fn lose_the_server(cluster: &mut Cluster) {
+pub(super) async fn lose_the_server(cluster: &mut Cluster) {
     cluster.kill(0).unwrap();
     cluster.wipe(0).unwrap();
     cluster.spawn(0).unwrap();
@@ -56,7 +56,7 @@ async fn variables_come_back_with_the_operators_key() {
     std::fs::write(&other, "x".repeat(40)).unwrap();
     assert!(restore(&["-key-file", &other]).unwrap_err().contains("saved with another key"));
     assert_eq!(cluster.get(0, "/v1/vars").await.unwrap(), json!([]));
-    assert!(restore(&["-no-key"]).unwrap().contains("1 of its variables cannot be read"));
+    assert!(restore(&["-no-key"]).unwrap_err().contains("1 of its variables cannot be read"));
     assert!(cluster.get(0, "/v1/var/db").await.is_err());
     // As an editor on Windows saves it.
     std::fs::write(&key, format!("\u{feff}{}\r\n", std::fs::read_to_string(&key).unwrap().trim())).unwrap();

@@ -1,7 +1,7 @@
 //! TLS in a live cluster. This file makes certificates and applies them as an operator does.
 
 mod commands;
-mod roles;
+pub(super) mod roles;
 mod rotation;
 
 use std::fs;

@@ -82,6 +82,45 @@ async fn a_deleted_variable_is_told_before_the_next_start_and_during_it() {
 }
 
 #[tokio::test]
+async fn a_deleted_variable_that_only_a_start_reads_is_told() {
+    let site = Site::start(1).await;
+    let write = || site.put("/v1/var/nomad/jobs", json!({ "Items": { "v": "1" } }));
+    write().await;
+    let keys = r#"data = "{{ with nomadVar `nomad/jobs` }}{{ .v }}{{ end }}", destination = "local/v""#;
+    let brief = |hook: &'static str| {
+        let blocks = [
+            block("lifecycle", &format!("hook = {hook:?}")),
+            block("config", r#"command = "/bin/true""#),
+            block("logs", "max_files = 1, max_file_size = 1"),
+            block("resources", "cpu = 20, memory = 32"),
+            block("template", keys),
+        ];
+        service(hook).with(format!("task \"brief\" {{\n driver = \"raw_exec\"\n {} }}\n", blocks.concat()))
+    };
+    let once = service("once").with_on_task(block("template", &format!("{keys}, once = true")));
+    let secret =
+        service("secret").with_on_task(block("secret \"s\"", r#"provider = "nomad", path = "nomad/jobs""#));
+    let jobs = [brief("prestart"), brief("poststop"), once, secret].map(|job| job.with(update("")));
+    futures::future::join_all(jobs.iter().map(|job| site.deploy(job))).await;
+    site.prints("var purge nomad/jobs", 0, "").await;
+    for (job, part) in [
+        ("prestart", "for task brief"),
+        ("poststop", "for task brief"),
+        ("once", "nomad/jobs"),
+        ("secret", "nomad/jobs"),
+    ] {
+        let reason = listed(&site, job, "cannot start").await;
+        assert!(reason.contains(part), "{reason}");
+    }
+    write().await;
+    eventually("the variable's return", || async {
+        let allocs = site.get("/v1/allocations").await.to_string();
+        if allocs.matches("Template Data Found").count() == jobs.len() { Ok(()) } else { Err(allocs) }
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_job_names_the_node_that_has_its_volume() {
     let mut site = Site::watchful(1).await;
     std::fs::create_dir(site.file("data")).unwrap();
@@ -132,4 +171,46 @@ async fn a_monitor_gets_a_result_from_a_server_that_says_nothing() {
         "no answer",
     )
     .await;
+}
+
+#[tokio::test]
+async fn a_disk_that_was_not_migrated_is_listed_until_a_restart() {
+    let mut site = Site::watchful(1).await;
+    site.run(&service("cache").migrating()).await;
+    site.until("cache", "its start", |seen| seen.count("running") == 1).await;
+    site.add_node("").await;
+    site.silence(1).await;
+    let reason = listed(&site, "cache", "disk not migrated").await;
+    assert!(reason.contains("node client1 is gone"), "{reason}");
+    site.prints("job explain cache", 0, &reason).await;
+    site.resume(1).await;
+    site.prints(&reason.split('`').nth(1).unwrap().replace("drover ", ""), 0, "").await;
+    eventually("the condition's end", || async {
+        let list = site.get("/v1/operator/attention").await.to_string();
+        if list.contains("disk not migrated") { Err(list) } else { Ok(()) }
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn only_a_past_failure_is_acknowledged_and_only_until_the_next() {
+    let site = Site::start(1).await;
+    let once = block("restart", "attempts = 0") + &block("reschedule", "attempts = 0, unlimited = false");
+    let schedule = block("periodic", r#"crons = ["0 0 29 2 *"]"#);
+    site.run(&of_type("batch", "dump").with(&once).with_on_job(schedule).runs("exit 1")).await;
+    for _ in 0..2 {
+        // A second launch within the same second would be the same run.
+        let before = site.children("dump").await.len();
+        eventually("a new run", async || {
+            site.command("job periodic force -detach dump").await;
+            site.children("dump").await.len() > before
+        })
+        .await;
+        listed(&site, "dump", "last run failed").await;
+        site.prints("job acknowledge dump", 0, "last run failed").await;
+        site.prints("operator attention", 0, "Nothing needs attention").await;
+    }
+    site.put("/v1/jobs", tests::job::unplaceable("web")).await;
+    site.await_evaluations().await;
+    site.prints("job acknowledge web", 1, "cannot be acknowledged").await;
 }

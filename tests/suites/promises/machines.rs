@@ -28,6 +28,21 @@ fn runs(pid: &str) -> bool {
     fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| !stat.contains(") Z "))
 }
 
+fn clone_disk(site: &Site) {
+    let copy = Command::new("cp").args(["-a", &site.file("client1"), &site.file("client2")]).status();
+    assert!(copy.unwrap().success());
+}
+
+fn firmware(number: u8) -> [(&'static str, String); 1] {
+    [("DROVER_TEST_FIRMWARE_UUID", format!("00000000-0000-4000-8000-{number:012}"))]
+}
+
+fn restart_on(site: &mut Site, machine: u8) {
+    let [(name, uuid)] = firmware(machine);
+    site.cluster.kill(1).unwrap();
+    site.cluster.spawn_with(1, &[(name, &uuid)]).unwrap();
+}
+
 async fn until_told(site: &Site, line: &str, part: &str) {
     eventually(part, async || {
         let (_, told) = site.command(line).await;
@@ -40,13 +55,7 @@ async fn until_told(site: &Site, line: &str, part: &str) {
 async fn a_copy_of_a_node_starts_nothing_until_an_operator_admits_it() {
     let mut site = Site::watchful(1).await;
     let pid = run_database(&site, service("db").with(block("restart", r#"delay = "1s""#))).await;
-    assert!(
-        Command::new("cp")
-            .args(["-a", &site.file("client1"), &site.file("client2")])
-            .status()
-            .unwrap()
-            .success()
-    );
+    clone_disk(&site);
     site.cluster.add_client("").unwrap();
     await_log(&site, 2, "another agent is this node").await;
     for agent in [1, 2] {
@@ -80,6 +89,53 @@ async fn a_copy_of_a_node_starts_nothing_until_an_operator_admits_it() {
     site.prints("node copies -forget client2", 0, "forgotten").await;
     site.prints("node copies client2", 0, "No copies").await;
     assert_eq!(site.words("pids").len(), 2);
+}
+
+#[tokio::test]
+async fn a_machine_with_another_firmware_uuid_stops_nothing_and_starts_no_database_until_it_is_admitted() {
+    let mut site = Site::start(0).await;
+    site.cluster.add_client_with("", &firmware(1)).unwrap();
+    let pid = run_database(&site, service("db").with(block("restart", r#"delay = "1s""#))).await;
+    restart_on(&mut site, 2);
+    until_told(&site, "operator attention", "`drover node admit ").await;
+    site.run(&service("web")).await;
+    site.run(&service("queue").with("protected = true")).await;
+    site.until("web", "its start", |seen| seen.count("running") == 1).await;
+    until_told(&site, "job explain queue", "node awaits `drover node admit`").await;
+    assert!(runs(&pid));
+
+    let id = site.see("db").await.allocs[0].id.clone();
+    site.prints(&format!("alloc signal -s SIGKILL {id}"), 0, "").await;
+    until_told(&site, &format!("alloc status {id}"), "may be a clone").await;
+    site.prints("job explain db", 0, "It waits for `drover node admit`").await;
+    assert_eq!(site.words("pids").len(), 1);
+    site.prints("node admit client1", 0, "is admitted").await;
+    starts(&site, 2).await;
+    site.until("queue", "its start", |seen| seen.count("running") == 1).await;
+    site.prints("node admit client1", 0, "needs no admission").await;
+}
+
+#[tokio::test]
+async fn a_clone_of_a_silent_node_starts_no_database_and_the_node_can_be_given_back() {
+    let mut site = Site::start(0).await;
+    site.cluster.add_client_with("", &firmware(1)).unwrap();
+    run_database(&site, service("db").with(block("restart", r#"delay = "1s""#))).await;
+    let id = site.see("db").await.allocs[0].id.clone();
+    site.cluster.kill(1).unwrap();
+    clone_disk(&site);
+    site.cluster.add_client_with("", &firmware(2)).unwrap();
+    until_told(&site, &format!("alloc status {id}"), "may be a clone").await;
+    assert_eq!(site.words("pids").len(), 1);
+
+    restart_on(&mut site, 1);
+    until_told(&site, "operator attention", "may be that former machine").await;
+    site.prints("node admit client2", 1, "has this node's id too").await;
+    site.cluster.kill(2).unwrap();
+    let path = format!("/v1/node/{}", text(&site.list("/v1/nodes").await[0]["ID"]));
+    let former = text(&site.get(&path).await["KnownCopies"][0]["ID"]);
+    site.prints(&format!("node copies -admit={former} client2"), 0, "is now the node").await;
+    site.until("db", "the former machine's report", |seen| seen.count("running") == 1).await;
+    site.prints("node admit client1", 0, "needs no admission").await;
 }
 
 #[tokio::test]

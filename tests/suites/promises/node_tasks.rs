@@ -13,11 +13,11 @@ use crate::promises::site::Site;
 const SHOW: &str = "grep -E 'Sig(Blk|Ign)' /proc/self/status; cat /proc/self/oom_score_adj /proc/self/limits; \
                     ls /proc/self/fd; echo notify=$NOTIFY_SOCKET end";
 
-fn is_root() -> bool {
+pub(super) fn is_root() -> bool {
     require::require("root", nix::unistd::geteuid().is_root())
 }
 
-fn executable(site: &Site, name: &str, text: &str) -> String {
+pub(super) fn executable(site: &Site, name: &str, text: &str) -> String {
     site.write(name, text);
     fs::set_permissions(site.file(name), fs::Permissions::from_mode(0o755)).unwrap();
     site.file(name)

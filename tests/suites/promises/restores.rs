@@ -206,3 +206,91 @@ async fn a_job_with_a_volume_that_the_backup_lacks_runs_on() {
     site.prints("job stop -namespace new db", 0, "").await;
     site.cluster.until(0, "/v1/job/db?namespace=new", |job| job["Status"] == "dead").await;
 }
+
+#[tokio::test]
+async fn a_group_with_data_waits_for_a_node_that_reports_late() {
+    let mut site = Site::watchful(0).await;
+    let disk = block("host_volume \"v\"", &format!("path = {:?}", site.cluster.dir()));
+    site.add_node(&disk).await;
+    let db = service("db")
+        .with(update("max_parallel = 1"))
+        .with(block("volume \"v\"", r#"type = "host", source = "v""#));
+    site.deploy(&db).await;
+    eventually("a root key", || site.cluster.get(0, "/.well-known/jwks.json")).await;
+    site.prints("operator snapshot save -key-file key backup", 0, "").await;
+    let newer = site.deploy(&db.changed()).await.live()[0].id.clone();
+    site.add_node(&disk).await;
+
+    site.suspend(1);
+    site.prints("operator snapshot restore -key-file key backup", 0, "").await;
+    let seen = site.until("db", "the loss of the backup's allocation", |seen| seen.count("lost") == 1).await;
+    assert_eq!(seen.allocs.len(), 1, "{seen:?}");
+    site.prints("job wait db", 1, "has not reported: client1").await;
+    site.prints("operator snapshot status", 0, "wait for a node that has not reported").await;
+    site.resume(1).await;
+    let seen = site.until("db", "the newer version", |seen| seen.live().len() == 1).await;
+    assert_eq!(seen.live()[0].id, newer);
+    site.prints("job wait db", 1, "is newer than the restored backup").await;
+}
+
+/// Saves the file `backup` with the key in the file `key`.
+async fn save(site: &Site) {
+    eventually("a root key", || site.cluster.get(0, "/.well-known/jwks.json")).await;
+    site.prints("operator snapshot save -key-file key backup", 0, "").await;
+}
+
+async fn lose_the_server(site: &mut Site) {
+    site.cluster.kill(0).unwrap();
+    site.cluster.wipe(0).unwrap();
+    site.cluster.spawn(0).unwrap();
+    site.cluster.leader().await.unwrap();
+}
+
+#[tokio::test]
+async fn identities_whose_key_the_backup_lacks_are_renewed() {
+    let mut site = Site::start(1).await;
+    let mut allocs = Vec::new();
+    for (job, place, read) in [
+        ("file", "file = true", "cat $NOMAD_SECRETS_DIR/nomad_token"),
+        ("env", r#"env = true, change_mode = "restart""#, "echo $NOMAD_TOKEN"),
+        ("older", r#"env = true, change_mode = "restart""#, "echo $NOMAD_TOKEN"),
+    ] {
+        // A token's first part names its key.
+        let note = format!("[ $new = \"$old\" ] || echo $new >> {}", site.file(job));
+        let script = format!("while sleep 0.2; do new=$({read} | cut -d. -f1); {note}; old=$new; done");
+        let file = service(job).with(update("")).with_on_task(block("identity", place)).runs(script);
+        allocs.push((job, site.deploy(&file).await.live()[0].id.clone()));
+        site.await_words(job, 1).await;
+    }
+    save(&site).await;
+    site.prints("operator root keyring rotate -now", 0, "").await;
+    for (job, alloc) in &allocs[..2] {
+        site.prints(&format!("alloc restart {alloc}"), 0, "").await;
+        site.await_words(job, 2).await;
+    }
+    lose_the_server(&mut site).await;
+    site.prints("operator snapshot restore -key-file key backup", 0, "").await;
+    for job in ["file", "env"] {
+        site.await_words(job, 3).await;
+        let keys = site.words(job);
+        assert!(keys[0] != keys[1] && keys[1] != keys[2], "{keys:?}");
+    }
+    assert_eq!(site.words("older").len(), 1);
+}
+
+#[tokio::test]
+async fn a_server_that_awaits_a_restore_does_not_say_that_there_are_no_services() {
+    let mut site = Site::start_with(1, "await_restore = true\n").await;
+    let web = service("web").with(update("")).with(block("service", r#"name = "web", provider = "nomad""#));
+    site.deploy(&web).await;
+    eventually("the first service", || site.cluster.get(0, "/v1/services")).await;
+    save(&site).await;
+    lose_the_server(&mut site).await;
+    for path in ["/v1/services", "/v1/service/web?stale", "/v1/consul/v1/catalog/services"] {
+        let answer = reqwest::get(format!("{}{path}", site.cluster.address(0))).await.unwrap();
+        assert_eq!(answer.status(), 500, "{path}");
+        assert!(answer.text().await.unwrap().contains("await_restore"), "{path}");
+    }
+    site.prints("operator snapshot restore -key-file key backup", 0, "").await;
+    assert_eq!(site.list("/v1/service/web").await.len(), 1);
+}

@@ -12,8 +12,11 @@ flags! {
     #[derive(Debug, Clone, Default, PartialEq, Eq)]
     pub struct General {
         /// The address of the agent, or a comma-separated list of addresses to try in order. Overrides the NOMAD_ADDR
-        /// environment variable if set. Default = http://127.0.0.1:4646
+        /// environment variable if set. Default = those of the current context, or else http://127.0.0.1:4646
         pub address: Option<String> = value("addr"),
+        /// The saved connection to use in place of the current one, or "none". Overrides the DROVER_CONTEXT and
+        /// NOMAD_ADDR environment variables if set.
+        pub context: Option<String> = value("name"),
         /// The region of the servers to forward commands to. Overrides the NOMAD_REGION environment variable if set.
         pub region: Option<String> = value("region"),
         /// The target namespace for queries and actions bound to a namespace. Overrides the NOMAD_NAMESPACE environment
@@ -41,7 +44,7 @@ flags! {
 }
 
 /// Connection settings, resolved from flags and environment.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct Connection {
     /// Includes the scheme.
     pub address: String,
@@ -55,6 +58,8 @@ pub struct Connection {
     pub http_auth: String,
     /// Used for `https://` addresses.
     pub tls: ClientTls,
+    /// The name of the context that has supplied settings; empty for none.
+    pub context: String,
 }
 
 impl std::fmt::Debug for Connection {
@@ -69,7 +74,8 @@ impl std::fmt::Debug for Connection {
 }
 
 impl General {
-    /// Resolves the settings: flags override the environment, which overrides the defaults.
+    /// Resolves the settings: flags override the environment, which overrides the defaults. This reads no
+    /// context, as `console::connection` does.
     pub fn connection(&self, environment: impl Fn(&str) -> Option<String>) -> Connection {
         let pick = |flag: &Option<String>, variable: &str| {
             let flag = flag.clone().filter(|text| !text.is_empty());
@@ -81,6 +87,7 @@ impl General {
         }
         Connection {
             address,
+            context: String::new(),
             region: pick(&self.region, "NOMAD_REGION"),
             namespace: pick(&self.namespace, "NOMAD_NAMESPACE"),
             token: pick(&self.token, "NOMAD_TOKEN"),

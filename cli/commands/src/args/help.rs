@@ -58,7 +58,7 @@ pub fn flags(table: &'static [Flag]) -> Vec<&'static Flag> {
 
 /// Separates a command's own flags from those of [`General`]. The `-region` of `agent` is its own.
 pub fn own_and_general(command: &Command) -> (Vec<&'static Flag>, Vec<&'static Flag>) {
-    let connects = table::find(command.flags, "address").is_some();
+    let connects = table::find(command.flags, "tls-skip-verify").is_some();
     let is_own = |flag: &&Flag| !connects || table::find(General::TABLE, &flag.name()).is_none();
     flags(command.flags).into_iter().partition(is_own)
 }

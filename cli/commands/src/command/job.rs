@@ -1,5 +1,6 @@
 //! `job`: interact with jobs.
 
+mod acknowledge;
 mod action;
 mod allocs;
 mod deployments;
@@ -52,6 +53,7 @@ pub(super) fn command() -> Command {
         explain::command(),
         wait::command(),
         restart::command(),
+        acknowledge::command(),
         action::command(),
         logs::command(),
         periodic::command(),

@@ -1,8 +1,9 @@
 //! `node`: interact with nodes.
 
+mod admit;
 mod config;
 mod copies;
-mod drain;
+pub(super) mod drain;
 mod eligibility;
 mod identity;
 mod intro;
@@ -22,6 +23,7 @@ pub(super) fn command() -> Command {
         status::command(),
         drain::command(),
         eligibility::command(),
+        admit::command(),
         config::command(),
         meta::command(),
         pool::command(),

@@ -1,6 +1,9 @@
-//! `setup`: make Consul or Vault accept the identities of tasks. The objects have the names that Nomad gives them.
+//! `setup`: set up ingress, or make Consul or Vault accept the identities of tasks.
+//!
+//! The objects in Consul and Vault have the names that Nomad gives them.
 
 mod consul;
+mod ingress;
 mod vault;
 
 use super::shared::spec;
@@ -38,8 +41,8 @@ struct Target {
 pub(super) fn command() -> Command {
     Command::group(
         "setup",
-        "Make Consul or Vault accept the identities of tasks",
-        vec![consul::command(), vault::command()],
+        "Set up HTTPS ingress, or make Consul or Vault accept the identities of tasks",
+        vec![consul::command(), ingress::command(), vault::command()],
     )
 }
 

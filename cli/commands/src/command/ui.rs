@@ -32,6 +32,10 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
+    if !client.connection().context.is_empty() {
+        // A browser tries no second address, and cannot tell a server's certificate from a node's.
+        client.find_agent().await.map_err(|e| Failure::because("Error finding a server", &e))?;
+    }
     let base = client.url("", &[("region", ""), ("namespace", "")]);
     let base = base.split('?').next().unwrap_or_default();
     let mut url = match args.identifier.as_deref().filter(|id| !id.is_empty()) {

@@ -1,7 +1,8 @@
 //! Completion candidates for arguments and flag values: IDs from the cluster, and files.
 
 use crate::args::General;
-use crate::console::client;
+use crate::console::{client, environment};
+use crate::context::Store;
 use crate::definition::{AclObject, Completion};
 use crate::http::ApiClient;
 use api::acl;
@@ -30,7 +31,8 @@ pub(super) async fn of_argument(
         }
         Completion::Ids(contexts) if first => ids(contexts, words, last).await,
         Completion::Acl(kind) if first => acl_objects(kind, words, last).await,
-        Completion::Acl(_) | Completion::Ids(_) | Completion::Nothing => Vec::new(),
+        Completion::Contexts if first => saved_contexts(last),
+        Completion::Acl(_) | Completion::Contexts | Completion::Ids(_) | Completion::Nothing => Vec::new(),
     }
 }
 
@@ -43,6 +45,7 @@ fn is_on(word: &str, switch: &str) -> bool {
 pub(super) async fn of_flag(flag: &str, words: &[String], last: &str) -> Vec<String> {
     match flag {
         "namespace" => ids(&["namespaces"], words, last).await,
+        "context" => saved_contexts(last),
         "job" => ids(&["jobs"], words, last).await,
         "alloc" => ids(&["allocs"], words, last).await,
         "node" | "node-id" | "drain" | "lost-node" | "like" => ids(&["nodes"], words, last).await,
@@ -53,6 +56,12 @@ pub(super) async fn of_flag(flag: &str, words: &[String], last: &str) -> Vec<Str
         "var-file" | "ca-cert" | "ca-path" | "client-cert" | "client-key" | "config" => files(last, &[""]),
         _ => Vec::new(),
     }
+}
+
+fn saved_contexts(prefix: &str) -> Vec<String> {
+    let mut names = Store::of(environment).and_then(|store| store.names()).unwrap_or_default();
+    names.retain(|name| name.starts_with(prefix));
+    names
 }
 
 /// Extracts the connection flags from a partial line.
@@ -69,6 +78,7 @@ fn general(words: &[String]) -> General {
     };
     General {
         address: given("address"),
+        context: given("context"),
         region: given("region"),
         namespace: given("namespace"),
         token: given("token"),

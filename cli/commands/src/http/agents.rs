@@ -20,7 +20,7 @@ const CONNECT_LIMIT: Duration = Duration::from_secs(10);
 /// Connect timeout when other agents are available.
 const CONNECT_LIMIT_OF_SEVERAL: Duration = Duration::from_secs(2);
 /// Maximum number of addresses.
-const ADDRESSES_MAX: usize = 16;
+pub(crate) const ADDRESSES_MAX: usize = 16;
 
 /// An agent's address and HTTP client.
 #[derive(Debug, Clone)]
@@ -95,7 +95,14 @@ impl ConnectErrors {
         }
     }
 
-    pub(super) fn error(self) -> HttpError {
+    /// Names the context, if there is one, because the user has not typed these addresses.
+    pub(super) fn error(mut self, context: &str) -> HttpError {
+        if let Some(HttpError::Request { reason, .. }) = self.0.as_mut().filter(|_| !context.is_empty()) {
+            reason.push_str(&format!(
+                " (the context {context:?} is in use; if its servers or its CA were replaced, see \
+                 \"drover context refresh -help\")"
+            ));
+        }
         let no_address =
             || HttpError::InvalidAddress { address: String::new(), reason: "no address".to_owned() };
         self.0.unwrap_or_else(no_address)

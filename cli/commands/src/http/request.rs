@@ -54,7 +54,7 @@ impl ApiClient {
                 Err(error) => return Err(call.unsent(&error)),
             }
         }
-        refusal.ok_or_else(|| unreached.error())
+        refusal.ok_or_else(|| unreached.error(&self.connection.context))
     }
 
     /// The request without its body.

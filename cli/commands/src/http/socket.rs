@@ -57,6 +57,6 @@ impl ApiClient {
                 Err(error) => unreached.add(call.unsent(&*error)),
             }
         }
-        Err(unreached.error())
+        Err(unreached.error(&self.connection.context))
     }
 }

@@ -5,14 +5,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 fn connection(address: &str) -> Connection {
-    Connection {
-        address: address.to_owned(),
-        region: String::new(),
-        namespace: String::new(),
-        token: String::new(),
-        http_auth: String::new(),
-        tls: Default::default(),
-    }
+    Connection { address: address.to_owned(), ..Connection::default() }
 }
 
 /// Serves one canned response. The task returns the request head.

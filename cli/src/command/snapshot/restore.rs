@@ -11,12 +11,15 @@ use commands::flags;
 use commands::http::Request;
 use commands::output;
 
+/// The exit status when the state is restored, and some of its variables cannot be read.
+const RESTORED_IN_PART: u8 = 2;
+
 const NEEDS_A_TOKEN: &str = "\nA restore needs a management token of the running cluster. New servers know no token \
     yet: run `drover acl bootstrap`, and restore with the token that it prints.";
 
 const CANNOT_KNOW: &str = "These servers do not know what has happened since the backup, so they cannot list the jobs \
     that were registered or changed since, nor the tokens that were deleted. A restore stops each job that the backup \
-    lacks, unless it has a volume or a sticky disk. Dispatches that were queued since are lost.";
+    lacks, unless it has data. Dispatches that were queued since are lost.";
 
 flags! {
     #[derive(Debug)]
@@ -96,16 +99,18 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
     }
     console.line("Snapshot Restored");
     let unreadable = answer.headers.iter().find(|(name, count)| name == UNREADABLE_HEADER && count != "0");
-    if let Some((_, count)) = unreadable {
-        let advice = match sealed {
-            true => "Restore it again with -key-file and the file that `save` named.",
-            false => {
-                "It holds no root keys: copy the files of a former server's keystore directory to a new one's."
-            }
-        };
-        console.error(format!("{count} of its variables cannot be read. {advice}"));
+    let Some((_, count)) = unreadable else { return Ok(0) };
+    console.error(format!("{count} of its variables cannot be read. {}", advice_on_keys(sealed)));
+    Ok(RESTORED_IN_PART)
+}
+
+fn advice_on_keys(has_root_keys: bool) -> &'static str {
+    match has_root_keys {
+        true => "Restore it again with -key-file and the file that `save` named.",
+        false => {
+            "It holds no root keys: copy the files of a former server's keystore directory to a new one's."
+        }
     }
-    Ok(0)
 }
 
 fn changes(report: &RestoreReport) -> String {

@@ -73,7 +73,8 @@ async fn run(args: &SnapshotSave, console: Console) -> Result<u8, Failure> {
         None if has_root_keys(&name) => {
             "Its root keys are sealed with the server's snapshot_key_file.".to_owned()
         }
-        None => "It holds no root keys: new servers could not read its variables. See -key-file.".to_owned(),
+        None => "It holds no root keys: new servers could not read its variables. Give -key-file, or set \
+                 server.snapshot_key_file.".to_owned(),
     });
     Ok(0)
 }

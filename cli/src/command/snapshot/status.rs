@@ -84,6 +84,12 @@ fn text(status: &RestoreStatus) -> String {
         text += "\n\nThese versions are newer than the backup. Each stays until you run, revert or stop its job.\n";
         text += &output::list(&rows);
     }
+    if !status.waiting_jobs.is_empty() {
+        let mut rows = vec![["Namespace", "Job"].map(str::to_owned)];
+        rows.extend(status.waiting_jobs.iter().cloned().map(|job| [job.namespace, job.job_id]));
+        text += "\n\nThese jobs have data, and wait for a node that has not reported. `drover job explain` has your choices.\n";
+        text += &output::list(&rows);
+    }
     if !status.stopped.is_empty() {
         let mut rows = vec![["ID", "Namespace", "Name", "Node"].map(str::to_owned)];
         for own in status.stopped.iter().cloned() {

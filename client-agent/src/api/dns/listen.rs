@@ -55,6 +55,7 @@ impl Sockets {
     pub(crate) async fn serve(self, resolver: Arc<Resolver>, tasks: Option<IpNet>) {
         let route = |tcp, peer: SocketAddr| Route {
             tcp,
+            task: tasks.map(|_| peer.ip()),
             forwards: tasks.is_some_and(|net| net.contains(&peer.ip())),
         };
         let (mut datagrams, mut connections) = (JoinSet::new(), JoinSet::new());

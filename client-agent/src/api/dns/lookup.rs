@@ -14,7 +14,7 @@ use super::name::{Asked, Subject};
 use crate::task::template_data::{Subscription, TemplateData};
 
 /// Shorter than the five seconds after which most resolvers ask again.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a service is followed after the last question about it.
 const FOLLOW_TIME: Duration = Duration::from_secs(3600);
 /// Services that are followed at once. Further ones are fetched for each question.
@@ -32,7 +32,13 @@ impl Lookups {
     }
 
     /// The healthy matches of a name. `None` if no server answers or the datacenter is unknown.
-    pub(super) async fn find(&self, asked: &Asked<'_>, own_datacenter: &str) -> Option<Vec<Instance>> {
+    /// `implied` is the namespace of a name that has none.
+    pub(super) async fn find(
+        &self,
+        asked: &Asked<'_>,
+        implied: Option<&str>,
+        own_datacenter: &str,
+    ) -> Option<Vec<Instance>> {
         let (lookup, tag) = match &asked.subject {
             Subject::Service { name, tag } => (Lookup::Service((*name).to_owned()), tag.as_deref()),
             Subject::Node(name) => (Lookup::Node(name.clone()), None),
@@ -46,6 +52,7 @@ impl Lookups {
             one.status != Health::Critical.as_str()
                 && is(asked.datacenter, &one.datacenter)
                 && is(asked.namespace, &one.namespace)
+                && implied.is_none_or(|namespace| namespace == one.namespace)
                 && (tag.is_none() || one.tags.iter().any(|candidate| is(tag, candidate)))
         };
         let found: Vec<_> = self.fetch(lookup).await?.instances.iter().filter(matches).cloned().collect();

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use model::TaskRunState;
 use serde::Deserialize;
 use serde_json::json;
 use supervisor::parse_signal;
@@ -14,6 +15,7 @@ use crate::alloc::command::AllocCommand;
 use crate::alloc::registry::Listing;
 use crate::api::stats::history::Subject;
 use crate::api::{fs, stats};
+use crate::task::templates::inquiries::is_rolling;
 
 fn find(responder: &Responder, id: &str) -> Result<Arc<Listing>, HttpAnswer> {
     fs::find(responder, id).map_err(|error| HttpAnswer::text(error.status, error.text))
@@ -96,14 +98,11 @@ pub(super) async fn restart(responder: &Responder, id: &str, body: &[u8]) -> Htt
         Err(answer) => return answer,
     };
     if asked.all_tasks {
-        let why = "User requested all tasks to restart".to_owned();
+        let why = format!("{} all tasks to restart", model::TaskEvent::BY_USER);
         return command(&listing, |reply| AllocCommand::RestartAll { why, reply }).await;
     }
-    let why = match asked.task_name.as_str() {
-        "" => "User requested running tasks to restart",
-        _ => "User requested task to restart",
-    };
-    let why = why.to_owned();
+    let whom = if asked.task_name.is_empty() { "running tasks" } else { "task" };
+    let why = format!("{} {whom} to restart", model::TaskEvent::BY_USER);
     command(&listing, |reply| AllocCommand::Restart {
         task: one(asked.task_name),
         why,
@@ -157,4 +156,24 @@ pub(super) fn checks(responder: &Responder, id: &str) -> HttpAnswer {
         Ok(listing) => HttpAnswer::json(&listing.checks.json()),
         Err(answer) => answer,
     }
+}
+
+/// `GET /v1/client/allocation/:id/templates`
+pub(super) async fn templates(responder: &Responder, id: &str) -> HttpAnswer {
+    let listing = match find(responder, id) {
+        Ok(listing) => listing,
+        Err(answer) => return answer,
+    };
+    let alloc = listing.alloc.borrow().clone();
+    // A task has no state yet just after the agent's start.
+    let may_run = |name| {
+        listing.update.borrow().task_states.get(name).is_none_or(|task| task.state == TaskRunState::Running)
+    };
+    let mut asked = Vec::new();
+    for task in alloc.group().into_iter().flat_map(|group| &group.tasks) {
+        if task.templates.iter().any(is_rolling) && may_run(&task.name) {
+            asked.push(responder.inquiries.is_current(alloc.id.to_string(), task.name.clone()));
+        }
+    }
+    HttpAnswer::json(&json!({"Pending": futures::future::join_all(asked).await.contains(&false)}))
 }

@@ -16,11 +16,13 @@ use crate::task::counters::Tallies;
 
 pub(crate) struct Responder {
     pub(crate) node_tokens: crate::node::tokens::NodeTokens,
+    pub(crate) firmware: crate::node::firmware::Firmware,
     pub(crate) node: Arc<LiveNode>,
     /// For commands that run inside a task.
     pub(crate) inputs: Arc<ConfigInputs>,
     pub(crate) access: Arc<Access>,
     pub(crate) tallies: Arc<Tallies>,
+    pub(crate) inquiries: Arc<crate::task::templates::inquiries::Inquiries>,
     pub(crate) volumes: crate::node::volumes::Volumes,
     pub(crate) registry: Arc<AllocRegistry>,
     pub(crate) drivers: Drivers,

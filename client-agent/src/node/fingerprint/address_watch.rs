@@ -1,5 +1,6 @@
 //! Gives a node the new addresses of its network device when it has lost one, as after a new DHCP lease.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,7 +23,8 @@ pub(crate) async fn watch(options: watch::Receiver<Options>, live: Arc<LiveNode>
         let devices: Vec<_> = devices.into_iter().collect();
         let known = live.now();
         // An address that only comes, such as a floating one, is not the node's. But a lost one may return.
-        has_lost_one |= lacks_an_address(&known, &devices) || own_device(&known).is_none();
+        has_lost_one |=
+            lacks_an_address(&known, &devices) || !known.attributes.contains_key("unique.network.ip-address");
         if !has_lost_one {
             continue;
         }
@@ -55,6 +57,13 @@ fn lacks_an_address(node: &Node, devices: &[(String, Vec<IpNet>)]) -> bool {
 
 /// Changes nothing while the device has no address, or a pulled cable would move the node to its loopback address.
 fn follow(options: &Options, devices: &[(String, Vec<IpNet>)], node: &mut Node) {
+    // The device of a single address may have public ones too, which tasks must not get.
+    if let Some(ip) = options.network_interface.as_ref().and_then(|name| name.parse::<IpAddr>().ok()) {
+        if devices.iter().flat_map(|(_, addresses)| addresses).any(|address| address.addr() == ip) {
+            take_addresses(options, devices.to_vec(), &mut node.attributes, &mut node.resources);
+        }
+        return;
+    }
     let own = own_device(node)
         .or_else(|| options.network_interface.clone())
         .or_else(runtime::network::default_device);
@@ -74,6 +83,19 @@ mod tests {
             (name.to_owned(), addresses.iter().map(|text| text.parse().unwrap()).collect())
         };
         vec![device("eth0", addresses), device("lo", &["127.0.0.1/8"])]
+    }
+
+    #[test]
+    fn a_node_with_a_single_address_takes_no_other_of_its_device() {
+        let options = Options { network_interface: Some("10.0.0.5".into()), ..Options::default() };
+        let mut node = Node::default();
+        for addresses in [&["10.0.0.5/24"][..], &["203.0.113.5/24"], &["10.0.0.5/24", "203.0.113.5/24"]] {
+            follow(&options, &machine(addresses), &mut node);
+            assert_eq!(
+                Vec::from_iter(node.resources.networks.iter().map(|one| one.ip.as_str())),
+                ["10.0.0.5"]
+            );
+        }
     }
 
     #[test]

@@ -26,3 +26,14 @@ pub(crate) fn fingerprint(settings: &Settings, attributes: &mut Attributes, reso
         put(attributes, &format!("{VERSIONS}{plugin}"), PLUGIN_VERSION);
     }
 }
+
+pub(crate) fn offers_bridge(attributes: &Attributes) -> bool {
+    BRIDGE_PLUGINS.iter().all(|plugin| attributes.contains_key(&format!("{VERSIONS}{plugin}")))
+}
+
+/// For plugins that were installed after the agent has looked for them.
+pub(crate) fn offer_bridge(attributes: &mut Attributes) {
+    for plugin in BRIDGE_PLUGINS {
+        put(attributes, &format!("{VERSIONS}{plugin}"), PLUGIN_VERSION);
+    }
+}

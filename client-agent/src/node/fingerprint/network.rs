@@ -87,7 +87,10 @@ fn choose(
     let loopback = |addresses: &[IpNet]| addresses.iter().any(|address| address.addr().is_loopback());
     let wanted = options.network_interface.as_deref().filter(|name| !name.is_empty());
     match wanted {
-        Some(name) => devices.retain(|(device, _)| device == name),
+        Some(name) => match name.parse::<IpAddr>() {
+            Ok(ip) => devices.iter_mut().for_each(|(_, all)| all.retain(|address| address.addr() == ip)),
+            Err(_) => devices.retain(|(device, _)| device == name),
+        },
         None if options.dev => devices.retain(|(_, addresses)| loopback(addresses)),
         None => {
             // One device is taken; `lo` only on a host that has no other.
@@ -145,6 +148,8 @@ mod tests {
         assert_eq!(ips(&Options { prefers_ipv6: true, ..Options::default() }, None), ["fd00::5", "10.0.0.5"]);
         let named = Options { network_interface: Some("docker0".into()), ..Options::default() };
         assert_eq!(ips(&named, Some("eth0")), ["172.17.0.1"]);
+        let single = Options { network_interface: Some("10.0.0.5".into()), ..Options::default() };
+        assert_eq!(ips(&single, None), ["10.0.0.5"]);
         let absent = Options { network_interface: Some("wlan7".into()), ..Options::default() };
         assert!(ips(&absent, Some("eth0")).is_empty());
     }

@@ -31,6 +31,9 @@ pub(crate) struct TaskRow {
     pub(crate) address: Option<drivers::TaskAddress>,
     /// The running task is being stopped in order to start again.
     pub(crate) restarting: bool,
+    /// The running task is being stopped because the machine shuts down, so its exit is neither success nor failure.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) halting: bool,
     /// The task is being stopped, or is not started, because of its schedule.
     pub(crate) paused: bool,
     /// The restart under way may follow a change of the catalogue. If it withdrew the group's services, it would cause

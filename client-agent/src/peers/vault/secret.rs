@@ -74,6 +74,15 @@ pub(crate) async fn follow(
     }
 }
 
+/// Publishes a key-value secret ahead of its next poll. It leaves other secrets alone, because each read makes a new one.
+pub(crate) async fn poll_now(access: &Access, read: &VaultRead, publisher: Publisher) -> Result<(), Failure> {
+    let place = locate(access, read).await?;
+    if place.key_value && !read.writes() {
+        publisher.publish(Ok(fetch(access, read, &mut Some(place)).await?));
+    }
+    Ok(())
+}
+
 /// Where a secret is, which depends on the version of its engine.
 struct Place {
     path: String,

@@ -8,7 +8,8 @@ use http_body_util::Either;
 use hyper::body::Incoming;
 use hyper::{client, server, upgrade};
 use hyper_util::rt::TokioIo;
-use tokio::net::UnixStream;
+use tokio::net::{TcpStream, UnixStream};
+use tokio_util::either::Either as Stream;
 
 use super::identity::Tokens;
 use crate::clock::now_ns;
@@ -17,7 +18,7 @@ use crate::peers::api_client::ApiAddress;
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
 pub(super) async fn serve(
-    task: UnixStream,
+    task: Stream<UnixStream, TcpStream>,
     address: ApiAddress,
     tokens: Arc<Tokens>,
     acls_enabled: impl Fn() -> bool,

@@ -145,6 +145,12 @@ async fn run(preparation: &Preparation, request: Request) -> Result<(), String> 
     }
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut child = command.spawn().map_err(failed)?;
+    if let Some(pid) = child.id() {
+        // A job chooses what this process unpacks, so it must not share the agent's protection from the OOM killer. It
+        // starts nothing before it has its order. An agent whose own score is above 0 may lack the permission.
+        #[expect(clippy::disallowed_methods, reason = "the path is in /proc")]
+        let _ = std::fs::write(format!("/proc/{pid}/oom_score_adj"), "0");
+    }
     let order = Order { request, isolation: fetching.isolation.clone() };
     let text = serde_json::to_vec(&order).map_err(|error| error.to_string())?;
     if let Some(mut input) = child.stdin.take() {

@@ -26,7 +26,10 @@ pub(super) fn check(preparation: &Preparation, driver: &dyn Driver) -> Result<()
     let mounts = volumes::mounts(&site.alloc, &site.task, &variables, published).map_err(failed)?;
     match mounts.iter().find(|mount| !mount.from_plugin && !mount.source.exists()) {
         Some(mount) => {
-            Err(failed(format!("the volume's directory {} does not exist", mount.source.display())))
+            // The next start then knows, and waits for it.
+            preparation.context.node.volumes_in_doubt.notify_one();
+            let why = format!("the volume's directory {} does not exist", mount.source.display());
+            Err(HookFailure { recoverable: true, ..failed(why) })
         }
         None => Ok(()),
     }

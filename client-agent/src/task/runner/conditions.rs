@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use drivers::{TaskNetwork, network};
+use model::EventKind;
 
 use super::{Control, RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
@@ -15,6 +16,7 @@ impl TaskRunner {
     pub(super) async fn await_conditions(&mut self) -> Result<bool, RunnerCancelled> {
         let mut confirmed = self.confirmed.clone();
         let is_due = self.unless_killed(async move { drop(confirmed.wait_for(|is| *is).await) }).await?
+            && self.await_admission().await?
             && self.await_schedule().await?;
         if is_due {
             self.verify_volumes();
@@ -24,10 +26,16 @@ impl TaskRunner {
 
     /// Waits for what the driver needs.
     pub(super) async fn await_means(&mut self) -> Result<bool, RunnerCancelled> {
-        Ok(self.await_disk().await? && self.await_network().await? && self.await_volumes().await?)
+        Ok(self.await_disk().await?
+            && self.await_network().await?
+            && self.await_volumes().await?
+            && self.await_host_volumes().await?)
     }
 
-    async fn unless_killed(&mut self, wait: impl Future<Output = ()>) -> Result<bool, RunnerCancelled> {
+    pub(super) async fn unless_killed(
+        &mut self,
+        wait: impl Future<Output = ()>,
+    ) -> Result<bool, RunnerCancelled> {
         let mut wait = std::pin::pin!(wait);
         loop {
             tokio::select! {
@@ -57,6 +65,15 @@ impl TaskRunner {
             }
             _ => Ok(true),
         }
+    }
+
+    async fn await_admission(&mut self) -> Result<bool, RunnerCancelled> {
+        let node = Arc::clone(&self.context.node);
+        if !node.now().holds_back(&self.alloc.borrow()) {
+            return Ok(true);
+        }
+        self.note(event::told(EventKind::TaskSetup, now_ns(), &node.now().admission_advice())).await?;
+        self.unless_killed(async move { node.until_admitted().await }).await
     }
 
     async fn await_schedule(&mut self) -> Result<bool, RunnerCancelled> {

@@ -123,8 +123,8 @@ impl PluginTask {
 }
 
 /// Waits for the plugin's health to change; never returns for another task. Cancel-safe.
-pub(super) async fn next(probes: &mut Option<Probes>) -> Health {
-    let Some(probes) = probes else { return future::pending().await };
+pub(super) async fn next(current: &mut Option<Probes>) -> Health {
+    let Some(probes) = current else { return future::pending().await };
     loop {
         let change = match probes.deadline {
             Some(deadline) => timeout_at(deadline, probes.changes.recv()).await,
@@ -140,8 +140,10 @@ pub(super) async fn next(probes: &mut Option<Probes>) -> Health {
             Ok(Some(Err(trouble))) => return Health::Unhealthy(trouble.to_string()),
             Ok(None) => return future::pending().await,
             Err(_) => {
-                probes.deadline = None;
-                return Health::TimedOut(std::mem::take(&mut probes.last_fault));
+                let fault = std::mem::take(&mut probes.last_fault);
+                // The process is about to be killed, so a late success must not offer it for mounts.
+                *current = None;
+                return Health::TimedOut(fault);
             }
         }
     }
@@ -184,5 +186,20 @@ async fn next_fault(site: &PluginSite) -> Trouble {
         if let Err(trouble) = opening::probe(&site.socket).await {
             return trouble;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn no_probe_counts_after_the_health_timeout() {
+        let (late, changes) = mpsc::channel(1);
+        let _probing = runtime::task::spawn_owned("plugin-health", future::pending());
+        let mut probes =
+            Some(Probes { changes, _probing, deadline: Some(Instant::now()), last_fault: String::new() });
+        assert!(matches!(next(&mut probes).await, Health::TimedOut(_)));
+        assert!(late.is_closed());
     }
 }

@@ -46,8 +46,7 @@ impl TaskRunner {
     }
 
     fn may_run_unseen(&self) -> bool {
-        matches!(self.row.phase, Phase::Intended | Phase::Running)
-            && !supervised::has_rebooted(&self.dirs.control, self.row.generation)
+        self.row.may_have_process() && !supervised::has_rebooted(&self.dirs.control, self.row.generation)
     }
 
     /// Only the next agent can have the driver. Until then the task keeps its state, and so its resources. A kill is stored
@@ -55,6 +54,7 @@ impl TaskRunner {
     async fn await_driver(&mut self) -> Result<(), RunnerCancelled> {
         let driver = self.task().driver;
         log!(error, self, driver, "the task may still run, but its driver is off");
+        self.counted = None;
         self.hold_cores();
         let text = format!(
             "The driver {driver} is off, so it is unknown whether the task runs. Turn the driver on again"
@@ -78,7 +78,7 @@ impl TaskRunner {
             self.row.rebooted(self.row.generation, now_ns());
             return None;
         }
-        let is_open = matches!(self.row.phase, Phase::Intended | Phase::Running);
+        let is_open = self.row.may_have_process();
         let (known, config) = (self.row.generation, self.config(driver));
         match driver.recover(config).await {
             Recovered::Rebooted { generation } if is_open || generation > known => {

@@ -1,12 +1,19 @@
 //! Waits for a running task to exit, and meanwhile for everything that may signal, restart or stop it.
 
+use std::sync::Arc;
+
 use drivers::TaskHandle;
+use futures::StreamExt;
+use supervisor::ExitResult;
+use tokio_util::task::AbortOnDropHandle;
 
 use super::{Control, RunnerCancelled, TaskRunner, csi_plugin};
 use crate::clock::now_ns;
+use crate::task::config::TaskSite;
 use crate::task::lifecycle::{KillReason, Standing};
+use crate::task::mesh::{Feed, upstreams};
 use crate::task::vault_token::Token;
-use crate::task::{event, identities, schedule, template_changes};
+use crate::task::{event, identities, schedule, short_names, template_changes};
 
 impl TaskRunner {
     pub(super) async fn running(&mut self) -> Result<(), RunnerCancelled> {
@@ -18,16 +25,17 @@ impl TaskRunner {
         held.mark_changed();
         let site = self.site(self.row.generation);
         self.serve_api();
-        // The task's preparation has reported settings that cannot be used.
-        let feed =
-            site.task.proxy_for().and_then(|_| crate::task::mesh::Feed::new(&self.context, &site).ok());
-        let _feeding = feed.map(|feed| runtime::task::spawn_owned("mesh-feed", feed.follow()));
+        if let Err(error) = self.serve_api_port() {
+            log!(warn, self, %error, "cannot open the task's API port");
+        }
+        let (_feeding, mut calls) = (self.feed_proxy(&site), upstreams::follow(&site));
+        let _discovery = (self.follow_short_names(), self.claim_address(&site.network.ip));
         let overlay_pid = handle.pid().filter(|_| self.has_overlays());
         let user = || self.driver().map(|driver| self.config(driver.as_ref()).user).unwrap_or_default();
         let mut renewals = identities::follow(&self.context, &site, overlay_pid, user);
         let (rendered, vault) = (self.templates.take(), self.vault_token());
         let mut new_tokens = vault.as_deref().map(Token::replacements);
-        let mut following = self.driver().and_then(|driver| {
+        let mut following = self.driver().map(|driver| {
             template_changes::follow(&self.context, &site, driver, rendered, vault.as_deref(), overlay_pid)
         });
         loop {
@@ -37,13 +45,10 @@ impl TaskRunner {
                 Some(())
             };
             tokio::select! {
-                exit = handle.wait() => {
-                    (self.hold, self.unmounts_since, self.handle, self.handover) = (None, None, None, None);
-                    self.plugin_has_ended();
-                    self.note_exit(&exit);
-                    self.save().await?;
-                    self.acknowledge(handle.clone()).await;
-                    return Ok(());
+                exit = handle.wait() => return self.ended(&exit, handle.clone()).await,
+                () = self.halt.begun(), if !self.row.halting => {
+                    self.row.halt(now_ns());
+                    self.leave(stays).await?;
                 }
                 Some(()) = spared => {
                     self.unmounts_since = None;
@@ -52,6 +57,9 @@ impl TaskRunner {
                 Some(how) = async { Some(self.handover.as_mut()?.await.unwrap_or_default()) } => {
                     self.end_handover(&how, handle.as_ref()).await?;
                 }
+                Some(event) = calls.next(), if stays => if upstreams::is_news(&event, &self.row.state) {
+                    self.note(event).await?;
+                },
                 health = csi_plugin::next(&mut probes) => self.plugin_is(health).await?,
                 Ok(()) = held.changed(), if self.hold.is_none() => self.rebind(handle.as_ref()).await,
                 () = schedule::until(self.alloc.clone(), &site.task.name, false), if stays => {
@@ -73,6 +81,36 @@ impl TaskRunner {
                 control = self.control.recv() => self.obey(control.ok_or(RunnerCancelled)?, handle.as_ref()).await?,
             }
         }
+    }
+
+    fn feed_proxy(&self, site: &TaskSite) -> Option<AbortOnDropHandle<()>> {
+        // The task's preparation has reported settings that cannot be used.
+        let feed = site.task.proxy_for().and_then(|_| Feed::new(&self.context, site).ok())?;
+        Some(runtime::task::spawn_owned("mesh-feed", feed.follow()))
+    }
+
+    /// A task that has started with short names keeps them current, also after the key is turned off.
+    fn follow_short_names(&self) -> Option<AbortOnDropHandle<()>> {
+        let driver = short_names::last(&self.dirs).and_then(|_| self.driver())?;
+        let (context, config) = (Arc::clone(&self.context), self.config(driver.as_ref()));
+        Some(runtime::task::spawn_owned("short-names", short_names::follow(context, driver, config)))
+    }
+
+    fn claim_address(&self, of_group: &str) -> Option<Arc<str>> {
+        let address = self.row.address.as_ref().map_or(of_group, |own| &own.ip).parse().ok()?;
+        Some(self.context.addresses.as_ref()?.claim(address, &self.alloc.borrow().namespace))
+    }
+
+    async fn ended(&mut self, exit: &ExitResult, handle: Arc<dyn TaskHandle>) -> Result<(), RunnerCancelled> {
+        (self.hold, self.unmounts_since, self.handle, self.handover) = (None, None, None, None);
+        self.plugin_has_ended();
+        if self.halt.has_begun() {
+            self.row.halt(now_ns());
+        }
+        self.note_exit(exit);
+        self.save().await?;
+        self.acknowledge(handle).await;
+        Ok(())
     }
 
     fn has_overlays(&self) -> bool {

@@ -5,16 +5,18 @@ use std::sync::Arc;
 
 use model::EventKind;
 use tokio::sync::mpsc;
+use tokio_util::either::Either;
 use tracing::{Instrument, info_span};
 
 use super::{RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
 use crate::node::disk_watch;
 use crate::node::store::task_row::{Phase, TaskRow};
+use crate::task::api::port::PortError;
 use crate::task::hook::{HookFailure, Preparation};
 use crate::task::templates::Templates;
 use crate::task::vault_token::Token;
-use crate::task::{api, schedule};
+use crate::task::{api, schedule, short_names};
 
 impl TaskRunner {
     /// Runs the hooks and records the intent to start. Returns early if the task is killed.
@@ -54,6 +56,10 @@ impl TaskRunner {
         while let Ok(event) = steps.try_recv() {
             self.row.state.push(self.redaction().event(event));
         }
+        let prepared = match prepared {
+            Ok(templates) => self.reopen_api_port().await.map(|()| templates),
+            failed => failed,
+        };
         match prepared {
             Ok(templates) => {
                 let changed = templates.as_ref().is_some_and(Templates::starts_with_rolling_change);
@@ -80,11 +86,40 @@ impl TaskRunner {
         self.vault.clone()
     }
 
+    /// The allocation's network may have been made again since the last start.
+    async fn reopen_api_port(&mut self) -> Result<(), HookFailure> {
+        if let Some(serving) = self.api_port.take() {
+            serving.abort();
+            let _cancelled = serving.await;
+        }
+        self.serve_api_port().map_err(|error| HookFailure::of_step(proto::API_PORT_KEY, &error.to_string()))
+    }
+
+    /// Gives the task the TCP port that it asks for, unless it has it.
+    pub(super) fn serve_api_port(&mut self) -> Result<(), PortError> {
+        let alloc = self.alloc.borrow();
+        let task =
+            alloc.group().and_then(|group| group.tasks.iter().find(|task| task.name == self.role.name));
+        if let (Some(port), None) = (task.and_then(|task| task.meta.get(proto::API_PORT_KEY)), &self.api_port)
+        {
+            let network = self.network.borrow().clone().unwrap_or_default();
+            let listener = Either::Right(api::port::open(port, &network.task)?);
+            self.api_port =
+                Some(api::serve_on(listener, alloc.id, &self.context.http_address, self.acls_enabled()));
+        }
+        Ok(())
+    }
+
+    fn acls_enabled(&self) -> impl Fn() -> bool + Clone + Send + use<> {
+        let access = Arc::clone(&self.context.access);
+        move || access.acls_enabled()
+    }
+
     /// Gives the task its socket for the agent's API, unless it has one.
     pub(super) fn serve_api(&mut self) {
         if self.api.is_none() {
-            let (alloc, access) = (self.alloc.borrow().id, Arc::clone(&self.context.access));
-            match api::serve(alloc, &self.dirs, &self.context.http_address, move || access.acls_enabled()) {
+            let alloc = self.alloc.borrow().id;
+            match api::serve(alloc, &self.dirs, &self.context.http_address, self.acls_enabled()) {
                 Ok(serving) => self.api = Some(serving),
                 Err(error) => {
                     log!(warn, self, %error, "cannot create the task's API socket")
@@ -111,6 +146,10 @@ impl TaskRunner {
     /// This runs even if the task has been killed meanwhile: a supervisor spawned before an agent restart may still
     /// start it, and stopping it requires a handle.
     pub(super) async fn launch(&mut self) -> Result<(), RunnerCancelled> {
+        if !self.row.killing && self.halt.has_begun() {
+            self.row.start_anew(now_ns());
+            return self.save().await;
+        }
         if !self.row.killing && !self.await_means().await? {
             return Ok(());
         }
@@ -127,11 +166,16 @@ impl TaskRunner {
         runtime::trace::set_parent(&span, &self.trace);
         self.hold_cores();
         let driver_span = info_span!(parent: &span, "driver.start", driver = driver.name());
-        let config = self.config(driver.as_ref());
+        let mut config = self.config(driver.as_ref());
+        config.short_names = short_names::last(&self.dirs);
         if let Some(device) = &config.devices.absent {
             let why = format!("the node no longer has the task's device {device}");
             log!(warn, self, error = why, "task not started");
             return self.not_started(drivers::StartFailure::recoverable(why).into()).await;
+        }
+        if config.mounts.len() < self.task().volume_mounts.len() {
+            let withdrawn = drivers::StartFailure::recoverable("a volume has become unavailable");
+            return self.not_started(withdrawn.into()).await;
         }
         self.started_on = Some(config.cores.clone());
         let started = driver.start(config).instrument(driver_span).await;
@@ -157,8 +201,10 @@ impl TaskRunner {
     async fn not_started(&mut self, failure: HookFailure) -> Result<(), RunnerCancelled> {
         self.hold = None;
         disk_watch::suspect(&self.context.node, &self.context.disk);
-        if self.disk_trouble().is_some() && !self.row.killing {
-            // The disk has filled during this start, which therefore does not count. The next one waits for room.
+        let lacks_disk = self.disk_trouble().is_some() || self.awaited_host_volume().is_some();
+        if (lacks_disk || self.halt.has_begun()) && !self.row.killing {
+            // A disk is full or away, or the machine shuts down, so this start does not count. The next one waits for the disk
+            // or for the boot.
             self.row.phase = Phase::Waiting { until_ns: now_ns() };
             return self.save().await;
         }

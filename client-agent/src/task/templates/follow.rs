@@ -19,6 +19,7 @@ use tokio::time::{Instant, sleep_until};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::change_script::{Scripts, script_outcome};
+use super::inquiries::{self, Inbox, Reply, is_rolling};
 use super::pending::Pending;
 use super::render::{self, Occasion, Stage};
 use super::{DIGESTS, Fault, Templates, certificate};
@@ -35,7 +36,7 @@ const CHANGES: usize = 16;
 const WAIT_FACTOR: u32 = 4;
 
 /// How long data may be missing before the task says so. New queries and a new session take less.
-const TELL_MISSING: Duration = Duration::from_secs(10);
+pub(super) const TELL_MISSING: Duration = Duration::from_secs(10);
 
 /// When a file that could not be written is tried again.
 const TRY_AGAIN: Duration = Duration::from_secs(10);
@@ -99,6 +100,7 @@ impl Templates {
     pub(crate) fn follow(
         mut self,
         scripts: Scripts,
+        inbox: Inbox,
         overlay_pid: Option<i32>,
         jitter: impl Fn() -> f64 + Send + Sync + 'static,
     ) -> TemplateWatch {
@@ -110,25 +112,26 @@ impl Templates {
             self.remotes.adopt(certificate::in_files(&self.templates, &self.site));
         }
         let (sender, changes) = mpsc::channel(CHANGES);
-        let task = runtime::task::spawn(runtime::task::vital("templates", self.run(sender, scripts, jitter)));
+        let task =
+            runtime::task::spawn(runtime::task::vital("templates", self.run(sender, scripts, inbox, jitter)));
         TemplateWatch { changes, _task: AbortOnDropHandle::new(task) }
     }
 
-    async fn run(mut self, changes: mpsc::Sender<Change>, scripts: Scripts, jitter: impl Fn() -> f64 + Sync) {
+    async fn run(
+        mut self,
+        changes: mpsc::Sender<Change>,
+        scripts: Scripts,
+        mut inbox: Inbox,
+        jitter: impl Fn() -> f64 + Sync,
+    ) {
         let now = Instant::now();
         // The data may have changed while the agent was down.
         let again = |template: &Template| !self.fresh && !template.once;
         let unsettled = |template| again(template).then_some(Debounce { first: now, last: now });
         let mut unsettled: Vec<Option<Debounce>> = self.templates.iter().map(unsettled).collect();
-        let (mut effects, mut queue, mut running) = (Effects::default(), VecDeque::new(), JoinSet::new());
         let mut pending = Pending::read(&self.site.dirs);
-        for template in pending.templates.iter().filter_map(|at| self.templates.get(*at)) {
-            effects.add(template, &jitter);
-        }
-        queue.extend(effects.take_rolling());
-        // The clock may have been set back, so the rest of the splay is bounded by the longest one.
-        let longest = self.templates.iter().filter_map(|template| Some(pause(template.splay?.0))).max();
-        effects.at = effects.at.map(|_| pending.due().min(now + longest.unwrap_or_default()));
+        let mut effects = self.owed(&pending, &jitter);
+        let (mut queue, mut running) = (VecDeque::from_iter(effects.take_rolling()), JoinSet::new());
         // A restart is owed until the task's next start.
         let mut restarts = false;
         for script in self.first_scripts() {
@@ -143,11 +146,8 @@ impl Templates {
                 tell_at =
                     Some(Instant::now() + if missing.is_empty() { Duration::ZERO } else { TELL_MISSING });
             }
-            let dues = unsettled.iter().zip(self.templates.iter());
-            let due = dues
-                .filter_map(|(change, template)| Some((*change)?.due(template, &self.site.settings)))
-                .min();
-            let next = [due, effects.at].into_iter().flatten().min();
+            inbox.owes_restart |= queue.iter().any(|change| matches!(change, Change::Rolling { .. }));
+            let next = [self.next_due(&unsettled), effects.at].into_iter().flatten().min();
             let handed_over = !restarts && effects.at.is_none() && queue.is_empty() && running.is_empty();
             tokio::select! {
                 // All room is free once the task's runner has taken every change.
@@ -158,6 +158,7 @@ impl Templates {
                     tell_at = None;
                     queue.push_back(Change::Missing(missing.clone()));
                 }
+                Some(reply) = inbox.next(self.is_rendered(&unsettled)) => self.catch_up(reply, &mut inbox, &mut unsettled).await,
                 () = self.subscription.changed() => self.unsettle(&mut unsettled),
                 () = self.remotes.changed() => self.unsettle(&mut unsettled),
                 () = sleep_until(next.unwrap_or(now)), if next.is_some() => {
@@ -182,6 +183,50 @@ impl Templates {
                     }
                 }
             }
+        }
+    }
+
+    /// What the last agent has left undone.
+    fn owed(&self, pending: &Pending, jitter: &impl Fn() -> f64) -> Effects {
+        let mut effects = Effects::default();
+        for template in pending.templates.iter().filter_map(|at| self.templates.get(*at)) {
+            effects.add(template, jitter);
+        }
+        // The clock may have been set back, so the rest of the splay is bounded by the longest one.
+        let longest = self.templates.iter().filter_map(|template| Some(pause(template.splay?.0))).max();
+        effects.at = effects.at.map(|_| pending.due().min(Instant::now() + longest.unwrap_or_default()));
+        effects
+    }
+
+    fn next_due(&self, unsettled: &[Option<Debounce>]) -> Option<Instant> {
+        let dues = unsettled.iter().zip(self.templates.iter());
+        dues.filter_map(|(change, template)| Some((*change)?.due(template, &self.site.settings))).min()
+    }
+
+    /// True if no rolling template waits to be rendered, or for the first answer of a source.
+    fn is_rendered(&self, unsettled: &[Option<Debounce>]) -> bool {
+        (0..self.templates.len()).filter(|at| is_rolling(&self.templates[*at])).all(|at| {
+            let ((queries, remotes), told, read) =
+                (&self.queries[at], self.subscription.told(), self.remotes.data());
+            unsettled[at].is_none()
+                && queries.iter().all(|query| told.contains_key(query))
+                && remotes.iter().all(|remote| read.answers.contains_key(remote))
+        })
+    }
+
+    /// Takes in each change of the rolling templates' data up to now. The reply is dropped if Vault does not answer.
+    async fn catch_up(&mut self, reply: Reply, inbox: &mut Inbox, unsettled: &mut [Option<Debounce>]) {
+        if reply.is_closed() || inbox.owes_restart {
+            return;
+        }
+        let rolling = self.templates.iter().zip(&self.queries).filter(|(template, _)| is_rolling(template));
+        let remotes: BTreeSet<&Remote> = rolling.flat_map(|(_, (_, remotes))| remotes).inserted();
+        let polled = tokio::time::timeout(inquiries::LIMIT, self.remotes.poll_now(remotes)).await;
+        if self.remotes.changed().now_or_never().or(self.subscription.changed().now_or_never()).is_some() {
+            self.unsettle(unsettled);
+        }
+        if polled == Ok(true) {
+            inbox.hold(reply);
         }
     }
 
@@ -305,7 +350,8 @@ impl Templates {
             self.subscription
                 .follow(self.queries.iter().flat_map(|(queries, _)| queries).cloned().inserted())
                 .map_err(|why| Fault::Permanent(format!("Template failed: {why}")))?;
-            let remotes: BTreeSet<_> = self.queries.iter().flat_map(|(_, remote)| remote).inserted();
+            let reading = self.queries.iter().filter(|_| self.stage != Stage::Rehearsal);
+            let remotes: BTreeSet<_> = reading.flat_map(|(_, remote)| remote).inserted();
             self.remotes
                 .follow(&remotes)
                 .map_err(|why| Fault::Permanent(format!("Template failed: {why}")))?;

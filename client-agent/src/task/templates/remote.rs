@@ -152,6 +152,19 @@ impl Remotes {
         answer.ok().is_none_or(|answer| answer.is_err_and(|why| !why.refused))
     }
 
+    /// Reads the secrets among these whose changes only polling finds. False if Vault does not answer.
+    pub(super) async fn poll_now(&self, wanted: BTreeSet<&Remote>) -> bool {
+        let mut polls = Vec::new();
+        for remote in wanted {
+            if let (Remote::Vault(read), Some(access), Some((reader, _))) =
+                (remote, &self.vault, self.readers.get(remote))
+            {
+                polls.push(vault::secret::poll_now(access, read, Publisher(reader.latest.clone())));
+            }
+        }
+        futures::future::join_all(polls).await.into_iter().filter_map(Result::err).all(|why| why.refused)
+    }
+
     fn vault_reader(&mut self, access: Access, read: &VaultRead) -> Arc<Reader> {
         let (held, read) = (self.held.clone(), read.clone());
         let adopted = self.adopted.take_if(|_| read.issue);

@@ -26,6 +26,8 @@ pub(super) struct Digests {
 pub(super) enum Stage {
     /// The caller wants the text, and no file.
     InMemory,
+    /// The caller only wants to know which of the servers' data is missing.
+    Rehearsal,
     BeforeStart,
     Running {
         /// The task's process, if it sees files through overlays.
@@ -99,7 +101,7 @@ pub(super) fn render(
         missing: rendered.missing,
         ..Outcome::default()
     };
-    if !outcome.missing.is_empty() {
+    if !outcome.missing.is_empty() || stage == Stage::Rehearsal {
         // A render error may disappear once the missing data arrives.
         return Ok(outcome);
     }
@@ -120,7 +122,7 @@ pub(super) fn render(
     }
     let overlay_pid = match stage {
         Stage::Running { overlay_pid } => overlay_pid,
-        Stage::InMemory | Stage::BeforeStart => None,
+        Stage::InMemory | Stage::Rehearsal | Stage::BeforeStart => None,
     };
     let writer = files::Writer { site, tree: &tree, overlay_pid, template: &name };
     rendered.files.iter().try_for_each(|file| writer.extra(file))?;

@@ -50,7 +50,7 @@ pub(super) fn job(id: &str, script: &str, mut main: Task, archive_url: &str) -> 
 }
 
 /// Serves an archive with the file `fetched/source` until the handle is dropped. Returns its address.
-pub(super) async fn serve_archive() -> (String, AbortOnDropHandle<()>) {
+pub(crate) async fn serve_archive() -> (String, AbortOnDropHandle<()>) {
     let (mut archive, mut header) = (tar::Builder::new(Vec::new()), tar::Header::new_gnu());
     header.set_mode(0o644);
     header.set_size(4);

@@ -91,6 +91,8 @@ fn answer(request: &str, number: usize, token_seconds: u64) -> Option<Value> {
             json!({"auth": {"client_token": "child", "lease_duration": 1, "renewable": true}})
         }
         "GET secret/data/app" => json!({"data": {"data": {"user": "alice", "port": 5432}}}),
+        "GET sys/internal/ui/mounts/changing/app" => json!({"data": {"type": "kv"}}),
+        "GET changing/app" => json!({"data": {"version": number}}),
         "GET plain/app" => json!({"data": {"user": "bob"}}),
         _ => return None,
     })

@@ -47,8 +47,8 @@ shape! {
         "Networks" networks: List<Network>,
         /// Obsolete and discarded. Use `Disconnect`.
         "PreventRescheduleOnLost" prevent_reschedule_on_lost: Option<bool>,
-        /// If true, the group is never preempted, and a drain stops it only if it can run elsewhere. Nomad does not
-        /// have this.
+        /// If true, the group is never preempted, it stays with the host volumes that it writes, and a drain stops it
+        /// only if it can run elsewhere. Nomad does not have this.
         "Protected" protected: Option<bool> = empty,
         /// How the servers replace a failed allocation.
         "ReschedulePolicy" reschedule_policy: Option<Reschedule>,

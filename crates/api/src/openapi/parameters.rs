@@ -43,7 +43,11 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("eval_priority", Number, "The priority of the evaluation, from 1 to 100. The default is the job's."),
     ("filter", Text, "List only the items that match this expression, such as `Status == \"running\"`."),
     ("follow", Boolean, "If true, keep the answer open and send new data as it comes."),
-    ("force", Boolean, "If true, give up a detach that keeps failing."),
+    (
+        "force",
+        Boolean,
+        "If true, give up a detach that keeps failing, or the host volumes of a node that is purged or removed.",
+    ),
     ("format", Text, "`prometheus` selects the text format of Prometheus."),
     ("full", Boolean, "If true, encrypt all variables again with the new key."),
     (
@@ -163,12 +167,14 @@ const QUERY: &[(&str, Kind, &str)] = &[
 
 const PATH: &[(&str, &str)] = &[
     ("alloc", "The whole id of an allocation."),
-    ("claim", "The whole id of a claim on a sticky volume."),
+    ("claim", "The whole id of a claim on a host volume."),
     ("deployment", "The whole id of a deployment."),
     ("eval", "The whole id of an evaluation."),
     ("id", "The id of a registration."),
     ("job", "The id of a job. It may contain slashes."),
+    ("join_token", "The id of a join token."),
     ("key", "The id of a root key."),
+    ("machine", "The whole id of a machine."),
     ("name", "The name of a service."),
     ("namespace", "The name of a namespace."),
     ("node", "The whole id of a node."),

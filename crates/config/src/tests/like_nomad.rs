@@ -37,6 +37,21 @@ fn a_key_that_nomad_ignores_gets_a_warning() {
 }
 
 #[test]
+fn a_wrong_value_that_an_earlier_release_took_does_not_stop_an_agent() {
+    for (text, key) in [
+        ("client { template { use_client_consul_token = \"x\" } }", "use_client_consul_token"),
+        ("consul { checks_use_advertise = \"x\" }", "checks_use_advertise"),
+        ("consul { service_auth_method { a = 1 } }", "service_auth_method"),
+        ("consul { service_identity { ttl = \"x\" } }", "service_identity"),
+        ("consul { task_auth_method { a = 1 } }", "task_auth_method"),
+        ("consul { task_identity { ttl = \"x\" } }", "task_identity"),
+    ] {
+        let tolerated = loaded(text).unwrap().tolerated;
+        assert!(tolerated.len() == 1 && tolerated[0].contains(key), "{text}: {tolerated:?}");
+    }
+}
+
+#[test]
 fn keys_are_read_in_any_case_and_names_keep_theirs() {
     let text =
         "Datacenter = \"West\"\nCLIENT { Meta { Rack = \"A\" }\n host_volume \"Data\" { Path = \"/D\" } }";

@@ -1,31 +1,31 @@
-//! Decides from the signs of one subject, and from how long they have lasted, whether it needs attention.
+//! Decides from the signs of one subject, and from how long they have lasted, which conditions it has.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use model::condition::{Condition, ConditionKind};
+use model::FeatureLevel;
+use model::condition::{Condition, ConditionKind, Conditions};
 use model::injected_faults::{self, Bug};
-use scheduler::explain::{PATIENCE_NS, PlaceKey, Sign};
+use scheduler::explain::{PATIENCE_NS, Sign, Timer};
+use sorting::Inserted;
 
 use super::SECOND_NS;
 use crate::leader::Now;
 
 /// How long all has to be well before a condition clears, and before the time of a sign begins anew.
 const WELL_NS: i64 = 60 * SECOND_NS;
-/// A condition whose reason keeps changing is written at most this often.
+/// Any other change than one of the [`essence`] is written at most this often.
 const REWORD_NS: i64 = 10 * SECOND_NS;
 
 /// All times are monotonic ns.
 #[derive(Default)]
 pub(super) struct Watch {
     pub(super) due_ns: Option<i64>,
-    spells: BTreeMap<Option<PlaceKey>, Spell>,
+    spells: BTreeMap<Timer, Spell>,
     looked_ns: i64,
     reword_from_ns: i64,
-    /// Since when only a start is missing of what the stored condition has named a cause for.
-    starting_since_ns: Option<i64>,
 }
 
-/// The trouble of one place. A short time in which all is well does not end it, or a flapping check would hide.
+/// The trouble of one timer. A short time in which all is well does not end it, or a flapping check would hide.
 struct Spell {
     /// The sum of the times with a sign.
     lasted_ns: i64,
@@ -34,71 +34,93 @@ struct Spell {
 
 pub(super) struct Look {
     /// What to store instead of the stored condition.
-    pub(super) change: Option<Option<Condition>>,
+    pub(super) change: Option<Option<Conditions>>,
     /// `None` if only a change of the subject can change the result.
     pub(super) again_after_ns: Option<i64>,
 }
 
 impl Watch {
     /// `signs` is `None` for a subject that is gone or has no work to do.
-    pub(super) fn look(&mut self, signs: Option<&[Sign<'_>]>, stored: Option<&Condition>, now: Now) -> Look {
+    pub(super) fn look(
+        &mut self,
+        signs: Option<&[Sign<'_>]>,
+        stored: Option<&Conditions>,
+        level: FeatureLevel,
+        now: Now,
+    ) -> Look {
         let Some(signs) = signs else {
+            self.spells.clear();
             return Look { change: stored.map(|_| None), again_after_ns: stored.map(|_| 0) };
         };
         self.count_time(signs, now.ticks_ns);
-        // A stored condition has used up the patience, perhaps under another leader.
-        let left_ns = |sign: &Sign<'_>| match stored {
-            Some(stored) if stored.kind == sign.kind && stored.well_since_ns == 0 => 0,
-            Some(stored) if stored.may_recur && sign.patience_ns <= PATIENCE_NS => 0,
-            _ => sign.patience_ns - self.spells[&sign.place].lasted_ns,
-        };
-        let mut timers: Vec<_> = signs.iter().map(left_ns).filter(|left_ns| *left_ns > 0).collect();
-        let lasting = || signs.iter().filter(|sign| left_ns(sign) <= 0);
-        let wanted = match (lasting().min_by_key(|sign| sign.kind), stored) {
-            (Some(worst), _) => {
-                let began_ns = now.wall_ns - self.spells[&worst.place].lasted_ns;
-                let since_ns = stored.map_or(began_ns, |stored| stored.since_ns);
-                let may_recur = stored.is_some_and(|stored| stored.may_recur)
-                    || lasting().any(|sign| sign.kind.may_recur());
-                Some(Condition {
-                    may_recur,
-                    kind: worst.kind,
-                    since_ns,
-                    reason: (worst.reason)(),
-                    well_since_ns: 0,
-                })
+        let before = stored.map(Conditions::each).unwrap_or_default();
+        let mut timers = Vec::new();
+        let mut each = self.lasting(signs, &before, now, &mut timers);
+        for old in before {
+            if each.iter().all(|new| new.kind != old.kind) {
+                each.extend(in_its_good_minute(old, now, &mut timers));
             }
-            (None, Some(stored)) if stored.may_recur => {
-                let well_since_ns =
-                    if stored.well_since_ns == 0 { now.wall_ns } else { stored.well_since_ns };
-                // The leader that wrote this time may have had another clock.
-                let rest_ns = WELL_NS.saturating_sub_unsigned(now.wall_ns.abs_diff(well_since_ns));
-                timers.push(rest_ns);
-                let stays = rest_ns > 0 || injected_faults::is_active(Bug::ConditionNeverClears);
-                stays.then(|| Condition { well_since_ns, ..stored.clone() })
-            }
-            (None, _) => None,
-        };
-        // Each recovery passes through a start, which must not replace the cause in the reason.
-        let is_start = |condition: &Condition| condition.kind == ConditionKind::NotRunning;
-        let recovers = wanted.as_ref().is_some_and(is_start)
-            && stored
-                .is_some_and(|stored| !is_start(stored) && stored.may_recur && stored.well_since_ns == 0);
-        self.starting_since_ns = recovers.then(|| self.starting_since_ns.unwrap_or(now.ticks_ns));
-        if self.starting_since_ns.is_some_and(|since_ns| now.ticks_ns - since_ns < PATIENCE_NS) {
-            return Look { change: None, again_after_ns: Some(REWORD_NS) };
+        }
+        each.retain(|condition| condition.kind.needs_level() <= level);
+        let mut wanted = Conditions::of(each, stored);
+        if level < FeatureLevel::RELEASE_0_5 {
+            wanted = wanted.map(Conditions::for_level_6);
         }
         if wanted.as_ref() == stored {
             let forgets = self.spells.values().any(|spell| spell.well_since_ns.is_some());
-            timers.extend((forgets || now.ticks_ns < self.reword_from_ns).then_some(WELL_NS));
+            timers.extend(forgets.then_some(WELL_NS));
             return Look { change: None, again_after_ns: timers.into_iter().min() };
         }
-        let essence = |condition: &Condition| (condition.kind, condition.well_since_ns, condition.may_recur);
         if wanted.as_ref().map(essence) == stored.map(essence) && now.ticks_ns < self.reword_from_ns {
-            return Look { change: None, again_after_ns: Some(self.reword_from_ns - now.ticks_ns) };
+            timers.push(self.reword_from_ns - now.ticks_ns);
+            return Look { change: None, again_after_ns: timers.into_iter().min() };
         }
         self.reword_from_ns = now.ticks_ns.saturating_add(REWORD_NS);
         Look { change: Some(wanted), again_after_ns: Some(0) }
+    }
+
+    /// False if a new watch would decide the same.
+    pub(super) fn has_times(&self) -> bool {
+        !self.spells.is_empty()
+    }
+
+    /// A condition for each kind with a sign that has lasted. Adds to `timers` how long the other signs have left.
+    fn lasting(
+        &self,
+        signs: &[Sign<'_>],
+        before: &[Condition],
+        now: Now,
+        timers: &mut Vec<i64>,
+    ) -> Vec<Condition> {
+        let mut each: Vec<Condition> = Vec::new();
+        for sign in signs {
+            if each.iter().any(|found| found.kind == sign.kind) {
+                continue;
+            }
+            let old = before.iter().find(|old| old.kind == sign.kind);
+            // A stored condition has used up the usual patience, perhaps under another leader.
+            let continues = old.is_some_and(|old| old.well_since_ns == 0 || sign.patience_ns <= PATIENCE_NS);
+            let lasted_ns = self.spells[&sign.timer].lasted_ns;
+            if !continues && lasted_ns < sign.patience_ns {
+                timers.push(sign.patience_ns - lasted_ns);
+                continue;
+            }
+            let pause_ns =
+                old.filter(|old| old.well_since_ns != 0).map_or(0, |old| now.wall_ns - old.well_since_ns);
+            each.push(Condition {
+                kind: sign.kind,
+                since_ns: match old {
+                    Some(old) if old.is_acknowledged && old.occurrence != sign.occurrence => now.wall_ns,
+                    Some(old) => old.since_ns,
+                    None => now.wall_ns - lasted_ns,
+                },
+                reason: (sign.reason)(),
+                longest_pause_ns: old.map_or(0, |old| old.longest_pause_ns.max(pause_ns)),
+                occurrence: sign.occurrence,
+                ..Condition::default()
+            });
+        }
+        each
     }
 
     fn count_time(&mut self, signs: &[Sign<'_>], now_ns: i64) {
@@ -111,7 +133,26 @@ impl Watch {
         });
         for sign in signs {
             let new = Spell { lasted_ns: 0, well_since_ns: None };
-            self.spells.entry(sign.place).or_insert(new).well_since_ns = None;
+            self.spells.entry(sign.timer).or_insert(new).well_since_ns = None;
         }
     }
+}
+
+/// What stays of a condition whose signs are gone. Adds to `timers` for how long.
+fn in_its_good_minute(old: Condition, now: Now, timers: &mut Vec<i64>) -> Option<Condition> {
+    if !old.kind.may_recur() || old.is_acknowledged {
+        return None;
+    }
+    let well_since_ns = if old.well_since_ns == 0 { now.wall_ns } else { old.well_since_ns };
+    // The leader that wrote this time may have had another clock.
+    let rest_ns = WELL_NS.saturating_sub_unsigned(now.wall_ns.abs_diff(well_since_ns));
+    timers.push(rest_ns);
+    let stays = rest_ns > 0 || injected_faults::is_active(Bug::ConditionNeverClears);
+    stays.then_some(Condition { well_since_ns, ..old })
+}
+
+/// What is written at once. In a crash loop, the conditions beside the worst come and go every second.
+fn essence(conditions: &Conditions) -> (ConditionKind, i64, BTreeSet<(ConditionKind, u64)>) {
+    let kinds = conditions.each().into_iter().map(|own| (own.kind, own.occurrence)).inserted();
+    (conditions.kind, conditions.well_since_ns, kinds)
 }

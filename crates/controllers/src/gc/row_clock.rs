@@ -7,7 +7,7 @@ const MARKS_MAX: usize = 2_048;
 /// The current time and a history of observed indexes.
 #[derive(Debug, Clone, Default)]
 pub struct Ages {
-    wall_ns: i64,
+    pub(super) wall_ns: i64,
     /// Index and monotonic ns, oldest first.
     marks: Vec<(u64, i64)>,
 }

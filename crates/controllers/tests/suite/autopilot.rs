@@ -59,3 +59,11 @@ fn longest_unresponsive_server_is_removed_first() {
     let first = (1..=10).find_map(|second| autopilot.check(second * 1_000, &two, &config));
     assert_eq!(first, Some(6));
 }
+
+#[test]
+fn a_silent_server_that_joins_again_at_once_gets_its_time_again() {
+    let (config, mut autopilot) = (AutopilotConfiguration::initial(), Autopilot::default());
+    let one_silent = servers(&[true, true, true, false]);
+    let removals = (0..30).filter(|second| autopilot.check(second * 1_000, &one_silent, &config).is_some());
+    assert_eq!(removals.collect::<Vec<_>>(), [10, 21]);
+}

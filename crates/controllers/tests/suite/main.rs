@@ -14,5 +14,7 @@ mod eval_broker;
 mod evaluations;
 mod health;
 mod heartbeat;
+mod notifications;
 mod periodic;
+mod pins;
 mod turns;

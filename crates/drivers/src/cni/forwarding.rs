@@ -13,7 +13,7 @@ use super::Settings;
 use super::plugin::PATH;
 
 /// The chain has Nomad's name, because operators add rules of their own to it.
-pub(super) const CHAIN: &str = "NOMAD-ADMIN";
+pub(crate) const CHAIN: &str = "NOMAD-ADMIN";
 /// How long `iptables` waits for another program's lock.
 const LOCK_WAIT_SECONDS: &str = "60";
 

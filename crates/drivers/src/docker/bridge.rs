@@ -12,6 +12,8 @@ use crate::network::BridgeNetwork;
 
 /// The engine's default network.
 const DEFAULT_NETWORK: &str = "default";
+/// The option that names a network's device.
+const DEVICE: &str = "com.docker.network.bridge.name";
 
 /// Ensures that the network exists and returns its name.
 pub(super) async fn provide(client: &bollard::Docker, asked: &BridgeNetwork) -> Result<String, Error> {
@@ -44,7 +46,7 @@ pub(super) async fn provide(client: &bollard::Docker, asked: &BridgeNetwork) -> 
         name: name.clone(),
         driver: Some("bridge".to_owned()),
         // Give the host's bridge device the same name, as Nomad does.
-        options: Some(HashMap::from([("com.docker.network.bridge.name".to_owned(), name.clone())])),
+        options: Some(HashMap::from([(DEVICE.to_owned(), name.clone())])),
         ipam,
         ..NetworkCreateRequest::default()
     };
@@ -56,6 +58,19 @@ pub(super) async fn provide(client: &bollard::Docker, asked: &BridgeNetwork) -> 
 }
 
 impl super::Docker {
+    /// The id and the device of the default network; both are empty without one. `None` if the engine does not say.
+    pub(crate) async fn default_bridge(&self) -> Option<(String, String)> {
+        let client = self.engine.client().ok()?;
+        let asked = client.inspect_network("bridge", None::<InspectNetworkOptions>);
+        match tokio::time::timeout(super::fingerprint::TIMEOUT, asked).await.ok()? {
+            Ok(network) => {
+                let device = network.options.and_then(|mut options| options.remove(DEVICE));
+                Some((network.id.unwrap_or_default(), device.unwrap_or_default()))
+            }
+            Err(error) => (status(&error) == Some(404)).then(Default::default),
+        }
+    }
+
     /// The network's IPv4 subnet and gateway; each is empty if the engine names none.
     pub async fn bridge_range(&self, asked: &BridgeNetwork) -> Result<(String, String), Error> {
         let client = self.engine.client()?;

@@ -119,7 +119,7 @@ fn host_config(
         dns: own(dns.servers),
         dns_search: own(dns.searches),
         dns_options: own(dns.options),
-        extra_hosts: own(reader.texts("extra_hosts")?),
+        extra_hosts: own(names::extra_hosts(task, reader)?),
         group_add: some(reader.texts("group_add")?),
         security_opt: some(security),
         readonly_rootfs: Some(reader.flag("readonly_rootfs")?),

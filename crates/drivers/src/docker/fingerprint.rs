@@ -7,9 +7,8 @@ use bollard::errors::Error;
 use model::node::DriverInfo;
 use sorting::SliceOrder;
 
-use super::NAME;
-use super::engine::{Engine, explain};
-use super::plugin_config::Settings;
+use super::engine::explain;
+use super::{Docker, NAME};
 use crate::healthy_info;
 
 /// The CNI plugins that the scheduler requires for bridge networking. Docker does their work, so the node advertises
@@ -17,10 +16,10 @@ use crate::healthy_info;
 pub const BRIDGE_PLUGINS: [&str; 5] = ["bridge", "firewall", "host-local", "loopback", "portmap"];
 /// The plugin version that is advertised.
 pub const PLUGIN_VERSION: &str = "1.0.0";
-const TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(super) async fn probe(engine: &Engine, settings: &Settings, now_ns: i64) -> DriverInfo {
-    let asked = tokio::time::timeout(TIMEOUT, ask(engine, settings)).await;
+pub(super) async fn probe(docker: &Docker, now_ns: i64) -> DriverInfo {
+    let asked = tokio::time::timeout(TIMEOUT, ask(docker)).await;
     let (detected, why) = match asked {
         Ok(Ok(attributes)) => return DriverInfo { attributes, ..healthy_info(NAME, now_ns) },
         Ok(Err(error @ Error::SocketNotFoundError(_))) => (false, explain(&error)),
@@ -29,16 +28,18 @@ pub(super) async fn probe(engine: &Engine, settings: &Settings, now_ns: i64) -> 
     };
     DriverInfo {
         detected,
-        health_description: settings.worded(why),
+        health_description: docker.settings.worded(why),
         update_time_ns: now_ns,
         ..DriverInfo::default()
     }
 }
 
-async fn ask(engine: &Engine, settings: &Settings) -> Result<BTreeMap<String, String>, Error> {
+async fn ask(docker: &Docker) -> Result<BTreeMap<String, String>, Error> {
+    let Docker { engine, settings, data_dir, .. } = docker;
     let client = engine.client()?;
     let version = client.version().await?;
     let info = client.info().await?;
+    *data_dir.lock() = info.docker_root_dir.as_ref().map(Into::into);
     if settings.is_podman {
         return Ok(super::podman::attributes(version.version.unwrap_or_default(), &info));
     }

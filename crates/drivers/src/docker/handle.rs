@@ -262,6 +262,10 @@ impl TaskHandle for Container {
         .boxed()
     }
 
+    fn oom_kills(&self) -> u64 {
+        self.pid.map_or(0, |pid| super::cgroups::of(&self.id, pid).oom_kills())
+    }
+
     fn pid(&self) -> Option<i32> {
         self.pid
     }

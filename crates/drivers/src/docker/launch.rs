@@ -61,8 +61,9 @@ impl Docker {
         }
         log_task!(trace, task, container = id, "container started");
         let found = with_retry(|| self.engine.inspect(&id)).await.ok();
+        let pid = found.as_ref().and_then(pid_of);
         let address = found.and_then(|found| address::of(&found, &options));
-        Ok(Container::attach(&self.engine, task, &id, None, address, self.policy(task)))
+        Ok(Container::attach(&self.engine, task, &id, pid, address, self.policy(task)))
     }
 
     /// The whole request, with the files and mounts that it names in place.

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use super::task_options::Options;
 use crate::config_reader::{ConfigError, ConfigReader};
 use crate::name_files::NameFile;
-use crate::{Dns, SharedNetwork, TaskConfig, TaskNetwork};
+use crate::{Dns, SharedNetwork, TaskConfig, TaskNetwork, hosts_file};
 
 /// In `extra_hosts`, this stands for the machine's address on the engine's default bridge.
 pub(super) const HOST_GATEWAY: &str = "host-gateway";
@@ -37,6 +37,26 @@ pub(super) fn dns(task: &TaskConfig, reader: &ConfigReader) -> Result<Dns, Confi
     Ok(own.or(&if shared(task, reader).is_some() { Dns::of_task(task) } else { task.dns.clone() }))
 }
 
+/// True in the group's network and in Docker's default one. In a named network, the engine has names of its own.
+pub(super) fn takes_short_names(task: &TaskConfig, options: &Options) -> bool {
+    let reader = &options.reader;
+    let is_default = options.podman.is_none()
+        && reader.text("network_mode").is_ok_and(|mode| matches!(mode.as_str(), "" | "default" | "bridge"));
+    (is_default || shared(task, reader).is_some())
+        && dns(task, reader).is_ok_and(|dns| hosts_file::is_wanted(task, &dns))
+}
+
+/// What the engine adds to its own file: the job's hosts, and the short names that those leave free.
+pub(super) fn extra_hosts(task: &TaskConfig, reader: &ConfigReader) -> Result<Vec<String>, ConfigError> {
+    let mut hosts = reader.texts("extra_hosts")?;
+    let own: Vec<_> = hosts.iter().filter_map(|text| text.split([':', '=']).next()).collect();
+    let line = format!(":: {} {}", reader.text("hostname")?, own.join(" "));
+    hosts.extend(
+        hosts_file::first_entries(task, &line).iter().map(|(name, address)| format!("{name}:{address}")),
+    );
+    Ok(hosts)
+}
+
 /// The files of a container that [`joins`] a network. `gateway` is the address of [`HOST_GATEWAY`].
 pub(super) fn files(
     task: &TaskConfig,
@@ -59,7 +79,7 @@ pub(super) fn files(
     });
     let extra: Vec<_> = extra.collect::<Result<_, _>>()?;
     match shared(task, reader) {
-        Some(network) => files.push(NameFile::hosts(network, &extra)),
+        Some(network) => files.push(NameFile::hosts(network, &extra).with_short_names(task)),
         None if !extra.is_empty() => files.push(NameFile::hosts(&SharedNetwork::default(), &extra)),
         None => {}
     }

@@ -8,6 +8,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use nix::sys::signal::Signal;
 use supervisor::ExitResult;
+use supervisor::cgroups::Cgroups;
 use supervisor::files::{self, ExitRecord, SOCKET, StartRecord};
 use supervisor::wire::{LINE_MAX, Request, State};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader, Lines, Take};
@@ -32,6 +33,7 @@ const LINES_MAX: u64 = 64;
 pub(super) struct SupervisedTask {
     generation: u64,
     pid: Option<i32>,
+    groups: Cgroups,
     exit: watch::Receiver<Option<ExitRecord>>,
     requests: mpsc::Sender<Request>,
 }
@@ -45,7 +47,13 @@ impl SupervisedTask {
         let attendant =
             SupervisorLink { dir: task.dirs.control.clone(), generation, exit: exit_sender, last: None };
         runtime::task::spawn(runtime::task::vital("task-exit", attendant.run(waiting)));
-        Arc::new(SupervisedTask { generation, pid: start.task.map(|task| task.pid), exit, requests })
+        Arc::new(SupervisedTask {
+            generation,
+            pid: start.task.map(|task| task.pid),
+            groups: start.groups,
+            exit,
+            requests,
+        })
     }
 
     /// Creates a handle for a task that has exited.
@@ -56,7 +64,13 @@ impl SupervisedTask {
         }
         let (_, receiver) = watch::channel(Some(exit.clone()));
         let (requests, _) = mpsc::channel(1);
-        Arc::new(SupervisedTask { generation: exit.generation, pid: None, exit: receiver, requests })
+        Arc::new(SupervisedTask {
+            generation: exit.generation,
+            pid: None,
+            groups: Cgroups::default(),
+            exit: receiver,
+            requests,
+        })
     }
 
     /// Creates a handle for a task whose supervisor died without an exit record.
@@ -121,6 +135,10 @@ impl TaskHandle for SupervisedTask {
 
     fn acknowledge(&self) -> BoxFuture<'_, ()> {
         self.request(Request::Acknowledge { generation: self.generation }).map(drop).boxed()
+    }
+
+    fn oom_kills(&self) -> u64 {
+        self.groups.oom_kills()
     }
 
     fn pid(&self) -> Option<i32> {

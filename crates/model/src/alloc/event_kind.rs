@@ -41,6 +41,10 @@ crate::keywords! {
         TemplateDataMissing = "Template Data Missing",
         Terminated = "Terminated",
         UnusedKey = "Unused Key",
+        /// A proxy of the mesh no longer has an upstream whose calls keep failing.
+        UpstreamAvailable = "Upstream Available",
+        /// A proxy's calls keep failing. The word avoids "fail", which an older server takes for the cause of a crash.
+        UpstreamUnavailable = "Upstream Unavailable",
         Volume = "Volume",
         WaitingForShutdownDelay = "Waiting for shutdown delay",
         WaitingForUnmounts = "Waiting for Unmounts",

@@ -98,7 +98,7 @@ impl Allocation {
             return false;
         }
         if self.desired_status != DesiredStatus::Run {
-            return !self.task_states.is_empty() && self.task_states.values().all(has_ended_by_itself);
+            return self.has_done_its_work();
         }
         // The agent has stopped it for `stop_on_client_after` if no main task has come to its own end.
         let is_abandoned = |group: &TaskGroup| {

@@ -62,6 +62,12 @@ impl Allocation {
         self.index().is_some_and(|index| index < count) || self.is_of(job) && !self.is_canary()
     }
 
+    /// True if a lower count has kept it instead of an allocation with a lower index.
+    pub fn is_kept_beyond_count(&self) -> bool {
+        !self.is_canary()
+            && self.group().is_some_and(|group| self.index() >= Some(group.count.unsigned_abs()))
+    }
+
     /// Since when it has been `unknown`, ns since 1970; `None` if it has another status.
     pub fn unknown_since_ns(&self) -> Option<i64> {
         let change = self.status_changes.last().filter(|_| self.client_status == ClientStatus::Unknown)?;

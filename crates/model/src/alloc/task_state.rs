@@ -56,11 +56,35 @@ impl TaskState {
         last.filter(|event| event.kind == TemplateDataMissing)
     }
 
-    /// Adds an event, dropping the oldest beyond [`TASK_EVENTS_MAX`]. That of [`Self::missing_data`] stays.
+    /// The event which says that calls through this proxy keep failing, unless that has ended or it has started again.
+    pub fn failing_upstreams(&self) -> Option<&TaskEvent> {
+        use crate::EventKind::{Started, UpstreamAvailable, UpstreamUnavailable};
+        let last = self
+            .events
+            .iter()
+            .rfind(|event| matches!(event.kind, Started | UpstreamAvailable | UpstreamUnavailable));
+        last.filter(|event| event.kind == UpstreamUnavailable)
+    }
+
+    /// The event which says that the predecessor's disk could not be migrated, unless a user has restarted the task since.
+    pub fn lost_disk(&self) -> Option<&TaskEvent> {
+        use crate::EventKind::{EphemeralDisk, RestartSignaled};
+        let last = self.events.iter().rfind(|event| match event.kind {
+            EphemeralDisk => event.display_message.starts_with(TaskEvent::EMPTY_DISK),
+            RestartSignaled => event.display_message.starts_with(TaskEvent::BY_USER),
+            _ => false,
+        });
+        last.filter(|event| event.kind == EphemeralDisk)
+    }
+
+    /// Adds an event, dropping the oldest beyond [`TASK_EVENTS_MAX`]. Those of [`Self::missing_data`],
+    /// [`Self::failing_upstreams`] and [`Self::lost_disk`] stay.
     pub fn push(&mut self, event: TaskEvent) {
         self.events.push(event);
         while self.events.len() > TASK_EVENTS_MAX {
-            self.events.remove(usize::from(self.missing_data() == self.events.first()));
+            let kept = [self.missing_data(), self.failing_upstreams(), self.lost_disk()];
+            let oldest = self.events.iter().position(|event| !kept.contains(&Some(event)));
+            self.events.remove(oldest.unwrap_or(0));
         }
     }
 }

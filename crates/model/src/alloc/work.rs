@@ -22,6 +22,13 @@ impl Allocation {
         self.leaving() == Some(Leaving::Finished) && !self.ran_out_of_time()
     }
 
+    /// True if the tasks of its batch work have all come to their own end. Its node may still be unmounting its volumes.
+    pub fn has_done_its_work(&self) -> bool {
+        self.job.kind.runs_to_completion()
+            && !self.task_states.is_empty()
+            && self.task_states.values().all(has_ended_by_itself)
+    }
+
     /// True if `max_run_duration` has ended it while more was left to do than to stop its sidecars.
     pub fn ran_out_of_time(&self) -> bool {
         let is_through = |group: &TaskGroup| {

@@ -25,6 +25,12 @@ impl Job {
         })
     }
 
+    /// A key that servers before release 0.5 would drop, if the job has one.
+    pub fn key_of_release_0_5(&self) -> Option<&'static str> {
+        let mut volumes = self.task_groups.iter().flat_map(|group| group.volumes.values());
+        volumes.any(|volume| volume.shared).then_some("volume.shared")
+    }
+
     /// Adds each group's implied constraints, unless they are already present.
     pub fn add_implied_constraints(&mut self) {
         for group in &mut self.task_groups {

@@ -1,25 +1,29 @@
 //! What a group says about moving and restarting its allocations.
 
-use super::{ChangeMode, TaskGroup};
-use crate::job::VolumeKind;
+use super::{ChangeMode, Store, TaskGroup};
 
 impl TaskGroup {
     pub fn asks_for_surge(&self) -> bool {
         self.migrate.as_ref().is_some_and(|migrate| migrate.surge)
     }
 
-    /// Why an allocation and its replacement on another node cannot run at once, as the end of a sentence.
+    /// Why an allocation and its replacement on another node cannot run at once, as the end of a sentence. Apply asks
+    /// this, so a new obstacle needs a feature level.
     pub fn surge_obstacle(&self) -> Option<String> {
         if let Some(claim) = self.csi_claims(0).find(|claim| !claim.goes_with(claim, false)) {
             return Some(format!("volume \"{}\" is for a single writer or a single node", claim.name));
         }
-        let mut volumes = self.volumes.iter().filter(|(_, volume)| volume.kind != VolumeKind::Csi);
-        let is_bound = |mode: &str| mode == "single-node-single-writer";
-        if let Some((name, _)) = volumes.find(|(_, volume)| volume.sticky || is_bound(&volume.access_mode)) {
-            return Some(format!("volume \"{name}\" is sticky or for a single writer"));
-        }
-        let copies = "ephemeral_disk.migrate copies the data only after the old allocation has ended";
-        self.ephemeral_disk.migrate.then(|| copies.to_owned())
+        self.data().into_iter().find_map(|data| match data.store {
+            Store::HostVolume { label, request }
+                if request.sticky || request.access_mode == "single-node-single-writer" =>
+            {
+                Some(format!("volume \"{label}\" is sticky or for a single writer"))
+            }
+            Store::Disk { migrates: true } => Some(
+                "ephemeral_disk.migrate copies the data only after the old allocation has ended".to_owned(),
+            ),
+            _ => None,
+        })
     }
 
     /// What a user has to know about this group's `surge`, as a sentence.

@@ -18,6 +18,9 @@ wire! {
         "PerAlloc" per_alloc: bool,
         /// If true, no task can write to the volume.
         "ReadOnly" read_only: bool,
+        /// If true, this host volume has the same files on every node, as a network file system does. A protected group
+        /// may then move. Nomad does not have this.
+        "Shared" shared: bool = empty,
         /// The name of the host volume on the node, or the id of the CSI volume.
         "Source" source: String,
         /// If true, the successors of an allocation get the same dynamic volume.

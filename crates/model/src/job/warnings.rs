@@ -87,6 +87,13 @@ impl TaskGroup {
                 claim.name
             ));
         }
+        for volume in self.pinning_volumes().filter(|volume| has_canaries && !volume.allows_many_writers()) {
+            warnings.add(format!(
+                "The group is protected and writes host volume {:?}, so a canary waits for as long as the allocation \
+                 that it should replace runs. Remove canary from the update block.",
+                volume.source
+            ));
+        }
         if has_canaries && (self.ephemeral_disk.sticky || self.ephemeral_disk.migrate) {
             warnings.add(
                 "A canary runs beside the allocation that it will replace, so it begins with an empty disk despite \

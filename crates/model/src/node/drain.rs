@@ -38,10 +38,12 @@ pub struct DrainStrategy {
 impl DrainStrategy {
     /// True if it stops this allocation only for a replacement on another node.
     pub fn spares(&self, alloc: &Allocation) -> bool {
-        self.deadline_ns >= 0
-            && !alloc.terminal()
-            && alloc.is_protected()
-            && !self.unprotected.contains(&alloc.job_key())
+        !alloc.terminal() && alloc.is_protected() && !self.unprotects(&alloc.job_key())
+    }
+
+    /// True if the operator has overruled the job's protection, with `-force` or `-unprotect`.
+    pub fn unprotects(&self, job: &JobKey) -> bool {
+        self.deadline_ns < 0 || self.unprotected.contains(job)
     }
 
     /// True if the remaining allocations must be stopped now.

@@ -1,14 +1,19 @@
 //! Which running agent holds a node's id, and which agents are copies of it. See `docs/internals/node-identity.md`.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::Node;
+use crate::injected_faults::{self, Bug};
 
 /// The most copies that a node lists. One that has left the list still knows that it was refused.
 pub const COPIES_MAX: usize = 16;
 /// The most marks that an agent keeps and shows.
 pub const MARKS_MAX: usize = 256;
+/// How long a new agent waits while a server cannot be asked. A holder leaves a silent server within this time.
+pub const SERVER_PATIENCE: Duration = Duration::from_secs(9);
 
 /// One run of an agent, as the servers store it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
@@ -47,7 +52,46 @@ pub enum ClaimVerdict {
     Copy,
 }
 
+/// What the servers have found when they pinged a node's other agents.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Pings {
+    Answered,
+    Unanswered,
+    /// No agent has answered, and for this long one of the servers could not be asked.
+    ServerSilent(Duration),
+}
+
+/// Whether an agent may register as its node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Admission {
+    Admitted,
+    /// It is a copy.
+    Refused,
+    /// It has to try again.
+    Undecided,
+}
+
 impl Claim {
+    /// The pings matter only for a [successor](ClaimVerdict::Successor).
+    pub fn admission(&self, node: Option<&Node>, pings: Pings) -> Admission {
+        match (self.verdict(node), pings) {
+            (ClaimVerdict::Copy, _) | (ClaimVerdict::Successor, Pings::Answered) => Admission::Refused,
+            (ClaimVerdict::Successor, Pings::ServerSilent(time))
+                if time < SERVER_PATIENCE
+                    && node.is_some_and(|node| self.waits_for_holder(node))
+                    && !injected_faults::is_active(Bug::SilentServerAdmitsCopy) =>
+            {
+                Admission::Undecided
+            }
+            (ClaimVerdict::Holder | ClaimVerdict::Successor, _) => Admission::Admitted,
+        }
+    }
+
+    /// True if the node's holder may only be between two sessions, and gets time to answer.
+    pub fn waits_for_holder(&self, node: &Node) -> bool {
+        !self.is_restart && !node.is_unreachable()
+    }
+
     /// `node` is `None` if the servers do not know the id.
     pub fn verdict(&self, node: Option<&Node>) -> ClaimVerdict {
         let holder = node.and_then(|node| node.holder.as_deref());
@@ -63,6 +107,8 @@ impl Claim {
         };
         // A refusal from before the holder's mark does not count, because an operator has overruled it.
         let copies = node.into_iter().flat_map(|node| &node.copies).map(|copy| copy.run);
+        // Without a holder, a listed run among the marks may be that of the machine from which this one has taken over.
+        let copies = copies.filter(|run| holder.is_some() || *run == self.run);
         match copies.chain([self.refused]).any(|run| run == self.run || since_holder.contains(&run)) {
             true => ClaimVerdict::Copy,
             false => ClaimVerdict::Successor,
@@ -77,9 +123,13 @@ impl Claim {
         own.unwrap_or_else(|| self.entry(holder.map(|holder| holder.run), address))
     }
 
-    /// The entry for the node's list of copies. It replaces that of an earlier run of the same copy.
-    pub fn as_copy(&self, node: &Node, address: &str) -> NodeAgent {
-        self.entry(node.copies.iter().map(|copy| copy.run).rfind(|run| self.marks.contains(run)), address)
+    /// The entry that the node's list of copies lacks, if any. It replaces that of an earlier run of the same copy.
+    pub fn to_list(&self, node: &Node, address: &str) -> Option<NodeAgent> {
+        let earlier = node.copies.iter().map(|copy| copy.run).rfind(|run| self.marks.contains(run));
+        // More copies than the list holds would push each other out, with a write each time.
+        let has_room = node.copies.len() < COPIES_MAX || earlier.is_some() || self.refused.is_nil();
+        let is_new = node.copies.iter().all(|known| known.run != self.run);
+        (has_room && is_new).then(|| self.entry(earlier, address))
     }
 
     fn entry(&self, follows: Option<Uuid>, address: &str) -> NodeAgent {
@@ -89,9 +139,22 @@ impl Claim {
 }
 
 impl Node {
+    pub(super) fn holder_address(&self) -> &str {
+        self.holder.as_ref().map_or(&self.http_addr, |holder| &holder.address)
+    }
+
     /// Tells an operator of a copy at this address, and what to do.
     pub fn copy_advice(&self, address: &str) -> String {
-        let holder = self.holder.as_ref().map_or(&self.http_addr, |holder| &holder.address);
+        // The usual advice would remove the data of what is probably the real machine.
+        if self.awaits_admission() {
+            return format!(
+                "{} The agent at {address} has the same id, and may be that former machine. It is refused, and its \
+                 tasks run on. `drover node copies {}` shows how to give the node back to it.",
+                self.admission_advice(),
+                self.id.short()
+            );
+        }
+        let holder = self.holder_address();
         format!(
             "The agent at {address} is a copy of client {} at {holder}, and starts nothing. {NEW_ID_ADVICE} \
              `drover node copies {}` has the other choices.",
@@ -103,4 +166,5 @@ impl Node {
 
 /// How a copy becomes a node of its own.
 pub const NEW_ID_ADVICE: &str = "To give it an id of its own, stop it, run it once with -end-tasks, and remove \
-    `client` and `alloc` from its data directory.";
+    `client` and `alloc` from its data directory. If it has a directory `cluster` there, run `drover cluster reset` \
+    and join again instead.";

@@ -63,7 +63,7 @@ wire! {
     }
 }
 
-/// Binds an allocation name to a sticky volume, so that replacements return to it.
+/// Binds an allocation name to a host volume that is sticky or that a protected group writes, so that replacements return to it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct VolumeClaim {
@@ -88,6 +88,18 @@ impl VolumeClaim {
         let named = format!("{node} {job_create_index} {create_index} {namespace}\0{alloc_name}\0{volume}");
         let digest = codec::digest(named.as_bytes());
         uuid::Builder::from_random_bytes(std::array::from_fn(|at| digest[at])).into_uuid().to_string()
+    }
+
+    /// The index in the allocation's name.
+    pub fn index(&self) -> u64 {
+        let digits = self.alloc_name.rsplit_once('[').and_then(|(_, rest)| rest.strip_suffix(']'));
+        digits.and_then(|digits| digits.parse().ok()).unwrap_or(0)
+    }
+
+    /// The command that deletes the claim, in backticks.
+    pub fn release_command(&self, node: NodeId) -> String {
+        let flag = crate::namespace::command_flag(&self.namespace);
+        format!("`drover volume claim delete {flag}{:.8}`", self.id(node))
     }
 
     /// The name of the task group.
@@ -196,6 +208,19 @@ impl Node {
             |volume: &DynamicVolume| volume.namespace == namespace && volume.modes(request).next().is_some();
         self.host_volumes.get(name).is_some_and(|volume| request.read_only || !volume.read_only)
             && self.dynamic_volumes.get(name).is_none_or(allowed)
+    }
+
+    /// True if `sticky` binds this request to the named volume. As in Nomad, it does nothing for a static one.
+    pub fn keeps_sticky(&self, name: &str, request: &VolumeRequest) -> bool {
+        request.sticky && self.dynamic_volumes.contains_key(name)
+    }
+
+    /// The claims that pass to `next`, which takes this node's place. Those on a deleted dynamic volume end. A static
+    /// volume may be missing from the configuration by mistake, so its claims stay.
+    pub fn claims_kept_by(&self, next: &Node) -> Vec<VolumeClaim> {
+        let is_deleted =
+            |name| self.dynamic_volumes.contains_key(name) && !next.dynamic_volumes.contains_key(name);
+        self.volume_claims.iter().filter(|claim| !is_deleted(&claim.volume)).cloned().collect()
     }
 
     /// Finds a volume that both `wanted` and `held` write to, where either requires a single writer.

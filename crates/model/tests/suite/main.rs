@@ -7,6 +7,7 @@ mod cores;
 mod cron;
 mod csi_clash;
 mod csi_update;
+mod data;
 mod devices;
 mod extra_claims;
 mod fit;

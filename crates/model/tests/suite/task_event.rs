@@ -18,3 +18,20 @@ fn decoded_events_share_their_facts_until_one_changes() {
     assert!(!first.fails_task && !again(3).fails_task);
     assert!(decode::<TaskEvent>(&encode(&second)).unwrap().fails_task);
 }
+
+#[test]
+fn a_lost_disk_is_remembered_until_a_user_restarts_the_task() {
+    let event = |kind, text: &str| model::TaskEvent::new(kind, 1, text.to_owned());
+    let mut task = model::alloc::task_state::TaskState::default();
+    task.push(event(model::EventKind::EphemeralDisk, "Started with empty directories: node a is gone"));
+    for is_lost in [true, false] {
+        for _ in 0..20 {
+            task.push(event(
+                model::EventKind::RestartSignaled,
+                "Template with change_mode restart re-rendered",
+            ));
+            assert_eq!(task.lost_disk().is_some(), is_lost);
+        }
+        task.push(event(model::EventKind::RestartSignaled, "User requested task to restart"));
+    }
+}

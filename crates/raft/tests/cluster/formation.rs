@@ -130,6 +130,30 @@ async fn a_server_that_moved_tells_the_others() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_copy_of_a_running_server_starts_only_when_an_operator_lets_it() {
+    let mut servers = three([0, 1, 2], |_| {}).await;
+    write(&servers, noop()).await;
+    settle(&servers).await;
+    let mut copy = Server::new("one", 3).await.seeds(&[servers[1].addr.clone(), servers[2].addr.clone()]);
+    servers[0].stop().await;
+    let mut cp = std::process::Command::new("cp");
+    assert!(
+        cp.arg("-a").arg(servers[0].dir.path().join("data")).arg(copy.dir.path()).status().unwrap().success()
+    );
+    servers[0].start().await;
+    assert!(matches!(copy.try_start().await, Err(StartError::Copy { .. })));
+
+    servers[0].stop().await;
+    let Err(StartError::Copy { mark, .. }) = copy.try_start().await else { panic!("the copy has started") };
+    std::fs::remove_file(mark).unwrap();
+    copy.start().await;
+    servers[0] = copy;
+    write(&servers, noop()).await;
+    settle(&servers).await;
+    stop_all(&mut servers).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn unequal_bootstrap_expect_forms_no_cluster_until_corrected() {
     let mut servers = vec![Server::new("one", 2).await, Server::new("two", 3).await];
     let seed = vec![servers[0].addr.clone()];

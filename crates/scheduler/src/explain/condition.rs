@@ -1,96 +1,105 @@
-//! The one answer that all readers give: what the state shows at this moment, or else what the leader has stored.
+//! The one answer that all readers give: what the state shows at this moment, and what the leader has stored.
 
-use model::condition::{Condition, ConditionKind, Subject, skew_in_words};
+use model::condition::{ConditionKind, Conditions, Fault, Subject};
+use model::node::Eligibility;
 use model::{Job, Node, NodeStatus};
 use state::State;
 
 use super::defect::{lost_address, unseen_task};
 use super::wording::quoted;
-use super::{Health, reason};
+use super::{Health, history, reason};
+
+const SENTENCES_MAX: usize = 10;
 
 /// Why a job needs attention, if it does.
-pub fn job_condition(state: &State, job: &Job) -> Option<Condition> {
-    let key = job.key();
-    let evident = match Health::evident(state, job, state.job_summary(&key)?) {
-        Health::Needs(kind) => Some((kind, reason::of_evident(state, job, kind))),
-        health if health.is_at_rest() => return None,
-        _ => None,
-    };
-    with_stored(state, &Subject::Job(key), evident)
+pub fn job_condition(state: &State, job: &Job) -> Option<Conditions> {
+    Health::evident(state, job, state.job_summary(&job.key())?)
+        .conditions(state, job, |kind| reason::of_evident(state, job, kind))
 }
 
-/// Why a node needs attention, if it does.
-pub fn node_condition(state: &State, node: &Node) -> Option<Condition> {
-    with_stored(state, &Subject::Node(node.id), node_fault(state, node))
-}
-
-/// Joins what is `evident` now, with its reason, and the subject's stored condition.
-pub fn with_stored(
-    state: &State,
-    subject: &Subject,
-    evident: Option<(ConditionKind, String)>,
-) -> Option<Condition> {
-    let stored = state.condition(subject);
-    match evident {
-        Some((kind, reason)) if !stored.is_some_and(|stored| is_worse(stored, kind)) => Some(Condition {
-            kind,
-            reason,
-            since_ns: stored.map_or(0, |stored| stored.since_ns),
-            ..Condition::default()
-        }),
-        _ => stored.cloned(),
+impl Health {
+    /// Joins this evident health and the job's stored conditions.
+    pub(super) fn conditions(
+        self,
+        state: &State,
+        job: &Job,
+        reason: impl FnOnce(ConditionKind) -> String,
+    ) -> Option<Conditions> {
+        let evident = match self {
+            _ if self.is_at_rest() || history::is_superseded(state, job) => return None,
+            Health::Needs(kind) => Some(Fault { kind, reason: reason(kind) }),
+            _ => None,
+        };
+        Conditions::present(state.condition(&Subject::Job(job.key())), evident)
     }
 }
 
-pub(super) fn is_worse(stored: &Condition, evident: ConditionKind) -> bool {
-    stored.well_since_ns == 0 && stored.kind < evident
+/// Why a node needs attention, if it does.
+pub fn node_condition(state: &State, node: &Node) -> Option<Conditions> {
+    Conditions::present(state.condition(&Subject::Node(node.id)), node_faults(state, node))
 }
 
-/// The worst that is wrong with a node now, and the reason.
-pub fn node_fault(state: &State, node: &Node) -> Option<(ConditionKind, String)> {
-    let (name, skew) = (&node.name, node.clock_skew_seconds());
-    let mut live = state.allocs_of_node(node.id).filter(|alloc| !alloc.terminal());
-    Some(if let Some(copy) = node.copies.last() {
-        let silence =
-            if node.is_unreachable() { " The client itself has stopped sending heartbeats." } else { "" };
-        (ConditionKind::Copied, node.copy_advice(&copy.address) + silence)
-    } else if node.is_unreachable() {
-        let kind =
-            if node.status == NodeStatus::Down { ConditionKind::Down } else { ConditionKind::Disconnected };
-        (kind, format!("Client {name} has stopped sending heartbeats."))
-    } else if !node.trouble.is_empty() {
-        (ConditionKind::CannotWrite, format!("Client {name} starts no tasks. {}.", quoted(&node.trouble)))
-    } else if let Some(task) = state
-        .allocs_of_node(node.id)
-        .filter(|alloc| alloc.occupies())
-        .find_map(|alloc| unseen_task(state, alloc))
+/// All that is wrong with a node now, with its warnings.
+pub fn node_faults(state: &State, node: &Node) -> Vec<Fault> {
+    let name = &node.name;
+    // What a silent node has reported may be long over.
+    let mut faults = if node.is_unreachable() { vec![silence(node)] } else { while_connected(state, node) };
+    let mut add = |kind, reason| faults.push(Fault { kind, reason });
+    if let Some(copy) = node.copies.last() {
+        add(ConditionKind::Copied, node.copy_advice(&copy.address));
+    } else if node.awaits_admission() && !node.is_unreachable() {
+        add(ConditionKind::Copied, node.admission_advice());
+    }
+    if node.drain.is_some() {
+        add(ConditionKind::Draining, format!("The allocations of client {name} are moving to others."));
+    } else if node.eligibility == Eligibility::Ineligible
+        || node.status == NodeStatus::Initializing
+        || node.is_awaited()
     {
-        (
-            ConditionKind::Unknown,
-            format!(
-                "Client {name} has tasks of the driver {}, which is off or does not answer.",
-                task.driver
-            ),
-        )
-    } else if let Some(address) = live.find_map(|alloc| lost_address(state, alloc)) {
-        let reason =
-            format!("Client {name} no longer has the address {address}, which allocations still use.");
-        (ConditionKind::AddressChanged, reason)
-    } else if skew != 0 {
-        (
-            ConditionKind::ClockOff,
-            format!("The clock of client {name} is {} its server's.", skew_in_words(skew)),
-        )
-    } else if let Some(why) = node.attributes.get(model::condition::FAILING_SINK) {
-        (ConditionKind::LogsStuck, format!("Client {name} cannot send its tasks' output to {}.", quoted(why)))
-    } else if node.drain.is_some() {
-        (ConditionKind::Draining, format!("The allocations of client {name} are moving to others."))
-    } else if !node.ready() {
-        (
-            ConditionKind::Ineligible,
-            format!("Client {name} takes no new allocations. Those that it has keep running."),
-        )
-    } else {
-        return None;
-    })
+        let reason = format!("Client {name} takes no new allocations. Those that it has keep running.");
+        add(ConditionKind::Ineligible, reason);
+    }
+    faults
+}
+
+fn silence(node: &Node) -> Fault {
+    let kind =
+        if node.status == NodeStatus::Down { ConditionKind::Down } else { ConditionKind::Disconnected };
+    let name = &node.name;
+    let mut reason = format!("Client {name} has stopped sending heartbeats.");
+    if !node.dynamic_volumes.is_empty() || !node.volume_claims.is_empty() {
+        reason += &format!(
+            " If you have reinstalled it, `drover node reclaim {name}` gives it back its host volumes."
+        );
+    }
+    Fault { kind, reason }
+}
+
+fn while_connected(state: &State, node: &Node) -> Vec<Fault> {
+    let name = &node.name;
+    let mut faults = node.faults();
+    for fault in &mut faults {
+        // One limit for the whole text would cut off the later remedies.
+        let text = Vec::from_iter(fault.reason.splitn(SENTENCES_MAX, ". ").map(quoted)).join(". ");
+        fault.reason = match fault.kind {
+            ConditionKind::CannotWrite => format!("Client {name} starts no tasks. {text}."),
+            ConditionKind::ClockOff => format!("The clock of client {name} is {text} its server's."),
+            ConditionKind::LogsStuck => format!("Client {name} cannot send its tasks' output to {text}."),
+            _ => format!("Client {name}: {text}."),
+        };
+    }
+    let mut occupying = state.allocs_of_node(node.id).filter(|alloc| alloc.occupies());
+    faults.extend(occupying.find_map(|alloc| unseen_task(state, alloc)).map(|task| Fault {
+        kind: ConditionKind::Unknown,
+        reason: format!(
+            "Client {name} has tasks of the driver {}, which is off or does not answer.",
+            task.driver
+        ),
+    }));
+    let mut live = state.allocs_of_node(node.id).filter(|alloc| !alloc.terminal());
+    faults.extend(live.find_map(|alloc| lost_address(state, alloc)).map(|address| Fault {
+        kind: ConditionKind::AddressChanged,
+        reason: format!("Client {name} no longer has the address {address}, which allocations still use."),
+    }));
+    faults
 }

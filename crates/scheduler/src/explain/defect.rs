@@ -7,6 +7,9 @@ use state::State;
 use super::checks::{FailingCheck, failing_checks, is_judged_by_checks};
 use super::wording::quoted;
 
+const PROXIES_SHOWN: usize = 3;
+const SENTENCES_OF_PROXY: usize = 6;
+
 pub(super) enum Defect<'a> {
     /// It has not begun, has ended or cannot be reached.
     Absent,
@@ -58,6 +61,12 @@ impl<'a> Defect<'a> {
     /// Whole sentences.
     pub(super) fn reason(&self, state: &State, alloc: &Allocation) -> String {
         let who = format!("{} on {}", alloc.name, alloc.node_name);
+        if let Some(node) = state
+            .node(alloc.node_id)
+            .filter(|node| node.holds_back(alloc) && alloc.client_status == ClientStatus::Pending)
+        {
+            return format!("{who} waits for its node. {}", node.admission_advice());
+        }
         match self {
             Defect::Absent if alloc.terminal() => format!("{who} has ended, and has no replacement yet."),
             Defect::Absent if alloc.client_status != ClientStatus::Pending => {
@@ -120,6 +129,36 @@ pub(super) fn missing_data(alloc: &Allocation) -> Option<String> {
     ))
 }
 
+/// Says which calls keep failing, in the words of one allocation for each proxy of a job.
+pub(super) fn failing_upstreams<'a>(allocs: impl Iterator<Item = &'a Allocation>) -> Option<String> {
+    let (mut proxies, mut sentences) = (Vec::new(), Vec::new());
+    for alloc in allocs {
+        for (name, task) in alloc.task_states.iter().filter(|(_, task)| task.state == TaskRunState::Running) {
+            if let Some(event) = task.failing_upstreams()
+                && proxies.len() < PROXIES_SHOWN
+                && !proxies.contains(&name)
+            {
+                proxies.push(name);
+                // One limit for the whole message would cut off the names of the later upstreams.
+                sentences.extend(event.display_message.splitn(SENTENCES_OF_PROXY, ". ").map(quoted));
+                sentences.push(format!("The proxy of {} on {} reports this", alloc.name, alloc.node_name));
+            }
+        }
+    }
+    (!sentences.is_empty()).then(|| sentences.join(". ") + ".")
+}
+
+/// Says that an allocation runs on empty directories, because its disk could not be migrated.
+pub(super) fn lost_disk(alloc: &Allocation) -> Option<String> {
+    let mut running = alloc.task_states.values().filter(|task| task.state == TaskRunState::Running);
+    let why = quoted(&running.find_map(|task| task.lost_disk())?.display_message);
+    let (name, node, id) = (&alloc.name, &alloc.node_name, alloc.id.short());
+    Some(format!(
+        "{name} on {node} runs without the data of its predecessor. {why}. Restore the files if you need them; \
+         `drover alloc restart {id}` then clears this."
+    ))
+}
+
 /// An address of the allocation's ports that its node does not have.
 pub(super) fn lost_address<'a>(state: &State, alloc: &'a Allocation) -> Option<&'a str> {
     let networks = &state.node(alloc.node_id)?.resources.networks;
@@ -141,7 +180,10 @@ fn idle_task(alloc: &Allocation) -> Option<(&str, &TaskState)> {
     let tasks =
         alloc.group()?.tasks.iter().filter_map(|task| Some((task, alloc.task_states.get(&task.name)?)));
     let is_lasting = |task: &model::Task| task.lifecycle.as_ref().is_none_or(|lifecycle| lifecycle.sidecar);
-    let is_idle = |own: &TaskState| own.state == TaskRunState::Pending || own.failed;
+    // A node may report the allocation's own end much later, as when a volume cannot be unmounted.
+    let is_over =
+        !alloc.job.kind.runs_to_completion() && tasks.clone().all(|(_, own)| own.state == TaskRunState::Dead);
+    let is_idle = |own: &TaskState| own.state == TaskRunState::Pending || own.failed || is_over;
     let idle = tasks.clone().find(|(task, own)| is_lasting(task) && is_idle(own))?;
     let waiting = tasks.clone().find(|(_, own)| awaits_template(own));
     let first = tasks.clone().find(|(task, own)| {

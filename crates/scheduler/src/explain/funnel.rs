@@ -56,7 +56,7 @@ impl<'a> Funnel<'a> {
 
     /// Counts each infeasible node under its first reason, and returns these counts.
     pub(super) fn through_constraints(&mut self, job: &Job, group: &TaskGroup) -> BTreeMap<String, u64> {
-        let checker = Checker::new(job, group);
+        let checker = Checker::for_placing(self.state, job, group);
         let mut excluded: BTreeMap<String, Vec<NodeId>> = BTreeMap::new();
         for Remaining { representative, members } in &mut self.classes {
             if checker.escapes_class() {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::condition::{ConditionKind, Subject};
+use model::condition::ConditionKind;
 use model::{Allocation, Deployment, DeploymentStatus, Evaluation, Job, JobStatus, Node, NodeStatus};
 use state::{JobSummary, State};
 
@@ -19,6 +19,8 @@ pub enum Health {
     Deploying,
     Pending,
     Running,
+    /// It has failed, but an operator has acknowledged that, or a later run has succeeded.
+    Past(ConditionKind),
     Complete,
     ScaledDown,
     Stopped,
@@ -27,14 +29,14 @@ pub enum Health {
 impl Health {
     /// For a caller that keeps nothing between two snapshots.
     pub fn of(state: &State, job: &Job, summary: &JobSummary) -> Health {
-        Health::evident(state, job, summary).or_stored(state, &job.key())
+        Health::evident(state, job, summary).or_stored(state, job)
     }
 
     /// Adds what the leader has found by watching the job.
-    pub fn or_stored(self, state: &State, key: &model::JobKey) -> Health {
-        match (self, state.condition(&Subject::Job(key.clone()))) {
-            (Health::Needs(evident), Some(stored)) if !super::condition::is_worse(stored, evident) => self,
-            (_, Some(stored)) if !self.is_at_rest() => Health::Needs(stored.kind),
+    pub fn or_stored(self, state: &State, job: &Job) -> Health {
+        match (self.conditions(state, job, |_| String::new()), self) {
+            (Some(conditions), _) => Health::Needs(conditions.kind),
+            (None, Health::Needs(kind)) => Health::Past(kind),
             _ => self,
         }
     }
@@ -152,7 +154,7 @@ impl Health {
 
     pub fn word(self) -> &'static str {
         match self {
-            Health::Needs(kind) => kind.as_str(),
+            Health::Needs(kind) | Health::Past(kind) => kind.as_str(),
             Health::Deploying => "deploying",
             Health::Pending => "pending",
             Health::Running => "running",

@@ -1,18 +1,19 @@
 //! What only a job's recent past shows: a task that crashes again and again, and launches or runs that went wrong.
 
-use model::condition::ConditionKind;
+use model::condition::{ConditionKind, Subject};
 use model::{Allocation, EventKind, Job, JobKey, JobStatus, TaskEvent};
 use state::State;
 
+use super::Sign;
 use super::failure::telling_event;
 use super::wording::{counted, quoted};
 
 const MINUTE_NS: u64 = 60_000_000_000;
 /// A loop has at least this many restarts and replacements.
 const ATTEMPTS_MIN: u64 = 3;
-/// Its last crash is younger than this. With the minute in which a condition clears, that stays below five minutes.
-const LAST_CRASH_NS: u64 = 3 * MINUTE_NS;
-/// The crash before that is younger than this.
+/// It is over when the task has outlived twice the time between its last two crashes, within these bounds.
+const OVER_AFTER_NS: (u64, u64) = (MINUTE_NS / 2, 3 * MINUTE_NS);
+/// The crash before the last is younger than this.
 const CRASH_BEFORE_NS: u64 = 20 * MINUTE_NS;
 
 /// Says that an allocation and its predecessors keep crashing, at this time of the servers, ns since 1970.
@@ -26,7 +27,10 @@ pub(super) fn crash_loop(state: &State, alloc: &Allocation, now_ns: i64) -> Opti
     let restarts = restarts.map(|event| event.time_ns);
     let replacements = alloc.reschedule_events.iter().rev().map(|event| event.time_ns);
     let mut ages = restarts.chain(replacements).map(|time_ns| now_ns.abs_diff(time_ns));
-    if ages.next()? > LAST_CRASH_NS || ages.next()? > CRASH_BEFORE_NS {
+    let last_ns = ages.next()?;
+    let before_ns = ages.next()?;
+    let over_after_ns = before_ns.abs_diff(last_ns).saturating_mul(2).clamp(OVER_AFTER_NS.0, OVER_AFTER_NS.1);
+    if last_ns > over_after_ns || before_ns > CRASH_BEFORE_NS {
         return None;
     }
     let before = state
@@ -55,9 +59,21 @@ fn follows_crash(event: &TaskEvent) -> bool {
         && event.details.get("restart_reason").is_some_and(|reason| !reason.is_empty())
 }
 
+/// True for an ended run of a periodic job, if a later one has succeeded or an operator has acknowledged the last.
+pub(super) fn is_superseded(state: &State, job: &Job) -> bool {
+    let Some(parent) = job.parent_key().filter(|_| job.status == JobStatus::Dead) else { return false };
+    state.periodic_history(&parent).is_some_and(|history| {
+        let has_good_successor =
+            history.ended_index > job.create_index && history.succeeded_ns > job.submit_time_ns;
+        let stored = state.condition(&Subject::Job(parent.clone()));
+        has_good_successor || stored.is_some_and(|stored| stored.has_acknowledged(ConditionKind::RunFailed))
+    })
+}
+
 /// What is wrong with the schedule of a periodic job.
-pub(super) fn of_schedule(state: &State, job: &Job) -> Option<(ConditionKind, String)> {
-    let history = state.periodic_history(&job.key())?;
+pub(super) fn of_schedule(state: &State, job: &Job) -> Vec<Sign<'static>> {
+    let mut signs = Vec::new();
+    let Some(history) = state.periodic_history(&job.key()) else { return signs };
     if history.skipped > 0 {
         let prefix = format!("{}/periodic-", job.id);
         let alive = state
@@ -73,15 +89,16 @@ pub(super) fn of_schedule(state: &State, job: &Job) -> Option<(ConditionKind, St
             _ => ". `drover job periodic force` makes up for it".to_owned(),
         };
         let skipped = counted(history.skipped, "run");
-        return Some((ConditionKind::LaunchSkipped, format!("The schedule has skipped {skipped}{why}.")));
+        let reason = format!("The schedule has skipped {skipped}{why}.");
+        signs.push(Sign { occurrence: history.skipped, ..Sign::new(ConditionKind::LaunchSkipped, reason) });
     }
-    if history.failed_child.is_empty() {
-        return None;
+    if !history.failed_child.is_empty() {
+        let child =
+            state.job(&JobKey::new(&job.namespace, &history.failed_child)).filter(|child| !child.stop);
+        let cause = child.and_then(|child| super::halted(state, child)).map(|cause| format!(" {cause}"));
+        let reason =
+            format!("The last run, {}, has failed.{}", history.failed_child, cause.unwrap_or_default());
+        signs.push(Sign { occurrence: history.ended_index, ..Sign::new(ConditionKind::RunFailed, reason) });
     }
-    let child = state.job(&JobKey::new(&job.namespace, &history.failed_child)).filter(|child| !child.stop);
-    let cause = child.and_then(|child| super::halted(state, child)).map(|cause| format!(" {cause}"));
-    Some((
-        ConditionKind::RunFailed,
-        format!("The last run, {}, has failed.{}", history.failed_child, cause.unwrap_or_default()),
-    ))
+    signs
 }

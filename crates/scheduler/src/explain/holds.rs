@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 
 use model::job::{Dependency, Hold};
+use model::namespace::command_flag;
 use model::{Job, JobKey};
 use state::{Readiness, State, Unmet};
 
 use super::Notice;
 use super::Outlook::{self, Attention, Note, Passing, Stopped};
+use crate::feasible::in_pool;
 
 /// Number of dependencies to explain for one job.
 const TOLD_MAX: usize = 8;
@@ -16,7 +18,8 @@ const FOLLOWED_MAX: usize = 8;
 
 /// What keeps a stored version from beginning, and what a revert has not waited for.
 pub fn holds(state: &State, job: &Job) -> Vec<Notice> {
-    let mut notices: Vec<_> = restore(state, job).into_iter().chain(queue(state, job)).collect();
+    let mut notices: Vec<_> =
+        late_nodes(state, job).into_iter().chain(restore(state, job)).chain(queue(state, job)).collect();
     notices.extend(job.hold.iter().flat_map(|hold| Search::new(state, job, usize::MAX).notices(hold)));
     let has_pending_children =
         || state.job_summary(&job.key()).is_some_and(|summary| summary.children.pending > 0);
@@ -144,8 +147,25 @@ fn restore(state: &State, job: &Job) -> Option<Notice> {
         return (!state.may_schedule(&job.key())).then(|| Notice::new("restore", Passing, text.to_owned()));
     };
     let text = format!(
-        "Version {version} is newer than the restored backup, and stays until you decide. `drover job revert {} \
+        "Version {version} is newer than the restored backup, and stays until you decide. `drover job revert {}{} \
          {version}` keeps it, and any other version that you run or revert to replaces it. You can also stop the job.",
+        command_flag(&job.namespace),
+        job.id
+    );
+    Some(Notice::new("restore", Stopped, text))
+}
+
+pub(super) fn late_nodes(state: &State, job: &Job) -> Option<Notice> {
+    let takeover = state.takeover().filter(|_| state.waits_beyond_restore(job))?;
+    let late = takeover.late_nodes.keys().filter_map(|id| state.node(*id)).filter(|node| in_pool(job, node));
+    let names: Vec<_> = late.take(TOLD_MAX).map(|node| node.name.as_str()).collect();
+    let names =
+        if names.is_empty() { "one that the servers do not know".to_owned() } else { names.join(", ") };
+    let text = format!(
+        "A newer version than the restored backup's may have written this job's data, on a node that has not \
+         reported: {names}. Its groups with data wait for that node. To end this wait, run the job's newest \
+         file, or `drover job eval {}{}` for the stored version.",
+        command_flag(&job.namespace),
         job.id
     );
     Some(Notice::new("restore", Stopped, text))

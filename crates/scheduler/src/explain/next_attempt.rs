@@ -19,6 +19,8 @@ pub enum NextAttempt {
     Replaced,
     /// The allocation's node may return.
     AwaitsNode,
+    /// Its node may be a clone, and starts it once an operator has admitted that.
+    AwaitsAdmission,
     /// No attempt follows unless an operator acts.
     Never(NoAttempt),
 }
@@ -39,6 +41,9 @@ impl NextAttempt {
             return NextAttempt::Never(NoAttempt::JobStopped);
         };
         if !is_broken(alloc) {
+            if state.node(alloc.node_id).is_some_and(|node| node.holds_back(alloc)) {
+                return NextAttempt::AwaitsAdmission;
+            }
             return NextAttempt::Restart(blamed.and_then(restart_ns).unwrap_or(0));
         }
         let has_failed = |deployment: &model::Deployment| deployment.status == DeploymentStatus::Failed;
@@ -74,6 +79,9 @@ impl NextAttempt {
         match self {
             NextAttempt::Restart(_) => "It will be restarted.",
             NextAttempt::Reschedule(_) => "The allocation will be replaced.",
+            NextAttempt::AwaitsAdmission => {
+                "It waits for `drover node admit`, because its client may be a clone."
+            }
             NextAttempt::Due => "A replacement is due.",
             NextAttempt::Replaced => "The allocation was replaced.",
             NextAttempt::AwaitsNode => "The allocation waits for its client to return.",

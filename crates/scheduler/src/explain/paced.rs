@@ -18,6 +18,7 @@ pub fn may_stall(state: &State, job: &Job) -> bool {
     !job.stop
         && !job.is_queued()
         && (job.hold.is_some()
+            || state.waits_beyond_restore(job)
             || job.task_groups.iter().any(is_paced)
             || arrival(state, job).is_some()
             || spared(state, job).next().is_some())

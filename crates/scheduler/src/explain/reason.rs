@@ -4,7 +4,7 @@ use model::condition::ConditionKind;
 use model::{DesiredStatus, Job, TaskGroup};
 use state::State;
 
-use super::volumes::stranded_volumes;
+use super::volumes::{pinned_wait, stranded_volumes};
 use super::wording::counted;
 use super::{
     deployment_wait, failed_evaluation, failed_placement, failures, missing_drivers, stalls, volume_waits,
@@ -15,6 +15,9 @@ use crate::feasible::MISSING_DRIVERS;
 pub(super) fn of_evident(state: &State, job: &Job, kind: ConditionKind) -> String {
     let failure = || failures(state, job).next().map(|failure| failure.reason());
     let sentences: Vec<String> = match kind {
+        ConditionKind::Unplaced if let Some(notice) = super::holds::late_nodes(state, job) => {
+            vec![notice.text]
+        }
         ConditionKind::Unplaced => first_causes(state, job).into_iter().chain(unplaced(state, job)).collect(),
         ConditionKind::WaitsForVolume => {
             volume_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc))
@@ -61,7 +64,12 @@ pub(super) fn first_causes(state: &State, job: &Job) -> Vec<String> {
         format!("{} was evicted from {} for {other} of higher priority.", alloc.name, alloc.node_name)
     });
     let volumes = job.task_groups.iter().find(|group| is_short(&group.name) && !group.volumes.is_empty());
-    eviction.into_iter().chain(volumes.and_then(|group| stranded_volumes(state, job, group))).collect()
+    let stranded = volumes.and_then(|group| stranded_volumes(state, job, group));
+    eviction
+        .into_iter()
+        .chain(stranded)
+        .chain(volumes.and_then(|group| pinned_wait(state, job, group)))
+        .collect()
 }
 
 fn unplaced(state: &State, job: &Job) -> Option<String> {

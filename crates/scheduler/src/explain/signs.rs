@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::condition::ConditionKind;
-use model::{Allocation, ClientStatus, Job, NodeId, TaskGroup};
+use model::condition::{Clears, ConditionKind, Delay};
+use model::{Allocation, ClientStatus, FeatureLevel, Job, JobStatus, NodeId, TaskGroup};
 use state::State;
 
-use super::defect::{Defect, missing_data};
+use super::defect::{Defect, failing_upstreams, lost_disk, missing_data};
 use super::{Health, history, reason};
 use crate::places::{Course, Place, Places, Role, Wait};
 
@@ -15,21 +15,35 @@ pub const PATIENCE_NS: i64 = 30_000_000_000;
 /// The default of `healthy_deadline`, for allocations that have none.
 const START_NS: i64 = 300_000_000_000;
 
-/// A group's position in its job, the index in a name, and the node for a job that runs on every node.
-pub type PlaceKey = (usize, u64, NodeId);
+/// Signs with the same timer add up towards their patience.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Timer {
+    Kind(ConditionKind),
+    /// What is evident about a job. One fault often passes through several kinds.
+    Job,
+    /// A group's position in its job, the index in a name, and the node for a job that runs on every node. Each place
+    /// has its own, so that the gaps of a long update do not add up.
+    Place(usize, u64, NodeId),
+}
 
 pub struct Sign<'a> {
     pub kind: ConditionKind,
-    /// Each place has its own time, so that the gaps of a long update do not add up. `None` for the whole subject.
-    pub place: Option<PlaceKey>,
+    pub timer: Timer,
     pub patience_ns: i64,
-    /// Whole sentences. Of a large job's signs, only one is put into words.
+    /// See [`model::condition::Condition::occurrence`].
+    pub occurrence: u64,
+    /// Whole sentences. Of a large job's signs, only one of each kind is put into words.
     pub reason: Box<dyn Fn() -> String + 'a>,
 }
 
-impl Sign<'_> {
-    pub fn new(kind: ConditionKind, patience_ns: i64, reason: String) -> Self {
-        Sign { kind, place: None, patience_ns, reason: Box::new(move || reason.clone()) }
+impl<'a> Sign<'a> {
+    pub fn new(kind: ConditionKind, reason: String) -> Self {
+        Sign::lazy(kind, move || reason.clone())
+    }
+
+    fn lazy(kind: ConditionKind, reason: impl Fn() -> String + 'a) -> Self {
+        let patience_ns = if kind.policy().delay == Delay::Certain { 0 } else { PATIENCE_NS };
+        Sign { kind, timer: Timer::Kind(kind), patience_ns, occurrence: 0, reason: Box::new(reason) }
     }
 }
 
@@ -38,15 +52,22 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
     let key = job.key();
     let mut signs = Vec::new();
     match Health::evident(state, job, state.job_summary(&key)?) {
+        health if health.is_at_rest() || history::is_superseded(state, job) => return None,
         Health::Needs(kind) => {
-            let reason = Box::new(move || reason::of_evident(state, job, kind));
-            signs.push(Sign { kind, place: None, patience_ns: PATIENCE_NS, reason });
+            let has_ended = kind == ConditionKind::Failed
+                && job.kind.runs_to_completion()
+                && job.status == JobStatus::Dead;
+            let is_past = has_ended || kind.policy().clears == Clears::OrAcknowledged;
+            signs.push(Sign {
+                timer: Timer::Job,
+                occurrence: if is_past { job.job_modify_index } else { 0 },
+                ..Sign::lazy(kind, move || reason::of_evident(state, job, kind))
+            });
         }
-        health if health.is_at_rest() => return None,
         _ => {}
     }
     if job.stop || job.launches_children() {
-        signs.extend(history::of_schedule(state, job).map(|(kind, reason)| Sign::new(kind, 0, reason)));
+        signs.extend(history::of_schedule(state, job));
         return Some(signs);
     }
     let live = || {
@@ -55,10 +76,28 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
             .filter(|alloc| !alloc.terminal() && alloc.client_status != ClientStatus::Unknown)
     };
     let crash_loop = live().find_map(|alloc| history::crash_loop(state, alloc, now_ns));
-    signs.extend(crash_loop.map(|reason| Sign::new(ConditionKind::CrashLoop, 0, reason)));
+    signs.extend(crash_loop.map(|reason| Sign::new(ConditionKind::CrashLoop, reason)));
     let missing = live().find_map(|alloc| missing_data(alloc));
-    signs.extend(missing.map(|reason| Sign::new(ConditionKind::CannotStart, 0, reason)));
+    signs.extend(
+        missing.map(|reason| Sign { patience_ns: 0, ..Sign::new(ConditionKind::CannotStart, reason) }),
+    );
     add_gaps(state, job, now_ns, &mut signs);
+    if job.mesh_services().next().is_some() {
+        let failing = failing_upstreams(live().map(|alloc| &**alloc));
+        signs.extend(failing.map(|reason| Sign::new(ConditionKind::UpstreamFails, reason)));
+    }
+    // Older servers cannot read the newer kind.
+    let kind = if state.has_level(FeatureLevel::RELEASE_0_5) {
+        ConditionKind::DiskLost
+    } else {
+        ConditionKind::Degraded
+    };
+    let newest = live().filter_map(|alloc| Some((alloc.create_index, lost_disk(alloc)?))).max();
+    signs.extend(newest.map(|(occurrence, reason)| Sign {
+        patience_ns: 0,
+        occurrence,
+        ..Sign::new(kind, reason)
+    }));
     Some(signs)
 }
 
@@ -99,14 +138,11 @@ fn add_gaps<'a>(state: &'a State, job: &'a Job, now_ns: i64, signs: &mut Vec<Sig
             }
             let sign = match alloc {
                 Some(alloc) => of_alloc(state, group, alloc, !working.is_empty()),
-                None => Some(Sign {
-                    kind: ConditionKind::NotRunning,
-                    place: None,
-                    patience_ns: PATIENCE_NS,
-                    reason: Box::new(move || reason::of_empty_place(state, job, group)),
-                }),
+                None => Some(Sign::lazy(ConditionKind::NotRunning, move || {
+                    reason::of_empty_place(state, job, group)
+                })),
             };
-            signs.extend(sign.map(|sign| Sign { place: Some((number, index, node)), ..sign }));
+            signs.extend(sign.map(|sign| Sign { timer: Timer::Place(number, index, node), ..sign }));
         }
     }
 }
@@ -134,7 +170,7 @@ fn of_alloc<'a>(
         _ if others_work => planned_start_ns(state, group, alloc).unwrap_or(0).max(PATIENCE_NS),
         _ => PATIENCE_NS,
     };
-    Some(Sign { kind, place: None, patience_ns, reason: Box::new(move || defect.reason(state, alloc)) })
+    Some(Sign { patience_ns, ..Sign::lazy(kind, move || defect.reason(state, alloc)) })
 }
 
 /// The time that an update, a move or a rolling restart gives this allocation to become healthy.

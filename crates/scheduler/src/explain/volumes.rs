@@ -1,9 +1,12 @@
 //! Says which volumes groups and allocations are waiting for.
 
-use model::job::VolumeKind;
-use model::{Allocation, Job, TaskGroup};
-use state::State;
+use std::collections::BTreeMap;
 
+use model::job::VolumeKind;
+use model::{Allocation, ClientStatus, Job, TaskGroup};
+use state::{Gate, State};
+
+use super::wording::quoted;
 use super::{GroupExplanation, node_state};
 use crate::feasible::volume::{MISSING_HOST_VOLUMES, reason_against};
 
@@ -27,12 +30,73 @@ pub fn missing_host_volumes(job: &Job, group: &GroupExplanation) -> Option<Strin
     Some(format!("The group's host volumes are: {}.", names.join(", ")))
 }
 
-/// Names the nodes that have a group's host volumes and take no work.
+/// Names the nodes that have a group's host volumes and take no work, or lack their directories.
 pub(super) fn stranded_volumes(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
-    let source = &group.volumes.values().find(|volume| volume.kind == VolumeKind::Host)?.source;
+    let is_at_hand =
+        |name: &String| state.nodes().any(|node| node.ready() && node.host_volumes.contains_key(name));
+    let volumes = group.volumes.values().filter(|volume| volume.kind == VolumeKind::Host);
+    let source =
+        &volumes.min_by_key(|volume| (is_at_hand(&volume.source), volume.shared || volume.read_only))?.source;
     let holders =
         state.nodes().filter(|node| !node.ready() && reason_against(&job.namespace, group, node).is_none());
     let holders: Vec<_> =
         holders.take(WAITS_MAX).map(|node| format!("{}, which is {}", node.name, node_state(node))).collect();
-    (!holders.is_empty()).then(|| format!("The host volume {source:?} is on {}.", holders.join(", and on ")))
+    (!holders.is_empty())
+        .then(|| format!("The host volume {source:?} is on {}.", holders.join(", and on ")))
+        .or_else(|| missing_directories(state, job, group))
+}
+
+fn missing_directories(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
+    let is_wanted = |name: &str| {
+        let stem = name.rsplit_once('[').map(|(stem, _)| stem);
+        let mut volumes = group.volumes.values().filter(|volume| volume.kind == VolumeKind::Host);
+        volumes.any(|volume| Some(volume.source.as_str()) == if volume.per_alloc { stem } else { Some(name) })
+    };
+    let sentences = state.nodes().filter(|node| crate::feasible::in_reach(job, node)).filter_map(|node| {
+        let is_own = |name: &str| {
+            node.dynamic_volumes.get(name).is_none_or(|volume| volume.namespace == job.namespace)
+        };
+        let (name, path) = node.missing_volumes().find(|(name, _)| is_wanted(name) && is_own(name))?;
+        Some(format!("The host volume {name:?} on {} waits for its directory {}.", node.name, quoted(path)))
+    });
+    let sentences: Vec<_> = sentences.take(WAITS_MAX).collect();
+    (!sentences.is_empty()).then(|| sentences.join(" "))
+}
+
+/// For a group that cannot be placed: names an allocation that has to stay with its volume, and how to release it.
+pub fn pinned_wait(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
+    let mut claims = state.volume_claims(job, None);
+    claims.retain(|(_, claim)| {
+        claim.group() == group.name && claim.index() < group.count.unsigned_abs() && state.claim_pins(claim)
+    });
+    claims.first()?;
+    let mut is_current = BTreeMap::new();
+    for alloc in state
+        .allocs_of_job(&job.key())
+        .filter(|alloc| !alloc.terminal() && alloc.client_status != ClientStatus::Unknown)
+    {
+        *is_current.entry(&alloc.name).or_insert(false) |= alloc.is_of(job);
+    }
+    claims.retain(|(_, claim)| is_current.get(&claim.alloc_name) != Some(&true));
+    // A name without an allocation comes before one that waits for its update.
+    let (node, claim) = claims
+        .into_iter()
+        .min_by_key(|(_, claim)| (is_current.contains_key(&claim.alloc_name), claim.index()))?;
+    let awaits_canary = state.gate(job, group, state.open_deployment(job)) == Gate::Canaries;
+    if awaits_canary
+        && is_current.contains_key(&claim.alloc_name)
+        && group.pinning_volumes().any(|volume| !volume.allows_many_writers())
+    {
+        return Some(format!(
+            "{} is protected, and a canary would be a second writer of its host volume {:?}. Remove canary from the update block.",
+            claim.alloc_name, claim.volume
+        ));
+    }
+    Some(format!(
+        "{} is protected, so it runs only on {}, where it has written host volume {:?}. {} lets it move without that data.",
+        claim.alloc_name,
+        node.name,
+        claim.volume,
+        claim.release_command(node.id)
+    ))
 }

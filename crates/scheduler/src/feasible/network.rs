@@ -1,6 +1,7 @@
 //! Host networks: each that a port names has to be on the node.
 
-use model::job::{NetworkAsk, PortAsk};
+use model::job::{NetworkAsk, PortAsk, Task};
+use model::node::faults::{BROKEN_NETWORKS, DOCKER_NETWORK};
 use model::resources::ports;
 use model::{Node, TaskGroup};
 
@@ -19,6 +20,20 @@ pub fn reason_against(group: &TaskGroup, node: &Node) -> Option<String> {
 /// True if a port names its network by an attribute that can differ within a node class.
 pub fn escapes_class(group: &TaskGroup) -> bool {
     asked_ports(group).any(|port| super::constraint::escapes(&port.host_network))
+}
+
+/// True if the node reports that a network which the group needs does not work.
+pub(super) fn is_broken_for(group: &TaskGroup, node: &Node) -> bool {
+    let Some(broken) = node.attributes.get(BROKEN_NETWORKS) else { return false };
+    let joins_bridge = |task: &Task| {
+        let mode = task.config.get("network_mode").and_then(|mode| mode.as_str());
+        task.driver == "docker" && !matches!(mode, Some("host" | "none"))
+    };
+    let needed = match group.networks.first().map_or("", |network| network.mode.as_str()) {
+        "" | "host" if group.tasks.iter().any(joins_bridge) => DOCKER_NETWORK,
+        mode => mode,
+    };
+    broken.split(',').any(|mode| mode == needed)
 }
 
 fn asked_ports(group: &TaskGroup) -> impl Iterator<Item = &PortAsk> {

@@ -172,6 +172,8 @@ impl<'a> PlanBuilder<'a> {
             prefer: wanted.prefer,
             only: wanted.only,
             index: wanted.index,
+            previous: wanted.previous,
+            canary: wanted.canary,
         };
         let selected = match &mut self.quota {
             Some(quota) => quota.select(stack, group, &hints),

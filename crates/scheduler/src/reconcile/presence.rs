@@ -36,7 +36,8 @@ fn examine(input: &ReconcileInput<'_>, alloc: &Allocation) -> (Presence, Option<
     }
     let given_up = input.job.is_none() || alloc.stopped_by_operator();
     let never_started = !alloc.awaits.is_empty();
-    let Some(group) = alloc.group().filter(|_| !given_up && !never_started) else {
+    let Some(group) = alloc.group().filter(|_| !given_up && !never_started && !alloc.has_done_its_work())
+    else {
         return (Presence::Gone, None);
     };
     let since_ns = alloc.unknown_since_ns().unwrap_or(input.now_ns);
@@ -86,7 +87,8 @@ impl GroupChanges {
         match presence {
             Presence::Gone if alloc.terminal() => self.marks.push(mark(ClientStatus::Lost, "")),
             Presence::Gone => {
-                self.stops.push(PlannedStop::new(alloc, Leaving::Lost, Some(ClientStatus::Lost)))
+                let why = if alloc.has_done_its_work() { Leaving::Finished } else { Leaving::Lost };
+                self.stops.push(PlannedStop::new(alloc, why, Some(ClientStatus::Lost)))
             }
             Presence::Away(_) | Presence::Awaited if unreachable() => {
                 // The second mark, when `lost_after` has passed, also lets the node become down.

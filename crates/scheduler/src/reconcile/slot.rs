@@ -94,6 +94,11 @@ impl<'a> Slot<'a> {
         self.live.is_empty() && !ended.any(|alloc| alloc.is_of(job) && alloc.next_allocation.is_nil())
     }
 
+    pub(super) fn is_kept_beyond_count(&self) -> bool {
+        let mut allocs = self.live.iter().map(|(alloc, _)| alloc).chain(&self.failed).chain(&self.vacated);
+        allocs.any(|alloc| alloc.is_kept_beyond_count())
+    }
+
     pub(super) fn newest_live(&self) -> Option<&'a Allocation> {
         self.live.iter().map(|(alloc, _)| *alloc).max_by_key(|alloc| alloc.create_index)
     }
@@ -115,7 +120,9 @@ impl<'a> Slot<'a> {
         {
             return;
         }
-        if batch && alloc.is_last_attempt() {
+        if batch
+            && (alloc.is_last_attempt() || !alloc.terminal() && alloc.is_of(job) && alloc.has_done_its_work())
+        {
             self.finished = self.finished.filter(|other| other.has_succeeded()).or(Some(alloc));
         } else if alloc.awaits_rescheduling() {
             self.failed.push(alloc);

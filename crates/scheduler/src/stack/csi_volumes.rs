@@ -6,6 +6,9 @@ use model::{Node, TaskGroup};
 use super::cluster_view::ClusterView;
 use crate::feasible::volume::csi_reason_against;
 
+/// The end of the reason against every node while a volume has no healthy controller.
+pub(super) const UNSCHEDULABLE: &str = "is unschedulable or is read-only";
+
 /// Why the allocation with this name index cannot have its volumes on a node.
 pub(super) fn reason_against(
     cluster: &ClusterView<'_>,
@@ -30,7 +33,7 @@ pub(super) fn reason_against(
             return Some(format!("CSI volume {id} has no capability {access}, {attachment}"));
         }
         if !state.can_attach(volume) {
-            return Some(format!("CSI volume {id} is unschedulable or is read-only"));
+            return Some(format!("CSI volume {id} {UNSCHEDULABLE}"));
         }
         if is_taken(cluster, &claim, node) {
             let kind = if claim.request.read_only { "reader" } else { "writer" };

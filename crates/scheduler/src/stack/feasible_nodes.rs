@@ -48,7 +48,7 @@ impl<'a> FeasibleNodes<'a> {
             group,
             unlisted: Unlisted::new(request.need_on(None)),
             tie_break: TieBreak::new(cluster.seed(), node_count),
-            checker: Checker::new(cluster.job(), group),
+            checker: Checker::for_placing(cluster.state(), cluster.job(), group),
             request,
             attribute_groups: AttributeGroups::of(cluster.job(), group),
             has_affinities: false,

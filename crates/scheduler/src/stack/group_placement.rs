@@ -7,6 +7,7 @@ use model::{AllocMetric, Allocation, Node, TaskGroup};
 
 use super::candidates::find_class;
 use super::cluster_view::ClusterView;
+use super::csi_volumes::UNSCHEDULABLE;
 use super::feasible_nodes::FeasibleNodes;
 use super::group_metrics::GroupMetrics;
 use super::metric::{add_wanted, count_exhausted, count_filtered};
@@ -14,8 +15,9 @@ use super::preemption::{self, PreemptionQueue};
 use super::ranking::Ranking;
 use super::reasons::{self, Exhaustion};
 use super::score::Scorer;
-use super::volumes::VolumeRules;
+use super::volumes::{VolumeRules, Wanted};
 use super::{Choice, PlacementHints, Refused};
+use crate::feasible::waits::AWAITS_LATE_NODE;
 use crate::rank::{part, preempt};
 
 /// Number of nodes whose scores appear in an allocation's metrics.
@@ -69,6 +71,18 @@ impl<'a> GroupPlacement<'a> {
             cluster.mount_volumes(choice.node_id, self.group(), hints.index);
         }
         Ok(choice)
+    }
+
+    pub(super) fn is_excluded(
+        &mut self,
+        cluster: &ClusterView<'a>,
+        id: NodeId,
+        hints: &PlacementHints,
+    ) -> bool {
+        self.nodes.find(cluster, id).is_some_and(|at| self.nodes.excluded_by_siblings(at))
+            || self.volumes.as_ref().zip(cluster.state().node(id)).is_some_and(|(rules, node)| {
+                rules.wanted(cluster, hints).reason_against(cluster, node).is_some()
+            })
     }
 
     fn select_among_all(
@@ -125,14 +139,21 @@ impl<'a> GroupPlacement<'a> {
         let found = self.nodes.find_node(cluster, node);
         let nodes = &self.nodes;
         let reason = match found {
-            Some(at) => self.reason_against(cluster, at, node, 0),
+            Some(at) => {
+                let wanted =
+                    self.volumes.as_ref().map(|rules| rules.wanted(cluster, &PlacementHints::default()));
+                self.reason_against(cluster, at, node, wanted.as_ref())
+            }
             None => {
                 nodes.reason_against_class(class).cloned().or_else(|| nodes.checker().reason_against(node))
             }
         };
         let (Some(at), None) = (found, &reason) else {
-            self.metrics.record_filtered_node(node, reason.unwrap_or_default());
-            return Err(Refused::Filtered);
+            let reason = reason.unwrap_or_default();
+            // These say nothing against the node, so the job still lacks its allocation there.
+            let is_wait = reason == AWAITS_LATE_NODE || reason.ends_with(UNSCHEDULABLE);
+            self.metrics.record_filtered_node(node, reason);
+            return Err(if is_wait { Refused::Exhausted } else { Refused::Filtered });
         };
         let assigned = nodes.assign(at, node, &cluster.used(id));
         match assigned {
@@ -163,9 +184,10 @@ impl<'a> GroupPlacement<'a> {
         hints: &PlacementHints,
     ) -> Result<Choice, Refused> {
         let (mut fitting, mut full, mut filtered) = (Vec::new(), Vec::new(), Vec::new());
+        let wanted = self.volumes.as_ref().map(|rules| rules.wanted(cluster, hints));
         for (at, candidate) in self.nodes.candidates().iter().enumerate() {
             let Some(node) = cluster.state().node(candidate.id) else { continue };
-            if let Some(reason) = self.reason_against(cluster, at, node, hints.index) {
+            if let Some(reason) = self.reason_against(cluster, at, node, wanted.as_ref()) {
                 filtered.push((node, reason));
                 continue;
             }
@@ -214,11 +236,9 @@ impl<'a> GroupPlacement<'a> {
         cluster: &ClusterView<'a>,
         at: usize,
         node: &Node,
-        index: u64,
+        wanted: Option<&Wanted<'a>>,
     ) -> Option<String> {
-        self.nodes
-            .exclusion_reason(at)
-            .or_else(|| self.volumes.as_ref()?.reason_against(cluster, node, index))
+        self.nodes.exclusion_reason(at).or_else(|| wanted?.reason_against(cluster, node))
     }
 
     fn preempt_on_best(&mut self, cluster: &mut ClusterView<'a>) -> Option<Choice> {

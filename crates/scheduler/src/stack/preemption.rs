@@ -1,6 +1,7 @@
 //! Finds the nodes on which evicting lower-priority allocations would free enough capacity, and ranks them.
 
 use model::Allocation;
+use model::injected_faults::{self, Bug};
 use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
 use sorting::SliceOrder;
@@ -61,7 +62,7 @@ pub(super) fn victims<'a>(
             && !cluster.is_removed(alloc.id)
             && alloc.job_key() != own_job
             && alloc.job.priority + preempt::PRIORITY_GAP <= cluster.job().priority
-            && !alloc.is_protected()
+            && (!alloc.is_protected() || injected_faults::is_active(Bug::ProtectedEvicted))
     };
     let evictable: Vec<&Allocation> =
         cluster.state().allocs_of_node(node.id).map(|alloc| &**alloc).filter(may_evict).collect();

@@ -1,60 +1,108 @@
-//! Volume rules that differ between the allocations of a task group: `per_alloc`, `sticky`, single-writer and CSI.
+//! Volume rules that differ between the allocations of a task group: `per_alloc`, claims, single-writer and CSI.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use model::alloc::alloc_name;
-use model::{Node, TaskGroup};
+use model::injected_faults::{self, Bug};
+use model::job::VolumeRequest;
+use model::{Allocation, DesiredStatus, Node, NodeId, TaskGroup};
 use sorting::Inserted;
 
+use super::PlacementHints;
 use super::cluster_view::ClusterView;
 use crate::feasible::volume::MISSING_HOST_VOLUMES;
 
 pub(super) struct VolumeRules<'a> {
     group: &'a TaskGroup,
-    /// The node of each of the job's sticky claims, by allocation name and volume name.
-    claims: BTreeMap<(&'a str, &'a str), &'a Node>,
+}
+
+/// What one allocation needs of a node's volumes.
+pub(super) struct Wanted<'a> {
+    group: &'a TaskGroup,
+    index: u64,
+    volumes: Vec<(String, &'a VolumeRequest)>,
+    /// The node of each claim that binds it, with the reason against all others.
+    bound: Vec<(NodeId, String)>,
+    /// For a protected canary: the volumes that it may not write beside the allocation that it is to replace.
+    unshared: BTreeSet<String>,
 }
 
 impl<'a> VolumeRules<'a> {
     /// `None` for a group whose allocations all fit the same nodes.
     pub(super) fn of(cluster: &ClusterView<'a>, group: &'a TaskGroup) -> Option<Self> {
-        // Finding claims reads every node, and only sticky volumes need them.
-        if group.host_volumes(0).any(|(_, request)| request.sticky) {
-            let nodes = cluster.state().nodes();
-            let all = nodes.flat_map(|node| node.volume_claims.iter().map(move |claim| (claim, &**node)));
-            let own = all.filter(|(claim, _)| claim.job_create_index == cluster.job().create_index);
-            let claims = own.map(|(claim, node)| ((&*claim.alloc_name, &*claim.volume), node)).inserted();
-            return Some(VolumeRules { group, claims });
-        }
         let dynamic =
             |name: &str| cluster.classes().iter().any(|class| class.node.dynamic_volumes.contains_key(name));
-        let needed = group.host_volumes(0).any(|(name, request)| request.per_alloc || dynamic(&name));
-        (needed || group.csi_claims(0).next().is_some())
-            .then(|| VolumeRules { group, claims: BTreeMap::new() })
+        let needed = group
+            .host_volumes(0)
+            .any(|(name, request)| request.sticky || request.per_alloc || dynamic(&name))
+            || group.csi_claims(0).next().is_some()
+            || !cluster.state().pinning_volumes(cluster.job(), group, 0).is_empty();
+        needed.then_some(VolumeRules { group })
     }
 
-    /// Why the allocation with this name index cannot mount its volumes on a node.
-    pub(super) fn reason_against(
-        &self,
-        cluster: &ClusterView<'_>,
-        node: &Node,
-        index: u64,
-    ) -> Option<String> {
-        let wanted: Vec<_> = self.group.host_volumes(index).collect();
-        let alloc = alloc_name(&cluster.job().id, &self.group.name, index);
-        for (name, request) in &wanted {
-            if !node.offers_volume(&cluster.job().namespace, name, request) {
-                return Some(MISSING_HOST_VOLUMES.to_owned());
-            }
-            let claimed = self.claims.get(&(&*alloc, &**name));
-            if let Some(other) = claimed.filter(|other| request.sticky && other.id != node.id) {
-                return Some(format!("sticky host volume {name} is on node {}", other.name));
-            }
+    pub(super) fn wanted(&self, cluster: &ClusterView<'_>, hints: &PlacementHints) -> Wanted<'a> {
+        let (state, job, group, index) = (cluster.state(), cluster.job(), self.group, hints.index);
+        let volumes: Vec<_> = group.host_volumes(index).collect();
+        let pinning = state.pinning_volumes(job, group, index);
+        let claimant = match state.alloc(hints.previous) {
+            _ if pinning.is_empty() => index,
+            // A group may have more canaries than allocations.
+            _ if hints.canary => index % group.count.unsigned_abs().max(1),
+            previous => previous.and_then(|previous| previous.index()).unwrap_or(index),
+        };
+        let claims = state.volume_claims(job, Some(&alloc_name(&job.id, &group.name, claimant)));
+        let bound = claims.into_iter().filter_map(|(node, claim)| {
+            let (name, request) = volumes.iter().find(|(name, _)| *name == claim.volume)?;
+            let is_overruled = node.drain.as_ref().is_some_and(|drain| drain.unprotects(&job.key()))
+                || injected_faults::is_active(Bug::ProtectedLeavesItsVolume);
+            let kind = match () {
+                () if node.keeps_sticky(name, request) => "sticky",
+                () if pinning.contains(name) && !is_overruled => "the protected group's",
+                () => return None,
+            };
+            Some((node.id, format!("{kind} host volume {name} is on node {}", node.name)))
+        });
+        let bound = bound.collect();
+        let unshared = volumes.iter().filter(|(name, request)| {
+            hints.canary && pinning.contains(name) && !request.allows_many_writers()
+        });
+        let unshared = unshared.map(|(name, _)| name.clone()).inserted();
+        Wanted { group, index, volumes, bound, unshared }
+    }
+}
+
+impl Wanted<'_> {
+    /// Why the allocation cannot mount its volumes on a node.
+    pub(super) fn reason_against(&self, cluster: &ClusterView<'_>, node: &Node) -> Option<String> {
+        if !self
+            .volumes
+            .iter()
+            .all(|(name, request)| node.offers_volume(&cluster.job().namespace, name, request))
+        {
+            return Some(MISSING_HOST_VOLUMES.to_owned());
         }
-        let in_use = cluster.volumes_in_use(node.id);
-        let contested = node.contested_volume(&wanted, in_use);
-        contested
+        if let Some((_, reason)) = self.bound.iter().find(|(id, _)| *id != node.id) {
+            return Some(reason.clone());
+        }
+        node.contested_volume(&self.volumes, cluster.volumes_in_use(node.id))
             .map(|name| format!("host volume {name} has its one writer"))
-            .or_else(|| super::csi_volumes::reason_against(cluster, self.group, node, index))
+            .or_else(|| self.second_writer(cluster, node))
+            .or_else(|| super::csi_volumes::reason_against(cluster, self.group, node, self.index))
+    }
+
+    fn second_writer(&self, cluster: &ClusterView<'_>, node: &Node) -> Option<String> {
+        let job = Some(cluster.job()).filter(|_| !self.unshared.is_empty())?;
+        // One that has ended counts until it is replaced, which happens here and in its own version.
+        let is_served_by = |alloc: &Allocation| {
+            (&alloc.namespace, &alloc.job_id, &alloc.task_group)
+                == (&job.namespace, &job.id, &self.group.name)
+                && !alloc.is_canary()
+                && (alloc.desired_status == DesiredStatus::Run
+                    || alloc.next_allocation.is_nil() && alloc.is_counted_by(job))
+        };
+        let own = cluster.state().allocs_of_node(node.id).filter(|alloc| is_served_by(alloc));
+        let (name, _) =
+            own.flat_map(|alloc| alloc.host_volumes()).find(|(name, _)| self.unshared.contains(name))?;
+        Some(format!("a canary would be a second writer of host volume {name}"))
     }
 }

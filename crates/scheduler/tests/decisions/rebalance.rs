@@ -118,3 +118,19 @@ fn a_group_that_lacks_an_allocation_stays() {
     let (moves, skipped) = listed(&cluster);
     assert!(moves.is_empty() && skipped[0].contains("allocations are missing"), "{moves:?} {skipped:?}");
 }
+
+#[test]
+fn a_container_with_a_bind_mount_stays() {
+    let with_docker = |rack| {
+        let mut node = node(rack);
+        node.drivers.insert("docker".into(), node.drivers["raw_exec"].clone());
+        node
+    };
+    let mut cluster = Cluster::default();
+    cluster.add_node(with_docker("a"));
+    let task = json!({"Name": "t", "Driver": "docker", "Config": {"volumes": ["/srv/db:/data"]}});
+    run(&mut cluster, "db", 1, 100, &json!({"Affinities": rack_is("b"), "Tasks": [task]}));
+    cluster.add_node(with_docker("b"));
+    let (moves, skipped) = listed(&cluster);
+    assert!(moves.is_empty() && skipped[0].contains("writes to a host path"), "{moves:?} {skipped:?}");
+}

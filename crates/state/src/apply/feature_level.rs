@@ -36,6 +36,9 @@ impl Tx<'_> {
         if self.has_rule(Rule::NodesShowTheirVersion) {
             self.show_versions();
         }
+        if self.has_rule(Rule::ProtectedGroupsKeepTheirVolumes) {
+            self.pin_all_jobs();
+        }
     }
 
     /// Other jobs that wait for the new version have a blocked evaluation, which the change of a node wakes.

@@ -86,6 +86,10 @@ impl Tx<'_> {
     ) -> Outcome {
         let key = job.key();
         self.claim_mesh_names(&job);
+        // `job start` names no version.
+        if self.state.is_undecided(&job) && !existing.is_some_and(|old| old.stop && job.same_revision(old)) {
+            self.note_decision(&job);
+        }
         let (parent, launches_children) = (job.parent_key(), job.launches_children());
         let seed = Seed(eval.id.0);
         let job = Job { hold: self.first_hold(&job, existing).map(Box::new), ..job };
@@ -257,10 +261,11 @@ impl Tx<'_> {
     }
 
     pub(super) fn evaluate_job(&mut self, eval: &Evaluation) -> Outcome {
-        let Some(job) = self.state.job(&eval.job_key()) else {
+        let Some(job) = self.state.job(&eval.job_key()).cloned() else {
             return Outcome::Refused(Refusal::UnknownJob);
         };
         let job_modify_index = job.job_modify_index;
+        self.note_decision(&job);
         let eval_id: EvalId = eval.id;
         self.put_eval(Evaluation { job_modify_index, trace: self.trace.to_owned(), ..eval.clone() });
         Outcome::Job { job_modify_index, eval_id, eval_create_index: self.index }

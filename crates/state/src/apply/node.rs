@@ -70,10 +70,14 @@ impl Tx<'_> {
     }
 
     /// The agent restarts the tasks for their new address. That would waste batch work, and older agents do not do it.
-    fn move_ports(&mut self, id: NodeId) {
+    pub(super) fn move_ports(&mut self, id: NodeId) {
         let node =
             self.state.node(id).filter(|node| node.feature_level() >= model::FeatureLevel::RELEASE_0_4);
         let Some(node) = node.cloned() else { return };
+        // The change would make the backup's rows look newer than what the node knows.
+        if node.owes_inventory && self.has_rule(Rule::PortsMoveAfterTheInventory) {
+            return;
+        }
         let lasting = self
             .state
             .allocs_of_node(id)
@@ -253,8 +257,7 @@ fn with_kept_fields(old: Option<&Node>, node: &Node) -> Node {
     fresh.copies.clone_from(&old.copies);
     fresh.holder = fresh.holder.or_else(|| old.holder.clone());
     fresh.create_index = old.create_index;
-    let claims = old.volume_claims.iter().filter(|claim| node.dynamic_volumes.contains_key(&claim.volume));
-    fresh.volume_claims = claims.cloned().collect();
+    fresh.volume_claims = old.claims_kept_by(node);
     fresh
 }
 

@@ -6,6 +6,7 @@ mod deployment_actions;
 mod drain;
 mod evals;
 mod machines;
+mod membership;
 mod mesh;
 mod moves;
 mod namespaces_and_pools;
@@ -69,6 +70,7 @@ impl Tx<'_> {
                 self.delete_service(namespace, service, id).map(|()| DONE)
             }
             Operation::ChangeAcl { change } => self.change_acl(change),
+            Operation::ChangeMembership { change } => self.change_membership(change),
             Operation::RemoveRootKey { id } => self.remove_root_key(id),
             Operation::PutAuthority { authority } => self.put_authority(authority),
             Operation::ChangeIntentions { remove, put } => self.change_intentions(remove, put),

@@ -58,15 +58,7 @@ impl Tx<'_> {
         for mark in plan.marks.iter().filter(|_| is_whole) {
             self.mark_alloc(mark);
         }
-        if let Some(deployment) = &plan.deployment {
-            self.put_deployment(deployment.clone());
-        }
-        for update in &plan.deployment_updates {
-            self.change_deployment_status(update);
-        }
-        if self.has_rule(Rule::DeploymentsCountWhatRuns) {
-            self.set_totals(plan.running_deployment, &plan.totals);
-        }
+        self.change_deployments_for(plan);
         if let Some(job) = job {
             let (stopping, in_use) = (self.stopping(plan), self.copy_in_use(plan, &job));
             for update in &plan.in_place {
@@ -83,6 +75,7 @@ impl Tx<'_> {
                 }
             }
         }
+        self.pin_after_plan(plan);
         // Nomad advances the allocations index for every plan, and clients block on it.
         self.touch_table(Table::Allocs);
         for eval in evals {
@@ -93,6 +86,18 @@ impl Tx<'_> {
             }
         }
         Outcome::Plan(result)
+    }
+
+    fn change_deployments_for(&mut self, plan: &Plan) {
+        if let Some(deployment) = &plan.deployment {
+            self.put_deployment(deployment.clone());
+        }
+        for update in &plan.deployment_updates {
+            self.change_deployment_status(update);
+        }
+        if self.has_rule(Rule::DeploymentsCountWhatRuns) {
+            self.set_totals(plan.running_deployment, &plan.totals);
+        }
     }
 
     /// Each change of a job's status copies the job. Work that waits for room changes it again and again, so new

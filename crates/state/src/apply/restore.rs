@@ -99,6 +99,7 @@ impl Tx<'_> {
         self.replaced = true;
         self.dirty.clear();
         self.keep_root_keys(keys);
+        self.keep_membership(&replaced, saved_index);
         self.ensure_built_ins();
         self.adapt_rows();
         if takes_over {

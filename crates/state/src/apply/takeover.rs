@@ -3,6 +3,7 @@
 mod allocs;
 mod attachments;
 mod holds;
+mod late_nodes;
 mod new_jobs;
 mod versions;
 
@@ -10,20 +11,31 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::takeover::{Inventory, Takeover};
-use model::{Allocation, Deployment, Job, JobKey, Node, NodeId, Trigger};
+use model::{Allocation, Deployment, Job, JobKey, Node, NodeId, NodeStatus, Trigger};
 use sorting::Inserted;
 
 use super::Tx;
 use super::node_evals::is_active;
-use crate::{Answer, Refusal, RowKey, State, Table};
+use crate::{Answer, Refusal, RowKey, Rule, State, Table};
 
 impl Tx<'_> {
     /// `replaced` is the state before the restore. It knows better than the backup which nodes there are to wait for.
     pub(super) fn begin_takeover(&mut self, replaced: &State, saved_index: u64) {
+        let awaits_late_nodes = self.has_rule(Rule::DataAwaitsLateNodes);
+        let is_new = |node: &Node| self.state.node(node.id).is_none();
+        // Servers that were new at an earlier restore may not have met every node since.
+        let may_lack_nodes = replaced.nodes().all(|node| is_new(node))
+            || replaced.takeover().is_some_and(|earlier| {
+                earlier.may_lack_nodes && (earlier.awaits_nodes || !earlier.waiting_jobs.is_empty())
+            });
         let joined =
-            replaced.nodes().filter(|node| !node.is_unreachable() && self.state.node(node.id).is_none());
+            replaced.nodes().filter(|node| is_new(node) && (awaits_late_nodes || !node.is_unreachable()));
         for node in self.state.nodes().chain(joined).cloned().collect::<Vec<_>>() {
-            let status = replaced.node(node.id).unwrap_or(&node).status;
+            let status = match replaced.node(node.id).unwrap_or(&node).status {
+                // No allocation of the backup waits for the return of a node that the backup lacks.
+                NodeStatus::Disconnected if self.state.node(node.id).is_none() => NodeStatus::Down,
+                status => status,
+            };
             self.ensure_node_pool(&node.node_pool);
             // The backup's mark may be older than any that the node's agent still has.
             let agents = replaced.node(node.id).map(|newer| (newer.holder.clone(), newer.copies.clone()));
@@ -47,6 +59,7 @@ impl Tx<'_> {
             began_ns: self.now_ns,
             saved_index,
             awaits_nodes: true,
+            may_lack_nodes: may_lack_nodes && awaits_late_nodes,
             unasked_plugins,
             ..Takeover::default()
         };
@@ -75,6 +88,10 @@ impl Tx<'_> {
         part.mounts.iter().for_each(|mounted| self.take_mount(&node, mounted));
         if let Some(node) = self.state.node(id).filter(|_| part.is_last) {
             self.put_node(Node { owes_inventory: false, ..Node::clone(node) });
+            if self.has_rule(Rule::PortsMoveAfterTheInventory) {
+                self.move_ports(id);
+            }
+            self.note_late_node(id);
             self.go_on_from(self.state.allocs_of_node(id).cloned().collect());
         }
         Ok(())
@@ -82,6 +99,9 @@ impl Tx<'_> {
 
     pub(super) fn end_wait_for_nodes(&mut self) -> Answer {
         if self.state.awaits_nodes() {
+            if self.has_rule(Rule::DataAwaitsLateNodes) {
+                self.begin_wait_for_late_nodes();
+            }
             self.change_takeover(|takeover| takeover.awaits_nodes = false);
             self.renew_deadlines();
             self.go_on_from(self.state.allocs().cloned().collect());

@@ -21,7 +21,11 @@ impl Tx<'_> {
             && (before.continues_revision || !before.stop)
             && self.has_rule(Rule::CountsAreNoRevisions);
         let only_counts = continues_revision && !job.stop && self.may_be_scaled(before);
+        let has_pins = job.task_groups.iter().any(|group| group.pinning_volumes().next().is_some());
         self.put_job(Job { continues_revision, only_counts, has_worked: false, ..job });
+        if has_pins && self.has_rule(Rule::ProtectedGroupsKeepTheirVolumes) {
+            self.pin_for_version(before);
+        }
     }
 
     /// Notes that a version turns out to change no more than counts.

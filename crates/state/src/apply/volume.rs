@@ -91,24 +91,17 @@ impl Tx<'_> {
         let mut node = (**self.state.node(node_id).ok_or(Refusal::UnknownVolumeClaim)?).clone();
         let at = node.volume_claims.iter().position(|claim| claim.id(node_id) == id);
         let claim = node.volume_claims.remove(at.ok_or(Refusal::UnknownVolumeClaim)?);
+        // One command releases a protected allocation, however many volumes it writes.
+        if self.state.claim_pins(&claim) {
+            node.volume_claims.retain(|other| {
+                (&other.namespace, &other.job_id, &other.alloc_name)
+                    != (&claim.namespace, &claim.job_id, &claim.alloc_name)
+            });
+        }
         self.put_node(node);
         let key = JobKey::new(&claim.namespace, &claim.job_id);
         let job = self.state.job(&key).filter(|job| is_active(job) && job.status != JobStatus::Dead).cloned();
         self.evaluate_for_node(node_id, [(key, job)].into(), seed);
         Ok(Answer::Done)
-    }
-}
-
-impl crate::State {
-    /// The claims on sticky volumes that hold, each with its node. It reads every node.
-    pub fn sticky_claims(&self) -> impl Iterator<Item = (&Node, &VolumeClaim)> {
-        let all = self.nodes().flat_map(|node| node.volume_claims.iter().map(move |claim| (&**node, claim)));
-        all.filter(|(_, claim)| self.claim_holds(claim))
-    }
-
-    /// True until the job that made a claim is purged or collected.
-    pub fn claim_holds(&self, claim: &VolumeClaim) -> bool {
-        let job = self.job(&JobKey::new(&claim.namespace, &claim.job_id));
-        job.is_some_and(|job| job.create_index == claim.job_create_index)
     }
 }

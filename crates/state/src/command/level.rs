@@ -13,6 +13,9 @@ impl Command {
         match self {
             Command::OperateJob { operation } => operation.needs_level(),
             Command::Operate { operation } => operation.needs_level(),
+            Command::RegisterJob { job, .. } if job.key_of_release_0_5().is_some() => {
+                FeatureLevel::RELEASE_0_5
+            }
             Command::RegisterJob { job, .. } if job.key_of_release_0_4().is_some() => {
                 FeatureLevel::RELEASE_0_4
             }
@@ -59,6 +62,7 @@ impl JobOperation {
 impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
+            Operation::ChangeMembership { .. } => FeatureLevel::RELEASE_0_5,
             Operation::TakeConsul
             | Operation::SetConditions { .. }
             | Operation::PutAuthority { .. }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use model::alloc::AskedMove;
-use model::condition::{Condition, Subject};
+use model::condition::{Conditions, Subject};
 use model::id::{AllocId, DeploymentId, EvalId, LockId, NodeId};
 use model::region::Region;
 use model::sentinel::SentinelPolicy;
@@ -106,6 +106,8 @@ pub enum Operation {
     PutAuthority { authority: Box<model::mesh::Authority> },
     /// Removes intentions by source and destination, and then writes others.
     ChangeIntentions { remove: Vec<(String, String)>, put: Vec<model::mesh::Intention> },
+    /// Changes the cluster's CA, members or join tokens.
+    ChangeMembership { change: Box<super::membership::MembershipChange> },
     /// Creates or replaces a Sentinel policy.
     PutSentinelPolicy { policy: Box<SentinelPolicy> },
     /// Deletes a Sentinel policy. An unknown name is no error.
@@ -117,7 +119,7 @@ pub enum Operation {
     /// Records that the nodes use the Consul beside them. It does nothing once the cluster has had a job.
     TakeConsul,
     /// Stores and clears what needs attention. Leader only.
-    SetConditions { tenure: u64, changes: Vec<(Subject, Option<Condition>)> },
+    SetConditions { tenure: u64, changes: Vec<(Subject, Option<Conditions>)> },
     /// Moves a deployment on because of what other regions have done. Leader only.
     TakeTurn {
         tenure: u64,

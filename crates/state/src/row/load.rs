@@ -104,7 +104,7 @@ impl State {
                 Decoded::Summary(key, summary) => rows.summaries.push((key, summary)),
                 Decoded::Eval(eval) => rows.evals.push(eval),
                 Decoded::Deployment(deployment) => rows.deployments.push(deployment),
-                Decoded::Node(node) => drop(state.nodes.by_id.insert(node.id, node)),
+                Decoded::Node(node) => drop(state.nodes.put(node)),
                 Decoded::Alloc(alloc) => rows.allocs.push(alloc),
                 Decoded::RootKey(key) => drop(state.root_keys.by_id.insert(key.id.clone(), key)),
                 Decoded::Other(key, value) => rows.others.push((key, value)),

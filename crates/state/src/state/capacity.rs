@@ -104,14 +104,14 @@ impl State {
 
     /// Writes a node and returns its previous value.
     pub(crate) fn store_node(&mut self, node: Arc<Node>) -> Option<Arc<Node>> {
-        let old = self.nodes.by_id.insert(node.id, node.clone());
+        let old = self.nodes.put(node.clone());
         self.capacity.change_node(old.as_deref(), Some(&node));
         self.index_plugins(old.as_deref(), Some(&node));
         old
     }
 
     pub(crate) fn drop_node(&mut self, id: NodeId) -> Option<Arc<Node>> {
-        let old = self.nodes.by_id.remove(&id)?;
+        let old = self.nodes.remove(id)?;
         self.capacity.change_node(Some(&old), None);
         self.index_plugins(Some(&old), None);
         Some(old)

@@ -107,6 +107,7 @@ impl State {
         of_variables
             .chain(self.acl.secrets().map(|(.., secret)| &secret.key_id))
             .chain(self.mesh_authority().map(|authority| &authority.secret.key_id))
+            .chain(self.cluster_ca().into_iter().flat_map(|ca| &ca.roots).map(|root| &root.secret.key_id))
     }
 
     pub fn locked_variables(&self) -> impl Iterator<Item = &Arc<Variable>> {

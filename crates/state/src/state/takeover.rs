@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use model::injected_faults::{self, Bug};
+use model::job::data::{Data, Store};
 use model::takeover::Takeover;
 use model::{DeploymentStatus, Evaluation, Job, JobKey, Node, TaskGroup, Trigger};
 
@@ -37,6 +39,26 @@ impl State {
         !self.awaits_nodes() || self.evals_of_job(key).any(is_order)
     }
 
+    /// True if the group gets no new allocation until more nodes have reported, or an operator runs its job.
+    pub fn awaits_late_node(&self, job: &Job, group: &TaskGroup) -> bool {
+        self.is_undecided(job)
+            && may_meet_newer_data(job, group)
+            && !injected_faults::is_active(Bug::LateNodeNotAwaited)
+    }
+
+    /// True if neither the nodes nor an operator have said yet which version may run on the job's data, if it has any.
+    pub(crate) fn is_undecided(&self, job: &Job) -> bool {
+        self.takeover().is_some_and(|takeover| match takeover.awaits_nodes {
+            true => self.has_rule(Rule::DataAwaitsLateNodes) && !takeover.decided_jobs.contains(&job.key()),
+            false => takeover.waiting_jobs.contains(&job.key()),
+        })
+    }
+
+    /// True if the wait for the nodes is over, but not for [a group](State::awaits_late_node) of this job.
+    pub fn waits_beyond_restore(&self, job: &Job) -> bool {
+        !self.awaits_nodes() && !job.stop && self.is_undecided(job)
+    }
+
     /// True if the backup's version must not replace a newer one unasked: it might not read the data that the newer one
     /// has written, or its own deployment had failed or was paused.
     pub fn needs_decision(&self, newer: &Job, saved: &Job) -> bool {
@@ -47,13 +69,14 @@ impl State {
             && self.open_deployment(saved).is_some_and(|deployment| {
                 matches!(deployment.status, DeploymentStatus::Failed | DeploymentStatus::Paused)
             });
-        let mut at_risk = newer.task_groups.iter().filter(|group| was_halted || has_data(group)).peekable();
+        let mut at_risk =
+            newer.task_groups.iter().filter(|group| was_halted || self.has_data(group)).peekable();
         at_risk.peek().is_some() && (at_risk.any(has_grown) || !newer.same_revision(saved))
     }
 
     /// True if a restore lets this job run on although its backup lacks it.
     pub fn spares_new_job(&self, job: &Job) -> bool {
-        self.has_rule(Rule::NewJobsWithDataStay) && job.task_groups.iter().any(has_data)
+        self.has_rule(Rule::NewJobsWithDataStay) && job.task_groups.iter().any(|group| self.has_data(group))
     }
 
     /// False after a restore, until the nodes and the plugin have said where its volumes are.
@@ -73,12 +96,21 @@ impl State {
     }
 
     /// True if a node that the state lacks is asked for an inventory.
-    pub(crate) fn asks_strangers(&self, now_ns: i64) -> bool {
+    pub fn asks_strangers(&self, now_ns: i64) -> bool {
         self.takeover()
             .is_some_and(|takeover| now_ns.saturating_sub(takeover.began_ns) < Takeover::STRANGERS_NS)
     }
+
+    fn has_data(&self, group: &TaskGroup) -> bool {
+        let is_of_container =
+            |data: &Data<'_>| matches!(data.store, Store::HostPath { .. } | Store::NamedVolume { .. });
+        group.data().iter().any(|data| !is_of_container(data) || self.has_rule(Rule::DataAwaitsLateNodes))
+    }
 }
 
-fn has_data(group: &TaskGroup) -> bool {
-    !group.volumes.is_empty() || group.ephemeral_disk.sticky || group.ephemeral_disk.migrate
+/// True if a new allocation of the group could meet what a newer version has written on another node, or take its place.
+pub(crate) fn may_meet_newer_data(job: &Job, group: &TaskGroup) -> bool {
+    // A child has only one version, and a node gets no allocation of a system job before it has reported.
+    let is_at_risk = |data: &Data<'_>| data.is_written && (!job.kind.runs_on_every_node() || data.travels());
+    job.parent_id.is_empty() && !job.launches_children() && group.data().iter().any(is_at_risk)
 }

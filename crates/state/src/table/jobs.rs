@@ -137,7 +137,7 @@ pub struct PeriodicLaunch {
     /// The id of the newest child that has ended by itself, if it left work undone.
     pub failed_child: String,
     /// The create index of that newest child, however it ended.
-    pub(crate) ended_index: u64,
+    pub ended_index: u64,
 }
 
 /// Job key, incarnation (create index) and version. The incarnation separates a purged job from a new one of the same

@@ -12,6 +12,7 @@ use nix::sys::stat::{Mode, SFlag, mknod};
 
 use super::mounts::{Staged, Staging, cover};
 use super::new_root::{NewRoot, cannot_make, path_of};
+use super::own_files::OwnFiles;
 use crate::wire::OwnRoot;
 
 /// Top-level directories that are never taken from the host.
@@ -27,10 +28,12 @@ pub(super) struct HostParts<'a> {
     pub(super) mounted: &'a [PathBuf],
     /// Overlays so far; each needs a scratch directory.
     pub(super) overlays: usize,
+    /// The sources and targets of single files. They come last, because a directory would cover them.
+    pub(super) files: Vec<(PathBuf, PathBuf)>,
 }
 
 impl HostParts<'_> {
-    pub(super) fn fill(mut self) -> Result<(), String> {
+    pub(super) fn fill(mut self, own_files: &OwnFiles) -> Result<(), String> {
         let hidden: Vec<PathBuf> =
             self.root.hidden.iter().filter_map(|path| path.canonicalize().ok()).collect();
         for (source, target) in &self.root.fill {
@@ -51,16 +54,38 @@ impl HostParts<'_> {
                 }
             }
         }
+        self.mount_files(own_files)
+    }
+
+    /// A file that the task has itself, such as a rendered template, overrides the host's.
+    fn mount_files(&self, own_files: &OwnFiles) -> Result<(), String> {
+        let targets: Vec<&Path> = self.files.iter().map(|(_, target)| target.as_path()).collect();
+        let own = own_files
+            .among(&self.below, &targets)
+            .map_err(|error| format!("cannot keep the list of the task's own files: {error}"))?;
+        for (source, target) in &self.files {
+            if !own.contains(&target.as_path()) && !self.has_come_with_directory(source, target) {
+                self.place.attach(self.read_only(source, &[])?, target)?;
+            }
+        }
         Ok(())
     }
 
-    /// Mounts one file or directory. Missing paths are skipped, because the default list covers many distributions.
+    /// Such a file needs no mount, which would keep the task from changing its copy.
+    fn has_come_with_directory(&self, source: &Path, target: &Path) -> bool {
+        let brings_it = |(from, to): (&PathBuf, &PathBuf)| {
+            let on_host = target.strip_prefix(to).ok().and_then(|rest| from.join(rest).canonicalize().ok());
+            to != target && on_host.as_deref() == Some(source)
+        };
+        self.root.fill.iter().any(brings_it) && self.place.has_content(target)
+    }
+
+    /// Mounts a directory, or notes a file. Missing paths are skipped, because the default list covers many distributions.
     fn part(&mut self, source: &Path, target: &Path, hidden: &[PathBuf]) -> Result<(), String> {
         let Ok(source) = source.canonicalize() else { return Ok(()) };
         if source.is_file() {
-            let (_, made) = self.place.file(target).map_err(|error| cannot_make(target, &error))?;
-            // A file that the task already has, such as a rendered template, overrides the host's.
-            return if made { self.place.attach(self.read_only(&source, &[])?, target) } else { Ok(()) };
+            self.files.push((source, target.to_owned()));
+            return Ok(());
         }
         let hidden = below(&source, hidden);
         // Not every file system can be an overlay's upper layer.

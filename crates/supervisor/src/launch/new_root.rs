@@ -28,9 +28,14 @@ impl NewRoot {
         self.0.find(path).map(OwnedFd::from)
     }
 
+    /// True for a directory, and for a file that is not empty.
+    pub(super) fn has_content(&self, path: &Path) -> bool {
+        self.0.find(path).is_ok_and(|found| found.metadata().is_dir() || found.metadata().len() > 0)
+    }
+
     /// Moves a finished mount to a path, and creates that if need be.
     pub(super) fn attach(&self, mount: Staged, target: &Path) -> Result<(), String> {
-        let at = if mount.path().is_dir() { self.dir(target) } else { self.file(target).map(|(at, _)| at) };
+        let at = if mount.path().is_dir() { self.dir(target) } else { self.file(target) };
         at.and_then(|at| Ok(mount.attach(&at)?)).map_err(|error| cannot_make(target, &error))
     }
 
@@ -50,11 +55,11 @@ impl NewRoot {
         Ok(found)
     }
 
-    /// Opens or creates a file. The flag is true if it was created.
-    pub(super) fn file(&self, path: &Path) -> io::Result<(OwnedFd, bool)> {
+    /// Opens or creates a file.
+    fn file(&self, path: &Path) -> io::Result<OwnedFd> {
         match self.find(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            other => return Ok((other?, false)),
+            other => return other,
         }
         // For a dangling symlink, such as one into a host-only directory, create its target.
         if let Some(target) = self.leads_to(path) {
@@ -64,7 +69,7 @@ impl NewRoot {
         let name = path.file_name().ok_or_else(|| io::Error::other("a file needs a name"))?;
         let flags = OFlag::O_CREAT | OFlag::O_EXCL | OFlag::O_WRONLY | OFlag::O_CLOEXEC;
         drop(File::from(openat(parent.as_fd(), name, flags, Mode::from_bits_truncate(0o644))?));
-        Ok((self.find(path)?, true))
+        self.find(path)
     }
 
     /// The target of a symlink, unless that is a symlink too.
@@ -104,10 +109,10 @@ mod tests {
         let place = NewRoot::open(dir.path()).unwrap();
         place.dir(Path::new("/link/a/b")).unwrap();
         assert!(dir.path().join("inner/a/b").is_dir());
-        assert!(place.file(Path::new("link/a/c")).unwrap().1);
-        assert!(!place.file(Path::new("/inner/a/c")).unwrap().1);
+        place.file(Path::new("link/a/c")).unwrap();
+        assert!(dir.path().join("inner/a/c").is_file());
         place.link(Path::new("/inner/none"), Path::new("../run/file")).unwrap();
-        assert!(place.file(Path::new("/inner/none")).unwrap().1);
+        place.file(Path::new("/inner/none")).unwrap();
         assert!(dir.path().join("run/file").is_file());
         place.link(Path::new("/up"), Path::new("../../../../etc")).unwrap();
         assert_eq!(place.find(Path::new("/up")).unwrap_err().kind(), io::ErrorKind::NotFound);

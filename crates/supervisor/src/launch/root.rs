@@ -19,6 +19,7 @@ use super::account::Account;
 use super::host_parts::HostParts;
 use super::mounts::{Staged, Staging, bind, restrict};
 use super::new_root::{NewRoot, cannot_make, path_of};
+use super::own_files::OwnFiles;
 use super::{devices, shared_mounts};
 use crate::Mount;
 use crate::wire::{DeviceNode, OwnRoot};
@@ -35,10 +36,13 @@ pub(super) fn enter(root: &OwnRoot, account: &Account) -> Result<(), String> {
     let below = NewRoot::open(&root.task_dir).map_err(cannot)?;
     bind(&root.task_dir, &root.task_dir, MsFlags::MS_REC)?;
     let place = &NewRoot::open(&root.task_dir).map_err(cannot)?;
-    // Remove the overlay work directories of an earlier start.
-    let _ = fs::remove_dir_all(&root.scratch);
+    let own_files = OwnFiles::beside(&root.scratch);
+    // Remove the overlay work directories of an earlier start. Their parent stays, and shows that there was one.
+    for entry in fs::read_dir(&root.scratch).into_iter().flatten().flatten() {
+        let _ = fs::remove_dir_all(entry.path());
+    }
     let staging = &Staging::new(root.scratch.join("staging"))?;
-    HostParts { root, below, place, staging, mounted, overlays: 0 }.fill()?;
+    HostParts { root, below, place, staging, mounted, overlays: 0, files: Vec::new() }.fill(&own_files)?;
     place.attach(whole(staging, &root.shared, MsFlags::empty(), mounted)?, Path::new("/alloc"))?;
     devices::mount(staging, place)?;
     root.devices.iter().try_for_each(|node| devices::add(staging, place, node, account))?;

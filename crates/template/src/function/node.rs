@@ -70,15 +70,24 @@ impl RenderContext<'_> {
     ) -> Result<Option<Json>, String> {
         let answer = match self.backends().consul {
             true => self.fetch(Remote::Consul(read))?.map(Ok),
-            false => self.ask(Query::Nodes(query.clone())).and_then(|()| self.source?.nodes(&query)),
+            false => self.ask_servers(query),
         };
+        Ok(self.or_wait(label, answer))
+    }
+
+    pub(super) fn ask_servers(&mut self, query: NodeQuery) -> Option<Result<Json, String>> {
+        self.ask(Query::Nodes(query.clone())).and_then(|()| self.source?.nodes(&query))
+    }
+
+    /// Makes the template wait unless there is a result.
+    pub(super) fn or_wait(&mut self, label: &str, answer: Option<Result<Json, String>>) -> Option<Json> {
         match answer {
-            Some(Ok(answer)) => return Ok(received(answer)),
+            Some(Ok(answer)) => return received(answer),
             // A policy or an upgrade ends the refusal, so the task waits instead of failing.
             Some(Err(why)) => self.miss(format!("{label} ({why})")),
             None => self.miss(label.to_owned()),
         }
-        Ok(None)
+        None
     }
 }
 

@@ -2,7 +2,7 @@
 
 use api::evaluations::Metric;
 use maud::{Markup, html};
-use model::condition::{Condition, ConditionKind};
+use model::condition::{ConditionKind, Conditions};
 use model::{Allocation, Job};
 use scheduler::explain::{self, Failure};
 use state::State;
@@ -17,6 +17,7 @@ pub(crate) fn of_job(state: &State, job: &Job, health: Health) -> Option<Markup>
             let condition = explain::job_condition(state, job)?;
             Some(of_condition(&condition, failure().map_or(0, |failure| failure.next.at_ns())))
         }
+        Health::Past(_) => failure().map(|failure| of_failure(&failure)),
         Health::Deploying => Some(html! {
             (explain::deployment_wait(state, job)?)
             @if let Some(failure) = failure() { " " (of_failure(&failure)) }
@@ -26,12 +27,13 @@ pub(crate) fn of_job(state: &State, job: &Job, health: Health) -> Option<Markup>
 }
 
 /// `next_attempt_ns` is 0 if none is set.
-pub(crate) fn of_condition(condition: &Condition, next_attempt_ns: i64) -> Markup {
+pub(crate) fn of_condition(condition: &Conditions, next_attempt_ns: i64) -> Markup {
     html! {
         (condition.reason)
         @if next_attempt_ns > 0 { " Next attempt: " (time(next_attempt_ns)) "." }
         @if condition.since_ns > 0 { " This began " (time(condition.since_ns)) "." }
         @if condition.well_since_ns > 0 { " It ended " (time(condition.well_since_ns)) "." }
+        @for other in condition.others() { " " (other.reason) }
     }
 }
 

@@ -58,7 +58,7 @@ impl JobRow {
     /// The health with what the row cannot keep: waits for other jobs, and the stored condition.
     pub(crate) fn health_in(&self, state: &State) -> Health {
         let evident = if self.may_stall { self.health.or_stalled(state, &self.job) } else { self.health };
-        evident.or_stored(state, &self.key)
+        evident.or_stored(state, &self.job)
     }
 
     pub(crate) fn allocs(&self, state: &State) -> &JobAllocs {

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use model::condition::{Condition, ConditionKind, Subject};
+use model::condition::{Conditions, Fault, Subject};
 use model::{Node, NodeId};
-use scheduler::explain::{node_fault, node_state, with_stored};
+use scheduler::explain::{node_faults, node_state};
 use state::State;
 
 use crate::part::usage::Load;
@@ -22,7 +22,7 @@ pub(crate) struct NodeRow {
     pub(crate) version: Box<str>,
     /// See [`node_state`].
     pub(crate) state: &'static str,
-    fault: Option<(ConditionKind, String)>,
+    faults: Vec<Fault>,
     pub(crate) is_unreachable: bool,
     pub(crate) has_volumes: bool,
     pub(crate) load: Load,
@@ -32,12 +32,13 @@ pub(crate) struct NodeRow {
 impl NodeRow {
     /// What is wrong with the node now, or `ready`.
     pub(crate) fn word(&self) -> &'static str {
-        self.fault.as_ref().map_or(self.state, |(kind, _)| kind.as_str())
+        let failures = self.faults.iter().map(|fault| fault.kind).filter(|kind| !kind.is_warning());
+        failures.min().map_or(self.state, |kind| kind.as_str())
     }
 
     /// Why the node needs attention, if it does.
-    pub(crate) fn condition(&self, state: &State) -> Option<Condition> {
-        with_stored(state, &Subject::Node(self.id), self.fault.clone())
+    pub(crate) fn condition(&self, state: &State) -> Option<Conditions> {
+        Conditions::present(state.condition(&Subject::Node(self.id)), self.faults.iter().cloned())
     }
 
     pub(super) fn of(state: &State, id: NodeId) -> Option<NodeRow> {
@@ -52,7 +53,7 @@ impl NodeRow {
             class: node.node_class.as_str().into(),
             version: node.attributes.get("nomad.version").map_or("", String::as_str).into(),
             state: node_state(node),
-            fault: node_fault(state, node),
+            faults: node_faults(state, node),
             is_unreachable: node.is_unreachable(),
             has_volumes: !node.host_volumes.is_empty() || !node.dynamic_volumes.is_empty(),
             load: Load::of(state, node),

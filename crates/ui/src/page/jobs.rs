@@ -47,8 +47,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
         input.minor[filter.is_empty()] name="filter" value=(filter) aria-label="Filter expression"
             placeholder="Expression, such as Priority == 50";
     };
-    let backup_failure =
-        Some(cx.backup_failure).filter(|why| !why.is_empty() && cx.rights.allows(Need::OperatorRead));
+    let warns_of_backups = !cx.backup_warnings.is_empty() && cx.rights.allows(Need::OperatorRead);
     let servers = super::servers::warnings(cx);
     let body = html! {
         (unreachable_clients(cx))
@@ -59,10 +58,10 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
         @if let Some(error) = error {
             p.notice.failed role="alert" { "The filter expression is invalid: " (error) }
         }
-        @if !troubled.is_empty() || backup_failure.is_some() || servers.is_some() {
+        @if !troubled.is_empty() || warns_of_backups || servers.is_some() {
             (card("Needs attention", html! {
-                @if let Some(why) = backup_failure {
-                    p #backup .notice.failed { "The last scheduled backup failed: " (why) "." }
+                @if warns_of_backups {
+                    div #backup { @for warning in cx.backup_warnings { p.notice.failed { (warning) } } }
                 }
                 @if let Some(servers) = servers { (servers) }
                 @if !troubled.is_empty() { (attention(cx, &troubled)) }

@@ -12,7 +12,7 @@ pub(crate) fn tone(word: &str) -> &'static str {
         | "last run failed" => "failed",
         "not placed" | "blocked" | "restarting" | "paused" | "needs promotion" | "draining"
         | "ineligible" | "waiting" | "stalled" | "waits for a volume" | "unschedulable" | "clock is off"
-        | "launch skipped" => "unplaced",
+        | "launch skipped" | "disk not migrated" => "unplaced",
         "lost" | "disconnected" => "lost",
         "stopped" | "dead" | "scaled down" | "canceled" | "cancelled" | "left" => "stopped",
         _ => "pending",

@@ -58,7 +58,7 @@ fn source_and_brief(refusal: Refusal) -> Option<(Source, &'static str)> {
         | NoSuchNamespace { .. } | DefaultNamespace | UnknownNamespace | NamespaceHasJobs { .. }
         | NamespaceHasVariables { .. } | NoSuchQuota { .. } | UnknownQuota | QuotaExceeded { .. }
         | BuiltInNodePool { .. } | UnknownNodePool { .. } | NodePoolHasJobs { .. } | NodePoolHasNodes { .. }
-        | NodeIsHeld | MeshHasChanged | MeshNameIsTaken { .. } | UnknownCopy | FormerNodeIsUp
+        | NodeIsHeld | MeshHasChanged | MeshNameIsTaken { .. } | UnknownCopy | FormerNodeIsUp | Machine(_)
         | NodeIsDraining | EvalBrokerEnabled | UnknownEval | DeploymentNotFound | TerminalDeployment { .. }
         | UnhealthyCanaries { .. } | UnknownAlloc { .. } | AllocOfOther { .. } | UnknownVariable | NotLocked
         | UnknownRootKey | ActiveRootKey | AclBootstrapped { .. } | AclObjectDeleted { .. }

@@ -38,6 +38,14 @@ impl Access<'_> {
         Ok(caller)
     }
 
+    /// The token behind a refused secret, if this server has once accepted it or still stores it.
+    pub(super) fn former_token(self, secret: &str) -> Option<Arc<model::acl::Token>> {
+        match self.app.callers.caller(secret) {
+            Some(cached) => cached.token().cloned(),
+            None => self.app.state().acl().token_with_hash(&hash_of(secret)).cloned(),
+        }
+    }
+
     /// The same caller with the rights that it has now.
     pub(super) fn current<'a>(self, caller: &'a Caller) -> Result<Cow<'a, Caller>, Denial> {
         let state = self.app.state();

@@ -22,6 +22,15 @@ const NAME_MAX: usize = 256;
 impl Acls<'_> {
     /// Creates the first management token, with the given secret unless that is empty.
     pub async fn bootstrap_acls(self, secret: &str) -> Result<Operated, ApiError> {
+        if self.app.machines().are_managed() && self.app.state().cluster_ca().is_none() {
+            return Err(ApiError::BadRequest("`drover cluster init` has made the first token".to_owned()));
+        }
+        let done = self.put_first_token(secret).await?;
+        tracing::warn!(index = done.index, "ACLs were bootstrapped");
+        Ok(done)
+    }
+
+    pub(crate) async fn put_first_token(self, secret: &str) -> Result<Operated, ApiError> {
         let reset_index = self.app.state().acl().bootstrap_index;
         if reset_index > 0 {
             self.check_reset_file(reset_index).await.map_err(ApiError::BadRequest)?;
@@ -34,9 +43,7 @@ impl Acls<'_> {
         let token = self
             .with_secret(token, &if secret.is_empty() { self.app.mint.id() } else { secret.to_owned() })
             .await?;
-        let done = self.change_acl(AclChange::Bootstrap { token, reset_index }).await?;
-        tracing::warn!(index = done.index, "ACLs were bootstrapped");
-        Ok(done)
+        self.change_acl(AclChange::Bootstrap { token, reset_index }).await
     }
 
     async fn check_reset_file(self, reset_index: u64) -> Result<(), String> {

@@ -1,61 +1,77 @@
 //! What the probes say is wrong with each server.
 
 use controllers::attention::ServerFaults;
-use controllers::health::Fault;
-use model::condition::{CLOCK_OFF_SECONDS, Condition, ConditionKind, Subject, skew_in_words};
+use controllers::health;
+use model::condition::{
+    CLOCK_OFF_SECONDS, ConditionKind, Conditions, Delay, Fault, Subject, SubjectType, skew_in_words,
+};
 use raft::Member;
-use scheduler::explain::with_stored;
 use sorting::{Inserted, SliceOrder};
 
+use super::Item;
 use crate::App;
 
 impl App {
-    /// A sentence for each server that needs attention.
-    pub fn server_warnings(&self) -> Vec<String> {
-        let sentence = |(_, condition): (_, Condition)| match condition.well_since_ns {
+    /// A sentence for each server and machine that needs attention or has a warning.
+    pub fn warnings_about_machines(&self) -> Vec<String> {
+        let noted = self.noted().into_iter().filter(|item| item.subject != SubjectType::Token);
+        let conditions = self.server_items().into_iter().chain(noted).flat_map(|item| item.conditions.each());
+        let sentences = conditions.map(|condition| match condition.well_since_ns {
             0 => condition.reason,
             _ => format!("This has ended less than a minute ago: {}", condition.reason),
-        };
-        self.server_conditions().into_iter().map(sentence).collect()
+        });
+        sentences.collect()
     }
 
     /// One lost probe says little, so a silent server counts only once the leader has stored that. The rest counts at
     /// once, because servers that cannot write store nothing.
-    pub(super) fn server_conditions(&self) -> Vec<(Subject, Condition)> {
+    pub(super) fn server_items(&self) -> Vec<Item> {
         let state = self.state();
-        let conditions = self.server_faults().into_iter().filter_map(|(name, fault)| {
-            let subject = Subject::Server(name);
-            let evident = fault.filter(|(kind, _)| *kind != ConditionKind::Unreachable);
-            with_stored(&state, &subject, evident).map(|condition| (subject, condition))
+        let items = self.server_faults().into_iter().filter_map(|(name, faults)| {
+            let evident = faults.into_iter().filter(|fault| fault.kind.policy().delay == Delay::Evident);
+            let conditions = Conditions::present(state.condition(&Subject::Server(name.clone())), evident)?;
+            Some(Item::new(SubjectType::Server, name, conditions))
         });
-        conditions.collect()
+        items.collect()
     }
 
     pub(crate) fn server_faults(&self) -> ServerFaults {
         let followers = self.followers();
         let of_member = |(member, skew): (Member, i64)| {
-            let (name, address) = (&member.name, &member.rpc_addr);
-            let behind =
-                followers.iter().find(|follower| follower.id == member.id && !follower.obstacle.is_empty());
-            let fault = match (self.seen(member.id).fault, behind) {
-                (Some(fault @ Fault::DiskFull), _) => {
-                    Some((ConditionKind::CannotWrite, format!("Server {name} cannot write: {fault}.")))
+            let Member { id, name, rpc_addr, .. } = member;
+            let mut faults = Vec::new();
+            let mut add = |kind, reason| faults.push(Fault { kind, reason });
+            let behind = followers.iter().find(|follower| follower.id == id && !follower.obstacle.is_empty());
+            // A server that is silent or cannot write falls behind too.
+            match (self.seen(id).fault, behind) {
+                (Some(fault @ health::Fault::DiskFull), _) => {
+                    add(ConditionKind::CannotWrite, format!("Server {name} cannot write: {fault}."));
                 }
-                (Some(fault @ (Fault::Silent | Fault::CutOff)), _) => Some((
-                    ConditionKind::Unreachable,
-                    format!("Server {name} at {address} takes no part: {fault}."),
-                )),
-                (_, Some(behind)) => Some((
-                    ConditionKind::Lagging,
-                    format!("Server {name} does not gain on the leader: {}.", behind.obstacle),
-                )),
-                _ if skew != 0 => Some((
-                    ConditionKind::ClockOff,
-                    format!("The clock of server {name} is {} the other servers'.", skew_in_words(skew)),
-                )),
-                _ => None,
-            };
-            (member.name, fault)
+                (Some(fault @ (health::Fault::Silent | health::Fault::CutOff)), _) => {
+                    add(
+                        ConditionKind::Unreachable,
+                        format!("Server {name} at {rpc_addr} takes no part: {fault}."),
+                    );
+                }
+                (_, behind) => {
+                    let behind = behind.map(|behind| {
+                        format!("Server {name} does not gain on the leader: {}.", behind.obstacle)
+                    });
+                    let path =
+                        self.leader_beyond_large_probes(id).map(|leader| wrong_mtu(&name, &leader.name));
+                    if let Some(reason) =
+                        behind.into_iter().chain(path).reduce(|first, second| format!("{first} {second}"))
+                    {
+                        add(ConditionKind::Lagging, reason);
+                    }
+                }
+            }
+            if skew != 0 && self.reachable(id) {
+                let reason =
+                    format!("The clock of server {name} is {} the other servers'.", skew_in_words(skew));
+                add(ConditionKind::ClockOff, reason);
+            }
+            (name, faults)
         };
         self.server_skews().into_iter().map(of_member).inserted()
     }
@@ -73,4 +89,11 @@ impl App {
         };
         members.into_iter().map(with_skew).collect()
     }
+}
+
+fn wrong_mtu(server: &str, leader: &str) -> String {
+    format!(
+        "Small probes pass between server {server} and the leader {leader}, but large ones do not, so large writes may \
+         fail. Check that the MTU of their interfaces is no larger than that of the path."
+    )
 }

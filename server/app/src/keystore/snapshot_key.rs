@@ -19,6 +19,12 @@ impl SnapshotKey {
         )))
     }
 
+    /// Tells keys apart, and opens nothing. It is never 0.
+    pub(crate) fn fingerprint(&self) -> u64 {
+        let digest = model::codec::digest(&[b"fingerprint of a snapshot key".as_slice(), &self.0].concat());
+        u64::from_be_bytes(std::array::from_fn(|at| digest[at])).max(1)
+    }
+
     pub fn seal(&self, mint: &Mint, root_key: &Secrets) -> Option<String> {
         seal(&self.0, mint, root_key.file(), CONTEXT).map(|sealed| STANDARD.encode(sealed))
     }

@@ -50,6 +50,7 @@ pub(super) async fn run(app: Arc<App>) {
             "scheduled backups hold no root keys; set server.snapshot_key_file to back up variables"
         );
     }
+    app.machines().until_founded().await;
     let names = Names::of(&app.raft.cluster_id().unwrap_or_default());
     let place: Arc<dyn Place> = match Bucket::of(schedule, &names) {
         Some(bucket) => Arc::new(bucket),
@@ -92,16 +93,8 @@ async fn back_up(
     place: &Arc<dyn Place>,
     at_ns: i64,
 ) -> Result<String, BackupError> {
-    let keys = Vec::from_iter(app.keys().snapshot_key().map_err(|error| BackupError::Key(error.text()))?);
-    if !keys.is_empty() {
-        app.keys().fetch_missing_keys().await;
-    }
-    let holder = app.clone();
-    let saved = app
-        .raft
-        .save_snapshot(app.clock.now_ns(), move |state| holder.keys().seal_root_keys(state, &keys))
-        .await;
-    let mut saved = saved.map_err(BackupError::Save)?;
+    let key = app.keys().snapshot_key().await.map_err(|error| BackupError::Key(error.text()))?;
+    let (mut saved, _) = app.save_backup(None, key).await.map_err(BackupError::Save)?;
     let (place, retain) = (Arc::clone(place), schedule.retain as usize);
     let written = runtime::task::spawn_blocking(move || {
         let file =

@@ -64,7 +64,7 @@ fn log(state: &State, command: &Command, outcome: &Outcome) {
             for (subject, condition) in changes.iter().take(CONDITIONS_LOGGED) {
                 let Attention { subject, namespace, id, kind, well_since, .. } =
                     Attention::of(subject, &condition.clone().unwrap_or_default());
-                if condition.is_none() {
+                if condition.as_ref().is_none_or(|conditions| !conditions.needs_attention()) {
                     tracing::info!(subject, namespace, id, "needs no attention any more");
                 } else if well_since.is_none() {
                     // The reason quotes the job, which a reader of the log may have no right to.

@@ -33,7 +33,8 @@ const FOLLOW_UP_NS: i64 = 60_000_000_000;
 type Start = fn(Arc<App>, u64) -> BoxFuture<'static, ()>;
 
 /// The leader's tasks that wait for other things than events and ticks. Each is given the tenure.
-const TASKS: [(&str, Start); 11] = [
+const TASKS: [(&str, Start); 13] = [
+    ("cluster-ca", |app, _| crate::machines::keep_ca(app).boxed()),
     ("collection", |app, tenure| super::gc::run(app, tenure).boxed()),
     ("feature-level", |app, tenure| super::feature_level::run(app, tenure).boxed()),
     ("key-rotation", |app, _| super::keys::run(app).boxed()),
@@ -44,6 +45,7 @@ const TASKS: [(&str, Start); 11] = [
     ("consul", |app, _| crate::consul::look(app).boxed()),
     ("autoscaler", |app, _| super::autoscaler::run(app).boxed()),
     ("backups", |app, _| super::backups::run(app).boxed()),
+    ("notifications", |app, _| super::notifications::run(app).boxed()),
     ("replication", |app, _| super::replication::run(app).boxed()),
 ];
 

@@ -107,12 +107,7 @@ impl Mesh<'_> {
     }
 
     async fn seal(self, secret: &[u8]) -> Result<Sealed, ApiError> {
-        let key = self.app.keys().active_key().await?;
-        let data = key.seal(&self.app.mint, secret, CONTEXT);
-        Ok(Sealed {
-            key_id: key.public().id,
-            data: data.ok_or_else(|| ApiError::Internal("cannot encrypt the authority".into()))?,
-        })
+        self.app.keys().seal(secret, CONTEXT).await
     }
 
     /// Seconds since 1970.

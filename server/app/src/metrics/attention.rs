@@ -1,20 +1,31 @@
 //! The series of what needs attention, and of the facts behind it.
 
 use model::Job;
-use model::condition::ConditionKind;
+use model::condition::{Subject, SubjectType};
 use runtime::metrics::{Scrape, job_labels};
-use scheduler::explain::{failing_check_count, node_condition, node_state, stalls};
+use scheduler::explain::{failing_check_count, job_condition, node_condition, node_state, stalls};
 use state::State;
 
 use super::SERIES_MAX;
 use crate::App;
-use crate::attention::{in_turns, waiting_volumes};
+use crate::attention::{Item, in_turns, node_warnings, waiting_volumes};
+
+/// Marks a subject that is only listed for its good minute, so that no alert begins to fire for it.
+const ENDING: &str = "nomad.attention.ending";
 
 pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
     let replication = app.leader.replication.lock().clone();
+    let now_ns = app.clock.now_ns();
     let jobs = app.jobs_needing_attention(state);
     for (job, kind) in first(scrape, &jobs) {
         let mut labels = job_labels(&job.namespace, &job.id, &job.parent_id);
+        let stored = state.condition(&Subject::Job(job.key()));
+        // The stored conditions may lack one that has just become evident.
+        if stored.is_some_and(|stored| stored.is_ending(now_ns))
+            && job_condition(state, job).is_some_and(|present| present.is_ending(now_ns))
+        {
+            scrape.gauge(ENDING, &scrape.labels(labels.clone()), 1.0);
+        }
         labels.push(("state", kind.as_str()));
         labels.extend(
             stalls(state, job).max_by_key(|notice| notice.outlook).map(|notice| ("stalled", notice.kind)),
@@ -29,12 +40,22 @@ pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
             1.0,
         );
     }
+    let (warnings, items): (Vec<_>, Vec<_>) =
+        app.cluster_items().into_iter().partition(|item| item.conditions.kind.is_warning());
+    warn(state, &warnings, scrape);
+    let about = |subject| items.iter().filter(move |item| item.subject == subject);
+    let servers = about(SubjectType::Server).count();
+    if servers > 0 && about(SubjectType::Server).all(|item| item.conditions.is_ending(now_ns)) {
+        scrape.gauge(ENDING, &scrape.labels([("kind", "servers")]), 1.0);
+    }
     let counts = [
         ("job", jobs.len()),
-        ("node", nodes(state, scrape)),
+        ("node", nodes(state, now_ns, scrape)),
         ("volume", volumes.len()),
-        ("servers", app.server_warnings().len()),
-        ("backup", usize::from(!app.backup_failure().is_empty())),
+        ("servers", servers),
+        ("backup", about(SubjectType::Backup).count()),
+        ("machine", about(SubjectType::Machine).count()),
+        ("token", about(SubjectType::Token).count()),
         ("replication", usize::from(!replication.error.is_empty()) + replication.losing.len()),
     ];
     for (kind, count) in counts {
@@ -50,16 +71,38 @@ pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
     facts_of_jobs(state, scrape);
 }
 
+/// Metrics need no token, so they do not say which token a warning is about.
+fn warn(state: &State, of_cluster: &[Item], scrape: &mut Scrape) {
+    let mut counts = std::collections::BTreeMap::new();
+    let named = of_cluster.iter().map(|item| {
+        let name = if item.subject == SubjectType::Token { "" } else { item.id.as_str() };
+        (item.subject, name, item.conditions.kind)
+    });
+    let of_nodes =
+        node_warnings(state).map(|(node, fault)| (SubjectType::Node, node.name.as_str(), fault.kind));
+    for key in named.chain(of_nodes) {
+        *counts.entry(key).or_insert(0.0) += 1.0;
+    }
+    for ((subject, name, kind), count) in first(scrape, &Vec::from_iter(counts)) {
+        let labels = [("subject", subject.as_str()), ("name", *name), ("kind", kind.as_str())];
+        scrape.gauge("nomad.attention.warning", &scrape.labels(labels), *count);
+    }
+}
+
 /// Returns how many need attention.
-fn nodes(state: &State, scrape: &mut Scrape) -> usize {
-    let mut nodes: Vec<(ConditionKind, _)> =
-        state.nodes().filter_map(|node| Some((node_condition(state, node)?.kind, node))).collect();
-    sorting::SliceOrder::order_by_key(&mut nodes[..], |(kind, _)| *kind);
-    for (kind, node) in first(scrape, &nodes) {
+fn nodes(state: &State, now_ns: i64, scrape: &mut Scrape) -> usize {
+    let mut nodes: Vec<_> =
+        state.nodes().filter_map(|node| Some((node_condition(state, node)?, node))).collect();
+    sorting::SliceOrder::order_by_key(&mut nodes[..], |(conditions, _)| conditions.kind);
+    for (conditions, node) in first(scrape, &nodes) {
+        let kind = conditions.kind;
         let id = node.id.text();
         let names = [("node", node.name.as_str()), ("node_id", &id)];
         let labels = names.into_iter().chain([("state", node_state(node)), ("kind", kind.as_str())]);
         scrape.gauge("nomad.attention.node", &scrape.labels(labels), 1.0);
+        if conditions.is_ending(now_ns) {
+            scrape.gauge(ENDING, &scrape.labels(names), 1.0);
+        }
         if node.clock_skew_seconds() != 0 {
             scrape.gauge("nomad.clock_skew_seconds", &scrape.labels(names), node.clock_skew_seconds() as f64);
         }

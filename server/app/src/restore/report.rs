@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use api::snapshot::{Change, Kept, RestoreStatus, Stopped};
+use api::snapshot::{Change, Kept, RestoreStatus, Stopped, WaitingJob};
 use model::Job;
+use model::machine::MachineRefusal;
 use state::{Rule, State};
 
 const COMES_BACK: &str = "comes back";
@@ -40,7 +41,36 @@ pub(super) fn changes(now: &State, saved: &State, knows_since: bool, now_ns: i64
         .map(|state| state.csi_volumes("*", "").map(|volume| ((&*volume.namespace, &*volume.id), &**volume)));
     changes.extend(differences("volume", volumes, |one, other| one == other).map(|(change, _)| change));
     changes.extend(of_mesh([now, saved]));
+    changes.extend(of_membership(now, saved, now_ns));
     changes
+}
+
+/// The machines and join tokens that a restore adds. It takes none away.
+fn of_membership(now: &State, saved: &State, now_ns: i64) -> Vec<Change> {
+    if now.cluster_ca().is_none() || now.foreign_ca_of(saved).is_none() {
+        return Vec::new();
+    }
+    let comes_back = |kind: &str, id, note| Change {
+        kind: kind.to_owned(),
+        id,
+        effect: COMES_BACK.to_owned(),
+        note,
+        ..Change::default()
+    };
+    let machines = saved.machines().filter(|machine| now.machine(machine.id).is_none());
+    let machines = machines.map(|machine| {
+        comes_back("machine", machine.id.text(), format!("{}, role {}", machine.name, machine.role))
+    });
+    let seconds = now_ns / 1_000_000_000;
+    let is_new = |hash| now.valid_join_token(hash, seconds) == Err(MachineRefusal::UnknownToken);
+    let tokens =
+        saved.join_tokens().filter(|token| token.check(seconds).is_ok() && is_new(&token.secret_hash));
+    machines
+        .chain(
+            tokens
+                .map(|token| comes_back("join token", token.id().to_owned(), format!("role {}", token.role))),
+        )
+        .collect()
 }
 
 fn of_mesh(states: [&State; 2]) -> Vec<Change> {
@@ -113,6 +143,10 @@ pub fn status(state: &State) -> RestoreStatus {
     let kept = state.jobs().filter_map(|(_, job, _)| {
         Some(Kept { version: job.kept_version()?, job_id: job.id.clone(), namespace: job.namespace.clone() })
     });
+    let waiting_jobs = state
+        .jobs()
+        .filter(|(_, job, _)| state.waits_beyond_restore(job))
+        .map(|(_, job, _)| WaitingJob { job_id: job.id.clone(), namespace: job.namespace.clone() });
     let stopped = takeover.stopped_list.iter().cloned().map(|alloc| Stopped {
         alloc_id: alloc.id.text(),
         alloc_name: alloc.name,
@@ -130,5 +164,6 @@ pub fn status(state: &State) -> RestoreStatus {
         stopped_count: takeover.stopped,
         taken_over: takeover.taken_over,
         waiting: takeover.awaits_nodes,
+        waiting_jobs: Vec::from_iter(waiting_jobs).into(),
     }
 }

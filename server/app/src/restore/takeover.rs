@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use model::NodeId;
 use model::takeover::{Inventory, Takeover};
-use proto::v1::InventoryRequest;
-use state::{Command, Operation, Outcome};
+use proto::v1::{InventoryRequest, RootKeyIds};
+use state::{Command, Operation, Outcome, Table};
 use transport::Lane;
 
+use crate::error::ApiError;
 use crate::nodes::from_reply;
 use crate::{App, CommandError};
 
@@ -59,6 +60,27 @@ impl App {
             tracing::warn!(alloc = %own.id, namespace, job, node, "the restored backup has no place for an allocation; it will be stopped");
         }
         Ok(committed.index)
+    }
+
+    /// An agent renews the identities that none of these keys has signed. `None` if no backup was ever restored.
+    pub fn root_keys_after_restore(&self) -> Option<RootKeyIds> {
+        let state = self.state();
+        (state.restored_index() > 0)
+            .then(|| RootKeyIds { ids: state.root_keys().map(|key| key.id.clone()).collect() })
+    }
+
+    /// # Errors
+    /// The server waits for a restore. A proxy keeps its routes after an error, and drops them after an empty list.
+    pub fn require_known_services(&self) -> Result<(), ApiError> {
+        // A key that was left in the configuration must not hide the services of a working cluster.
+        let is_new =
+            |state: &state::State| state.restored_index() == 0 && state.table_index(Table::Services) == 0;
+        if self.options.await_restore && is_new(&self.state()) {
+            let text =
+                "the services are unknown until a backup is restored, because server.await_restore is set";
+            return Err(ApiError::Internal(text.to_owned()));
+        }
+        Ok(())
     }
 
     /// Waits for the nodes in the first seconds after a restore. The backup's services are where they were at its time,

@@ -17,7 +17,19 @@ impl Simulation<'_> {
             let is_cut_off = alloc.job.kind.runs_to_completion()
                 && self.state.alloc(*id).is_some_and(|after| after.is_cut_off_by_drain());
             let why = if is_cut_off { "batch work is not moved; the drain's deadline ends it" } else { why };
-            moves.insert(*id, Move { from: alloc.node_id.text(), why: why.to_owned(), ..move_of(alloc) });
+            let left_behind = Some(scheduler::explain::left_behind(alloc)).filter(|data| !data.is_empty());
+            let pinned_by =
+                before.pin_of(alloc).filter(|_| alloc.is_protected()).map(|claim| claim.id(alloc.node_id));
+            moves.insert(
+                *id,
+                Move {
+                    from: alloc.node_id.text(),
+                    why: why.to_owned(),
+                    left_behind,
+                    pinned_by,
+                    ..move_of(alloc)
+                },
+            );
         }
         for alloc in
             self.placed.iter().filter_map(|id| self.state.alloc(*id)).filter(|alloc| !alloc.terminal())

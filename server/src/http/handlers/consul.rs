@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::http::HttpApp;
 use crate::http::blocking;
-use app::access::require;
+use app::access::{Identity, require};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -42,7 +42,7 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
                 .any(|one| rights.services(&one.name) || rights.anything_in(Scope::Namespace, &one.name)),
         "read-job in a namespace",
     )?;
-    let query = match Query::parse(&request.query) {
+    let query = match Query::parse_for(&request.query, app.options.separate_namespaces) {
         Ok(query) => query,
         Err(refusal) => return Ok(respond(request, refusal, app.state().index())),
     };
@@ -60,6 +60,9 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
     }
     if is_roots || path.starts_with(app::mesh::LEAF) {
         return Box::pin(certificates::read(app, request, path.strip_prefix(app::mesh::LEAF), &query)).await;
+    }
+    if !path.starts_with("status/") {
+        app.require_known_services()?;
     }
     let key = path.strip_prefix("kv/");
     let tables: &[Table] = if key.is_some() {
@@ -108,6 +111,18 @@ fn local_node(app: &HttpApp, request: &Request) -> Option<model::NodeId> {
     request.param("node_id").parse().ok().or_else(|| app.options.local_agent.as_ref()?.node_id())
 }
 
+/// The one namespace whose services a read shows; `None` for all. The mesh has one set of names.
+fn only_namespace<'a>(app: &HttpApp, request: &'a Request, path: &str, query: &'a Query) -> Option<&'a str> {
+    if !app.options.separate_namespaces || is_of_mesh(path) || path.split('/').nth(1) == Some("connect") {
+        return None;
+    }
+    let own = match &request.caller.identity {
+        Identity::Task { workload, .. } => Some(workload.namespace.as_str()),
+        _ => None,
+    };
+    Some(namespace_or_default(query.namespace().or(request.namespace()).or(own))).filter(|name| *name != "*")
+}
+
 fn read_catalog(
     app: &HttpApp,
     request: &Request,
@@ -116,10 +131,11 @@ fn read_catalog(
     query: &Query,
 ) -> Result<ConsulResponse, ConsulResponse> {
     let rights = &request.caller.rights;
+    let only = only_namespace(app, request, path, query);
     let catalog = Catalog {
         state,
         local: local_node(app, request).and_then(|id| state.node(id)).map(|node| &**node),
-        sees_namespace: &|namespace| rights.services(namespace),
+        sees_namespace: &|namespace| only.is_none_or(|only| only == namespace) && rights.services(namespace),
         sees_nodes: rights.cluster(Scope::Node, Capability::Read),
         leader: app.known_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),
         servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
@@ -135,7 +151,7 @@ async fn read_keys(
     query: &Query,
 ) -> Result<ConsulResponse, ApiError> {
     app.keys().fetch_missing_keys().await;
-    let namespace = namespace_or_default(request.namespace());
+    let namespace = namespace_or_default(query.namespace().or(request.namespace()));
     let candidates = keys::candidates(state, namespace, key, query).into_iter();
     let readable =
         candidates.filter(|found| request.caller.rights.variable(namespace, &found.path, Capability::Read));

@@ -2,7 +2,7 @@
 
 mod batch;
 mod kind;
-mod line;
+pub mod line;
 pub mod subscription;
 
 use std::io;

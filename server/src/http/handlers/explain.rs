@@ -77,6 +77,12 @@ pub(crate) async fn attention(app: &Arc<HttpApp>, request: &Request) -> Result<R
     Ok(Response::json(&list, request.params.pretty()))
 }
 
+pub(crate) async fn acknowledge(app: &HttpApp, request: &Request, job: &str) -> Result<Response, ApiError> {
+    let kinds = app.acknowledge(super::job_actions::key_of(request, job)).await?;
+    let kinds = kinds.iter().map(|kind| kind.as_str().to_owned()).collect();
+    Ok(Response::json(&api::attention::Acknowledged { kinds }, request.params.pretty()))
+}
+
 /// Reports what would move and what would not fit after a hypothetical change.
 pub(crate) async fn what_if(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: WhatIfRequest = api::json::from_slice(&request.body)?;

@@ -22,7 +22,7 @@ use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 use app::scaling::check_scaling_request;
 
-fn key_of(request: &Request, id: &str) -> JobKey {
+pub(super) fn key_of(request: &Request, id: &str) -> JobKey {
     JobKey::new(namespace_or_default(request.namespace()), id)
 }
 

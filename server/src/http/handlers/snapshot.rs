@@ -36,23 +36,24 @@ pub(crate) async fn save(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     if !stale {
         barrier(app).await?;
     }
-    let (keys, holder) = (keys(app, request)?, app.clone());
-    if keys.is_empty() {
+    let sent_key = sent_key(request)?;
+    let own_key = app.keys().snapshot_key().await?;
+    if sent_key.is_none() && own_key.is_none() {
         tracing::warn!(
             "a snapshot is saved without root keys; set server.snapshot_key_file to back up variables"
         );
-    } else {
-        app.keys().fetch_missing_keys().await;
     }
-    let saved = app
-        .raft
-        .save_snapshot(app.clock.now_ns(), move |state| holder.keys().seal_root_keys(state, &keys))
-        .await;
-    let saved = saved.map_err(|error| ApiError::Internal(format!("failed to write snapshot: {error}")))?;
+    let (saved, variables_without_key) = app
+        .save_backup(sent_key, own_key)
+        .await
+        .map_err(|error| ApiError::Internal(format!("failed to write snapshot: {error}")))?;
     let parts = ReaderStream::with_capacity(tokio::fs::File::from_std(saved.file), PART);
     let mut response = Response::typed(StatusCode::OK, "application/octet-stream", Bytes::new())
         .with_header(CONTENT_LENGTH.as_str(), saved.size)
         .with_header("digest", format!("sha-256={}", STANDARD.encode(saved.sha256)));
+    if variables_without_key > 0 {
+        response = response.with_header(UNREADABLE_HEADER, variables_without_key);
+    }
     response.body = Body::Stream(parts.map(|part: io::Result<Bytes>| part).boxed());
     Ok(indexed(app, response, saved.index, stale))
 }
@@ -73,7 +74,7 @@ fn lists_the_capability(app: &HttpApp, request: &Request) -> bool {
 /// Replaces the state with an uploaded snapshot.
 pub(crate) async fn restore(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let wants_report = request.params.flag("report")?;
-    let (index, report) = app.restore(uploaded(request)?, &keys(app, request)?).await?;
+    let (index, report) = app.restore(uploaded(request)?, &keys(app, request).await?, wants_report).await?;
     let response = match wants_report {
         true => Response::json(&report, request.params.pretty()).with_header("x-nomad-index", index),
         false => Response::written(index),
@@ -83,7 +84,7 @@ pub(crate) async fn restore(app: &Arc<HttpApp>, request: &Request) -> Result<Res
 
 /// This has a path of its own, because an older server would ignore a parameter and restore.
 pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let report = app.preview_restore(uploaded(request)?, &keys(app, request)?).await?;
+    let report = app.preview_restore(uploaded(request)?, &keys(app, request).await?).await?;
     Ok(Response::json(&report, request.params.pretty()))
 }
 
@@ -98,10 +99,11 @@ fn uploaded(request: &Request) -> Result<Arc<File>, ApiError> {
 }
 
 /// The operator's snapshot keys, from the request and from the configuration.
-fn keys(app: &HttpApp, request: &Request) -> Result<Vec<SnapshotKey>, ApiError> {
-    let sent = request
-        .headers
-        .get(KEY_HEADER)
-        .map(|text| SnapshotKey::new(text.as_bytes()).map_err(ApiError::BadRequest));
-    sent.into_iter().chain(app.keys().snapshot_key().transpose()).collect()
+async fn keys(app: &HttpApp, request: &Request) -> Result<Vec<SnapshotKey>, ApiError> {
+    Ok(sent_key(request)?.into_iter().chain(app.keys().snapshot_key().await?).collect())
+}
+
+fn sent_key(request: &Request) -> Result<Option<SnapshotKey>, ApiError> {
+    let text = request.headers.get(KEY_HEADER);
+    text.map(|text| SnapshotKey::new(text.as_bytes()).map_err(ApiError::BadRequest)).transpose()
 }

@@ -73,7 +73,7 @@ pub(crate) async fn transfer(app: &Arc<HttpApp>, request: &Request) -> Result<Re
     };
     let me = app.raft.server_id();
     if target != me {
-        app.raft.transfer_leadership(target).await.map_err(member_error)?;
+        app.raft.transfer_leadership(target).await?;
     }
     let members = app.raft.members();
     let named = |id: u64| {
@@ -95,13 +95,5 @@ fn member_with(app: &HttpApp, id: &str) -> Result<u64, String> {
 
 /// Removes a member, mapping a failure to an API error.
 pub(crate) async fn remove(app: &HttpApp, id: u64) -> Result<(), ApiError> {
-    app.raft.remove_member(id).await.map_err(member_error)
-}
-
-fn member_error(error: raft::MemberError) -> ApiError {
-    match error {
-        raft::MemberError::NotLeader => ApiError::NotLeader,
-        raft::MemberError::Unfinished(why) => ApiError::OutcomeUnknown(why),
-        refused => ApiError::Internal(refused.to_string()),
-    }
+    Ok(app.raft.remove_member(id).await?)
 }

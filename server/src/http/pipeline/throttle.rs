@@ -30,6 +30,10 @@ pub enum Key {
     Token(String),
     Address(IpAddr),
     Login(IpAddr),
+    /// The renewals of one member.
+    Machine(model::NodeId),
+    /// The attempts to join from one address, or from all.
+    Applicant(Option<IpAddr>),
 }
 
 struct Usage {

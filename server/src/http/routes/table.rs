@@ -10,6 +10,7 @@ mod cluster;
 mod csi;
 mod enterprise;
 mod jobs;
+mod machines;
 mod operator;
 mod quotas;
 mod rules;
@@ -26,6 +27,7 @@ pub(super) const SECTIONS: &[(&str, &[Row])] = &[
     ("Jobs", jobs::ROWS),
     ("Scheduling", scheduling::ROWS),
     ("Cluster", cluster::ROWS),
+    ("Machines", machines::ROWS),
     ("Client", client::ROWS),
     ("Agent", agent::ROWS),
     ("Operator", operator::ROWS),

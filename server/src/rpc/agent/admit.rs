@@ -8,6 +8,7 @@ use model::codec::decode;
 use model::id::NodeId;
 use model::node::holder::{Claim, ClaimVerdict, MARKS_MAX, NodeAgent};
 use proto::v1::{Hello, Refused};
+use transport::{Peer, Role};
 
 use app::copies::ClaimError;
 use app::metrics::timers;
@@ -30,7 +31,7 @@ pub(super) struct Agent {
     pub(super) entry: Option<Box<NodeAgent>>,
 }
 
-pub(super) async fn admit(app: &Arc<App>, hello: Hello, from: Option<IpAddr>) -> Result<Agent, Refused> {
+pub(super) async fn admit(app: &Arc<App>, hello: Hello, peer: &Peer) -> Result<Agent, Refused> {
     let refuse = |reason: String, fatal: bool| Refused { reason, fatal, ..Refused::default() };
     let node_id: NodeId = hello.node_id.parse().map_err(|error| refuse(format!("node id: {error}"), true))?;
     if hello.secret.len() < 16 {
@@ -38,20 +39,17 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello, from: Option<IpAddr>) ->
     }
     check_region(app, &hello)?;
     let secret_hash = secret_hash(&hello.secret);
-    // Not fatal: the agent has to be back within seconds of a restore, before its tasks are replaced.
-    check_cluster(app, &hello.cluster_id, node_id, &secret_hash).map_err(|reason| refuse(reason, false))?;
     let node: Node = decode(&hello.node).map_err(|error| refuse(error.to_string(), true))?;
     let mut node = Node { id: node_id, secret_hash: secret_hash.clone(), holder: None, ..node };
+    // Not fatal: the agent has to be back within seconds of a restore, before its tasks are replaced.
+    check_cluster(app, &hello.cluster_id, &node).map_err(|reason| refuse(reason, false))?;
     let claim = (!hello.claim.is_empty()).then(|| decode::<Claim>(&hello.claim)).transpose();
     let claim = claim.map_err(|error| refuse(error.to_string(), true))?;
     if claim.as_ref().is_some_and(|claim| claim.run.is_nil() || claim.marks.len() > MARKS_MAX) {
         return Err(refuse("the agent's marks are malformed".to_owned(), true));
     }
     // Not fatal: the agent finds a token that is placed in its directory later.
-    app.identities()
-        .check_introduction(&node, &hello.tokens)
-        .await
-        .map_err(|reason| refuse(reason, false))?;
+    check_permission(app, &node, &hello.tokens, peer).await.map_err(|reason| refuse(reason, false))?;
     let known = app.state().node(node_id).cloned();
     // The leader refuses a wrong secret.
     if known.as_ref().is_none_or(|known| known.secret_hash == secret_hash) {
@@ -62,13 +60,18 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello, from: Option<IpAddr>) ->
             app.sessions.knocked(node_id);
         }
         if let Some(claim) = &claim {
-            let judged = app.judge_claim(node_id, claim, &address(&node, from)).await;
+            let judged = app.judge_claim(node_id, claim, &address(&node, peer.ip)).await;
             let refusal = |error: ClaimError| Refused {
                 is_copy: matches!(error, ClaimError::Copy(_)),
                 ..refuse(error.to_string(), false)
             };
             node.holder = Some(Box::new(judged.map_err(refusal)?));
         }
+    } else {
+        app.machines().note_refusal(
+            &node,
+            "its id is registered with another secret; if it has lost its state, purge the node",
+        );
     }
     let entry = node.holder.clone();
     let (name, node_pool) = (node.name.clone(), node.node_pool.clone());
@@ -81,12 +84,24 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello, from: Option<IpAddr>) ->
     }
 }
 
+/// A member's certificate says which node it is. In other clusters a node may need a token, unless it is this server's own.
+async fn check_permission(app: &App, node: &Node, tokens: &[String], peer: &Peer) -> Result<(), String> {
+    let own_node = app.options.local_agent.as_ref().and_then(|agent| agent.node_id());
+    if app.machines().are_managed() {
+        app.machines().check_node(node, peer).await
+    } else if own_node == Some(node.id) && peer.role >= Role::Server {
+        Ok(())
+    } else {
+        app.identities().check_introduction(node, tokens).await
+    }
+}
+
 /// A copy has its original's configuration too, and so may advertise the same address.
-fn address(node: &Node, from: Option<IpAddr>) -> String {
+fn address(node: &Node, from: IpAddr) -> String {
     let advertised: String =
         node.http_addr.chars().filter(char::is_ascii_graphic).take(ADDRESS_MAX).collect();
     let own = advertised.parse::<std::net::SocketAddr>().ok().map(|address| address.ip());
-    match from.map(|ip| ip.to_canonical()).filter(|ip| Some(*ip) != own) {
+    match Some(from.to_canonical()).filter(|ip| Some(*ip) != own) {
         Some(ip) => format!("{advertised} (from {ip})"),
         None => advertised,
     }
@@ -118,17 +133,18 @@ fn check_region(app: &App, hello: &Hello) -> Result<(), Refused> {
 }
 
 /// Rejects an agent of another cluster, because this cluster would stop all its tasks.
-fn check_cluster(app: &App, theirs: &str, node: NodeId, secret_hash: &str) -> Result<(), String> {
+fn check_cluster(app: &App, theirs: &str, node: &Node) -> Result<(), String> {
     if theirs.is_empty() {
         return Ok(());
     }
     let mine = app.raft.cluster_id().ok_or("this server has no cluster yet")?;
     let state = app.state();
     // A restored backup may lack a cluster id, so a known node is accepted too.
-    let known = state.node(node).is_some_and(|node| node.secret_hash == secret_hash);
+    let known = state.node(node.id).is_some_and(|known| known.secret_hash == node.secret_hash);
     if theirs == mine || known || state.descends_from(theirs) {
         return Ok(());
     }
+    app.machines().note_refusal(node, "it belongs to another cluster; its log says what to do");
     Err(format!(
         "this is cluster {mine}, the agent's state is of cluster {theirs}. Its tasks go on. Restore a backup of its \
          cluster with `drover operator snapshot restore`, or stop the agent, run it once with -end-tasks and \

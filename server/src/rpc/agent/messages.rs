@@ -9,7 +9,7 @@ use model::Node;
 use model::codec::decode;
 use proto::v1::agent_message::Body as FromAgent;
 use proto::v1::server_message::Body as ToAgent;
-use proto::v1::{AgentMessage, ServerMessage, StatusAck, StatusBatch};
+use proto::v1::{AgentMessage, ServerList, ServerMessage, StatusAck, StatusBatch};
 use tonic::{Status, Streaming};
 use tracing::Instrument;
 
@@ -86,9 +86,11 @@ impl Handler<'_> {
         mut others: Sender<AgentMessage>,
     ) -> Result<(), Status> {
         let (mut skew, mut told) = (ClockSkew::default(), None);
+        let mut told_servers = ServerList::default();
         while let Some(message) = next(self.app, self.agent, messages).await? {
             let queue = match message.body {
                 Some(FromAgent::Heartbeat(heartbeat)) => {
+                    self.tell_of_servers(&mut told_servers);
                     skew.note(heartbeat.time_ns, self.app.now());
                     if self.agent.entry.is_some()
                         && (skew.seconds != told || heartbeat.sequence % TIME_EVERY == 0)
@@ -117,6 +119,21 @@ impl Handler<'_> {
             let _ = without_reading(self.app, self.agent, queue.feed(message)).await;
         }
         Ok(())
+    }
+
+    /// A machine that has joined knows only the servers of that time, and no configuration names the later ones.
+    fn tell_of_servers(&self, told: &mut ServerList) {
+        let machines = self.app.machines();
+        if !machines.are_managed() {
+            return;
+        }
+        let list = ServerList { addresses: machines.server_addresses(), ca_pin: machines.own_ca_pin() };
+        if list != *told
+            && let Ok(room) = self.to_agent.try_reserve()
+        {
+            told.clone_from(&list);
+            room.send(app::sessions::message(ToAgent::Servers(list)));
+        }
     }
 
     async fn run(&self, mut queue: Receiver<AgentMessage>) -> Result<(), Status> {

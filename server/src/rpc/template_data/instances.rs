@@ -45,6 +45,14 @@ pub(super) fn answer(state: &State, namespace: &str, about: &About) -> Vec<Insta
     found.into_iter().collect()
 }
 
+pub(super) fn short_names(app: &app::App, state: &State, namespace: &str) -> Vec<Instance> {
+    let listing = app.short_names.of(state, namespace);
+    let entries = listing.names.entries.iter().cloned();
+    entries
+        .map(|(name, address)| Instance { name, address: address.to_string(), ..Instance::default() })
+        .collect()
+}
+
 fn of_node(node: &Node) -> Instance {
     let (node_name, datacenter) = (node.name.clone(), node.datacenter.clone());
     Instance { node_name, datacenter, node_address: node_address(node).to_owned(), ..Instance::default() }

@@ -107,14 +107,16 @@ impl Store {
         let under_way = Arc::new(());
         let earlier = self.busy.lock().insert(id.clone(), Arc::downgrade(&under_way));
         let overlaps = earlier.is_some_and(|earlier| earlier.strong_count() > 0);
-        if self.fault(call, id) == "hang" {
+        // One reading decides, or a call could pass between two faults while it waits for the lock.
+        let mut fault = self.fault(call, id);
+        if fault == "hang" {
             log("hang", &[])?;
-            self.wait_while(call, id, "hang").await;
+            fault = self.wait_while(call, id, "hang").await;
         }
         let (result, broken) = self.change(id, |volume| {
             volume.expect(!overlaps, "a second call while one is under way");
             volume.expect(request.metadata().contains_key("grpc-timeout"), "a call without a deadline");
-            match self.fault(call, id).strip_prefix("fail ").and_then(|code| code.parse().ok()) {
+            match fault.strip_prefix("fail ").and_then(|code| code.parse().ok()) {
                 Some(code) => {
                     Err(Status::new(Code::from_i32(code), format!("the storage says no to {asked:?}")))
                 }
@@ -129,8 +131,13 @@ impl Store {
         result.map(Response::new)
     }
 
-    async fn wait_while(&self, call: &str, id: &str, fault: &str) {
-        while self.fault(call, id) == fault {
+    /// Returns the fault that has replaced it.
+    async fn wait_while(&self, call: &str, id: &str, fault: &str) -> String {
+        loop {
+            let now = self.fault(call, id);
+            if now != fault {
+                return now;
+            }
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }

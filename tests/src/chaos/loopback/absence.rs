@@ -32,7 +32,11 @@ impl Loopback {
     pub(super) async fn restore(&mut self, context: &FaultContext, leader: usize) -> anyhow::Result<()> {
         let before = self.tasks.kept().await?;
         let url = format!("{}/v1/operator/snapshot", self.cluster.address(leader));
-        let backup = reqwest::get(&url).await?.error_for_status()?.bytes().await?;
+        // New servers refuse a backup whose variables they cannot read.
+        let with_key = |method| {
+            reqwest::Client::new().request(method, &url).header("x-drover-snapshot-key", "k".repeat(40))
+        };
+        let backup = with_key(reqwest::Method::GET).send().await?.error_for_status()?.bytes().await?;
         let all: Vec<usize> = (0..self.servers).collect();
         for server in &all {
             self.cluster.kill(*server)?;
@@ -40,7 +44,7 @@ impl Loopback {
         }
         self.kill(context, &all, Duration::ZERO, &Files::Intact).await?;
         self.await_healthy(context).await?;
-        reqwest::Client::new().put(url).body(backup).send().await?.error_for_status()?;
+        with_key(reqwest::Method::PUT).body(backup).send().await?.error_for_status()?;
         self.same_tasks(context, &before).await
     }
 

@@ -8,7 +8,7 @@ use state::State;
 
 use super::{
     Checker, Excuse, Version, allocs_of, allows, describe, has_failed, is_blocked, is_canary, is_of,
-    is_replaceable, is_surplus, is_wanted, on_every_node, version,
+    is_surplus, is_wanted, on_every_node, version,
 };
 use crate::machine::Machine;
 
@@ -19,7 +19,7 @@ pub(super) struct Ledger {
     /// The system jobs that have had to wait for room, so that their deployment may have failed.
     crowded: BTreeSet<String>,
     /// The story is over, and no allocation may start or stop.
-    at_rest: bool,
+    pub(super) at_rest: bool,
 }
 
 impl Checker {
@@ -158,18 +158,8 @@ fn amiss(
     };
     let distinct = |operand: &str, value: fn(&Node) -> &String| {
         let values: BTreeSet<_> = running.iter().map(|(node, _)| value(node)).collect();
-        // The servers know nothing of a purged node, although an allocation that may not be replaced stays on it.
-        let awaited = |alloc: &Allocation| {
-            !is_replaceable(alloc)
-                || group
-                    .disconnect
-                    .as_ref()
-                    .is_some_and(|disconnect| disconnect.stop_on_client_after.is_some())
-        };
-        let unseen = running.iter().any(|(_, alloc)| awaited(alloc) && !alloc.status_changes.is_empty());
         values.len() == running.len()
             || !group.constraints.iter().any(|constraint| constraint.operand == operand)
-            || Excuse::PurgedNode.covers(unseen)
     };
     if running.iter().any(|(node, _)| !allows(group, node)) {
         Some("an allocation runs on an excluded node")

@@ -22,7 +22,7 @@ pub(super) struct Ledger {
     /// The versions that a failed deployment has made.
     pub(super) reverts: BTreeSet<Version>,
     /// The last version that was seen of each job.
-    jobs: BTreeMap<String, Job>,
+    pub(super) jobs: BTreeMap<String, Job>,
     /// The versions that differ only in counts from the one before them, or from a stable one.
     counts: BTreeSet<Version>,
     stable: BTreeMap<String, Job>,
@@ -96,7 +96,7 @@ impl Checker {
                     id.to_owned(),
                 );
             }
-            self.restores.collected.insert(id.to_owned());
+
             return;
         };
         if ledger.jobs.get(id).is_none_or(|before| version(before) != version(job)) {
@@ -120,7 +120,7 @@ impl Checker {
     pub(super) fn note_finality(&mut self, state: &State, before: Option<&Allocation>, alloc: &Allocation) {
         let Some(job) = state.job(&alloc.job_key()) else { return };
         if matches!(job.kind, JobType::Batch | JobType::Sysbatch) {
-            return self.work_is_done_once(state, before, alloc);
+            return self.work_is_done_once(before, alloc);
         }
         let has = |status| self.deployments_of(job).any(|deployment| deployment.status == status);
         let held = match (has(DeploymentStatus::Failed), has(DeploymentStatus::Paused)) {
@@ -165,7 +165,7 @@ impl Checker {
         }
     }
 
-    fn work_is_done_once(&mut self, state: &State, before: Option<&Allocation>, alloc: &Allocation) {
+    fn work_is_done_once(&mut self, before: Option<&Allocation>, alloc: &Allocation) {
         let (work, ledger) = ((version(&alloc.job), place(alloc)), &mut self.finality);
         if before.is_none() {
             ledger.started.insert(alloc.job_id.clone());
@@ -178,7 +178,6 @@ impl Checker {
             if ledger.done.contains(&work)
                 && !Excuse::OperatorRepeatsWork.covers(forced)
                 && !Excuse::EndedWhileReplaced.covers(raced)
-                && !Excuse::CollectedBeforeLateNode.covers(self.restores.has_revived(state, alloc))
             {
                 self.broken("FailedStaysFailed", "finished work runs again", describe(alloc));
             } else if ledger.finished.contains(&alloc.job_id) && alloc.previous_allocation.is_nil() {

@@ -1,16 +1,17 @@
 //! NothingHangs: states that the leader has to end do not last.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{
     Allocation, ClientStatus, Deployment, DeploymentStatus, DesiredStatus, JobType, Node, NodeStatus,
 };
 use state::State;
 
+use super::room::surely_fits_elsewhere;
 use super::success::{is_complete, waits_for_promotion};
 use super::{
     Checker, Excuse, PATIENCE_NS, allocs_of, describe, has_failed, in_contact, is_blocked, is_canary,
-    is_forced, is_replaceable, is_wanted, runs, version,
+    is_forced, is_protected, is_replaceable, is_wanted, runs, version,
 };
 use crate::job::HEALTHY_DEADLINE_NS;
 use crate::machine::Machine;
@@ -23,7 +24,7 @@ pub(super) type Facts = Vec<(&'static str, String)>;
 impl Checker {
     pub(super) fn nothing_hangs(&mut self, state: &State, machines: &[Machine], now_ns: i64) {
         let mut facts = Facts::new();
-        super::holds::needless_waits(state, &mut facts);
+        super::holds::needless_waits(state, machines, &mut facts);
         super::moves::needless_waits(state, &mut facts);
         super::outcomes::unreported(state, &mut facts);
         super::restarts::needless_waits(state, &mut facts);
@@ -73,7 +74,13 @@ impl Checker {
                 && left.peek().is_some()
                 && left.all(|alloc| !is_wanted(alloc) || is_kept(alloc))
         };
-        if is_forced(drain, now_ns) && !Excuse::TasksAreEnding.covers(are_ending()) {
+        let is_spared =
+            |alloc: &Allocation| drain.deadline_ns >= 0 && alloc.occupies() && is_protected(alloc);
+        if is_forced(drain, now_ns)
+            && !Excuse::TasksAreEnding.covers(are_ending())
+            && !Excuse::DrainAwaitsProtected
+                .covers(state.allocs_of_node(node.id).any(|alloc| is_spared(alloc)))
+        {
             facts.push(("a drain outlasts its deadline", node.name.clone()));
         }
         for alloc in state
@@ -108,7 +115,12 @@ impl Checker {
                             .values()
                             .any(|group| group.desired_canaries > 0 && !group.promoted)
                     }));
-            if whole && !Excuse::DrainLacksHealthy.covers(may_wait || surges || lacks_surplus) {
+            if whole
+                && !Excuse::DrainLacksHealthy.covers(may_wait || surges || lacks_surplus)
+                && !Excuse::DriverIsAway.covers(has_unended_task(state, job))
+                && !Excuse::DrainAwaitsProtected
+                    .covers(is_spared(alloc) && !surely_fits_elsewhere(state, job))
+            {
                 facts.push((STANDS, format!("{} v{} {running:?}", job.id, job.version)));
             }
         }
@@ -152,6 +164,15 @@ fn of_deployment(state: &State, deployment: &Deployment, now_ns: i64, facts: &mu
         job.kind == JobType::Service
             || allocs_of(state, job.key()).any(|alloc| super::is_of(job, alloc) && runs(state, alloc))
     };
+    // A system job has yet to replace what it has on a node that awaits its admission.
+    let is_held_back = || {
+        job.kind == JobType::System
+            && allocs_of(state, job.key()).any(|alloc| {
+                is_wanted(alloc)
+                    && !is_replaceable(alloc)
+                    && state.node(alloc.node_id).is_some_and(|node| node.awaits_admission())
+            })
+    };
     let all_judged = || {
         allocs_of(state, job.key()).all(|alloc| {
             alloc.deployment_id != deployment.id
@@ -164,6 +185,8 @@ fn of_deployment(state: &State, deployment: &Deployment, now_ns: i64, facts: &mu
         && is_complete(state, job)
         && any_node()
         && all_judged()
+        && !are_too_close(state, job)
+        && !is_held_back()
     {
         facts.push((COMPLETE, job.id.clone()));
     }
@@ -172,6 +195,24 @@ fn of_deployment(state: &State, deployment: &Deployment, now_ns: i64, facts: &mu
     {
         facts.push(("a deployment outlasts its progress deadline", job.id.clone()));
     }
+}
+
+/// True if one of the job's allocations has to end, and its node lacks the driver for that.
+fn has_unended_task(state: &State, job: &model::Job) -> bool {
+    let lacks_driver =
+        |alloc: &Allocation| state.node(alloc.node_id).is_some_and(|node| !node.driver_healthy("raw_exec"));
+    allocs_of(state, job.key()).any(|alloc| alloc.occupies() && !is_wanted(alloc) && lacks_driver(alloc))
+}
+
+/// True if two of the job's allocations share a rack although they may not, so that one has yet to move.
+fn are_too_close(state: &State, job: &model::Job) -> bool {
+    let mut racks = BTreeSet::new();
+    job.task_groups[0].constraints.iter().any(|constraint| constraint.operand == "distinct_property")
+        && allocs_of(state, job.key()).filter(|alloc| is_wanted(alloc)).any(|alloc| {
+            state
+                .node(alloc.node_id)
+                .is_some_and(|node| !racks.insert((&alloc.task_group, &node.meta["rack"])))
+        })
 }
 
 /// An allocation on a node that the servers miss.

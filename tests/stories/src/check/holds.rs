@@ -8,6 +8,7 @@ use state::State;
 
 use super::hangs::Facts;
 use super::{Checker, Excuse, allocs_of, describe, has_succeeded, is_healthy, is_of, on_every_node, verdict};
+use crate::machine::Machine;
 
 #[derive(Default)]
 pub(super) struct Ledger {
@@ -83,10 +84,10 @@ impl Checker {
     }
 }
 
-pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
+pub(super) fn needless_waits(state: &State, machines: &[Machine], facts: &mut Facts) {
     for (_, job, _) in state.jobs().filter(|(_, job, _)| job.hold.is_some() && !job.is_queued()) {
         if job.kept_version().is_none()
-            && job.dependencies().all(|dependency| is_surely_met(state, dependency))
+            && job.dependencies().all(|dependency| is_surely_met(state, machines, dependency))
         {
             facts.push(("a job waits although its dependencies are met", job.id.clone()));
         }
@@ -108,7 +109,7 @@ fn may_count_as_met(state: &State, dependency: &Dependency) -> bool {
     })
 }
 
-fn is_surely_met(state: &State, dependency: &Dependency) -> bool {
+fn is_surely_met(state: &State, machines: &[Machine], dependency: &Dependency) -> bool {
     let Some(job) = state.job(&JobKey::new("default", &dependency.job)) else { return false };
     let is_well = |alloc: &Allocation| match dependency.condition {
         DependencyCondition::Complete => {
@@ -116,7 +117,7 @@ fn is_surely_met(state: &State, dependency: &Dependency) -> bool {
                 && has_succeeded(alloc)
                 && job.status == JobStatus::Dead
         }
-        _ => is_healthy(state, alloc),
+        _ => is_healthy(state, alloc) && works(alloc, machines),
     };
     let leaves_work = |alloc: &Allocation| {
         job.kind == JobType::Sysbatch && is_of(job, alloc) && alloc.next_allocation.is_nil()
@@ -143,4 +144,12 @@ fn fills(state: &State, dependency: &Dependency, ready: impl Fn(&Allocation) -> 
     let count = |group: &str| names.iter().filter(|(name, _)| *name == group).count() as i64;
     !names.is_empty()
         && (on_every_node(job) || job.task_groups.iter().all(|group| count(&group.name) >= group.count))
+}
+
+/// A verdict stays when a check fails later, or when the driver is off.
+fn works(alloc: &Allocation, machines: &[Machine]) -> bool {
+    machines.iter().any(|machine| {
+        machine.node.driver_healthy("raw_exec")
+            && machine.processes.get(&alloc.id).is_some_and(|process| process.answers(&machine.node.name))
+    })
 }

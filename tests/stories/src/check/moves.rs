@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use model::{AllocId, Allocation, ClientStatus, DeploymentStatus};
+use model::{AllocId, Allocation, ClientStatus, DeploymentStatus, TaskGroup};
 use state::{MoveSteps, State};
 
 use super::hangs::Facts;
 use super::{Checker, Excuse, allocs_of, describe, is_canary, is_healthy, is_wanted, runs, verdict};
+use crate::job::has_exclusive_volume;
 use crate::machine::Machine;
 
 #[derive(Default)]
@@ -47,7 +48,7 @@ impl Checker {
         let group = state.job(&alloc.job_key()).and_then(|job| job.group(&alloc.task_group));
         if node.last_drain.is_none() && !self.moves.asked.contains(&alloc.id) {
             self.broken("RebalanceSettles", "an allocation moves unasked", describe(alloc));
-        } else if group.is_some_and(|group| group.migrate.as_ref().is_some_and(|migrate| migrate.surge))
+        } else if group.is_some_and(can_surge)
             && !(alloc.surges() || is_canary(before) || before.asked_move().is_none() && node.drain.is_none())
             && is_healthy(state, before)
             && !Excuse::ForcedDrain.covers(is_forced)
@@ -104,6 +105,13 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
             facts.push(("a surge goes on although its replacement is healthy", describe(old)));
         }
     }
+}
+
+/// A registration warns that `surge` has no effect on a group whose volume cannot be on two nodes at once.
+fn can_surge(group: &TaskGroup) -> bool {
+    group.migrate.as_ref().is_some_and(|migrate| migrate.surge)
+        && !has_exclusive_volume(group)
+        && group.volumes.values().all(|volume| !volume.sticky)
 }
 
 /// The later allocations of the same name.

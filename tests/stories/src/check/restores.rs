@@ -17,8 +17,6 @@ const PROMISE: &str = "RestoreKeepsServing";
 pub(super) struct Ledger {
     /// The jobs for which an operator has given an order.
     pub(super) ordered: BTreeSet<String>,
-    /// The jobs that have been removed.
-    pub(super) collected: BTreeSet<String>,
     saved: BTreeMap<String, Arc<Job>>,
     /// The batch work that a node has reported as done, with the index of its version.
     done: BTreeSet<(Place, u64)>,
@@ -37,14 +35,6 @@ impl Ledger {
         unseen.any(|other| place(other) == place(alloc) && other.occupies())
     }
 
-    /// True if a late node has brought this allocation's job back, without the earlier work of its place.
-    pub(super) fn has_revived(&self, state: &State, alloc: &Allocation) -> bool {
-        let others = || super::allocs_of(state, alloc.job_key()).filter(|other| other.id != alloc.id);
-        self.collected.contains(&alloc.job_id)
-            && others().any(|other| self.unseen.contains(&other.id))
-            && others().all(|other| place(other) != place(alloc))
-    }
-
     pub(super) fn excuses(&self, one: &Allocation, other: &Allocation) -> bool {
         Excuse::LateNode.covers(self.unseen.contains(&one.id) || self.unseen.contains(&other.id))
     }
@@ -54,10 +44,13 @@ impl Checker {
     /// The servers have forgotten what was decided since the backup, so the checker forgets that too.
     pub(crate) fn after_restore(&mut self, state: &State, backup: &State, machines: &[Machine]) {
         let old = std::mem::take(self);
-        (self.breach, self.volumes_only) = (old.breach, old.volumes_only);
+        self.newer_data = old.find_newer_data(state, machines);
+        (self.breach, self.cloned) = (old.breach, old.cloned);
         (self.canaries, self.moves) = (old.canaries, old.moves);
         (self.finality.stopped, self.finality.abandoned) = (old.finality.stopped, old.finality.abandoned);
         self.finality.abandoned.extend(old.given_up.into_keys());
+        self.unended = old.unended;
+        self.pins = old.pins.after_restore();
         self.holds.has_queues = old.holds.has_queues;
         self.availability.drained_jobs = old.availability.drained_jobs;
         self.restores.saved = backup.jobs().map(|(_, job, _)| (job.id.clone(), job.clone())).collect();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::{Job, Node, Plan, TaskGroup, Trigger};
 use state::State;
 
-use super::{Checker, Excuse, allocs_of, on_every_node};
+use super::{Checker, Excuse, allocs_of, on_every_node, takes};
 
 impl Checker {
     pub(super) fn priority_comes_first(&mut self, state: &State, plan: &Plan) {
@@ -19,8 +19,9 @@ impl Checker {
                 continue;
             };
             let mut nodes = plan.placements.iter().filter_map(|placement| state.node(placement.node_id));
-            if nodes.any(|node| free_cpu(state, node) >= cpu(&job.task_groups[0]))
-                && !Excuse::DoesNotFitQuota.covers(is_over_quota(state, job, 1))
+            if nodes.any(|node| {
+                takes(&job.task_groups[0], node) && free_cpu(state, node) >= cpu(&job.task_groups[0])
+            }) && !Excuse::DoesNotFitQuota.covers(is_over_quota(state, job, 1))
                 && !Excuse::AwaitsInventories.covers(state.awaits_nodes())
             {
                 let subject = format!("{} before {}", own.id, job.id);
@@ -34,7 +35,7 @@ impl Checker {
         let group = &job.task_groups[0];
         let chosen: Vec<_> =
             plan.placements.iter().filter_map(|placement| state.node(placement.node_id)).collect();
-        let ready = || state.nodes().filter(|node| node.ready());
+        let ready = || state.nodes().filter(|node| takes(group, node));
         let Some(first) = chosen.first() else { return };
         if group.spreads.is_empty() {
             let is_liked =
@@ -71,6 +72,15 @@ impl Checker {
             }
         }
     }
+}
+
+/// True if nothing binds the job to its nodes, and a node that takes work has room for one more of its allocations.
+pub(super) fn surely_fits_elsewhere(state: &State, job: &Job) -> bool {
+    let group = &job.task_groups[0];
+    let is_bound = !group.volumes.is_empty() || group.ephemeral_disk.sticky || !group.constraints.is_empty();
+    !is_bound
+        && !is_over_quota(state, job, 1)
+        && state.nodes().any(|node| takes(group, node) && free_cpu(state, node) >= cpu(group))
 }
 
 /// True if the job has yet to start, waits for nothing but room, and may have it on any node.

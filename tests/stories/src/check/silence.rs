@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{DeploymentStatus, Job, JobType, TaskGroup};
+use model::{DeploymentStatus, FeatureLevel, Job, JobType, TaskGroup};
 use scheduler::explain::{Health, job_condition, node_condition};
 use state::State;
 
@@ -35,7 +35,7 @@ impl Checker {
         accidents: &Accidents,
         now_ns: i64,
     ) {
-        if !self.has_accidents {
+        if !state.has_level(FeatureLevel::RELEASE_0_4) {
             return;
         }
         if self.silence.tenure.0 != state.tenure() {
@@ -60,11 +60,14 @@ impl Checker {
             let works = !has_loop
                 && short.is_empty()
                 && (job.stop
-                    || !accidents.contains(&job.id)
+                    || !accidents.lost_secrets.contains(&job.id)
                     || !state.allocs_of_job(&job.key()).any(|alloc| super::is_wanted(alloc)));
             self.silence.short_groups.insert(job.id.clone(), short);
             let name = format!("job {} {}", job.id, job.create_index);
             let excuse = match works {
+                true if accidents.plugin_fails && job.task_groups[0].csi_claims(0).next().is_some() => {
+                    Some(Excuse::FailingPlugin)
+                }
                 true => self.awaits_operator(state, job, machines).then_some(Excuse::AwaitsOperator),
                 false => job.hold.is_some().then_some(Excuse::WaitsAsAsked),
             };
@@ -89,35 +92,42 @@ impl Checker {
             }
         }
         for machine in machines {
-            let Some(node) = state.node(machine.id) else { continue };
-            let is_blind = !machine.node.driver_healthy("raw_exec")
-                && state.allocs_of_node(machine.id).any(|alloc| {
-                    alloc.occupies()
-                        && alloc.task_states.values().any(|task| task.state == model::TaskRunState::Running)
-                });
-            let works = machine.connected()
-                && machine.copies.is_empty()
-                && !is_blind
-                && machine.node.trouble.is_empty()
-                && machine.node.clock_skew_seconds() == 0
-                && state
-                    .allocs_of_node(machine.id)
-                    .all(|alloc| !super::is_wanted(alloc) || has_its_address(machine, alloc));
-            let name = format!("node {} {}", node.name, node.create_index);
-            let excuse = (works && !node.ready()).then_some(Excuse::AwaitsOperator);
-            let Some(lasted_ns) = self.silence.note(&name, excuse, works, now_ns) else { continue };
-            let is_told = node_condition(state, node).is_some();
-            if works && is_told {
-                self.broken(PROMISE, "a node that works needs attention", name);
-            } else if !works && self.is_silent(&name, is_told, lasted_ns, now_ns) {
-                self.broken(PROMISE, "a node falls short in silence", name);
-            }
+            self.node_is_not_silent(state, machine, now_ns);
         }
     }
 
-    /// An operator has ended a node's condition, so whatever else is wrong with it has its own minute.
-    pub(crate) fn copies_are_forgotten(&mut self, node: &str) {
-        self.silence.truth.retain(|name, _| !name.starts_with(&format!("node {node} ")));
+    fn node_is_not_silent(&mut self, state: &State, machine: &Machine, now_ns: i64) {
+        let Some(node) = state.node(machine.id) else { return };
+        let is_blind = !machine.node.driver_healthy("raw_exec")
+            && state.allocs_of_node(machine.id).any(|alloc| {
+                alloc.occupies()
+                    && alloc.task_states.values().any(|task| task.state == model::TaskRunState::Running)
+            });
+        let is_sound = machine.connected()
+            && !is_blind
+            && machine.node.trouble.is_empty()
+            && machine.node.clock_skew_seconds() == 0
+            && state
+                .allocs_of_node(machine.id)
+                .all(|alloc| !super::is_wanted(alloc) || has_its_address(machine, alloc));
+        let is_unique = node.copies.is_empty()
+            && machine.copies.iter().all(|copy| !copy.is_refused())
+            && !machine.agent.is_on_other_machine();
+        let name = format!("node {} {}", node.name, node.create_index);
+        let is_told = || node_condition(state, node).is_some();
+        let excuse = (is_sound && !(is_unique && node.ready())).then_some(Excuse::AwaitsOperator);
+        // A fault has its own minute, however long a copy has waited for an operator before.
+        for (name, excuse, works) in
+            [(name.clone(), excuse, is_sound), (format!("copies of {name}"), None, is_unique)]
+        {
+            let Some(lasted_ns) = self.silence.note(&name, excuse, works, now_ns) else { continue };
+            if !works && self.is_silent(&name, is_told(), lasted_ns, now_ns) {
+                self.broken(PROMISE, "a node falls short in silence", name);
+            }
+        }
+        if self.silence.has_long_worked(&name, now_ns) && is_told() {
+            self.broken(PROMISE, "a node that works needs attention", name);
+        }
     }
 
     fn is_silent(&mut self, name: &str, is_told: bool, lasted_ns: i64, now_ns: i64) -> bool {
@@ -171,6 +181,10 @@ impl Ledger {
         self.truth.retain(|name, _| !name.starts_with(&format!("job {job} ")));
     }
 
+    fn has_long_worked(&self, name: &str, now_ns: i64) -> bool {
+        self.truth.get(name).is_some_and(|(works, since_ns)| *works && now_ns - since_ns > 5 * MINUTE_NS)
+    }
+
     /// Returns how long it has been so, once that is long enough for the promise. An excuse begins that time again,
     /// and is counted for each second.
     fn note(&mut self, name: &str, excuse: Option<Excuse>, works: bool, now_ns: i64) -> Option<i64> {
@@ -204,8 +218,20 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
         working.map(|process| process.alloc.name.clone()).collect::<Vec<_>>()
     };
     let mut connected = machines.iter().filter(|machine| machine.connected());
+    // Before its region's turn, a version asks for no more than the region has.
+    let awaits_turn = state
+        .deployments_of_job(&job.key())
+        .any(|deployment| deployment.is_of(job) && deployment.awaits_turn && deployment.status.active());
     if job.kind == JobType::Service {
-        return connected.flat_map(answering).collect::<BTreeSet<_>>().len() as i64 >= group.count;
+        let present = || {
+            let own = super::allocs_of(state, job.key()).filter(|alloc| alloc.task_group == group.name);
+            own.filter(|alloc| super::is_wanted(alloc) || super::has_failed(alloc))
+                .map(|alloc| &alloc.name)
+                .collect::<BTreeSet<_>>()
+                .len() as i64
+        };
+        let asked = if awaits_turn { group.count.min(present()) } else { group.count };
+        return connected.flat_map(answering).collect::<BTreeSet<_>>().len() as i64 >= asked;
     }
     connected.all(|machine| {
         let has_one = state.allocs_of_node(machine.id).any(|alloc| {
@@ -220,10 +246,8 @@ fn is_whole(state: &State, job: &Job, group: &TaskGroup, machines: &[Machine], n
                                 && allows(group, &machine.node))
                         && alloc.next_allocation.is_nil())
         });
-        let is_wanted = has_one
-            || state
-                .node(machine.id)
-                .is_some_and(|node| node.ready() && node.driver_healthy("raw_exec") && allows(group, node));
+        let is_wanted =
+            has_one || !awaits_turn && state.node(machine.id).is_some_and(|node| super::takes(group, node));
         !is_wanted || answering(machine).len() as i64 >= group.count
     })
 }

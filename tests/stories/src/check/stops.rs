@@ -90,11 +90,13 @@ impl Checker {
         stops
     }
 
-    /// True for a healthy allocation of an older version that is neither a canary nor about to move.
+    /// True for a healthy allocation of an older version that is neither a canary nor about to move. Without its
+    /// driver, it is not known to run.
     pub(super) fn serves_outdated(&self, state: &State, job: &Job, alloc: &Allocation) -> bool {
         self.availability.once_healthy.contains(&alloc.id)
             && verdict(alloc) != Some(false)
             && runs(state, alloc)
+            && state.node(alloc.node_id).is_some_and(|node| node.driver_healthy("raw_exec"))
             && !(is_of(job, alloc) || is_canary(alloc) || alloc.is_moving())
     }
 

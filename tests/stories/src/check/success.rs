@@ -7,8 +7,7 @@ use model::{Deployment, DeploymentStatus, Job, TaskGroup};
 use state::State;
 
 use super::{
-    Checker, Excuse, PATIENCE_NS, Place, allocs_of, allows, is_canary, is_healthy, is_of, on_every_node,
-    place,
+    Checker, Excuse, PATIENCE_NS, Place, allocs_of, is_canary, is_healthy, is_of, on_every_node, place, takes,
 };
 
 impl Checker {
@@ -113,7 +112,7 @@ pub(super) fn is_complete(state: &State, job: &Job) -> bool {
         if !on_every_node(job) || group.count == 0 {
             return healthy.len() as i64 >= group.count;
         }
-        let mut nodes = state.nodes().filter(|node| node.ready() && allows(group, node));
+        let mut nodes = state.nodes().filter(|node| takes(group, node));
         nodes.all(|node| healthy.iter().any(|(_, id)| *id == node.id))
     };
     job.task_groups.iter().all(complete)

@@ -1,52 +1,45 @@
-//! Adds accidents and long waits to a story of another kind.
+//! Adds accidents and long waits between the steps of a story.
 
-use super::{invent, invent_pacing};
+use super::Author;
 use crate::random::Random;
 
-/// The story of a seed, for NothingFailsInSilence, NoDoubles, OneWriter and ProtectedStays.
-pub fn invent_accidents(seed: u64) -> String {
-    let mut random = Random::new(!seed);
-    let has_volumes = random.percent(15);
-    let protects = random.percent(25);
-    let story = if has_volumes {
-        crate::invent_volumes(seed)
-    } else if random.percent(60) {
-        invent(seed)
-    } else {
-        invent_pacing(seed)
-    };
-    let mut lines = vec!["accidents".to_owned()];
-    for line in story.lines() {
-        match line.split(' ').next() {
-            Some("level" | "raise") => {}
-            Some("volumes") => lines.insert(0, line.to_owned()),
-            Some("job") if protects && line.starts_with("job a ") && !line.contains("sys") => {
-                lines.push(format!("{line} checked protected"))
+impl Author {
+    pub(super) fn add_accidents(&mut self) {
+        for line in std::mem::take(&mut self.lines) {
+            let is_wait = line.starts_with("wait ");
+            self.lines.push(line);
+            if is_wait && self.random.percent(40) {
+                self.lines.push(accident(&mut self.random));
+                self.lines.push(format!("wait {}", self.random.pick(&[0, 3, 3, 20, 20, 40, 70, 70, 100])));
             }
-            Some("node") => lines.push(format!("{} ports", line.replace(" old-agent", ""))),
-            Some("job") => lines.push(format!("{line} checked")),
-            Some("wait") if random.percent(40) => {
-                lines.extend([line.to_owned(), accident(&mut random)]);
-                lines.push(format!("wait {}", random.pick(&[0, 3, 20, 40, 70, 70, 100, 310])));
-            }
-            _ => lines.push(line.to_owned()),
+        }
+        self.lines.push("wait 70".to_owned());
+        // The ending deploys new versions, which would hide a condition that never clears by itself.
+        if self.random.percent(20) {
+            self.lines.push("mend-all\nwait 330".to_owned());
         }
     }
-    lines.push("wait 70".to_owned());
-    lines.join("\n")
 }
 
 fn accident(random: &mut Random) -> String {
-    let verbs =
-        ["hang", "flap", "loop", "lose-secret", "jam", "fill", "skew", "readdress", "mend-all", "leader"];
-    if random.percent(30) {
-        let verb = *random.pick(&["clone", "restart", "driver-off", "lose-state", "reclaim"]);
-        return format!("{verb} n{}", random.between(1, 2));
-    }
+    let of_tasks = ["hang", "flap", "loop", "lose-secret", "mend-all", "leader"];
+    let of_nodes = ["jam", "fill", "skew", "readdress", "driver-off", "restart"];
+    let of_machines = ["clone", "clone", "clone", "admit", "lose-state", "reclaim"];
+    let verbs = *random.pick(&[of_tasks, of_nodes, of_machines]);
+    let node = random.between(1, 2);
     match *random.pick(&verbs) {
         verb @ ("mend-all" | "leader") => verb.to_owned(),
-        verb @ ("jam" | "fill" | "readdress") => format!("{verb} n{}", random.between(1, 2)),
-        "skew" => format!("skew n{} {}", random.between(1, 2), random.pick(&[-7_200, -40, 40, 7_200])),
-        verb => format!("{verb} {} {}", random.pick(&["a", "a", "a", "b"]), random.between(0, 3)),
+        "skew" => format!("skew n{node} {}", random.pick(&[-7_200, -40, 40, 7_200])),
+        "clone" => {
+            let clone = format!("clone n{node}{}", random.pick(&["", "", " same-uuid", " silent-server"]));
+            match random.percent(50) {
+                true => format!("silence n{node}\n{clone}\nwait {}\nback n{node}", random.between(1, 15)),
+                false => clone,
+            }
+        }
+        verb if of_tasks.contains(&verb) => {
+            format!("{verb} {} {}", random.pick(&["a", "a", "a", "b"]), random.between(0, 3))
+        }
+        verb => format!("{verb} n{node}"),
     }
 }

@@ -1,10 +1,9 @@
-//! Makes a story in which jobs wait, queue, surge, rebalance, restart in turns and scale, among the usual events.
+//! Lets the jobs of a story wait, queue, surge, rebalance, restart in turns and scale.
 
-use super::{Author, VERBS};
-use crate::random::Random;
+use super::Author;
 
 /// Repeated words are more likely.
-const PACED_VERBS: [&str; 14] = [
+pub(super) const VERBS: [&str; 14] = [
     "force",
     "dispatch",
     "secret",
@@ -21,45 +20,8 @@ const PACED_VERBS: [&str; 14] = [
     "leader",
 ];
 
-/// The story of a seed.
-pub fn invent_pacing(seed: u64) -> String {
-    let mut author =
-        Author { random: Random::new(seed), lines: Vec::new(), nodes: 0, jobs: Vec::new(), release: 0 };
-    if author.random.percent(70) {
-        author.lines.push(format!("delays {}", seed % 1_000));
-    }
-    for _ in 0..author.random.between(2, 3) {
-        author.node();
-    }
-    for name in ["a", "b"].into_iter().take(*author.random.pick(&[1, 2])) {
-        let policies = author.paced_policies(name);
-        author.jobs.push((name, policies));
-    }
-    // A job may come before the one that it depends on.
-    let mut first: Vec<_> = author.jobs.iter().map(|(name, words)| format!("job {name} {words}")).collect();
-    if author.random.percent(50) {
-        first.reverse();
-    }
-    author.lines.extend(first);
-    author.lines.push(format!("wait {}", author.random.pick(&[1, 5, 8, 8])));
-    let favourites = [*author.random.pick(&PACED_VERBS), *author.random.pick(&VERBS)];
-    for _ in 0..author.random.between(3, 9) {
-        let verbs = *author.random.pick(&[&favourites[..], &PACED_VERBS, &VERBS]);
-        let verb = *author.random.pick(verbs);
-        author.act_paced(verb);
-        match *author.random.pick(&[0, 0, 1, 1, 2, 3, 4, 5, 7, 12]) {
-            0 => {}
-            seconds => author.lines.push(format!("wait {seconds}")),
-        }
-    }
-    // A constraint keeps rolling templates off older agents.
-    let story = author.story();
-    if story.contains("rolling") { story.replace(" old-agent", "") } else { story }
-}
-
 impl Author {
-    fn paced_policies(&mut self, name: &str) -> String {
-        let mut words = self.policies();
+    pub(super) fn with_pacing(&mut self, name: &str, mut words: String) -> String {
         let (service, batch) = (words.contains("type=service"), words.contains("batch"));
         let queues = batch && !words.contains("periodic");
         let ends = self.jobs.first().is_some_and(|(_, first)| first.contains("batch"));
@@ -83,22 +45,15 @@ impl Author {
         words
     }
 
-    fn act_paced(&mut self, verb: &str) {
-        let (job, policies) = self.random.pick(&self.jobs).clone();
-        if policies.contains("max_running") && self.random.percent(60) {
-            let count = self.random.between(1, 3);
-            self.lines.extend((0..count).map(|_| format!("dispatch {job}")));
-        }
-        let line = match verb {
+    pub(super) fn paced_step(&mut self, verb: &str, job: &str) -> String {
+        match verb {
             "secret" => format!("secret {job} {}", self.random.pick(&[0, 0, 1])),
             "load" => format!("load {job} {}", self.random.between(0, 6)),
             "rebalance" if self.random.percent(60) => {
                 self.node();
                 verb.to_owned()
             }
-            "rebalance" | "backup" => verb.to_owned(),
-            _ => return self.act(verb),
-        };
-        self.lines.push(line);
+            _ => verb.to_owned(),
+        }
     }
 }

@@ -8,7 +8,7 @@ use crate::SECOND_NS;
 use crate::job::{HEALTHY_DEADLINE_NS, MIN_HEALTHY_NS};
 use crate::pacing::Secret;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Turns {
     /// The secret in the task's file.
     pub(super) rendered: Secret,
@@ -33,20 +33,20 @@ impl Process {
         }
     }
 
-    pub(crate) fn take_turn(&mut self, now_ns: i64, node: &str) {
+    pub(crate) fn take_turn(&mut self, now_ns: i64, node: &str, has_driver: bool) {
         let (mut report, granted) = (self.turns.report.unwrap_or_default(), self.alloc.restart().granted);
         let Some((change, since_ns)) = self.turns.judging else {
             if granted > report.judged && matches!(self.phase, Phase::Running(_)) {
                 report.wanted = report.wanted.max(granted);
                 (self.turns.report, self.turns.judging) = (Some(report), Some((report.wanted, now_ns)));
-                if self.turns.in_use.number != self.turns.rendered.number {
+                if has_driver && self.turns.in_use.number != self.turns.rendered.number {
                     (self.phase, self.unreported) = (Phase::Waiting(now_ns + SECOND_NS), true);
                     self.task.state = TaskRunState::Pending;
                 }
             }
             return;
         };
-        let healthy = self.answers(node) && now_ns >= self.task.started_at_ns + MIN_HEALTHY_NS;
+        let healthy = has_driver && self.answers(node) && now_ns >= self.task.started_at_ns + MIN_HEALTHY_NS;
         if healthy || now_ns >= since_ns + HEALTHY_DEADLINE_NS {
             self.turns.report = Some(RestartReport { judged: change, healthy, ..report });
             (self.turns.judging, self.unreported) = (None, true);

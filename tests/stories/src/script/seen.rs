@@ -12,7 +12,7 @@ pub struct Seen {
     pub job: Arc<Job>,
     pub allocs: Vec<Alloc>,
     /// Why it needs attention, if it does.
-    pub condition: Option<model::condition::Condition>,
+    pub condition: Option<model::condition::Conditions>,
     deployments: Vec<Arc<Deployment>>,
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use model::NodeId;
 use model::csi::Volume;
 
-use crate::check::Breach;
+use crate::process::Process;
 use crate::world::World;
 
 /// Longer than a deployment and the longest pause between two attempts, s.
@@ -39,21 +39,29 @@ impl World {
             let mounts = self.storage.mounts.iter();
             let writers = mounts
                 .filter(|((node, id, _), (_, writes))| *id == volume.id && *writes && is_attached(node));
-            if !volume.capabilities[0].access_mode.ends_with("multi-writer") && writers.count() > 1 {
+            // On one node, a successor may have its mount while it waits for its predecessor's end.
+            let nodes: BTreeSet<_> = writers.clone().map(|((node, ..), _)| node).collect();
+            let is_alive = |id| {
+                self.machines.iter().any(|machine| machine.processes.get(id).is_some_and(Process::alive))
+            };
+            let processes = writers.filter(|((.., alloc), _)| is_alive(alloc)).count();
+            if !volume.capabilities[0].access_mode.ends_with("multi-writer") && nodes.len().max(processes) > 1
+            {
                 self.checker.broken("OneWriter", "a volume for one writer has two", volume.id.clone());
             }
         }
     }
 
-    /// Everything works again. Then no allocation may wait, and nothing may be left when the jobs have stopped.
-    pub(crate) fn end_with_volumes(&mut self) -> Result<(), Breach> {
-        self.storage.broken.clear();
-        self.step("controller up");
-        self.bring_nodes_back();
+    /// Everything works again, so no allocation may go on waiting for its volume.
+    pub(crate) fn check_volumes_arrive(&mut self) {
+        if self.storage.disks.is_empty() {
+            return;
+        }
         self.step(SETTLE_S);
         let waits = |machine: &crate::machine::Machine| {
-            let mut processes =
-                machine.processes.values().filter(|process| !process.ended() && !process.has_mounts);
+            let mut processes = machine.processes.values().filter(|process| {
+                !process.ended() && !process.has_mounts && process.alloc.csi_claims().next().is_some()
+            });
             // An allocation on a node that never returns may hold its volume for as long as its job says.
             let is_held =
                 self.state.allocs().any(|alloc| alloc.client_status == model::ClientStatus::Unknown);
@@ -66,9 +74,17 @@ impl World {
         if let Some(name) = self.machines.iter().find_map(waits) {
             self.checker.broken("NoVolumeSticks", "an allocation waits although everything works", name);
         }
-        for step in ["stop a", "stop b", SETTLE_S] {
-            self.step(step);
+    }
+
+    /// Stops all jobs, after which nothing may be left.
+    pub(crate) fn check_volumes_become_free(&mut self) {
+        if self.storage.disks.is_empty() {
+            return;
         }
+        for id in self.state.jobs().map(|(_, job, _)| job.id.clone()).collect::<Vec<_>>() {
+            self.step(&format!("stop {id}"));
+        }
+        self.step(SETTLE_S);
         let held: BTreeSet<_> =
             self.state.allocs().filter(|alloc| alloc.occupies()).map(|alloc| alloc.node_id).collect();
         let attached =
@@ -83,9 +99,5 @@ impl World {
         if let Some(id) = left {
             self.checker.broken("NoVolumeSticks", "an attachment or a mount outlives its allocation", id);
         }
-        if let Err(why) = self.state.check() {
-            self.checker.broken("NoVolumeSticks", "the state contradicts itself", why);
-        }
-        self.checker.verdict()
     }
 }

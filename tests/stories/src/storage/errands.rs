@@ -48,8 +48,9 @@ impl World {
         let all: Vec<_> = std::mem::take(&mut self.storage.under_way).into_iter().chain(begun).collect();
         for mut errand in all {
             errand.node_was_gone |= self.state.node_is_gone(errand.errand.node);
-            // Where deadlines are checked, a plugin that works must leave an allocation the time to become healthy.
-            let is_due = !self.checker.volumes_only && self.now_ns - errand.began_ns >= 3 * crate::SECOND_NS;
+            // A plugin that works must leave an allocation the time to become healthy.
+            let is_due =
+                self.storage.works("delay").is_ok() && self.now_ns - errand.began_ns >= 3 * crate::SECOND_NS;
             let mut left = Some(errand);
             while let Some(errand) = left.take_if(|_| !self.is_late() || is_due) {
                 left = self.advance(errand);

@@ -1,10 +1,10 @@
 //! When a job begins and ceases to need attention, and with which reason.
 
-use model::condition::{Condition, ConditionKind};
+use model::condition::{ConditionKind, Conditions};
 use stories::Script;
 
-fn until(story: &mut Script, job: &str, kind: ConditionKind) -> Condition {
-    let has_it = |condition: &Condition| condition.kind == kind && condition.since_ns > 0;
+fn until(story: &mut Script, job: &str, kind: ConditionKind) -> Conditions {
+    let has_it = |condition: &Conditions| condition.kind == kind && condition.since_ns > 0;
     story
         .until(job, kind.as_str(), |seen| seen.condition.as_ref().is_some_and(has_it))
         .condition
@@ -43,7 +43,8 @@ fn a_crash_loop_needs_attention_between_its_crashes_also_with_a_wrong_clock() {
     let first = until(&mut story, "api", ConditionKind::CrashLoop);
     for _ in 0..100 {
         story.step("wait 1");
-        assert_eq!(story.see("api").condition.as_ref(), Some(&first));
+        let now = story.see("api").condition.unwrap();
+        assert_eq!((now.kind, now.since_ns, now.well_since_ns), (first.kind, first.since_ns, 0));
     }
 }
 
@@ -83,4 +84,74 @@ fn an_evicted_job_says_so_first() {
     story.run("scanner type=system priority=90 cpu=600");
     let reason = until(&mut story, "db", ConditionKind::Unplaced).reason;
     assert!(reason.starts_with("db.g[0] was evicted from n1 for job scanner"), "{reason}");
+}
+
+#[test]
+fn a_pinned_group_is_told_to_remove_its_canary_and_not_to_leave_its_data() {
+    let mut story = Script::start(0);
+    story.steps("node n1 disk, node n2 disk");
+    story.deploy("db host protected");
+    story.run("db host protected canary=1 release=1");
+    let reason = until(&mut story, "db", ConditionKind::Unplaced).reason;
+    assert!(reason.contains("Remove canary") && !reason.contains("claim delete"), "{reason}");
+}
+
+#[test]
+fn a_good_run_ends_the_condition_of_an_earlier_one() {
+    let mut story = Script::start(1);
+    story.run("dump type=batch yearly run=crash reschedule=never");
+    let failed = story.launch("dump");
+    until(&mut story, &failed, ConditionKind::Failed);
+    story.run("dump type=batch yearly");
+    story.launch("dump");
+    story.until(&failed, "the end of its condition", |run| run.condition.is_none());
+}
+
+fn kinds(conditions: &Conditions) -> Vec<(&'static str, bool)> {
+    conditions.each().iter().map(|own| (own.kind.as_str(), own.well_since_ns == 0)).collect()
+}
+
+#[test]
+fn a_node_with_three_faults_shows_three_and_each_ends_by_itself() {
+    let mut story = Script::start(1);
+    story.steps("skew n1 7200, fill n1, drain n1 3600, wait 40, leader, wait 5");
+    let all = story.node_conditions("n1").unwrap();
+    assert_eq!(kinds(&all), [("cannot write", true), ("clock is off", true), ("ineligible", true)]);
+    assert!(all.each().iter().all(|own| own.since_ns > 0));
+    story.steps("skew n1 0, wait 20");
+    let rest = story.node_conditions("n1").unwrap();
+    assert_eq!(kinds(&rest), [("cannot write", true), ("ineligible", true), ("clock is off", false)]);
+    story.step("wait 60");
+    assert_eq!(kinds(&story.node_conditions("n1").unwrap()), [("cannot write", true), ("ineligible", true)]);
+}
+
+#[test]
+fn a_fault_is_ending_at_once_unless_it_has_come_back_before() {
+    let mut story = Script::start(1);
+    story.steps("skew n1 7200, wait 40, skew n1 0, wait 10");
+    let once = story.node_conditions("n1").unwrap();
+    assert!(once.is_ending(once.well_since_ns));
+    story.steps("skew n1 7200, wait 10, skew n1 0, wait 10");
+    let twice = story.node_conditions("n1").unwrap();
+    assert!(!twice.is_ending(twice.well_since_ns + 10_000_000_000));
+    assert!(twice.is_ending(twice.well_since_ns + 40_000_000_000));
+}
+
+#[test]
+fn a_fast_crash_loop_is_over_soon_after_its_last_crash() {
+    let mut story = Script::start(1);
+    story.deploy("api");
+    story.step("loop api 0");
+    until(&mut story, "api", ConditionKind::CrashLoop);
+    story.steps("mend-all, wait 150");
+    assert_eq!(story.see("api").condition, None);
+}
+
+#[test]
+fn a_silent_node_with_data_names_the_way_back_after_a_reinstallation() {
+    let mut story = Script::start(0);
+    story.step("node n1 disk");
+    story.deploy("db host protected");
+    story.steps("die n1, wait 60");
+    assert!(story.node_conditions("n1").unwrap().reason.contains("`drover node reclaim n1`"));
 }

@@ -38,3 +38,13 @@ fn a_finished_sysbatch_launch_does_not_run_on_a_node_that_joins_later() {
     let tidy = story.see(&child);
     assert!(matches!(&tidy.allocs[..], [only] if only.node == "n1"), "{tidy:?}");
 }
+
+#[test]
+fn finished_work_does_not_run_again_if_its_node_dies_before_the_unmount() {
+    let mut story = Script::start(0);
+    story.steps("controller up, volume v single-node-writer, node n1 csi, break unmount");
+    story.run("dump type=batch volume=v:single-node-writer");
+    story.steps("wait 10, node n2 csi, die n1, wait 20");
+    let dump = story.evaluated("dump");
+    assert_eq!((dump.allocs.len(), dump.condition), (1, None));
+}

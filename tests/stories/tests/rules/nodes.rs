@@ -90,3 +90,39 @@ fn a_job_ends_with_its_work_although_its_node_was_silent_meanwhile() {
         story.until("work", "the job's end", |work| work.job.status == JobStatus::Dead);
     }
 }
+
+#[test]
+fn a_cancelled_drain_leaves_a_protected_allocation_that_has_found_no_room() {
+    let mut story = Script::start(1);
+    for job in ["a protected", "b protected"] {
+        story.deploy(job);
+    }
+    // The drainer sees room for each, and the scheduler has it for one.
+    story.steps("node n2 cpu=100, drain n1 3600, wait 5");
+    let left = if story.see("a").nodes() == ["n1"] { "a" } else { "b" };
+    let before = story.see(left).live_ids();
+    story.steps("undrain n1, wait 5");
+    assert_eq!(story.see(left).nodes(), ["n1"]);
+    assert_eq!(story.see(left).live_ids(), before);
+}
+
+#[test]
+fn a_system_job_stops_waiting_for_room_on_a_node_that_takes_no_more_work() {
+    let mut story = Script::start(1);
+    story.deploy("agent type=system");
+    story.steps("node n2 cpu=50, node n3 cpu=50, ineligible n3");
+    assert!(story.see("agent").condition.is_some());
+    story.step("ineligible n2");
+    assert_eq!(story.see("agent").condition, None);
+}
+
+#[test]
+fn a_purged_node_that_returns_does_not_leave_two_allocations_in_one_rack() {
+    let mut story = Script::start(0);
+    story.steps("node n0 rack=0, node n1 rack=1");
+    story.deploy("db count=2 distinct_racks replace=false");
+    story.steps("silence n1, wait 5, purge-node n1, node n2 rack=1, drain n0 -1, wait 5, back n1, wait 5");
+    assert_eq!(story.see("db").nodes(), ["n1", "n2"]);
+    story.step("node n3");
+    story.until("db", "the move", |db| db.nodes() == ["n2", "n3"]);
+}

@@ -1,4 +1,4 @@
-//! Which identities a task's `api.sock` takes.
+//! Which identities a task's `api.sock` takes, and who gets the same on a port.
 
 use std::io::{Read, Write};
 use std::os::fd::AsRawFd;
@@ -6,7 +6,7 @@ use std::os::unix::net::UnixStream;
 
 use serde_json::json;
 
-use super::{accepted, job};
+use super::{accepted, job, refused};
 use crate::commands::agent::{Agent, eventually};
 
 /// Starts a job, and returns its task's identity and `secrets` directory.
@@ -39,4 +39,21 @@ fn the_socket_refuses_the_identity_of_an_ended_allocation() {
         (agent.get("/v1/job/ends/allocations")[0]["ClientStatus"] == "complete").then_some(())
     });
     assert_eq!([&other, &own].map(|token| status(&secrets, token)), [401, 200]);
+}
+
+#[test]
+fn the_api_port_needs_a_network_of_its_own_and_a_new_agent() {
+    let agent = Agent::with_node(&["-dev"], "");
+    let asking = |port: &str, mode: &str| {
+        let mut job = job("port", "service", "true");
+        let group = &mut job["Job"]["TaskGroups"][0];
+        (group["Count"], group["Networks"]) = (json!(0), json!([{ "Mode": mode }]));
+        group["Tasks"][0]["Meta"] = json!({ "drover_api_port": port });
+        job
+    };
+    refused(&agent, "/v1/jobs", &asking("4646", "host"), "needs a network of the group's own");
+    refused(&agent, "/v1/jobs", &asking("0", "bridge"), "must be a number");
+    accepted(&agent, "/v1/jobs", &asking("4646", "bridge"));
+    let constraints = agent.get("/v1/job/port")["TaskGroups"][0]["Constraints"].to_string();
+    assert!(constraints.contains("drover.feature_level"), "{constraints}");
 }

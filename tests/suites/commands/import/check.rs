@@ -22,6 +22,7 @@ impl Nomad {
         nomad.set("/v1/agent/members", json!({"Members": [own["member"]]}));
         nomad.set("/v1/nodes", json!([]));
         nomad.set("/v1/jobs", json!([]));
+        nomad.set("/v1/vars", json!([]));
         nomad.node(json!({"ID": own["stats"]["client"]["node_id"], "Name": "one"}));
         nomad.set("/v1/agent/self", own);
         nomad.job("fine", "/TaskGroups/0/Tasks/0/Templates", templates("{{ key `a` }} partitions"));
@@ -82,6 +83,13 @@ fn templates(text: &str) -> Value {
 fn a_plain_cluster_can_switch_and_nomads_defaults_get_no_word() {
     let report = Nomad::new().check().ok();
     assert_eq!(report, "Read 1 agent, 1 node and 1 job. This cluster can switch to Drover.\n");
+}
+
+#[test]
+fn a_cluster_with_variables_is_told_that_backups_need_a_key() {
+    let mut nomad = Nomad::new();
+    nomad.set("/v1/vars", json!([{"Path": "db"}]));
+    assert!(nomad.check().ok().contains("set server.snapshot_key_file"));
 }
 
 #[test]

@@ -56,7 +56,7 @@ fn noting(dir: &Path, id: &str, first: &str) -> Value {
     with(service(id, &script), "/TaskGroups/0/Tasks/0/Env", json!({"SIDE": "${meta.side}"}))
 }
 
-fn noted(dir: &Path, id: &str) -> String {
+pub(super) fn noted(dir: &Path, id: &str) -> String {
     Vec::from_iter(std::fs::read_to_string(dir.join(id)).unwrap().lines()).join(" ")
 }
 

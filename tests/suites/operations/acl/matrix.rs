@@ -8,9 +8,11 @@ use super::{CLIENT, World, tasks};
 const OPEN: &str = "/.well-known /ui /v1/status /v1/regions /v1/openapi /v1/agent/health /v1/operator/license \
     /v1/operator/utilization /v1/acl/bootstrap /v1/acl/login /v1/acl/oidc /v1/acl/auth-methods /v1/acl/token/self \
     /v1/acl/token/onetime /v1/acl/policy/self /v1/acl/policies /v1/acl/roles /v1/search";
+/// Like [`OPEN`], but not the routes below it.
+const OPEN_ITSELF: &str = "/v1/cluster/ca";
 /// Routes that no policy opens, by prefix.
 const MANAGEMENT: &str = "/v1/acl /v1/namespace /v1/evaluations /v1/operator/raft /v1/operator/snapshot /v1/system \
-    /v1/client/volume /v1/client/allocation/{alloc}/snapshot";
+    /v1/client/volume /v1/client/allocation/{alloc}/snapshot /v1/cluster/ca/rotate";
 /// Routes that only reject requests, or need a WebSocket (see `streams.rs`), by suffix.
 const REJECTING: &str = "/{what} /exec /action /client/allocation/{alloc} /agent/servers";
 /// What a refusal may say.
@@ -74,7 +76,7 @@ pub(super) async fn outsiders_learn_nothing(world: &World) {
                 .iter()
                 .zip(&unknown)
                 .fold(found.1.clone(), |text, (real, unknown)| text.replace(&real.1, &unknown.1));
-            let is_open = OPEN.split(' ').any(|open| path.starts_with(open));
+            let is_open = OPEN.split(' ').any(|open| path.starts_with(open)) || path == OPEN_ITSELF;
             let is_empty = method == "GET" && ["[]", "null", ""].contains(&found.1.as_str());
             // The namespace `*` holds no object, so the rights in another one may get as far as the handler.
             let refused =

@@ -60,11 +60,14 @@ pub(super) async fn keys_backups_and_canaries(world: &World) {
 
     // This backup has no root keys.
     let mut fresh = crate::operations::servers(1).await;
-    crate::operations::succeeds_eventually(
-        &fresh,
-        0,
-        &["operator", "snapshot", "restore", file.to_str().unwrap()],
-    )
+    tests::eventually::eventually("a restore without the variables", async || {
+        let done = crate::operations::drover(
+            &fresh,
+            0,
+            &["operator", "snapshot", "restore", file.to_str().unwrap()],
+        );
+        (done.status.code() == Some(2)).then_some(()).ok_or_else(|| format!("{done:?}"))
+    })
     .await;
     fresh.restart_with(0, ACL).await.unwrap();
     let fresh = World {

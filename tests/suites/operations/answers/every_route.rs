@@ -27,7 +27,8 @@ async fn no_route_takes_more_memory_than_the_budget() {
         await_tables(&large).await;
     }
     let state = peak_mib(&process);
-    println!("{state} MiB before the first crowd");
+    // Printed last, so that the output of a failure begins with its reason.
+    let mut lines = vec![format!("{state} MiB before the first crowd")];
     for [method, target, body] in &requests {
         // The callers that may write send only what leaves the state as it is.
         let reads =
@@ -45,7 +46,7 @@ async fn no_route_takes_more_memory_than_the_budget() {
             "{peak} MiB, {refused} refused, {:.1?}, health {slowest:.0?}: {method} {target}",
             began.elapsed()
         );
-        println!("{line}");
+        lines.push(line.clone());
         faults.extend((peak > (state + size.budget_mb).min(512)).then_some(line));
     }
     assert!(
@@ -53,7 +54,11 @@ async fn no_route_takes_more_memory_than_the_budget() {
         "the state takes {state} MiB, and the budget is {}: {faults:#?}",
         size.budget_mb
     );
+    let areas = fs::read_to_string(format!("{process}/smaps")).unwrap();
+    let asks_for_huge_pages = |line: &str| line.starts_with("VmFlags:") && line.contains(" hg");
+    assert!(!areas.lines().any(asks_for_huge_pages), "huge pages can take more than this budget");
     large.await_no_answers().await;
+    println!("{}", lines.join("\n"));
 }
 
 /// The cache of the tables belongs to the state, and their writer may wait for ten seconds.

@@ -128,6 +128,10 @@ impl Server for Release {
         cannot_lead()
     }
 
+    async fn change_membership(&self, _: Request<proto::v1::Payload>) -> Answer<WriteReply> {
+        cannot_lead()
+    }
+
     async fn note_copy(&self, _: Request<proto::v1::CopyRequest>) -> Answer<WriteReply> {
         cannot_lead()
     }

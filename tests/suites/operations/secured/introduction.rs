@@ -40,6 +40,11 @@ async fn a_node_needs_an_introduction_and_cannot_pass_for_another() {
     let client = cluster.add_client("").unwrap();
     logged(&cluster, client, "node intro create").await;
     assert_eq!(send(&cluster, 0, ROOT, "GET /v1/nodes", Value::Null).await.1, "[]");
+    let attention = send(&cluster, 0, ROOT, "GET /v1/operator/attention", Value::Null).await.1;
+    assert!(
+        attention.contains("The servers refuse node client1: it has no introduction token"),
+        "{attention}"
+    );
     let (dir, named) =
         (cluster.data_dir(client).join("client"), introduction(&cluster, "-node-name client1").await);
     fs::write(dir.join("intro_token.jwt"), format!("\u{feff}{named}\r\n")).unwrap();
@@ -83,4 +88,12 @@ async fn a_node_needs_an_introduction_and_cannot_pass_for_another() {
     assert_eq!(send(&cluster, 0, ROOT, &format!("PUT /v1/node/{id}/purge"), Value::Null).await.0, 200);
     restart(&mut cluster, client, |config| config).await;
     drover(&cluster, 0, &get).await;
+}
+
+#[tokio::test]
+async fn a_server_admits_its_own_node() {
+    let cluster =
+        server("client_introduction { enforcement = \"strict\" }", "client { enabled = true }").await;
+    logged(&cluster, 0, "session established").await;
+    assert!(hello(&cluster, [OTHER_ID, "server1", "default"], "").await.is_some());
 }

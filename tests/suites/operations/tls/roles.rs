@@ -12,18 +12,19 @@ use transport::{Lane, Port, Settings, Transport};
 
 use super::{ALL_ON, Authority, CA, bin, logged, output};
 
-const FOR_CLIENTS: [&str; 6] = ["Session", "Answer", "Identify", "Forward", "ForwardUpload", "Converse"];
+pub(in crate::operations) const FOR_CLIENTS: [&str; 6] =
+    ["Session", "Answer", "Identify", "Forward", "ForwardUpload", "Converse"];
 const FOR_OTHER_REGIONS: [&str; 7] =
     ["Forward", "ForwardUpload", "Converse", "Exchange", "Follow", "Users", "Standings"];
 
 #[derive(Debug, PartialEq)]
-enum Call {
+pub(in crate::operations) enum Call {
     Handled,
     Denied,
     NoConnection,
 }
 
-fn methods() -> Vec<String> {
+pub(in crate::operations) fn methods() -> Vec<String> {
     let mut paths = Vec::new();
     for file in prost_types::FileDescriptorSet::decode(proto::DESCRIPTORS).unwrap().file {
         for service in &file.service {
@@ -60,7 +61,7 @@ fn channel(caller: &Transport, address: &str) -> Channel {
 }
 
 /// Calls a method with an empty message.
-async fn call(channel: &Channel, path: &str) -> Call {
+pub(in crate::operations) async fn call(channel: &Channel, path: &str) -> Call {
     let mut client = tonic::client::Grpc::new(channel.clone());
     client.ready().await.unwrap();
     let codec = proto::codec::Codec::<(), ()>::default();

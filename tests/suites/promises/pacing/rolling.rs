@@ -49,6 +49,17 @@ async fn allocations_restart_one_at_a_time_also_through_a_restart_of_their_agent
 }
 
 #[tokio::test]
+async fn job_wait_waits_for_a_node_that_is_slow_to_render() {
+    let mut site = Site::start(0).await;
+    site.add_node(&format!("template {{\n{}}}\n", block("wait", r#"min = "8s", max = "8s""#))).await;
+    set(&site, "old").await;
+    site.deploy(&reader(&site, "exec sleep 3600").with(update(""))).await;
+    set(&site, "new").await;
+    site.prints("job wait web", 0, "has reached").await;
+    assert_eq!(site.list("/v1/job/web/allocations").await[0]["TaskStates"]["t"]["Restarts"], 1);
+}
+
+#[tokio::test]
 async fn a_round_goes_on_when_an_allocation_is_replaced_during_a_good_turn() {
     let site = Site::start(1).await;
     set(&site, "old").await;
@@ -70,7 +81,7 @@ async fn a_crash_stops_the_round_until_the_value_is_mended() {
     set(&site, "old").await;
     let patient = block("restart", r#"attempts = 100, delay = "300ms", interval = "1h""#);
     let web = reader(&site, "[ $V = bad ] && exit 1; exec sleep 3600");
-    site.deploy(&web.count(2).with(update(r#"min_healthy_time = "500ms""#)).with(patient)).await;
+    site.deploy(&web.count(2).with(update(r#"min_healthy_time = "3s""#)).with(patient)).await;
     set(&site, "bad").await;
     // The first one has crashed and started twice more, and the second one has not been touched.
     site.await_words("starts", 5).await;
@@ -91,7 +102,7 @@ async fn a_lower_count_that_would_keep_the_crashing_allocation_is_refused() {
     let patient = block("restart", r#"attempts = 100, delay = "300ms", interval = "1h""#);
     // Either allocation can get the first turn, so only the one that the count keeps may crash.
     let web = reader(&site, "[ $V$NOMAD_ALLOC_INDEX = bad0 ] && exit 1; exec sleep 3600");
-    site.deploy(&web.count(2).with(update(r#"min_healthy_time = "500ms""#)).with(patient)).await;
+    site.deploy(&web.count(2).with(update(r#"min_healthy_time = "3s""#)).with(patient)).await;
     set(&site, "bad").await;
     site.until_explained("web", "has stopped").await;
     site.prints("job scale web 1", 1, "keeps web.g[0], which has stopped a rolling restart").await;

@@ -135,8 +135,10 @@ fn print_index(console: Console, args: &JobPlan, index: u64) {
 /// The flags that `job run` needs to parse the file the same way, and to send the job to the same place.
 fn run_flags(args: &JobPlan) -> String {
     let mut flags = String::new();
-    let General { address, region, namespace, .. } = &args.general;
-    for (name, value) in [("address", address), ("region", region), ("namespace", namespace)] {
+    let General { address, context, region, namespace, .. } = &args.general;
+    for (name, value) in
+        [("address", address), ("context", context), ("region", region), ("namespace", namespace)]
+    {
         flags.extend(value.as_deref().map(|value| format!("-{name}={} ", shell::word(value))));
     }
     if args.force {

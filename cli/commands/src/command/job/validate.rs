@@ -79,7 +79,8 @@ fn validate_locally(job: &Value, namespace: &str) -> Result<JobValidateResponse,
             }
             let lines =
                 [job.validate().err().unwrap_or_default().lines(), &job.missing_braces(None)].concat();
-            ((!lines.is_empty()).then(|| Faults::from_lines(lines)), job.warnings(false))
+            let warnings = [job.warnings(false), api::ingress::warnings(&job)].concat();
+            ((!lines.is_empty()).then(|| Faults::from_lines(lines)), warnings)
         }
         Err(faults) => (Some(faults), Vec::new()),
     };

@@ -1,5 +1,7 @@
 //! `job wait`: wait until a job is as it was asked for, or will not get there. The servers decide which.
 
+mod templates;
+
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -47,9 +49,10 @@ async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
     let client = client.in_namespace(&stub.namespace).patient(true);
     let mut waits = vec!["The servers have not answered yet.".to_owned()];
     let work = async {
-        let delay = template_delay(&client, &stub.id).await.unwrap_or_default();
-        tokio::time::sleep(delay.min(args.timeout.map_or(delay, |limit| limit / 2))).await;
-        until_reached(&client, console, &stub.id, args.verbose, &mut waits).await
+        let delay = template_delay(&client, &stub.id).await;
+        tokio::time::sleep(delay.unwrap_or_default().min(args.timeout.unwrap_or(Duration::MAX) / 2)).await;
+        let nodes = delay.map(|_| templates::Nodes::default());
+        until_reached(&client, console, &stub.id, args.verbose, nodes, &mut waits).await
     };
     let limit = args.timeout.unwrap_or(Duration::MAX);
     let ended = tokio::time::timeout(limit, work).await;
@@ -67,6 +70,7 @@ async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
 }
 
 /// The servers know of a round of restarts only when a node has rendered the change, which a script may just have made.
+/// Agents of 0.4.0 cannot be asked about that. `None` for a job without rolling templates.
 async fn template_delay(client: &ApiClient, id: &str) -> Option<Duration> {
     let (job, _) = client.get_typed::<Job>(&format!("/v1/job/{}", path_segment(id)), &[]).await.ok()?;
     let tasks = job.task_groups.iter().flatten().flat_map(|group| group.tasks.iter().flatten());
@@ -80,12 +84,13 @@ async fn template_delay(client: &ApiClient, id: &str) -> Option<Duration> {
 }
 
 /// Polls until the job has settled. Fails when it will not, or when an update fails meanwhile. `waits` keeps what the
-/// job waited for at the last look.
+/// job waited for at the last look. `nodes` are asked before it counts as settled.
 async fn until_reached(
     client: &ApiClient,
     console: Console,
     id: &str,
     verbose: bool,
+    mut nodes: Option<templates::Nodes>,
     waits: &mut Vec<String>,
 ) -> Result<(), Failure> {
     let path = format!("/v1/job/{}/explain", path_segment(id));
@@ -102,7 +107,15 @@ async fn until_reached(
         if failed.is_none()
             && job.settled.unwrap_or_else(|| job.groups.iter().all(GroupExplanation::is_reached))
         {
-            return Ok(());
+            let Some(asked) = &mut nodes else { return Ok(()) };
+            asked.ask(client, id, waits).await?;
+            // A round may have begun meanwhile, so the servers have the last word.
+            if waits.is_empty() {
+                nodes = None;
+            } else {
+                tokio::time::sleep(PAUSE).await;
+            }
+            continue;
         }
         if let Some(why) = failed.or(Some(job.halted).filter(|why| !why.is_empty())) {
             return Err(Failure::new(format!("Job {id:?} will not reach its desired allocations. {why}")));

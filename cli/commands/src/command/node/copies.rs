@@ -2,6 +2,7 @@
 
 use api::actions::NodeCopiesRequest;
 use api::nodes::Node;
+use model::node::firmware::AWAITS_ADMISSION;
 use model::node::holder::NEW_ID_ADVICE;
 use serde_json::Value;
 
@@ -9,6 +10,10 @@ use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::{find, flags, output};
+
+const FORMER_MACHINE_ADVICE: &str = "\nThe node's present machine has another firmware UUID than before, so this list \
+    may have the real one.\nTo give the node back to that, turn the present machine off and use -admit.\nTo keep the \
+    present machine, turn the listed ones off, use -forget, and run `drover node admit`.";
 
 flags! {
     #[derive(Debug)]
@@ -58,6 +63,10 @@ async fn run(args: &NodeCopies, console: Console) -> Result<u8, Failure> {
             let mut rows = vec![vec!["ID".to_owned(), "Address".to_owned()]];
             rows.extend(copies.into_iter().map(|copy| vec![copy.id, copy.address]));
             console.line(output::list(&rows));
+            if node.attributes.contains_key(AWAITS_ADMISSION) {
+                console.line(FORMER_MACHINE_ADVICE);
+                return Ok(0);
+            }
             console.line(format!("\nA copy starts nothing. {NEW_ID_ADVICE}"));
             console.line("Then -forget empties this list. If the copy is to be the node, use -admit.");
             return Ok(0);

@@ -1,6 +1,6 @@
 //! `node drain`: toggle drain mode on a given node.
 
-mod stranded;
+pub(crate) mod stranded;
 
 use super::{target, usage};
 use crate::args::General;
@@ -21,7 +21,7 @@ use stranded::Stranded;
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Default drain deadline: one hour.
-const DEADLINE_NS: i64 = 3_600_000_000_000;
+pub(crate) const DEADLINE_NS: i64 = 3_600_000_000_000;
 
 flags! {
     #[derive(Debug)]
@@ -80,7 +80,8 @@ async fn run(args: &NodeDrain, console: Console) -> Result<u8, Failure> {
         return watch(&client, console, &id).await;
     }
     if args.enable {
-        stranded::foretell(&client, console, &id).await;
+        let is_unprotected = |job: &String| args.force || args.unprotect.contains(job);
+        stranded::foretell(&client, console, &id, is_unprotected).await;
     }
     // Confirm a prefix match, so that the wrong node is not drained by accident.
     if args.node.as_deref().is_some_and(|prefix| prefix != id) && !args.own && !args.yes {
@@ -164,7 +165,7 @@ async fn watch(client: &ApiClient, console: Console, id: &str) -> Result<u8, Fai
     monitor_drain(client, console, id).await
 }
 
-async fn monitor_drain(client: &ApiClient, console: Console, id: &str) -> Result<u8, Failure> {
+pub(crate) async fn monitor_drain(client: &ApiClient, console: Console, id: &str) -> Result<u8, Failure> {
     let client = &client.patient(true);
     let mut stranded = Stranded::new(client, console, id);
     while draining(client, id).await? {

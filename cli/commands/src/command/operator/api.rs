@@ -1,7 +1,7 @@
 //! `operator api`: query the HTTP API.
 
 use crate::args::General;
-use crate::console::{Console, Failure, client};
+use crate::console::{Console, Failure, client, connection};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::{ApiClient, Request};
@@ -124,7 +124,10 @@ fn agent_of(args: &OperatorApi, client: ApiClient, url: &str) -> Result<ApiClien
     if !is_url(&args.path) {
         return Ok(client);
     }
-    let connection = crate::args::Connection { address: url.to_owned(), ..client.connection().clone() };
+    // The URL counts as `-address`, so that it gets a context's token only if it is one of that cluster.
+    let origin = url.split('/').take(3).collect::<Vec<_>>().join("/");
+    let general = General { address: Some(origin), ..args.general.clone() };
+    let connection = crate::args::Connection { address: url.to_owned(), ..connection(&general)? };
     ApiClient::new(connection).map_err(|error| Failure::because("Error initializing client", &error))
 }
 
@@ -175,10 +178,8 @@ mod tests {
         ApiClient::new(Connection {
             address: "http://127.0.0.1:4646".to_owned(),
             region: "eu".to_owned(),
-            namespace: String::new(),
             token: token.to_owned(),
-            http_auth: String::new(),
-            tls: Default::default(),
+            ..Connection::default()
         })
         .unwrap()
     }

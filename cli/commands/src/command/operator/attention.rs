@@ -18,8 +18,12 @@ flags! {
     #[derive(Debug)]
     struct OperatorAttention {
         general: General,
-        /// Display full identifiers
+        /// Display full identifiers, and what to do
         verbose: bool,
+        /// Exit with 2 for a warning too
+        fail_on_warnings: bool,
+        /// Exit with 1 if nothing is listed, but the token may not read everything
+        fail_if_incomplete: bool,
         format: Format,
     }
 }
@@ -48,5 +52,8 @@ async fn run(args: &OperatorAttention, console: Console) -> Result<u8, Failure> 
     if !list.unchecked.is_empty() {
         console.error(format!("This token may not read all of these: {}", list.unchecked.join(", ")));
     }
-    Ok(if list.items.is_empty() { 0 } else { NEEDS_ATTENTION })
+    if !list.items.is_empty() || args.fail_on_warnings && !list.warnings.is_empty() {
+        return Ok(NEEDS_ATTENTION);
+    }
+    Ok(u8::from(args.fail_if_incomplete && !list.unchecked.is_empty()))
 }

@@ -21,6 +21,11 @@ pub(crate) fn read(path: &str, source: &Source) -> Result<Value, Failure> {
     Ok(read_with_source(path, source)?.0)
 }
 
+/// Parses a job file that a command has made.
+pub(crate) fn of_text(text: &str, name: &str) -> Result<Value, Failure> {
+    Ok(parse(text, name, &Source::default())?.0)
+}
+
 /// Like [`read`], without repeating its warnings.
 pub(crate) fn read_again(path: &str, source: &Source) -> Result<Value, Failure> {
     Ok(parse(&load(path)?, path, source)?.0)

@@ -47,7 +47,8 @@ pub(super) fn command() -> Command {
         .arity(Arity::at_most(1, "This command takes either no arguments or one: <claim_id>"));
     let delete = Command::new("delete", "Delete a claim on a sticky host volume", delete)
         .usage("[options] <claim id>")
-        .note("The allocation's next replacement may get another volume, without the data of this one.")
+        .note("The allocation's next replacement may get another volume, without the data of this one. This also releases \
+             a protected allocation, from all host volumes that it writes.")
         .example("7c1e40b2")
         .arity(Arity::one("<claim_id>"));
     Command::group("claim", "Interact with claims on sticky host volumes", vec![list, delete])

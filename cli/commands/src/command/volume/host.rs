@@ -43,6 +43,8 @@ pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failur
         (true, true) => ("/v1/volume/host/create", "Error creating volume", "Created"),
         (false, _) => ("/v1/volume/host/register", "Error registering volume", "Registered"),
     };
+    let is_anywhere =
+        create && volume.id.is_empty() && volume.node_id.is_empty() && volume.constraints.is_empty();
     let body = HostVolumeRequest { volume: Some(volume), policy_override: args.policy_override };
     let written = client.put(path, &[], &body).await;
     let (HostVolumeWritten { volume, warnings, .. }, _) =
@@ -54,10 +56,26 @@ pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failur
     if create && !args.detach {
         console.line(format!("==> Volume {:?} {}", volume.name, volume.state));
     }
+    if is_anywhere && !args.detach {
+        warn_of_twins(&client, console, &volume).await;
+    }
     if args.verbose {
         return show(&client.in_namespace(&volume.namespace), &volume.id, None, true, console).await;
     }
     Ok(0)
+}
+
+/// A repeated command creates an empty volume on another node, on which a job could start without its data.
+async fn warn_of_twins(client: &ApiClient, console: Console, new: &DynamicVolume) {
+    let all: Vec<DynamicVolume> =
+        volumes(&client.in_namespace(&new.namespace), "host", "", &[]).await.unwrap_or_default();
+    if all.iter().any(|other| other.name == new.name && other.id != new.id) {
+        console.error(format!(
+            "Warning: Another node has a volume {:?} already, and the two share no data. If you wanted only one, run \
+             `drover volume delete -type host -namespace {} {}`",
+            new.name, new.namespace, new.id
+        ));
+    }
 }
 
 /// Finds the volume to change by ID prefix or exact name. A name prefix is not enough.

@@ -35,7 +35,7 @@ impl Checker<'_> {
                 let is_staying = own.runs_at(since) && self.told_to_stop(own.alloc, 0..now).is_empty();
                 let is_told =
                     report.task_states.get(own.task).is_some_and(|task| task.missing_data().is_some());
-                if is_staying && is_told != (is_gone && self.group.task(own.task).has_template) {
+                if is_staying && is_told != (is_gone && self.watches_variable(own.task)) {
                     self.broken(
                         "NothingFailsInSilence: the report is wrong about a template's data",
                         own.task,
@@ -53,5 +53,12 @@ impl Checker<'_> {
                 }
             }
         }
+    }
+
+    /// A service's main task also watches for the tasks that run before and after it.
+    fn watches_variable(&self, name: &str) -> bool {
+        let mut brief = self.group.tasks.iter().filter(|task| !task.hook.is_empty() && !task.is_sidecar);
+        self.group.task(name).has_template
+            || name == "main" && !self.group.is_batch && brief.any(|task| task.has_template)
     }
 }

@@ -264,6 +264,9 @@ impl VolumeRequest {
         if self.per_alloc && canaries {
             faults.add("volume cannot be per_alloc when canaries are in use");
         }
+        if self.shared && (self.sticky || self.kind == VolumeKind::Csi) {
+            faults.add("only a host volume that is not sticky can be shared");
+        }
         match &self.kind {
             VolumeKind::Host => {
                 let mode = self.access_mode.as_str();

@@ -79,14 +79,19 @@ impl<'a> Survey<'a> {
     }
 }
 
-/// Notes in an entry what the new version means for its allocation. `None` if that is of no older version.
+/// Notes in an entry what the new version means for its allocation. `None` if that has the version and may stay.
 fn compare<'a>(
     outset: &Outset<'a>,
     entry: &mut Entry<'a>,
     staying: &mut Staying<'a>,
 ) -> Option<(Difference, Outlook)> {
-    let (alloc, outlook) = entry.occupant.outlook().filter(|(alloc, _)| !alloc.is_of(outset.job))?;
+    let (alloc, outlook) = entry.occupant.outlook()?;
     let group = outset.group;
+    if alloc.is_of(outset.job) {
+        let is_excess = outlook == Outlook::Stays && staying.properties.is_excess(group, alloc);
+        entry.difference = is_excess.then_some(Difference::ChangedNode);
+        return Some((entry.difference?, outlook));
+    }
     let difference = match staying.difference(group, alloc) {
         Difference::Tasks => Difference::Tasks,
         _ if outlook == Outlook::Stays && !staying.admits(group, alloc) => staying.why_not(group, alloc),

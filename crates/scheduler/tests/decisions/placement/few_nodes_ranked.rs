@@ -72,7 +72,7 @@ fn compare(state: &State, dice: &mut Dice, nodes: &[NodeId]) -> (usize, usize) {
         avoid: winners.iter().flatten().filter(|_| dice.once_in(4)).map(|choice| choice.node_id).collect(),
         prefer: dice.once_in(6).then(|| nodes[dice.below(nodes.len() as u64) as usize]),
         only: dice.once_in(20).then(|| nodes[dice.below(nodes.len() as u64) as usize]),
-        index: 0,
+        ..PlacementHints::default()
     };
     let hints: Vec<_> = (0..count).map(hints).collect();
     let [few, all] = [0, usize::MAX].map(|expected| search(state, &job, &stopped, &hints, seed, expected));

@@ -138,6 +138,9 @@ impl Tx<'_> {
             } else {
                 self.begin_move(&mut alloc);
             }
+            if drain.unprotects(&alloc.job_key()) {
+                self.unpin(&alloc);
+            }
             alloc.modify_time_ns = self.now_ns;
             jobs.insert(alloc.job_key());
             self.put_alloc(alloc, true);

@@ -54,8 +54,7 @@ impl Tx<'_> {
         let left = self.state.allocs_of_node(former).filter(|alloc| alloc.occupies());
         let stops: Vec<_> = left.map(|alloc| (alloc.id, stop)).collect();
         self.transition_allocs(&stops, &[]);
-        let claims =
-            old.volume_claims.into_iter().filter(|claim| node.dynamic_volumes.contains_key(&claim.volume));
+        let claims = old.claims_kept_by(&node);
         node.volume_claims.extend(claims);
         self.put_with_event(node, format!("The node has taken the place of node {}", former.short()));
         Ok(answer)

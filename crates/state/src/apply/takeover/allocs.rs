@@ -53,6 +53,11 @@ impl Tx<'_> {
         if stored.as_ref().is_none_or(|stored| stored.deployment_id != alloc.deployment_id) {
             self.count_placed(&alloc);
         }
+        if stored.as_ref().is_none_or(|stored| {
+            stored.terminal() && !alloc.terminal() || stored.job_version != alloc.job_version
+        }) {
+            self.pin_found(&alloc);
+        }
         if stored.as_deref() != Some(&alloc) {
             self.put_alloc(alloc, false);
         }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::alloc::Leaving;
-use model::job::{Cause, Hold};
+use model::job::{Cause, Hold, Origin};
 use model::takeover::Found;
 use model::{Allocation, Job, JobType};
 
@@ -69,12 +69,20 @@ impl Tx<'_> {
                 && other.job.same_revision(saved)
         };
         let is_too_late = || !self.state.awaits_nodes() && self.state.allocs_of_job(&key).any(replaces_it);
-        let stays_stopped = wanted.stop && !found.goes_on();
+        let stays_stopped = wanted.stop && (!found.goes_on() || is_decided());
+        if stays_stopped
+            && self.state.is_undecided(wanted)
+            && version.job_modify_index > saved.job_modify_index
+            && !versions().any(supersedes)
+            && !version.same_revision(wanted)
+            && self.state.needs_decision(version, saved)
+        {
+            return self.stop_in_version(wanted, version);
+        }
         if version.job_modify_index <= saved.job_modify_index
             || versions().any(supersedes) && !wanted.stop
             || stays_stopped
-            || is_decided()
-            || is_too_late()
+            || !self.state.waits_beyond_restore(wanted) && (is_decided() || is_too_late())
         {
             return;
         }
@@ -86,5 +94,22 @@ impl Tx<'_> {
             let hold = kept_version.map(|_| Box::new(Hold { kept_version, ..Hold::default() }));
             self.put_job(Job { hold, stop: false, modify_index: self.index, ..wanted.clone() });
         }
+    }
+
+    /// Gives a job that stays stopped the content of a `newer` version, because `job start` runs what is stored.
+    fn stop_in_version(&mut self, stopped: &Job, newer: &Job) {
+        let mut job = Job {
+            stop: true,
+            version: stopped.version + 1,
+            status: stopped.status,
+            modify_index: self.index,
+            job_modify_index: stopped.job_modify_index.max(self.state.restored_index),
+            submit_time_ns: self.now_ns,
+            origin: Some(Origin::of(Cause::Restore)),
+            ..newer.clone()
+        };
+        job.scaling_policies_mut().for_each(|policy| policy.enabled = Some(false));
+        self.put_next_version(stopped, job, false);
+        self.sync_summary_groups(&stopped.key());
     }
 }

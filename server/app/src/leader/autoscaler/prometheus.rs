@@ -69,7 +69,7 @@ fn unreachable(why: &dyn std::fmt::Display) -> SourceError {
 }
 
 /// Splits off a URL's user and password as the value of a header. The HTTP client would send them undecoded.
-fn without_login(address: &str) -> (String, Option<String>) {
+pub(crate) fn without_login(address: &str) -> (String, Option<String>) {
     let (scheme, rest) = address.split_once("://").unwrap_or_default();
     let Some(at) = rest.split('/').next().and_then(|host| host.rfind('@')) else {
         return (address.to_owned(), None);

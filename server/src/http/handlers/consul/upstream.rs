@@ -48,7 +48,7 @@ impl Upstream {
     }
 
     pub(super) async fn read(self: &Arc<Self>, request: Request) -> Response {
-        let query = Query::parse(&request.query).ok().filter(|query| !query.has("consistent"));
+        let query = Query::parse_for(&request.query, true).ok().filter(|query| !query.has("consistent"));
         let Some(Query { index, wait, .. }) = query else {
             return self.ask(&request).await.unwrap_or_else(|failure| *failure);
         };

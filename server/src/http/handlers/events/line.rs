@@ -1,6 +1,8 @@
 //! An event as subscribers see it: the names by which they choose it, and the whole object.
 
 use acl::{Rights, Scope};
+use app::error::ApiError;
+use bytes::Bytes;
 use model::condition::Subject;
 use state::Event;
 
@@ -117,9 +119,14 @@ pub(super) fn payload(app: &HttpApp, event: &Event, shows_lock: bool) -> Option<
         Event::Plugin { id, .. } => ("Plugin", encoded(&csi_view::plugin(state, id, |_| false))),
         Event::Cause(_) | Event::Launched(_) | Event::Tenure(_) => return None,
     };
+    payload_of(name, object, is_removal(event))
+}
+
+/// `None` if the object could not be encoded. The event is then still sent, so that no subscriber misses the change.
+pub fn payload_of(name: &str, object: Result<Bytes, ApiError>, is_removed: bool) -> Option<Vec<u8>> {
     let object =
         object.inspect_err(|error| tracing::error!(?error, "an event is sent without its {name}")).ok()?;
-    let deleted = if is_removal(event) { r#""Deleted":true,"# } else { "" };
+    let deleted = if is_removed { r#""Deleted":true,"# } else { "" };
     Some([format!(r#""Payload":{{{deleted}"{name}":"#).as_bytes(), &object, b"}"].concat())
 }
 

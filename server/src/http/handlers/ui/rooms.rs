@@ -81,8 +81,8 @@ async fn update(visit: &Visit, room: &Room) -> Option<()> {
         (
             app.state().last_index(&Table::ALL),
             has_leader,
-            app.backup_failure(),
-            app.server_warnings(),
+            app.backup_warnings(),
+            app.warnings_about_machines(),
             visit.viewer.rights().await.session,
         )
     };

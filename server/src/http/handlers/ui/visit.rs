@@ -40,7 +40,7 @@ impl Visit {
         let rights = self.viewer.rights().await;
         let (state, now_ns) = (app.state(), app.clock.now_ns());
         let has_leader = app.known_leader().is_some();
-        let (backup_failure, server_warnings) = (app.backup_failure(), app.server_warnings());
+        let (backup_warnings, server_warnings) = (app.backup_warnings(), app.warnings_about_machines());
         let regions = regions::view(app, self.absence);
         let filter = page::parse_filter(self.url.param("filter"));
         let filter = filter.map(|filter| filter.map(|filter| (filter, statuses::filter_view())));
@@ -64,7 +64,7 @@ impl Visit {
                         rights: &rights,
                         now_ns,
                         has_leader,
-                        backup_failure: &backup_failure,
+                        backup_warnings: &backup_warnings,
                         server_warnings: &server_warnings,
                         autoscaler_status: &|job| app.autoscaler_status(&state, job),
                         log_refusal: &|missing| {

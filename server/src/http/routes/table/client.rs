@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use api::client::{
-    AllocRestartRequest, AllocSignalRequest, AllocUsage, CheckStatus, Done, FileInfo, Frame, HostStats,
-    NodeIdentity, NodeIdentityRenewRequest, NodeMeta, NodeMetaApplyRequest,
+    AllocRestartRequest, AllocSignalRequest, AllocTemplates, AllocUsage, CheckStatus, Done, FileInfo, Frame,
+    HostStats, NodeIdentity, NodeIdentityRenewRequest, NodeMeta, NodeMetaApplyRequest,
 };
 use api::openapi::Content::{Bytes, Json, Lines, Text};
 use api::openapi::{no_query, query};
@@ -48,6 +48,14 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Removes the directories of the allocations that have ended.
     Put "/v1/client/gc" Session [NODE_WRITE] => client::of_node(),
         query("@node");
+    /// Admit a node whose firmware UUID has changed
+    ///
+    /// The node records its present UUID, and starts the groups that are protected or have `replace = false`. For any
+    /// other node this changes nothing. Nomad does not have this.
+    ///
+    /// - 500: The node cannot write to its disk.
+    Put "/v1/client/admit" Session [NODE_WRITE] => client::of_node(),
+        query("@node").answers(&[Json(BTreeMap::<String, String>::schema)]);
     /// Read a node's identity
     Get "/v1/client/identity" Session [NODE_READ] => client::of_node(),
         query("@node").answers(&[Json(NodeIdentity::schema)]);
@@ -74,6 +82,14 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 404: The allocation is unknown.
     Get "/v1/client/allocation/:alloc/checks" Session [Alloc(&[ReadJob])] => client::of_alloc(alloc),
         query("namespace").answers(&[Json(Checks::schema)]);
+    /// Ask whether an allocation's rolling templates have a change pending
+    ///
+    /// The node reads their key-value secrets from Vault again, and waits up to five seconds for them to be rendered.
+    /// Nomad does not have this endpoint.
+    ///
+    /// - 404: The allocation is unknown.
+    Get "/v1/client/allocation/:alloc/templates" Session [Alloc(&[ReadJob])] => client::of_alloc(alloc),
+        query("namespace").answers(&[Json(AllocTemplates::schema)]);
     /// Send a signal to an allocation's tasks
     ///
     /// - 404: The allocation is unknown.

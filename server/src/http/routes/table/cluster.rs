@@ -133,9 +133,9 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// The servers forget the node and replace its allocations. An agent that still runs registers again.
     ///
-    /// - 500: The node is unknown.
+    /// - 500: The node is unknown, or a job needs one of its host volumes and `force` is not set.
     Put "/v1/node/:node/purge" Write [NODE_WRITE] => node_actions::purge(node),
-        no_query().answers(&[Json(NodeUpdated::schema)]);
+        query("force").answers(&[Json(NodeUpdated::schema)]);
     /// Read a node
     ///
     /// - 404: The node is unknown.

@@ -74,6 +74,14 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 400: The namespace does not exist.
     Get "/v1/operator/attention" Write [InHandler] => explain::attention(),
         query("namespace").answers(&[Json(api::attention::AttentionList::schema)]);
+    /// Acknowledge a job's past failure
+    ///
+    /// A failed run or deployment, a skipped launch or a disk that was not migrated then needs no attention until it
+    /// happens again. Nomad does not have this endpoint.
+    ///
+    /// - 404: The job is unknown.
+    Put "/v1/operator/attention/acknowledge/*job" Write [Namespace(&[SubmitJob])] => explain::acknowledge(job),
+        query("namespace").answers(&[Json(api::attention::Acknowledged::schema)]);
     /// Simulate a change
     ///
     /// Says what would move and what would find no node if a node were drained, lost or added, or a job registered.
@@ -123,7 +131,8 @@ pub(super) const ROWS: &[Row] = rows! {
     Other "/v1/operator/autopilot/health" Any [Public] => operator_config::unknown_method();
     /// Save a snapshot
     ///
-    /// The snapshot has every acknowledged write, unless `stale` is set.
+    /// The snapshot has every acknowledged write, unless `stale` is set. If it lacks the root keys of variables, the
+    /// header `X-Drover-Unreadable-Variables` says how many new servers could not read.
     ///
     /// Rights: With `acl.explicit_snapshot_save`, a policy must list `snapshot-save`.
     Get "/v1/operator/snapshot" Read [Cluster(Scope::Operator, SnapshotSave)] => snapshot::save(),
@@ -132,7 +141,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// Replaces the whole state of the cluster, including its tokens.
     ///
-    /// - 400: The body is empty.
+    /// - 400: The body is empty, or variables would be unreadable and `report` is not set.
     Put "/v1/operator/snapshot" Write [Management] => snapshot::restore(),
         query("report").takes_bytes();
     /// Try a restore

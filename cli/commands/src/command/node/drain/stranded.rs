@@ -1,11 +1,12 @@
-//! Names the jobs that a drain would stop, has stopped or has to leave, and for which no other node has a place.
+//! Names the jobs that a drain would stop, has stopped or has to leave, and for which no other node has a place, and
+//! the data that it leaves behind.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use api::allocations::Allocation;
 use api::explain::JobExplanation;
-use api::whatif::{Unplaced, WhatIf};
+use api::whatif::{Move, Unplaced, WhatIf};
 use sorting::Inserted;
 use tokio::time::Instant;
 
@@ -19,26 +20,42 @@ const LOOK_EVERY: Duration = Duration::from_secs(5);
 /// A namespace, a job and one of its groups.
 type Group = (String, String, String);
 
-/// Names the groups that would find no other node, before the drain begins.
-pub(super) async fn foretell(client: &ApiClient, console: Console, node: &str) {
+/// Names the groups that would find no other node or would leave data behind, before the drain begins. Returns whether there
+/// are any.
+pub(crate) async fn foretell(
+    client: &ApiClient,
+    console: Console,
+    node: &str,
+    is_unprotected: impl Fn(&String) -> bool,
+) -> bool {
     let answer =
         client.put::<_, WhatIf>("/v1/operator/whatif", &[], &serde_json::json!({ "Drain": node })).await;
     let outlook = match answer {
         Ok((outlook, _)) => outlook,
         // Nomad has no such route.
-        Err(error) if error.is_not_found() => return,
+        Err(error) if error.is_not_found() => return false,
         Err(error) => {
-            return console.error(format!("Cannot tell beforehand what the drain would strand: {error}"));
+            console.error(format!("Cannot tell beforehand what the drain would strand: {error}"));
+            return false;
         }
     };
     let stopped = outlook.moves.iter().filter(|one| one.from == node && one.to.is_empty());
     let stopped: BTreeSet<_> = stopped.map(|one| (&one.namespace, &one.job_id, &one.group)).inserted();
     for Unplaced { namespace, job_id, group, .. } in &outlook.unplaced {
         if stopped.contains(&(namespace, job_id, group)) {
+            let unless = if is_unprotected(job_id) { "" } else { " unless its running version is protected" };
             console.error(format!(
                 "Warning: No other node can run group {group:?} of job {job_id:?} in namespace {namespace:?}. The drain \
-                 stops it unless its running version is protected"
+                 stops it{unless}"
             ));
+        }
+    }
+    let mut told = BTreeSet::new();
+    for one in outlook.moves.iter().filter(|one| one.from == node) {
+        if let Some(warning) = data_warning(one, is_unprotected(&one.job_id))
+            && told.insert((&one.namespace, &one.job_id, &one.group, &one.pinned_by))
+        {
+            console.error(format!("Warning: {}", visible(&warning)));
         }
     }
     if outlook.hidden_unplaced > 0 {
@@ -47,6 +64,22 @@ pub(super) async fn foretell(client: &ApiClient, console: Console, node: &str) {
             outlook.hidden_unplaced
         ));
     }
+    let is_stranded = |one: &Unplaced| stopped.contains(&(&one.namespace, &one.job_id, &one.group));
+    outlook.unplaced.iter().any(is_stranded) || !told.is_empty() || outlook.hidden_unplaced > 0
+}
+
+fn data_warning(one: &Move, is_unprotected: bool) -> Option<String> {
+    let Move { name, namespace, job_id, group, .. } = one;
+    let data = one.left_behind.as_ref()?.join(", ");
+    Some(match one.pinned_by.as_ref().filter(|_| !is_unprotected) {
+        Some(claim) => format!(
+            "{name} is protected, and stays on this node with its {data}. `drover volume claim delete \
+             -namespace={namespace} {claim:.8}` lets it move without that data"
+        ),
+        None => format!(
+            "If group {group:?} of job {job_id:?} in namespace {namespace:?} moves, this data stays behind: {data}"
+        ),
+    })
 }
 
 pub(super) struct Stranded<'a> {

@@ -1,0 +1,24 @@
+//! The commands of the group `cluster` that only call the HTTP API. The binary adds `init` and `join`.
+
+mod ca;
+mod machines;
+mod remove;
+mod token;
+
+use crate::console::Failure;
+use crate::definition::Command;
+
+pub fn commands() -> Vec<Command> {
+    vec![machines::command(), token::command(), remove::command(), ca::command()]
+}
+
+/// The nanoseconds of a flag's positive duration; `None` if the flag is not set.
+fn duration(flag: &str, text: Option<&str>) -> Result<Option<i64>, Failure> {
+    let parse = |text| {
+        let ns = model::go_duration::parse(text).ok().filter(|ns| *ns > 0);
+        ns.ok_or_else(|| {
+            Failure::new(format!("-{flag} must be a positive duration such as 30m or 720h, not {text:?}"))
+        })
+    };
+    text.map(parse).transpose()
+}

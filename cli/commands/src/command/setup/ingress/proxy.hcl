@@ -1,0 +1,99 @@
+# Traefik on each node. It has no token: the agent renders its routes and certificates.
+job "ingress-proxy" {
+  namespace = "ingress"
+  node_pool = "@node_pool@"
+  type      = "system"
+
+  constraint {
+    attribute = "${attr.drover.feature_level}"
+    operator  = ">="
+    value     = "7"
+  }
+
+  group "proxy" {
+    shutdown_delay = "0s"
+
+    update {
+      max_parallel     = 1
+      min_healthy_time = "2s"
+      auto_revert      = true
+    }
+
+    restart {
+      attempts = 10
+      interval = "1m"
+      delay    = "2s"
+      mode     = "delay"
+    }
+
+    network {
+      port "http" {
+        host_network = "@host_network@"
+        static       = 80
+        to           = 8080 # if docker
+      }
+      port "https" {
+        host_network = "@host_network@"
+        static       = 443
+        to           = 8443 # if docker
+      }
+    }
+
+    # The path is one of the routes, so the check also shows that Traefik has accepted them.
+    service {
+      name     = "ingress-proxy"
+      provider = "nomad"
+      port     = "http"
+      check {
+        type     = "http"
+        path     = "/.well-known/ingress-health"
+        interval = "5s"
+        timeout  = "5s"
+      }
+    }
+
+    task "traefik" {
+      driver       = "@driver@"
+      user         = "nobody"
+      kill_timeout = "15s"
+
+      config {
+        image    = "@traefik@" # if docker
+        ports    = ["http", "https"] # if docker
+        command  = "@traefik@" # if exec
+        cap_drop = ["all"]
+        cap_add  = ["net_bind_service"] # if exec
+        args = [
+          "--global.checknewversion=false",
+          "--global.sendanonymoususage=false",
+          "--entrypoints.http.address=:8080", # if docker
+          "--entrypoints.https.address=:8443", # if docker
+          "--entrypoints.http.address=${NOMAD_ADDR_http}", # if exec
+          "--entrypoints.https.address=${NOMAD_ADDR_https}", # if exec
+          "--entrypoints.https.forwardedheaders.trustedips=@trusted@", # if trusted
+          # Traefik's default would end an upload after a minute.
+          "--entrypoints.https.transport.respondingtimeouts.readtimeout=30m",
+          "--ping.manualrouting=true",
+          "--providers.file.directory=${NOMAD_SECRETS_DIR}/traefik",
+          "--providers.providersthrottleduration=200ms",
+          "--serverstransport.forwardingtimeouts.dialtimeout=2s",
+        ]
+      }
+
+      resources {
+        cpu     = 100
+        memory  = 256
+        secrets = 16
+      }
+
+      # The keys stand in the watched file itself, so that a renewal changes it.
+      template {
+        destination = "secrets/traefik/routes.yml"
+        change_mode = "noop"
+        data        = <<END
+@routes.tpl@
+END
+      }
+    }
+  }
+}

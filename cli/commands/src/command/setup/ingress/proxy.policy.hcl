@@ -1,0 +1,7 @@
+namespace "ingress" {
+  variables {
+    path "allow" { capabilities = ["read"] }
+    path "challenge" { capabilities = ["read"] }
+    path "certs/*" { capabilities = ["read"] }
+  }
+}

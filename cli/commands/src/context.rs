@@ -1,0 +1,63 @@
+//! Saved connections, which users know as contexts (`docs/operate/contexts.md`).
+//!
+//! A context's token is sent only over a connection that the context's own CA and server name have verified.
+
+mod choice;
+pub(crate) mod discovery;
+mod error;
+mod store;
+
+pub(crate) use choice::connection;
+pub use error::ContextError;
+pub use store::Store;
+
+use crate::args::Connection;
+use serde::{Deserialize, Serialize};
+use transport::ClientTls;
+
+/// Chooses a context in place of the current one.
+pub(crate) const VARIABLE: &str = "DROVER_CONTEXT";
+/// The name that stands for no context.
+pub(crate) const NONE: &str = "none";
+
+/// What is saved under a name. It has no `Debug`, which would show the token.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Context {
+    /// The URLs that the user gave. They are tried first, because a tunnel may be the only way to the servers.
+    pub addresses: Vec<String>,
+    /// The URLs that the cluster has named.
+    pub servers: Vec<String>,
+    /// The name that a certificate must have. Empty: the host of the address.
+    pub server_name: String,
+    /// Whether the context has a CA file. Without one, the host's trust store is used.
+    pub has_ca: bool,
+    /// Absolute paths, or empty.
+    pub client_cert: String,
+    pub client_key: String,
+    pub token: String,
+}
+
+impl Context {
+    /// All URLs, in the order to try them.
+    pub(crate) fn urls(&self) -> Vec<&str> {
+        let others = self.servers.iter().filter(|server| !self.addresses.contains(server));
+        self.addresses.iter().chain(others).map(String::as_str).take(crate::http::ADDRESSES_MAX).collect()
+    }
+
+    fn connection(&self, ca_file: &std::path::Path) -> Connection {
+        let tls = ClientTls {
+            ca_cert: if self.has_ca { ca_file.display().to_string() } else { String::new() },
+            client_cert: self.client_cert.clone(),
+            client_key: self.client_key.clone(),
+            server_name: self.server_name.clone(),
+            ..ClientTls::default()
+        };
+        Connection { address: self.urls().join(","), token: self.token.clone(), tls, ..Connection::default() }
+    }
+}
+
+/// The name that the certificates of a region's servers have, and those of its nodes lack.
+pub fn server_name(region: &str) -> String {
+    transport::Role::Server.name_in(region)
+}

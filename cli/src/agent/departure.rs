@@ -1,0 +1,22 @@
+//! What happens to a node's tasks before its agent ends. Unless they are drained or the machine shuts down, they run on.
+
+use client_agent::ClientAgent;
+use config::Config;
+use model::node::DrainStrategy;
+
+use super::systemd;
+
+/// `leaves` says that `leave_on_interrupt` or `leave_on_terminate` applies.
+pub(super) async fn prepare(client: &ClientAgent, config: &Config, leaves: bool) {
+    if let Some(drain) = config.client.drain_on_shutdown.as_ref().filter(|_| leaves) {
+        let deadline_ns =
+            if drain.force { -1 } else { i64::try_from(drain.deadline.as_nanos()).unwrap_or(i64::MAX) };
+        let drain =
+            DrainStrategy { deadline_ns, ignore_system_jobs: drain.ignore_system_jobs, ..Default::default() };
+        systemd::with_more_time(client.drain(drain)).await;
+    }
+    // A drain leaves protected groups running, and the shutdown may have begun during it.
+    if systemd::is_shutting_down().await {
+        systemd::with_more_time(client.halt_tasks()).await;
+    }
+}

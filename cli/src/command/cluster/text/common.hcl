@@ -1,0 +1,51 @@
+# "drover cluster init" or "drover cluster join" has written this file, and neither changes it again.
+# Edit it, or add files beside it. Then run "drover config validate" on this directory, and restart the agent.
+
+name       = @name@
+region     = @region@
+datacenter = @datacenter@
+data_dir   = @data_dir@
+
+# The address at which the other machines reach this one.
+bind_addr = @address@
+addresses {
+  http = @http_addresses@
+}
+ports {
+  http = @http_port@
+  rpc  = @rpc_port@
+  serf = @serf_port@
+}
+
+# The cluster issues and renews this machine's certificate. The keys are in the folder "cluster" of data_dir.
+tls {
+  managed          = true
+  additional_names = @additional_names@ # Further names and addresses under which users reach a server.
+}
+
+acl {
+  enabled                = true
+  explicit_snapshot_save = true
+}
+
+# The log is in the folder "audit" of data_dir, with one file a day.
+audit {
+  enabled = true
+  sink "file" { rotate_max_files = 30 }
+  filter "probes" { endpoints = ["/v1/agent/health", "/v1/metrics"] }
+}
+
+# Metrics need no token, and show the names of jobs.
+telemetry {
+  prometheus_metrics         = true
+  publish_node_metrics       = true
+  publish_allocation_metrics = true
+}
+
+discovery {
+  dns_port    = @dns_port@ # DNS for services, on a node's loopback and its tasks' bridge; 0 turns it off.
+  find_consul = false # A Consul on this machine is used only if a "consul" block names it.
+
+  short_names         = true # A task finds the service "db" of its namespace under the name "db".
+  separate_namespaces = true # Services with equal names in different namespaces stay apart.
+}

@@ -1,0 +1,138 @@
+//! Decides which job has each host that a tag `https=HOST` asks for, and where its requests go.
+//! See `docs/internals/ingress.md`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::ingress::{self, AllowList};
+use model::mesh::Entrance;
+use model::service_registration::Health;
+use model::{Job, JobKey, ServiceRegistration};
+use serde_json::{Value, json};
+use sorting::Inserted;
+use state::State;
+
+use crate::Instance;
+
+/// It holds no index, so its hash changes only when a proxy has to act.
+#[derive(Default, Hash)]
+pub struct Routes<'a> {
+    by_host: BTreeMap<&'a str, Route<'a>>,
+    /// Why tags of jobs that are not stopped lead nowhere, in whole sentences.
+    refusals: BTreeSet<String>,
+}
+
+#[derive(Hash)]
+struct Route<'a> {
+    namespace: &'a str,
+    job_id: &'a str,
+    /// An instance is registered on its own port, whatever its health is.
+    is_registered: bool,
+    /// The `ip:port` of each instance whose checks pass.
+    backends: BTreeSet<String>,
+}
+
+/// One job's request for one host.
+struct Claim<'a> {
+    job: &'a Job,
+    instances: Vec<&'a ServiceRegistration>,
+}
+
+/// The host, whether the job is stopped, and its create index and id. So the strongest claim to a host comes first.
+type Rank<'a> = (&'a str, bool, u64, &'a str);
+
+impl<'a> Routes<'a> {
+    /// A namespace that the caller does not see keeps its hosts, and has no routes.
+    pub fn of(state: &'a State, allowed: &'a AllowList, sees_namespace: &dyn Fn(&str) -> bool) -> Self {
+        let namespaces = allowed.namespaces().into_iter().filter(|name| sees_namespace(name)).inserted();
+        let mut routes = Routes::default();
+        for ((host, ..), claim) in claims(state, &namespaces) {
+            if allowed.namespace_of(host) != Some(claim.job.namespace.as_str()) {
+                routes.refuse(host, claim.job, "the allow list does not give that host to its namespace");
+            } else if let Some(owner) = routes.by_host.get(host).map(|route| route.job_id) {
+                routes.refuse(host, claim.job, &format!("the older job {owner:?} has that host"));
+            } else {
+                routes.add(state, host, claim);
+            }
+        }
+        routes
+    }
+
+    /// The result of the template function `httpsRoutes`.
+    pub fn to_json(&self) -> Value {
+        let routes = self.by_host.iter().map(|(host, route)| {
+            json!({
+                "Host": host, "Namespace": route.namespace, "JobID": route.job_id,
+                "Registered": route.is_registered, "Backends": route.backends,
+            })
+        });
+        json!({"Routes": Value::from_iter(routes), "Refusals": self.refusals})
+    }
+
+    fn add(&mut self, state: &State, host: &'a str, Claim { job, instances }: Claim<'a>) {
+        let mut route = Route {
+            namespace: &job.namespace,
+            job_id: &job.id,
+            is_registered: false,
+            backends: BTreeSet::new(),
+        };
+        for service in instances {
+            let Some(alloc) = state.alloc(service.alloc_id) else { continue };
+            // With `ignore_collision`, a port may be another allocation's.
+            let mut ports = alloc.resources.ports.iter().filter(|port| !port.shared);
+            if !ports.any(|port| port.host_ip == service.address && i64::from(port.value) == service.port) {
+                let why = format!(
+                    "the service {:?} is not on a port that its allocation has on the node",
+                    service.service_name
+                );
+                self.refuse(host, job, &why);
+                continue;
+            }
+            route.is_registered = true;
+            if Instance::of(state, service).is_some_and(|instance| instance.health() == Health::Passing) {
+                route.backends.insert(gotext::host_port(&service.address, service.port));
+            }
+        }
+        self.by_host.insert(host, route);
+    }
+
+    fn refuse(&mut self, host: &str, job: &Job, why: &str) {
+        if !job.stop {
+            self.refusals.insert(format!(
+                "The job {:?} in {} gets no route for {host}: {why}.",
+                job.id, job.namespace
+            ));
+        }
+    }
+}
+
+/// A job's own tags keep its hosts while it has no instance. Registrations add the tags of canaries and of earlier
+/// versions, and those that a node has interpolated.
+fn claims<'a>(state: &'a State, namespaces: &BTreeSet<&'a str>) -> BTreeMap<Rank<'a>, Claim<'a>> {
+    let mut claims = BTreeMap::new();
+    let mut add = |host: &'a str, job: &'a Job, instance: Option<&'a ServiceRegistration>| {
+        let rank = (host, job.stop, job.create_index, job.id.as_str());
+        claims.entry(rank).or_insert(Claim { job, instances: Vec::new() }).instances.extend(instance);
+    };
+    let jobs = namespaces.iter().flat_map(|namespace| state.jobs_with_prefix(namespace, ""));
+    for (job, _) in jobs.filter(|(job, _)| !job.kind.runs_to_completion()) {
+        for host in ingress::services(job).flat_map(|service| hosts(&service.tags)) {
+            add(host, job, None);
+        }
+    }
+    for service in state.services().filter(|service| namespaces.contains(service.namespace.as_str())) {
+        // A sidecar inherits its service's tags, and speaks only the mesh's TLS.
+        if matches!(service.entrance(), Some((_, Entrance::Sidecar { .. }))) {
+            continue;
+        }
+        for host in hosts(&service.tags) {
+            if let Some(job) = state.job(&JobKey::new(&service.namespace, &service.job_id)) {
+                add(host, job, Some(service));
+            }
+        }
+    }
+    claims
+}
+
+fn hosts(tags: &[String]) -> impl Iterator<Item = &str> {
+    tags.iter().filter_map(|tag| ingress::asked_host(tag)).filter(|host| ingress::is_host(host))
+}

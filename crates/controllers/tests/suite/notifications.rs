@@ -1,0 +1,57 @@
+//! What a webhook hears, and when.
+
+use controllers::attention::notifications::{Notice, Notifications};
+use controllers::leader::Now;
+use model::condition::{Condition, ConditionKind};
+
+const SECOND_NS: i64 = 1_000_000_000;
+
+fn notice(kind: ConditionKind, since: i64, well_since: i64) -> Notice {
+    let condition = Condition {
+        kind,
+        since_ns: since * SECOND_NS,
+        well_since_ns: well_since * SECOND_NS,
+        ..Condition::default()
+    };
+    Notice { condition, is_shown: well_since == 0, ..Notice::default() }
+}
+
+/// How many have begun and ended at this second, with a delay of a minute.
+fn news(known: &mut Notifications, listed: &[Notice], second: i64) -> (usize, usize) {
+    known.note(
+        listed.to_vec(),
+        60 * SECOND_NS,
+        Now { ticks_ns: second * SECOND_NS, wall_ns: second * SECOND_NS },
+    );
+    (known.news().begun.len(), known.news().ended.len())
+}
+
+#[test]
+fn a_beginning_and_an_end_are_offered_until_they_are_delivered() {
+    let mut known = Notifications::default();
+    let down = [notice(ConditionKind::Down, 0, 0)];
+    assert_eq!([100, 159, 160, 170].map(|second| news(&mut known, &down, second).0), [0, 0, 1, 1]);
+    known.delivered();
+    assert_eq!(news(&mut known, &down, 180), (0, 0));
+    assert_eq!([190, 200].map(|second| news(&mut known, &[], second)), [(0, 1); 2]);
+    known.delivered();
+    assert_eq!(news(&mut known, &[], 210), (0, 0));
+}
+
+#[test]
+fn short_trouble_and_maintenance_are_not_posted() {
+    let mut known = Notifications::default();
+    let draining = notice(ConditionKind::Draining, 100, 0);
+    assert_eq!(news(&mut known, &[notice(ConditionKind::Down, 100, 0), draining.clone()], 130), (0, 0));
+    assert_eq!(news(&mut known, &[notice(ConditionKind::Down, 100, 140), draining.clone()], 190), (0, 0));
+    assert_eq!(news(&mut known, &[draining], 3_700), (1, 0));
+}
+
+#[test]
+fn a_new_leader_repeats_what_is_open_and_ends_what_was_in_its_good_minute() {
+    let mut known = Notifications::default();
+    let stored = [notice(ConditionKind::Down, 100, 0), notice(ConditionKind::ClockOff, 100, 490)];
+    assert_eq!(news(&mut known, &stored, 500), (1, 0));
+    known.delivered();
+    assert_eq!(news(&mut known, &stored[..1], 560), (0, 1));
+}

@@ -1,0 +1,248 @@
+//! A protected allocation stays with the host volume that it writes.
+
+mod site;
+
+use model::job::{UpdateStrategy, VolumeRequest};
+use model::{ClientStatus, DrainStrategy, FeatureLevel, Job};
+use scheduler::explain::{data_warnings, explain, job_condition};
+use state::Command;
+
+use site::{Site, changed, db, key};
+
+fn with_volume(change: impl FnOnce(&mut VolumeRequest)) -> Job {
+    db(|group| change(group.volumes.get_mut("v").unwrap()))
+}
+
+fn only_on_b(job: Job) -> Job {
+    Job { datacenters: vec!["b".to_owned()], ..job }
+}
+
+fn reason(site: &Site) -> String {
+    job_condition(&site.cluster.state, site.cluster.state.job(&key()).unwrap()).unwrap().reason
+}
+
+#[test]
+fn a_drain_waits_until_one_command_releases_all_volumes() {
+    let mut site = Site::with(db(|group| {
+        let second = VolumeRequest { per_alloc: true, ..group.volumes["v"].clone() };
+        group.volumes.insert("w".into(), second);
+    }));
+    site.drain("a", DrainStrategy { deadline_ns: 1, ..DrainStrategy::default() });
+    assert_eq!((site.running(), site.claims()), ("0a".into(), "0a 0a".into()));
+    assert!(reason(&site).contains("drover volume claim delete"));
+    site.release();
+    assert_eq!((site.running(), site.claims()), ("0b".into(), "0b 0b".into()));
+}
+
+#[test]
+fn a_reason_names_the_volume_that_binds_and_not_a_shared_one() {
+    let mut site = Site::with(db(|group| {
+        let shared = VolumeRequest { shared: true, source: "other".into(), ..group.volumes["v"].clone() };
+        group.volumes.insert("first".into(), shared);
+    }));
+    site.drain("a", DrainStrategy::default());
+    let job = Job::clone(site.cluster.state.job(&key()).unwrap());
+    site.run(changed(job));
+    let reason = reason(&site);
+    assert!(reason.contains("which is draining") && !reason.contains(r#""other""#), "{reason}");
+}
+
+#[test]
+fn force_and_unprotect_move_it() {
+    let usual = DrainStrategy::default;
+    for drain in
+        [DrainStrategy { deadline_ns: -1, ..usual() }, DrainStrategy { unprotected: vec![key()], ..usual() }]
+    {
+        let mut site = Site::with(db(|_| {}));
+        site.drain("a", drain);
+        assert_eq!((site.running(), site.claims()), ("0b".into(), "0b".into()));
+    }
+}
+
+#[test]
+fn a_version_that_does_not_pin_ends_the_claim() {
+    for job in [
+        db(|group| group.protected = false),
+        with_volume(|volume| volume.read_only = true),
+        with_volume(|volume| volume.shared = true),
+    ] {
+        let mut site = Site::with(db(|_| {}));
+        site.run(job);
+        site.drain("a", DrainStrategy::default());
+        assert_eq!((site.running(), site.claims()), ("0b".into(), String::new()));
+    }
+}
+
+#[test]
+fn an_update_that_does_not_fit_stops_nothing() {
+    for job in [
+        only_on_b(db(|_| {})),
+        only_on_b(changed(db(|_| {}))),
+        db(|group| group.tasks[0].resources.memory_mb = 1_500),
+    ] {
+        for was_protected in [true, false] {
+            let mut site = Site::with(db(|group| group.protected = was_protected));
+            let before = site.alloc(0);
+            site.run(job.clone());
+            assert_eq!(site.alloc(0), before);
+            assert!(reason(&site).contains("db.g[0] is protected, so it runs only on a"));
+            site.release();
+            assert_eq!(site.running(), "0b");
+        }
+    }
+}
+
+#[test]
+fn another_source_moves_it_and_the_former_source_brings_it_back() {
+    let mut site = Site::with(db(|_| {}));
+    site.run(only_on_b(with_volume(|volume| volume.source = "other".into())));
+    assert_eq!(site.running(), "0b");
+    site.run(db(|_| {}));
+    assert_eq!(site.running(), "0a");
+}
+
+#[test]
+fn a_failed_or_lost_allocation_returns_to_its_node() {
+    let mut site = Site::with(db(|_| {}));
+    site.report(0, ClientStatus::Failed);
+    assert_eq!(site.running(), "0a");
+    site.lose("a");
+    site.collect();
+    assert_eq!(site.running(), "");
+    let state = &site.cluster.state;
+    assert_eq!(explain(state, state.job(&key()).unwrap())[0].nearest, [], "b lacks no capacity");
+    site.register_node("a", &[]);
+    assert_eq!(site.running(), "");
+    site.join("a");
+    assert_eq!(site.running(), "0a");
+}
+
+#[test]
+fn a_stopped_job_keeps_its_claim_through_a_collection_until_it_is_purged() {
+    let mut site = Site::with(db(|_| {}));
+    for (purge, expected) in [(false, "0a"), (true, "0b")] {
+        site.stop(purge);
+        site.collect();
+        site.run(db(|_| {}));
+        assert_eq!(site.running(), expected);
+    }
+}
+
+#[test]
+fn a_canary_is_neither_an_empty_copy_nor_a_second_writer_unasked() {
+    for (mode, expected) in [("", "0a"), ("single-node-multi-writer", "0a 0a 1a")] {
+        let mut job = with_volume(|volume| volume.access_mode = mode.into());
+        let mut site = Site::with(job.clone());
+        for group in &mut job.task_groups {
+            group.update = Some(UpdateStrategy { canary: 2, max_parallel: 1, ..UpdateStrategy::default() });
+        }
+        site.run(changed(job));
+        assert_eq!(site.running(), expected);
+    }
+}
+
+#[test]
+fn the_new_feature_level_pins_what_runs_and_what_is_stopped() {
+    for is_stopped in [false, true] {
+        let mut site = Site::at_level(FeatureLevel::RELEASE_0_4, db(|_| {}));
+        if is_stopped {
+            site.stop(false);
+        }
+        assert_eq!(site.claims(), "");
+        site.apply(Command::RaiseFeatureLevel { tenure: 1, level: FeatureLevel::RELEASE_0_5 });
+        site.run(changed(db(|_| {})));
+        assert_eq!(site.running(), "0a");
+    }
+    let mut site = Site::at_level(FeatureLevel::RELEASE_0_4, db(|_| {}));
+    site.run(changed(db(|_| {})));
+    assert_eq!(site.running(), "0b");
+}
+
+#[test]
+fn an_update_in_place_pins_but_does_not_undo_a_release() {
+    let mut site = Site::with(db(|group| group.protected = false));
+    let before = site.alloc(0);
+    site.run(db(|_| {}));
+    assert_eq!((site.alloc(0), site.claims()), (before, "0a".into()));
+    site.release();
+    site.run(Job { priority: 70, ..db(|_| {}) });
+    assert_eq!(site.claims(), "");
+}
+
+#[test]
+fn a_lower_count_keeps_the_lowest_index_although_its_node_is_down() {
+    let mut site = Site::with(db(|_| {}));
+    site.run(db(|group| group.count = 2));
+    site.lose("a");
+    site.run(db(|_| {}));
+    site.join("a");
+    assert_eq!((site.running(), site.claims()), ("0a".into(), "0a 1b".into()));
+}
+
+#[test]
+fn a_name_that_a_lower_count_has_kept_hands_its_claim_on() {
+    for is_stopped in [false, true] {
+        let unprotected = |count| db(|group| (group.protected, group.count) = (false, count));
+        let mut site = Site::with(unprotected(2));
+        site.cluster.update_alloc(model::AllocUpdate {
+            id: site.alloc(0),
+            client_status: ClientStatus::Failed,
+            ..Default::default()
+        });
+        site.run(unprotected(1));
+        site.collect();
+        site.run(db(|_| {}));
+        assert_eq!(site.running(), "1a");
+        if is_stopped {
+            site.stop(false);
+        }
+        site.run(changed(db(|_| {})));
+        assert_eq!((site.running(), site.claims()), ("0a".into(), "0a".into()));
+    }
+}
+
+#[test]
+fn the_claim_returns_to_an_original_that_outlasts_its_replacement() {
+    let disconnect = serde_json::json!({"LostAfter": "24h", "Replace": true, "Reconcile": "keep_original"});
+    let mut site = Site::with(db(|group| group.disconnect = serde_json::from_value(disconnect).unwrap()));
+    let original = site.alloc(0);
+    site.lose("a");
+    assert_eq!(site.running(), "0a");
+    site.release();
+    assert_eq!(site.claims(), "0b");
+    site.join("a");
+    site.cluster.report(model::AllocUpdate {
+        id: original,
+        client_status: ClientStatus::Running,
+        ..Default::default()
+    });
+    assert_eq!((site.running(), site.claims()), ("0a".into(), "0a".into()));
+}
+
+#[test]
+fn a_plan_warns_only_of_data_that_can_stay_behind() {
+    for (is_protected, is_replaced, warnings) in [(false, true, 1), (false, false, 0), (true, true, 0)] {
+        let job = db(|group| group.protected = is_protected);
+        let mut site = Site::with(job.clone());
+        site.cluster.submit(if is_replaced { changed(job) } else { Job { priority: 70, ..job } });
+        let state = &site.cluster.state;
+        assert_eq!(data_warnings(state, state.job(&key()).unwrap()).len(), warnings);
+    }
+}
+
+#[test]
+fn a_lost_node_is_needed_while_a_job_waits_for_its_dynamic_volume() {
+    let mut site = Site::with(db(|group| group.protected = false));
+    site.register_node("b", &[]);
+    let mut node = model::Node::clone(site.cluster.state.nodes().next().unwrap());
+    let volume = serde_json::json!({"Name": "data", "Namespace": "default"});
+    node.dynamic_volumes.insert("data".into(), serde_json::from_value(volume).unwrap());
+    let id = site.cluster.add_node(node);
+    let is_needed =
+        |site: &Site| site.cluster.state.awaited_volume(site.cluster.state.node(id).unwrap()).is_some();
+    assert!(!is_needed(&site));
+    site.lose("a");
+    assert!(is_needed(&site));
+    site.stop(false);
+    assert!(!is_needed(&site));
+}

@@ -1,0 +1,105 @@
+//! Reads the machine's firewall, and adds rules to it, in the text form of `iptables-save`.
+
+pub(crate) mod changes;
+
+use std::collections::BTreeSet;
+use std::io;
+use std::process::Stdio;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::io::AsyncWriteExt;
+
+use crate::cni::PATH;
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum FirewallError {
+    #[error("cannot run iptables: {0}")]
+    NotRun(#[from] io::Error),
+    #[error("iptables fails: {0}")]
+    Refused(String),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Table {
+    pub(crate) is_v6: bool,
+    pub(crate) name: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Rule {
+    pub(crate) table: Table,
+    pub(crate) chain: String,
+    /// The matches and the target.
+    pub(crate) text: String,
+}
+
+impl Rule {
+    pub(crate) fn target(&self) -> &str {
+        self.text.rsplit_once("-j ").and_then(|(_, rest)| rest.split(' ').next()).unwrap_or_default()
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Firewall {
+    pub(crate) rules: Vec<Rule>,
+    pub(crate) chains: BTreeSet<(Table, String)>,
+}
+
+impl Firewall {
+    pub(crate) async fn read(with_v6: bool) -> Result<Firewall, FirewallError> {
+        let mut firewall = Firewall::default();
+        firewall.add(false, &run("iptables-save", &[], "").await?);
+        if with_v6 {
+            firewall.add(true, &run("ip6tables-save", &[], "").await?);
+        }
+        Ok(firewall)
+    }
+
+    pub(crate) fn add(&mut self, is_v6: bool, saved: &str) {
+        let mut table = Table { is_v6, name: String::new() };
+        for line in saved.lines() {
+            let after = |prefix: &str| line.strip_prefix(prefix)?.split_once(' ');
+            if let Some(name) = line.strip_prefix('*') {
+                name.clone_into(&mut table.name);
+            } else if let Some((chain, _)) = after(":") {
+                self.chains.insert((table.clone(), chain.to_owned()));
+            } else if let Some((chain, text)) = after("-A ") {
+                self.rules.push(Rule {
+                    table: table.clone(),
+                    chain: chain.to_owned(),
+                    text: text.to_owned(),
+                });
+            }
+        }
+    }
+}
+
+/// Applies all of these commands to a table, or none.
+pub(crate) async fn change(table: &Table, commands: &[String]) -> Result<(), FirewallError> {
+    let program = if table.is_v6 { "ip6tables-restore" } else { "iptables-restore" };
+    let input = format!("*{}\n{}\nCOMMIT\n", table.name, commands.join("\n"));
+    run(program, &["--noflush", "--wait"], &input).await.map(drop)
+}
+
+async fn run(program: &str, args: &[&str], input: &str) -> Result<String, FirewallError> {
+    let mut command = tokio::process::Command::new(program);
+    command.env_clear().env("PATH", PATH).args(args).kill_on_drop(true);
+    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+    let ended = tokio::time::timeout(TIMEOUT, async move {
+        if let Some(mut stdin) = child.stdin.take() {
+            // A program that stops reading says why on its standard error.
+            let _ = stdin.write_all(input.as_bytes()).await;
+        }
+        child.wait_with_output().await
+    });
+    let ended = ended.await.map_err(io::Error::from)??;
+    match ended.status.success() {
+        true => Ok(String::from_utf8_lossy(&ended.stdout).into_owned()),
+        false => {
+            Err(FirewallError::Refused(String::from_utf8_lossy(&ended.stderr).trim().replace('\n', " ")))
+        }
+    }
+}

@@ -1,0 +1,281 @@
+//! Checks what the tasks' networks need of the machine. It repairs what CNI plugins have made, and reports the rest.
+
+#![expect(clippy::disallowed_methods, reason = "these are the machine's and the agent's own files")]
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use model::AllocId;
+use model::node::faults::DOCKER_NETWORK;
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, timeout};
+use workdir::AllocDir;
+
+use super::Networks;
+use super::engine_rules::EngineRules;
+use super::operator_rules::{self, OF_DOCKER, OperatorRules};
+use super::repair::{self, Attached, Backoff, RepairError};
+use crate::cni::{self, configuration::Network};
+use crate::firewall::Firewall;
+use crate::firewall::changes::Changes;
+
+/// The modes that depend on the engine's bridge.
+const OF_ENGINE: [&str; 2] = ["bridge", DOCKER_NETWORK];
+/// While a look waits for a slow plugin, no other allocation gets its network.
+const LOCK_WAIT: Duration = Duration::from_secs(2);
+
+/// An allocation with a network of its own.
+pub struct Member {
+    pub id: AllocId,
+    pub root: AllocDir,
+    pub mode: String,
+}
+
+#[derive(Default)]
+pub struct Report {
+    /// What is wrong and what to do about it, each without a final period.
+    pub faults: BTreeSet<String>,
+    /// The network modes in which a new allocation would not work.
+    pub broken_modes: BTreeSet<String>,
+    /// The texts of events.
+    pub repairs: Vec<(AllocId, &'static str)>,
+}
+
+impl Report {
+    fn add(&mut self, modes: &[&str], text: impl Into<String>) {
+        self.broken_modes.extend(modes.iter().map(|mode| (*mode).to_owned()));
+        self.faults.insert(text.into());
+    }
+}
+
+/// What the firewall has had. It is stored, so that a restart of the agent ends no fault.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+struct Memory {
+    boot: String,
+    engine: EngineRules,
+    operator: OperatorRules,
+}
+
+pub struct Upkeep {
+    networks: Networks,
+    file: PathBuf,
+    memory: Memory,
+    attached: Vec<Attached>,
+    /// The networks that the node offers, by their modes.
+    offered: BTreeMap<String, Option<Network>>,
+    changes: Changes,
+    firewall: Firewall,
+    /// The firewall has to be read even if it has not changed.
+    is_stale: bool,
+    engine_responds: bool,
+    backoff: Backoff,
+    failure: Option<RepairError>,
+}
+
+impl Upkeep {
+    pub fn new(networks: Networks, state_dir: &Path) -> Self {
+        use supervisor::process::{boot_id, container_life};
+        let boot = format!("{} {}", boot_id().unwrap_or_default(), container_life().unwrap_or_default());
+        let file = state_dir.join("firewall.json");
+        let stored =
+            std::fs::read(&file).ok().and_then(|bytes| serde_json::from_slice::<Memory>(&bytes).ok());
+        networks.shared.has_changed.store(true, Ordering::Relaxed);
+        Upkeep {
+            memory: stored
+                .filter(|memory| memory.boot == boot)
+                .unwrap_or(Memory { boot, ..Memory::default() }),
+            networks,
+            file,
+            attached: Vec::new(),
+            offered: BTreeMap::new(),
+            changes: Changes::default(),
+            firewall: Firewall::default(),
+            is_stale: true,
+            engine_responds: false,
+            backoff: Backoff::default(),
+            failure: None,
+        }
+    }
+
+    /// `modes` are those that the node offers. `members` is called only after a change. `None` while plugins are busy.
+    pub async fn look(
+        &mut self,
+        modes: &[&str],
+        members: &(dyn Fn() -> Vec<Member> + Sync),
+        may_repair: bool,
+    ) -> Option<Report> {
+        let (mut report, shared, before) =
+            (Report::default(), Arc::clone(&self.networks.shared), self.memory.clone());
+        let alone = timeout(LOCK_WAIT, shared.changing.write()).await.ok()?;
+        if shared.has_changed.swap(false, Ordering::Relaxed) || self.is_damaged() {
+            self.read_attachments(members());
+        }
+        let is_read = self.read_firewall().await;
+        repair::check_bridges(&mut self.attached);
+        if may_repair && !self.is_stale && self.networks.cni.repairs {
+            self.repair(&mut report).await;
+        }
+        drop(alone);
+        self.check_engine(is_read, &mut report).await;
+        self.check_plugins(modes, &mut report);
+        self.check_operator(&mut report);
+        self.check_attached(&mut report);
+        if self.memory != before {
+            // It matters only until the next boot, and without it the next agent learns anew.
+            let _ = tokio::fs::write(&self.file, serde_json::to_vec(&self.memory).unwrap_or_default()).await;
+        }
+        Some(report)
+    }
+
+    fn is_damaged(&self) -> bool {
+        self.attached.iter().any(Attached::is_damaged)
+    }
+
+    fn read_attachments(&mut self, members: Vec<Member>) {
+        let read = |member: Member| {
+            let attachment = cni::noted(&member.root).filter(cni::Attachment::stands)?;
+            self.networks.shared.plugins.lock().extend(attachment.network.programs().map(str::to_owned));
+            Some(Attached { member, attachment, lacks_rules: false, lacks_bridge: false })
+        };
+        self.attached = members.into_iter().filter_map(read).collect();
+        self.is_stale = true;
+        self.offered.clear();
+    }
+
+    /// Returns false if it keeps the last reading.
+    async fn read_firewall(&mut self) -> bool {
+        let Memory { engine, operator, .. } = &mut self.memory;
+        let matters =
+            !self.attached.is_empty() || self.networks.has_engine() || !operator.vanished.is_empty();
+        if !(matters && (self.changes.take().await || self.is_stale)) {
+            return false;
+        }
+        let read = repair::read_firewall(&self.attached).await;
+        self.is_stale = read.is_err();
+        // A machine whose networks need no rules may lack iptables.
+        let Ok(firewall) = read else { return false };
+        repair::check_rules(&mut self.attached, &firewall, &self.networks.cni);
+        let is_damaged = engine.are_lost(&firewall) || self.attached.iter().any(|one| one.lacks_rules);
+        operator.follow(&firewall, &self.networks.cni, is_damaged);
+        self.firewall = firewall;
+        true
+    }
+
+    async fn repair(&mut self, report: &mut Report) {
+        let (networks, events) = (&self.networks, &mut report.repairs);
+        // The plugin `bridge` would turn forwarding on, which is the operator's to decide.
+        let can_reconnect = |one: &Attached| {
+            one.lacks_bridge && forwards() && networks.lost_plugin(&one.attachment.network).is_none()
+        };
+        let has_work = self.attached.iter().any(|one| one.lacks_rules || can_reconnect(one));
+        if !has_work || self.memory.operator.forbid_repair() || !self.backoff.admits(Instant::now()) {
+            return;
+        }
+        self.failure =
+            repair::put_back_rules(&mut self.attached, &self.firewall, &networks.cni, events).await.err();
+        if self.failure.is_none() {
+            let loose = self.attached.iter_mut().filter(|one| can_reconnect(one)).collect();
+            self.failure = repair::put_back_bridges(loose, &networks.cni, events).await.err();
+        }
+        self.is_stale = true;
+    }
+
+    async fn check_engine(&mut self, is_read: bool, report: &mut Report) {
+        let Some(docker) = self.networks.docker.as_ref().filter(|docker| docker.is_installed()) else {
+            return;
+        };
+        let engine = &mut self.memory.engine;
+        if is_read
+            || !self.engine_responds
+            || engine.are_lost(&self.firewall)
+            || engine.lost_bridge().is_some()
+        {
+            let bridge = docker.default_bridge().await;
+            self.engine_responds = bridge.is_some();
+            // The driver's health tells of an engine that is away.
+            let Some(bridge) = bridge else { return };
+            engine.learn(bridge, &self.firewall);
+            if engine.are_lost(&self.firewall) {
+                report.add(&OF_ENGINE, "Docker's firewall rules are gone. Run `systemctl restart docker`");
+                self.is_stale = true;
+            }
+            if let Some(name) = engine.lost_bridge() {
+                report.add(
+                    &OF_ENGINE,
+                    format!("Docker's bridge {name} is gone or down. Run `systemctl restart docker`"),
+                );
+            }
+        }
+    }
+
+    fn check_plugins(&mut self, modes: &[&str], report: &mut Report) {
+        for mode in modes.iter().filter(|mode| **mode != "bridge" || !self.networks.has_engine()) {
+            let network =
+                self.offered.entry((*mode).to_owned()).or_insert_with(|| self.networks.by_plugins(mode));
+            if let Some(text) = network.as_ref().and_then(|network| self.networks.lost_plugin(network)) {
+                report.add(&[mode], text);
+                // The operator may also take the plugin out of the network's configuration.
+                self.offered.remove(*mode);
+            }
+        }
+    }
+
+    fn check_operator(&self, report: &mut Report) {
+        let bridged = self.attached.iter().filter(|one| one.attachment.bridge().is_some());
+        let mut routed: Vec<_> = bridged.map(|one| one.member.mode.as_str()).collect();
+        if !routed.is_empty() && operator_rules::shut_out_plugins(&self.firewall) {
+            report.add(&routed, "A rule of the chain FORWARD refuses all packets before they reach CNI-FORWARD. Move it to the end");
+        }
+        if self.memory.engine.is_in_use() && self.networks.has_engine() {
+            routed.extend(OF_ENGINE);
+        }
+        if !routed.is_empty() && !forwards() {
+            report.add(&routed, "The kernel forwards no packets. Run `sysctl -w net.ipv4.ip_forward=1`");
+        }
+        for chain in &self.memory.operator.vanished {
+            let filtered = self.offered.iter().filter(|(_, network)| {
+                network.iter().flat_map(Network::programs).any(|name| name == "firewall")
+            });
+            let modes = if chain == OF_DOCKER {
+                OF_ENGINE.to_vec()
+            } else {
+                filtered.map(|(mode, _)| mode.as_str()).collect()
+            };
+            let text = format!(
+                "Your rules in the firewall's chain {chain} have vanished. Add them again, or go on without them \
+                 with `iptables -N {chain}; iptables -A {chain} -m comment --comment none`"
+            );
+            report.add(&modes, text);
+        }
+    }
+
+    /// A new allocation gets all that it needs, so no mode is broken for this alone.
+    fn check_attached(&self, report: &mut Report) {
+        for one in self.attached.iter().filter(|one| one.is_damaged()) {
+            let (mode, what) = (&one.member.mode, if one.lacks_rules { "firewall rules" } else { "bridge" });
+            let why = match &self.failure {
+                _ if report.broken_modes.contains(mode) => continue,
+                _ if !self.networks.cni.repairs => {
+                    "client.repair_networks is off. Replace them with `drover alloc stop`".to_owned()
+                }
+                Some(error) => {
+                    format!("the repair has failed: {error}. Replace them with `drover alloc stop`")
+                }
+                None => {
+                    "wait for the next repair. Find the program that keeps changing the network".to_owned()
+                }
+            };
+            report.add(
+                &[],
+                format!("Allocations of the network mode {mode} have lost their {what}, and {why}"),
+            );
+        }
+    }
+}
+
+fn forwards() -> bool {
+    !std::fs::read("/proc/sys/net/ipv4/ip_forward").is_ok_and(|value| value.starts_with(b"0"))
+}

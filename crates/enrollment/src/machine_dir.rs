@@ -1,0 +1,154 @@
+//! The directory `<data_dir>/cluster`, which holds a machine's key and its grant.
+
+use std::fs::{self, DirBuilder, File};
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+
+use authority::Key;
+use runtime::Mint;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use workdir::durable_file;
+
+use crate::{Error, Founding, Grant};
+
+const GRANT: &str = "grant.json";
+const FOUNDING: &str = "founding.json";
+/// An empty file on the machine on which `cluster init` has run.
+const FOUNDER: &str = "founder";
+
+#[derive(Debug, Clone)]
+pub struct MachineDir(PathBuf);
+
+impl MachineDir {
+    pub fn of(data_dir: impl AsRef<Path>) -> MachineDir {
+        MachineDir(data_dir.as_ref().join("cluster"))
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.0
+    }
+
+    pub fn ca_file(&self) -> PathBuf {
+        self.0.join("ca.pem")
+    }
+
+    pub fn cert_file(&self) -> PathBuf {
+        self.0.join("cert.pem")
+    }
+
+    pub fn key_file(&self) -> PathBuf {
+        self.0.join("key.pem")
+    }
+
+    pub fn backup_key_file(&self) -> PathBuf {
+        self.0.join("backup.key")
+    }
+
+    /// True if `cluster init` has run here.
+    pub fn is_founder(&self) -> bool {
+        [FOUNDER, FOUNDING].iter().any(|name| self.0.join(name).exists())
+    }
+
+    /// `None` until the machine has founded or joined a cluster.
+    ///
+    /// # Errors
+    /// The file cannot be read, or is damaged.
+    pub fn grant(&self) -> Result<Option<Grant>, Error> {
+        self.read_json(GRANT)
+    }
+
+    /// Writes the grant's own file last, so that an interrupted write is repeated.
+    ///
+    /// # Errors
+    /// A file cannot be written.
+    pub fn store(&self, grant: &Grant) -> Result<(), Error> {
+        let _lock = self.lock()?;
+        write(&self.ca_file(), &grant.ca_pem)?;
+        write(&self.cert_file(), &grant.chain_pem)?;
+        self.write_json(GRANT, grant)
+    }
+
+    /// # Errors
+    /// The file is missing or damaged.
+    pub fn key(&self) -> Result<Key, Error> {
+        let path = self.key_file();
+        fs::read_to_string(&path)
+            .and_then(|pem| Key::from_pem(&pem).map_err(io::Error::other))
+            .map_err(about(&path))
+    }
+
+    /// What `cluster init` has left for the first leader; `None` once that has committed it.
+    ///
+    /// # Errors
+    /// The file cannot be read, or is damaged.
+    pub fn founding(&self) -> Result<Option<Founding>, Error> {
+        self.read_json(FOUNDING)
+    }
+
+    /// Deletes the secrets that `cluster init` has left.
+    ///
+    /// # Errors
+    /// The directory cannot be changed.
+    pub fn end_founding(&self) -> Result<(), Error> {
+        let path = self.0.join(FOUNDING);
+        write(&self.0.join(FOUNDER), "")?;
+        fs::remove_file(&path).and_then(|()| durable_file::sync_parent(&path)).map_err(about(&path))
+    }
+
+    /// Stores the founding, unless there is one. Returns the one that counts.
+    pub(crate) fn begin_founding(&self, new: Founding) -> Result<Founding, Error> {
+        let _lock = self.lock()?;
+        match self.founding()? {
+            Some(begun) => Ok(begun),
+            None => self.write_json(FOUNDING, &new).map(|()| new),
+        }
+    }
+
+    /// Makes the directory and the key if they are missing.
+    pub(crate) fn key_or_new(&self) -> Result<Key, Error> {
+        // Tasks' users have to pass through the data directory.
+        let make = |path: &Path, mode| DirBuilder::new().recursive(true).mode(mode).create(path);
+        let made = self.0.parent().map_or(Ok(()), |data_dir| make(data_dir, 0o711));
+        made.and_then(|()| make(&self.0, 0o700))
+            .and_then(|()| durable_file::sync_parent(&self.0))
+            .map_err(about(&self.0))?;
+        let _lock = self.lock()?;
+        if !self.key_file().exists() {
+            write(&self.key_file(), &Key::from_secret(Mint::random().secret().as_bytes()).to_pem())?;
+        }
+        self.key()
+    }
+
+    pub(crate) fn store_backup_key(&self, key: &str) -> Result<(), Error> {
+        let _lock = self.lock()?;
+        write(&self.backup_key_file(), key)
+    }
+
+    /// The agent and a repeated command may write at the same time.
+    fn lock(&self) -> Result<File, Error> {
+        File::open(&self.0).and_then(|dir| dir.lock().map(|()| dir)).map_err(about(&self.0))
+    }
+
+    fn read_json<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, Error> {
+        let path = self.0.join(name);
+        match fs::read(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            read => read.and_then(|bytes| Ok(Some(serde_json::from_slice(&bytes)?))).map_err(about(&path)),
+        }
+    }
+
+    fn write_json(&self, name: &str, value: &impl Serialize) -> Result<(), Error> {
+        let path = self.0.join(name);
+        write(&path, &serde_json::to_string_pretty(value).map_err(io::Error::from).map_err(about(&path))?)
+    }
+}
+
+fn write(path: &Path, text: &str) -> Result<(), Error> {
+    durable_file::write(path, text.as_bytes(), 0o600).map_err(about(path))
+}
+
+fn about(path: &Path) -> impl FnOnce(io::Error) -> Error {
+    |source| Error::File { path: path.to_owned(), source }
+}

@@ -1,0 +1,69 @@
+//! What a node holds back while its data directory is on another machine than before. See
+//! `docs/internals/node-identity.md`.
+
+use uuid::Uuid;
+
+use super::Node;
+use crate::alloc::Leaving;
+use crate::injected_faults::{self, Bug};
+use crate::{Allocation, TaskGroup};
+
+/// The attribute of a node whose firmware UUID is not the recorded one. It is part of the node's class, so that an
+/// admission wakes the blocked evaluations.
+pub const AWAITS_ADMISSION: &str = "drover.awaits_admission";
+
+/// False for the values by which firmware says that it has no UUID.
+pub fn is_set(uuid: Uuid) -> bool {
+    !uuid.is_nil() && !uuid.is_max()
+}
+
+/// True if the two UUIDs are those of different machines.
+pub fn differs(recorded: Uuid, present: Uuid) -> bool {
+    // SMBIOS 2.6 changed the byte order of the first three fields, so an update of the firmware can swap them.
+    let is_same = recorded == present || recorded.to_bytes_le() == *present.as_bytes();
+    is_set(recorded) && is_set(present) && !is_same && !injected_faults::is_active(Bug::FirmwareIgnored)
+}
+
+impl Node {
+    /// True if its machine may be a clone, and no operator has admitted it yet.
+    pub fn awaits_admission(&self) -> bool {
+        self.attributes.contains_key(AWAITS_ADMISSION)
+    }
+
+    pub fn set_awaits_admission(&mut self, awaits: bool) {
+        match awaits {
+            true => self.attributes.insert(AWAITS_ADMISSION.to_owned(), "true".to_owned()),
+            false => self.attributes.remove(AWAITS_ADMISSION),
+        };
+    }
+
+    /// True if the node starts no task of this group until it is admitted.
+    pub fn holds_back_group(&self, group: &TaskGroup) -> bool {
+        (group.protected || !group.replaces_unreachable()) && self.awaits_admission()
+    }
+
+    /// See [`Node::holds_back_group`].
+    pub fn holds_back(&self, alloc: &Allocation) -> bool {
+        alloc.group().is_some_and(|group| self.holds_back_group(group))
+    }
+
+    /// True if the node must not report this allocation's end. It may still run on the former machine, and the report
+    /// would let its replacement start in spite of `replace = false`.
+    pub fn withholds_end(&self, alloc: &Allocation) -> bool {
+        self.awaits_admission()
+            && alloc.group().is_some_and(|group| !group.replaces_unreachable())
+            && !alloc.stopped_by_operator()
+            && alloc.leaving() != Some(Leaving::JobStopped)
+    }
+
+    /// Tells an operator what the node waits for, in whole sentences.
+    pub fn admission_advice(&self) -> String {
+        format!(
+            "Client {} at {} has another firmware UUID than before, so it may be a clone. It starts no group that is \
+             protected or has replace = false. Once nothing runs on the former machine, run `drover node admit {}`.",
+            self.name,
+            self.holder_address(),
+            self.id.short()
+        )
+    }
+}

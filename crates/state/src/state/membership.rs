@@ -1,0 +1,77 @@
+//! Queries of the cluster's CA, members and join tokens. Their writes advance [`crate::Table::Configurations`].
+
+use std::sync::Arc;
+
+use imbl::OrdMap;
+use model::NodeId;
+use model::machine::{CaRoot, ClusterCa, JoinToken, Machine, MachineRefusal, MachineRole};
+
+use crate::State;
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Membership {
+    pub(crate) ca: Option<Arc<ClusterCa>>,
+    pub(crate) machines: OrdMap<NodeId, Arc<Machine>>,
+    /// By the hashes of their secrets.
+    pub(crate) tokens: OrdMap<String, Arc<JoinToken>>,
+}
+
+/// What a state knows about the holder of a key.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum MachineStanding {
+    Member(Arc<Machine>),
+    /// It says that it joined later than this state reaches.
+    Unseen,
+    /// It is a node that joined after the backup from which this state was restored.
+    Forgotten,
+    /// It was removed, or never joined.
+    Stranger,
+}
+
+impl State {
+    /// `None` unless the cluster comes from `cluster init`.
+    pub fn cluster_ca(&self) -> Option<&Arc<ClusterCa>> {
+        self.membership.ca.as_ref()
+    }
+
+    pub fn machine(&self, id: NodeId) -> Option<&Arc<Machine>> {
+        self.membership.machines.get(&id)
+    }
+
+    pub fn machines(&self) -> impl Iterator<Item = &Arc<Machine>> {
+        self.membership.machines.values()
+    }
+
+    /// Includes those that have lately ceased to be valid.
+    pub fn join_tokens(&self) -> impl Iterator<Item = &Arc<JoinToken>> {
+        self.membership.tokens.values()
+    }
+
+    /// # Errors
+    /// Says why no machine can join with this token at `now`, in seconds since 1970.
+    pub fn valid_join_token(&self, secret_hash: &str, now: i64) -> Result<&Arc<JoinToken>, MachineRefusal> {
+        let token = self.membership.tokens.get(secret_hash).ok_or(MachineRefusal::UnknownToken)?;
+        token.check(now).map(|()| token)
+    }
+
+    /// `claimed` is what a certificate says, and `issuer` the root of this state that has signed it.
+    pub fn standing_of(&self, claimed: &Machine, issuer: Option<&CaRoot>) -> MachineStanding {
+        if let Some(machine) = self.machine(claimed.id) {
+            MachineStanding::Member(Arc::clone(machine))
+        } else if self.cluster_ca().is_none() || claimed.join_index > self.index() {
+            MachineStanding::Unseen
+        } else if claimed.role == MachineRole::Node
+            && issuer.is_some_and(|root| root.may_have_forgotten(claimed.join_index))
+        {
+            MachineStanding::Forgotten
+        } else {
+            MachineStanding::Stranger
+        }
+    }
+
+    /// The CA of a backup if a restore would take over its roots, members and tokens. It does not if the backup is this
+    /// cluster's own, because the present ones are newer.
+    pub fn foreign_ca_of<'a>(&self, backup: &'a State) -> Option<&'a Arc<ClusterCa>> {
+        backup.cluster_ca().filter(|saved| self.cluster_ca().is_none_or(|own| own.origin != saved.origin))
+    }
+}

@@ -1,0 +1,45 @@
+//! The features that a seed draws for its story, each by itself.
+
+use crate::random::Random;
+
+/// Something that a story may have beside jobs, updates, drains and lost nodes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub enum Feature {
+    /// Dependencies, queues, surges, rebalancing, rolling restarts, autoscaling and backups.
+    Pacing,
+    /// A CSI volume, whose plugin may fail.
+    Volumes,
+    /// A host volume of the same name on most nodes, or a sticky disk.
+    HostVolumes,
+    /// A protected group.
+    Protected,
+    /// A backup that is restored.
+    Restores,
+    /// Parts that stop working without a failure, and cloned or reinstalled machines.
+    Accidents,
+    /// A beginning at the feature level of an earlier release.
+    Upgrade,
+    /// Several regions. Such a story is about their rollouts, and has none of the other features.
+    Regions,
+}
+
+/// In how many of 100 stories each is drawn.
+const CHANCES: [(Feature, u64); 7] = [
+    (Feature::Pacing, 35),
+    (Feature::Volumes, 20),
+    (Feature::HostVolumes, 25),
+    (Feature::Protected, 30),
+    (Feature::Restores, 25),
+    (Feature::Accidents, 25),
+    (Feature::Upgrade, 15),
+];
+const CHANCE_OF_REGIONS: u64 = 4;
+
+pub(super) fn draw(random: &mut Random, forced: &[Feature]) -> Vec<Feature> {
+    if random.percent(CHANCE_OF_REGIONS) && forced.is_empty() || forced.contains(&Feature::Regions) {
+        return vec![Feature::Regions];
+    }
+    let drawn =
+        CHANCES.into_iter().filter(|(feature, chance)| random.percent(*chance) || forced.contains(feature));
+    drawn.map(|(feature, _)| feature).collect()
+}
