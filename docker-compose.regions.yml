@@ -4,6 +4,7 @@ version: "3.8"
 
 x-server: &server
   image: ${DROVER_IMAGE:-drover:dev}
+  pull_policy: never
   restart: unless-stopped
   init: true
   healthcheck:
@@ -14,6 +15,7 @@ x-server: &server
 
 x-client: &client
   image: ${DROVER_IMAGE:-drover:dev}
+  pull_policy: never
   restart: unless-stopped
   init: true
   healthcheck:
@@ -25,6 +27,11 @@ x-client: &client
 services:
   server-east:
     <<: *server
+    # Only one service builds the image that all of them use. An argument without a value comes from the environment.
+    build:
+      context: .
+      dockerfile: deploy/docker/source.Dockerfile
+      args: [DROVER_PROFILE, DROVER_RUST_IMAGE, DROVER_BUSYBOX_IMAGE, CARGO_BUILD_JOBS]
     hostname: server-east
     command: ["agent", "-config", "/etc/drover/region-server.hcl", "-region", "east", "-node", "server-east"]
     ports: ["127.0.0.1:${DROVER_HTTP1:-14646}:4646"]

@@ -1,9 +1,11 @@
-# Three servers and four client agents. `deploy/cluster up` makes the image and starts them; nothing is pulled.
+# Three servers and three or four client agents. `docker compose up` builds the image from the sources if there is none.
+# `deploy/cluster up` makes it from a binary of this machine instead, and pulls nothing.
 # Valid for docker-compose 1.29 and for docker compose. The HTTP API of the servers is published on loopback.
 version: "3.8"
 
 x-server: &server
   image: ${DROVER_IMAGE:-drover:dev}
+  pull_policy: never
   restart: unless-stopped
   init: true
   healthcheck:
@@ -14,6 +16,7 @@ x-server: &server
 
 x-client: &client
   image: ${DROVER_IMAGE:-drover:dev}
+  pull_policy: never
   restart: unless-stopped
   init: true
   depends_on: [server1, server2, server3]
@@ -23,14 +26,16 @@ x-client: &client
     timeout: 5s
     retries: 30
 
-# client4 has the machine's Docker engine and runs containers; DROVER_DOCKER=0 leaves it out. Its tasks are containers of the
+# client4 has the machine's Docker engine and runs containers. Its tasks are containers of the
 # machine, so it lives in the machine's network, and its volume has the same path here as there. SYS_ADMIN lets it keep
-# secrets in memory, which the machine sees too (rshared).
+# secrets in memory, which the machine sees too (rshared). Docker Desktop and rootless Docker cannot run it, so it starts
+# only with DROVER_DOCKER=1, which `deploy/cluster` sets on other engines.
 x-client4: &client4
   image: ${DROVER_IMAGE:-drover:dev}
+  pull_policy: never
   restart: unless-stopped
   init: true
-  scale: ${DROVER_DOCKER:-1}
+  scale: ${DROVER_DOCKER:-0}
   network_mode: host
   cap_add: [SYS_ADMIN]
   security_opt: ["apparmor:unconfined", "label:disable"]
@@ -57,6 +62,11 @@ x-client4: &client4
 services:
   server1:
     <<: *server
+    # Only one service builds the image that all of them use. An argument without a value comes from the environment.
+    build:
+      context: .
+      dockerfile: deploy/docker/source.Dockerfile
+      args: [DROVER_PROFILE, DROVER_RUST_IMAGE, DROVER_BUSYBOX_IMAGE, CARGO_BUILD_JOBS]
     hostname: server1
     command: ["agent", "-config", "/etc/drover/server.hcl", "-node", "server1"]
     ports: ["127.0.0.1:${DROVER_HTTP1:-14646}:4646", "127.0.0.1:${DROVER_RPC1:-14647}:4647"]
