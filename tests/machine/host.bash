@@ -1,4 +1,4 @@
-# What machine-check and systemd-check share: they fill $work/disk, whose /etc/then is the first program, and call boot.
+# What the checks on x86-64 share: they fill $work/disk, whose /etc/then is the first program, and call boot.
 check=${0##*/}
 drover=$(realpath "${1:?usage: tests/machine/$check PATH/TO/drover}")
 here=$(cd "$(dirname "$0")" && pwd)
@@ -33,7 +33,7 @@ boot() {
     # With a thread for each emulated processor, the guest's kernel has locked up on both.
     local accelerators=(-accel "tcg,thread=single")
     if [ "${DROVER_ACCEL:-kvm}" != tcg ]; then accelerators=(-accel "${DROVER_ACCEL:-kvm}" "${accelerators[@]}"); fi
-    timeout 1200 qemu-system-x86_64 -m 1024 -smp 2 -nodefaults -nographic -serial stdio "${accelerators[@]}" \
+    timeout 1200 qemu-system-x86_64 -m "${memory_mb:-1024}" -smp 2 -nodefaults -nographic -serial stdio "${accelerators[@]}" \
         -kernel "$kernel" -initrd "$work/memory" -append "console=ttyS0 quiet panic=-1" \
         -drive "file=$work/disk,if=virtio,format=raw" </dev/null | tee "$work/log" | grep --line-buffered -e "^$check" -e "Kernel panic" || true
     if ! grep -q "^$check: ok" "$work/log"; then
