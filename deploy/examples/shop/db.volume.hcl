@@ -1,0 +1,6 @@
+type = "host"
+name = "db"
+capability {
+  access_mode     = "single-node-single-writer"
+  attachment_mode = "file-system"
+}

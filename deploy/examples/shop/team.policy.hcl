@@ -1,0 +1,16 @@
+# The developers deploy and debug in production. They cannot remove its volumes or its password.
+namespace "default" {
+  policy       = "read"
+  capabilities = ["submit-job", "scale-job", "read-logs", "alloc-exec", "alloc-lifecycle"]
+}
+
+namespace "staging" {
+  policy = "write"
+  variables {
+    path "*" { capabilities = ["read", "list", "write", "destroy"] }
+  }
+}
+
+host_volume "db" { policy = "write" }
+host_volume "dumps" { policy = "write" }
+node { policy = "read" }
