@@ -78,7 +78,7 @@ tests:
         exp_alerts:
           - exp_labels: { kind: backup, severity: critical }
             exp_annotations:
-              summary: The web interface has a warning about the backup.
+              summary: Something is wrong with the backup; `drover operator attention` says what.
   - interval: 1m
     input_series:
       - series: nomad_raft_is_leader
@@ -175,7 +175,7 @@ tests:
       - series: nomad_attention_node{instance="b", node="n1", state="ready", kind="clock is off"}
         values: _x26 1x9 stale
       - series: nomad_attention_items{kind="job"}
-        values: 0x19 1001x15 stale _ 1001x60
+        values: 0x19 1001x3 stale _ 1001x9 stale _ 1001x60
     alert_rule_test:
       - { alertname: DroverNodeIsImpaired, eval_time: 14m }
       - alertname: DroverNodeIsImpaired
@@ -192,3 +192,40 @@ tests:
           - exp_labels: { kind: job, severity: warning }
             exp_annotations:
               summary: Not every job that needs attention has a series.
+  # The trouble ends after four minutes, and is listed for one more.
+  - interval: 1m
+    input_series:
+      - series: nomad_attention_items{kind="servers"}
+        values: 0x9 1x5 0x20
+      - series: nomad_attention_job{namespace="shop", job="web"}
+        values: _x10 1x5 stale
+      - series: nomad_attention_node{node="n1", node_id="1", state="ready", kind="cannot write"}
+        values: _x10 1x5 stale
+      - series: nomad_attention_ending{kind="servers"}
+        values: _x14 1x1 stale
+      - series: nomad_attention_ending{namespace="shop", job="web"}
+        values: _x14 1x1 stale
+      - series: nomad_attention_ending{node="n1", node_id="1"}
+        values: _x14 1x1 stale
+      - series: nomad_raft_is_leader
+        values: 1x30
+    promql_expr_test:
+      - { expr: count(ALERTS), eval_time: 13m, exp_samples: [{ value: 3 }] }
+      - { expr: 'last_over_time(ALERTS{alertstate="firing"}[20m])', eval_time: 20m }
+  - interval: 1m
+    input_series:
+      - series: nomad_attention_warning{subject="node", name="n1", kind="disk filling"}
+        values: _x10 1x60
+      - series: nomad_attention_node{node="n2", state="ready", kind="logs not shipped"}
+        values: _x10 1x60
+    alert_rule_test:
+      - alertname: DroverWarning
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { subject: node, name: n1, kind: disk filling, severity: warning }
+            exp_annotations: { summary: "Warning for node n1: disk filling." }
+      - alertname: DroverNodeIsImpaired
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { node: n2, kind: logs not shipped, severity: critical }
+            exp_annotations: { summary: "Node n2 needs attention: logs not shipped." }

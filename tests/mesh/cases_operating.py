@@ -60,6 +60,29 @@ def says_why(m: Mesh) -> None:
     want(not m.get("/v1/job/clash/allocations")[0]["TaskStates"]["app"]["StartedAt"], "a task runs without its proxy")
 
 
+def failing_calls(m: Mesh) -> None:
+    """Calls that keep failing need attention until one works, also if the agent restarts."""
+    m.up(nodes=1)
+    web = m.pair(job("api", service("api")), job("web", service("web", ["api", "gone"])))
+    want(cli(m, "intention", "create", "-deny", "*", "*")[0] == 0, "the command fails")
+    told = " ".join(cli(m, "job", "explain", "web")[1].split())
+    want("gone has no healthy instance" in told, told)
+
+    def listed() -> str:
+        web.who()
+        lines = cli(m, "operator", "attention")[1].splitlines()
+        return "".join(line for line in lines if "upstream fails" in line)
+
+    told = need(listed, "the condition")
+    want("from web to api keep failing: denied" in told and "gone" not in told, told)
+    m.nodes[0].kill()
+    m.nodes[0].start()
+    m.nodes[0].wait_until_up()
+    need(lambda: cli(m, "intention", "delete", "*", "*")[0] == 0, "the intention's end")
+    need(lambda: "well again" in listed(), "the condition's end")
+    want(str(m.stubs("web")).count("Upstream Unavailable") == 1, "the new agent repeats the event")
+
+
 def stalls(m: Mesh) -> None:
     """Handshakes that stall and readers that stop hold up no other call, and fit into the proxy's memory."""
     m.up(nodes=1)

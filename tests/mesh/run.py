@@ -1,7 +1,7 @@
 """Tries the service mesh from outside. Usage: run.py DROVER [CASE...]
 
 A case is a function in cases_*.py that has a description. Each gets its agents in network, mount and PID namespaces of
-its own, with no route out. It needs root, iptables, the CNI plugins and openssl; three need Traefik or Consul.
+its own, with no route out. It needs root, iptables, the CNI plugins and openssl; four need Traefik or Consul.
 """
 
 import importlib

@@ -197,6 +197,18 @@ def wrong_mtu(net):
     net.nodes_kept()
 
 
+def wrong_mtu_both_ways(net):
+    """Large packets vanish between the leader and a follower. That is told before a large write fails."""
+    leader = net.build(nodes=1).form(first="leader")
+    follower = net.others(leader)[0]
+    for here, there in (leader, follower), (follower, leader):
+        here.drop("ip saddr %s meta length > 1300" % there.ip)
+    net.within(90, "the MTU is named", lambda: "MTU" in str(leader.get("/v1/operator/attention")), net.roles)
+    for server in leader, follower:
+        server.drop()
+    net.within(120, "the condition ends", lambda: "MTU" not in str(leader.get("/v1/operator/attention")), net.roles)
+
+
 def migration_cut(net):
     """A disk migrates whole, although the link of the node that has it is cut for a while."""
     leader = net.build(nodes=2).form()

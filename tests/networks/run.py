@@ -72,6 +72,7 @@ CASES = {
     "node_flaps": lambda net: broken.flap(net, "node", 4, 4, 32),
     "firewall_forgets_all": lambda net: broken.forgetful(net, "all"),
     "leader_with_wrong_mtu": broken.wrong_mtu,
+    "wrong_mtu_both_ways": broken.wrong_mtu_both_ways,
     "migration_through_a_cut": broken.migration_cut,
     "server_moves": lambda net: broken.moved_servers(net, 1),
     "all_servers_move": lambda net: broken.moved_servers(net, 3),

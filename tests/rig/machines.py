@@ -1,0 +1,145 @@
+"""Machines in network namespaces, each with a private and a public address, and a Docker engine if it asks for one.
+
+The script first moves into namespaces of its own. They have no route to the real machine's network, and every process
+in them ends with the script. So several scripts can run side by side with the same addresses. All of it needs root.
+"""
+
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from .process import Process
+from .wait import eventually
+
+# The script's own address in the public network.
+OUTSIDE = "203.0.113.100"
+COMMAND_SECONDS = 600
+# Replaces /etc by the directory $0, which has room for /etc/drover and names no real resolver.
+OWN_ETC = """mkdir -p "$0/drover"; cp -L /etc/passwd /etc/group /etc/hosts /etc/ld.so.cache "$0"
+cp -a /etc/alternatives "$0"; echo nameserver 10.0.0.100 >"$0/resolv.conf"; mount --bind "$0" /etc"""
+
+
+class Failed(OSError):
+    """A command has failed. Waits tolerate it, like every `OSError`."""
+
+
+def run(*words: str | Path, stdin: str = "", env: dict[str, str] | None = None) -> str:
+    """Returns the standard output, or raises `Failed` with both streams."""
+    done = subprocess.run(words, input=stdin, env=env, capture_output=True, text=True, timeout=COMMAND_SECONDS)
+    if done.returncode:
+        raise Failed(f"{' '.join(map(str, words))}: status {done.returncode}\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def isolate() -> Path:
+    """Runs the script again in new namespaces. Only that run returns, with a directory that is removed after it."""
+    if "RIG_SCRATCH" not in os.environ:
+        with tempfile.TemporaryDirectory(prefix="rig") as scratch:
+            os.chmod(scratch, 0o755)
+            # The shell is the first process, because it collects orphans and Python does not.
+            words = ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", '"$@"; exit $?', "sh"]
+            done = subprocess.run([*words, sys.executable, "-B", *sys.argv], env=os.environ | {"RIG_SCRATCH": scratch})
+        sys.exit(done.returncode)
+    run("ip", "link", "set", "lo", "up")
+    for bridge, address in (("private", "10.0.0.100"), ("public", OUTSIDE)):
+        run("ip", "link", "add", bridge, "up", "address", "02:00:00:00:00:01", "type", "bridge")
+        run("ip", "address", "add", f"{address}/24", "dev", bridge)
+    return Path(os.environ.pop("RIG_SCRATCH"))
+
+
+class Machine:
+    """Its cables are the script's devices `privateN` and `publicN`, and its files lie in `dir`."""
+
+    def __init__(self, number: int, scratch: Path, drover: Path) -> None:
+        self.number, self.name, self.binary = number, f"m{number}", drover
+        self.private, self.public = f"10.0.0.{number}", f"203.0.113.{number}"
+        self.dir = scratch / self.name
+        self.dir.mkdir()
+        self.env = {name: os.environ[name] for name in ("PATH", "DROVER_TEST_SIGNING_KEY") if name in os.environ}
+        # All machines share a home, so each has the context that `cluster init` saves.
+        self.env["HOME"] = str(scratch / "home")
+        (scratch / "home").mkdir(exist_ok=True)
+        self.agent: Process | None = None
+        self.engine: Process | None = None
+        self.boot()
+
+    def boot(self) -> None:
+        holder = Process(["unshare", "--net", "--mount", "--uts", "sleep", "infinity"], self.dir / "holder.log")
+        eventually("the namespaces", lambda: Path(f"/proc/{holder.pid}/comm").read_text() == "sleep\n")
+        self.move_into(holder.pid)
+
+    def move_into(self, pid: int, *more_namespaces: str) -> None:
+        """Makes the namespaces of this process the machine's, and connects them to the two networks."""
+        self.pid = pid
+        self._enter = ["nsenter", f"--target={pid}", "--net", "--mount", "--uts", *more_namespaces]
+        for bridge, device, address in (("public", "eth0", self.public), ("private", "eth1", self.private)):
+            peer = ["peer", "name", device, "netns", str(pid)]
+            run("ip", "link", "add", f"{bridge}{self.number}", "up", "master", bridge, "type", "veth", *peer)
+            self.run("sh", "-ec", f"ip address add {address}/24 dev {device}; ip link set {device} up")
+        self.run("sh", "-ec", f"hostname {self.name}; ip link set lo up; ip route add default via {OUTSIDE}")
+        # This hides the real machine's Docker and systemd.
+        self.run("sh", "-ec", "mount -t tmpfs -o mode=755 none /run; mount --make-rshared /")
+
+    def run(self, *words: str | Path, stdin: str = "") -> str:
+        return run(*self._enter, *words, stdin=stdin, env=self.env)
+
+    def start(self, name: str, *words: str | Path) -> Process:
+        return Process([*self._enter, *words], self.dir / f"{name}.log", self.env)
+
+    def drover(self, *words: str | Path, stdin: str = "") -> str:
+        return self.run(self.binary, *words, stdin=stdin)
+
+    def get(self, path: str) -> Any:
+        """Reads from the API with the management token. Raises `Failed` for an error, whose text is no JSON."""
+        text = self.drover("operator", "api", "-X", "GET", path)
+        try:
+            return json.loads(text)
+        except ValueError:
+            raise Failed(f"GET {path}: {text}") from None
+
+    def start_engine(self, *flags: str) -> None:
+        settings = self.dir / "daemon.json"
+        settings.write_text(
+            json.dumps({"data-root": str(self.dir / "docker"), "exec-opts": ["native.cgroupdriver=cgroupfs"]})
+        )
+        self.engine = self.start("engine", "dockerd", "--config-file", settings, *flags)
+        eventually(f"the engine of {self.name}", lambda: self.run("docker", "version"))
+
+    def set_up(self, verb: str, *words: str) -> str:
+        """Runs `cluster init` or `cluster join` with this machine's directories."""
+        folders = [f"-{kind}-dir={self.dir / kind}" for kind in ("config", "data", "backup")]
+        return self.drover("cluster", verb, "-no-start", f"-advertise={self.private}", *folders, *words)
+
+    def start_agent(self) -> None:
+        self.agent = self.start("agent", self.binary, "agent", "-config", self.dir / "config")
+
+    def end(self) -> None:
+        """Ends the tasks, whose control groups would outlive the namespaces."""
+        if self.agent:
+            self.agent.kill()
+            self.drover("agent", "-config", self.dir / "config", "-end-tasks")
+        if self.engine:
+            self.engine.stop()
+
+
+def form_cluster(machines: Sequence[Machine]) -> Any:
+    """Makes up to three machines servers and nodes. Returns what `cluster init -json` has printed."""
+    first = machines[0]
+
+    def await_nodes(count: int) -> None:
+        ready = ["ready"] * count
+        eventually(f"{count} ready nodes", lambda: [node["Status"] for node in first.get("/v1/nodes")] == ready)
+
+    founded = json.loads(first.set_up("init", "-json"))
+    first.start_agent()
+    await_nodes(1)
+    for number, machine in enumerate(machines[1:]):
+        machine.set_up("join", first.private, founded["JoinTokens"][number])
+        machine.start_agent()
+    await_nodes(len(machines))
+    return founded
