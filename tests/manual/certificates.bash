@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# Checks that a server shows another certificate after docs/operate/certificates.md, and that no task noticed.
-
-expiry() { curl -sv --cacert nomad-agent-ca.pem https://10.0.0.1:4646/v1/status/leader 2>&1 | grep 'expire date'; }
-note_the_certificate() { noted=$(expiry); }
+# Checks that a context follows docs/operate/certificates.md and then a change with -distrust, and that no task notices.
 
 at_the_end() {
-    local present
-    until present=$(expiry) && [ "$present" != "$noted" ]; do sleep 1; done
+    local pin
+    drover cluster ca rotate -distrust && pin=$(drover operator api /v1/cluster/ca | jq -r .Pin) || return
+    ! drover context refresh -ca-pin "$CA_PIN" && drover context refresh -ca-pin "$pin" || return
+    [ "$(grep -c BEGIN ~/.config/drover/contexts/production.pem)" = 1 ] || return
+    eventually drover alloc exec -job hello /bin/true
     the_job_ran_on
 }

@@ -15,6 +15,8 @@ from terminal import ISOLATED, Stuck, Terminal
 ROOT = Path(__file__).resolve().parents[2]
 # The defaults of docker-compose.yml, which the pages show.
 PORTS = {"HTTP1": 14646, "HTTP2": 24646, "HTTP3": 34646, "HTTP4": 15646, "RPC1": 14647, "RPC2": 24647}
+# The words in whose place a reader pastes what `cluster init` has printed. machines.bash sets variables of these names.
+PASTED = re.compile(r"\b(?:FIRST_TOKEN|SECOND_TOKEN|CA_PIN|MANAGEMENT_TOKEN|BACKUP_KEY)\b")
 SHORT_CHAOS = "--time 0 --faults KillLeader,MinorityLeads --rate 10 --min-rate 0"
 
 # A terminal, and a function that adapts the text of a block to the place. None if the machine lacks something.
@@ -27,7 +29,7 @@ def require(page: str, need: str, *command: str) -> bool:
 
 def environment(options: Namespace) -> dict[str, str]:
     kept = {name: value for name, value in os.environ.items() if not name.startswith(("NOMAD_", "COMPOSE_"))}
-    return kept | {"PATH": f"{options.drover.parent}:{kept['PATH']}", "TZ": "UTC"}
+    return kept | {"PATH": f"{options.drover.parent}:{kept['PATH']}", "TZ": "UTC", "DROVER_CONTEXT": "none"}
 
 
 @contextmanager
@@ -40,7 +42,7 @@ def empty_directory(page: str, options: Namespace, scratch: Path) -> Place:
     home.mkdir()
     # These pages must not find the machine's Docker. Only `start_engine` listens at this address.
     own = {"HOME": home, "XDG_CONFIG_HOME": home / ".config", "TMPDIR": scratch, "DOCKER_HOST": f"unix://{home}/sock"}
-    own["DOCKER_CONTEXT"] = ""
+    own["DOCKER_CONTEXT"] = own["DROVER_CONTEXT"] = ""
     terminal = Terminal(ISOLATED, home, environment(options) | own, scratch)
     try:
         hide = f"mount -t tmpfs none '{ROOT}'" if options.hide_checkout else ""
@@ -52,13 +54,17 @@ def empty_directory(page: str, options: Namespace, scratch: Path) -> Place:
         terminal.close()
 
 
-def start_engine(page: str, terminal: Terminal) -> bool:
-    """Starts a Docker engine in the terminal of an empty directory. False if the machine lacks something for it."""
-    if not (
+def can_start_engine(page: str) -> bool:
+    return (
         all(require(page, need) for need in ("docker", "dockerd", "iptables"))
         and require(page, "a static busybox", "sh", "-c", 'found=$(command -v busybox) && ! ldd "$found"')
         and require(page, "root", "test", str(os.geteuid()), "=", "0")
-    ):
+    )
+
+
+def start_engine(page: str, terminal: Terminal) -> bool:
+    """Starts a Docker engine in the terminal of an empty directory. False if the machine lacks something for it."""
+    if not can_start_engine(page):
         return False
     script = Path(__file__).with_name("engine.bash").read_text()
     status, printed = terminal.paste(f"{script}\nstart_engine {shlex.quote(str(ROOT))}", 300)
@@ -96,6 +102,16 @@ def machines(page: str, options: Namespace, scratch: Path) -> Place:
         return
     begin = f"make_machines {shlex.quote(str(ROOT))}"
     with prepared(page, options, scratch, "machines.bash", begin, "end_machines") as place:
+        yield place and (place[0], lambda text: PASTED.sub(r'"$\g<0>"', text))
+
+
+@contextmanager
+def machines_with_engines(page: str, options: Namespace, scratch: Path) -> Place:
+    has_plugins = require(page, "containernetworking-plugins", "test", "-x", "/usr/lib/cni/bridge")
+    if not (has_plugins and can_start_engine(page)):
+        yield None
+        return
+    with machines(page, options, scratch) as place:
         yield place
 
 

@@ -1,16 +1,14 @@
-# shellcheck shell=bash
-# Checks that the cluster of docs/operate/production.md needs a token, and that its files suffice for a restore.
+# shellcheck shell=bash disable=SC2029
+# Checks that the cluster of docs/operate/production.md needs a token, and that its commands can be repeated.
 
 a_secret_is_stored() { drover var put app/db password=secret; }
 
 at_the_end() {
     NOMAD_TOKEN='' drover job status 2>&1 | grep 'Permission denied' || return
-    [ "$(ssh root@10.0.0.1 stat -c %a /etc/drover/agent-key.pem /etc/drover/snapshot.key | uniq)" = 600 ] || return
-    local n temporary
-    for n in 1 2 3; do ssh "root@10.0.0.$n" 'systemctl stop drover && rm -r /var/lib/drover' || return; done
-    for n in 1 2 3; do ssh "root@10.0.0.$n" systemctl start drover || return; done
-    until temporary=$(NOMAD_TOKEN='' drover acl bootstrap -t '{{.SecretID}}'); do sleep 1; done
-    NOMAD_TOKEN=$temporary drover operator snapshot restore -key-file snapshot.key ~/backups/first.snap || return
-    until drover alloc exec -job hello /bin/true; do sleep 1; done
-    [ "$(drover var get -item password app/db)" = secret ] && the_job_ran_on
+    ! sed -sn '1,/agent started/p' ~/10.0.0.*.log | grep -E 'WARNING|(WARN|ERROR) (drover|config)' || return
+    drover context list | grep 10.0.0.2 | grep 10.0.0.3 || return
+    ssh root@10.0.0.1 drover cluster init | grep '^Nothing changed' || return
+    ssh root@10.0.0.2 drover cluster join 10.0.0.1 "$FIRST_TOKEN" | grep '^Nothing changed' || return
+    ssh root@10.0.0.3 curl -sf --cacert /var/lib/drover/cluster/ca.pem https://127.0.0.1:4646/v1/agent/health || return
+    ssh root@10.0.0.3 systemctl is-enabled drover && the_job_ran_on
 }

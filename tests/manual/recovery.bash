@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Loses the server of small-cluster.bash, which has set `agents`, and checks what docs/operate/recovery.md brings back.
-# shellcheck disable=SC2154
+# shellcheck disable=SC2154,SC2329
 
 # A new server starts at the same address with an empty data directory.
 new_servers() {
@@ -11,5 +11,18 @@ new_servers() {
     drover operator snapshot restore -key-file snapshot.key backup.snap 2>&1 | grep -q 'acl bootstrap'
 }
 
+# The cluster of the production page keeps only a node, and its first machine is installed again.
+the_three_machines_are_lost() {
+    a_node_has_joined && drover operator snapshot save -no-key backup.snap || return
+    local n
+    for n in 1 2 3; do end_machine "10.0.0.$n" || return; done
+    ssh root@10.0.0.1 'for folder in /etc/drover /var/lib /var/backups; do mount -t tmpfs -o mode=755 none $folder; done'
+    at_the_end() {
+        eventually drover node meta read -node-id "$(drover node status -quiet -filter 'Name == "machine11"')"
+        join_as both 10.0.0.4 && join_as both 10.0.0.5 && three_servers_are_healthy && the_secret_is_back
+    }
+}
+
 # The variable can be read only if the root keys were restored too.
-at_the_end() { [ "$(drover var get -item password app/db)" = secret ]; }
+the_secret_is_back() { [ "$(drover var get -item password app/db)" = secret ]; }
+at_the_end() { the_secret_is_back; }

@@ -18,6 +18,7 @@ from places import (
     checkout_with_docker,
     empty_directory,
     machines,
+    machines_with_engines,
     small_cluster,
     start_engine,
     with_bridges,
@@ -27,8 +28,19 @@ from places import (
 from rig.wait import attempts
 from terminal import Stuck, Terminal
 
-# The other pages that run on `machines` continue this one, so its blocks run before theirs.
-PRODUCTION = "docs/operate/production.md"
+PRODUCTION, OWN_CERTIFICATES = "docs/operate/production.md", "docs/operate/own-certificates.md"
+# These pages continue another, whose blocks run before theirs.
+CONTINUES = {
+    "docs/operate/certificates.md": PRODUCTION,
+    "docs/operate/contexts.md": PRODUCTION,
+    "docs/operate/joining.md": PRODUCTION,
+    "docs/operate/leaked-token.md": PRODUCTION,
+    "docs/operate/recovery.md#restore-onto-new-machines": PRODUCTION,
+    "docs/operate/upgrades.md": PRODUCTION,
+    "docs/operate/nodes.md": OWN_CERTIFICATES,
+    "docs/operate/renew-own-certificates.md": OWN_CERTIFICATES,
+    "docs/operate/servers.md": OWN_CERTIFICATES,
+}
 # .ci/run names the pages up to the README. Only .ci/soak runs the others. A section that needs another place than
 # the rest of its page has a line of its own.
 PAGES = {
@@ -41,6 +53,7 @@ PAGES = {
     "docs/operate/regions.md": empty_directory,
     "docs/guides/multiregion.md": empty_directory,
     "docs/operate/policies.md": empty_directory,
+    PRODUCTION: machines,
     "README.md#a-first-job": empty_directory,
     "README.md": checkout_with_docker,
     "docs/guides/autoscaling.md": empty_directory,
@@ -65,12 +78,9 @@ PAGES = {
     "docs/operate/access-control.md": empty_directory,
     "docs/operate/drains.md": small_cluster,
     "docs/operate/troubleshooting.md": small_cluster,
-    "docs/operate/certificates.md": machines,
-    "docs/operate/leaked-token.md": machines,
-    "docs/operate/nodes.md": machines,
-    "docs/operate/servers.md": machines,
-    "docs/operate/upgrades.md": machines,
-    PRODUCTION: machines,
+    "docs/operate/ports.md": machines_with_engines,
+    OWN_CERTIFICATES: machines,
+    **dict.fromkeys(CONTINUES, machines),
 }
 # Limits in seconds. They only end a run that has failed already.
 BLOCK_LIMIT, REPEAT_LIMIT = 900, 120
@@ -104,7 +114,7 @@ def run_block(terminal: Terminal, block: Block, adapt: Callable[[str], str]) -> 
 
 
 def run_page(page: str, options: argparse.Namespace) -> bool:
-    pages = [PRODUCTION, page] if PAGES[page] is machines and page != PRODUCTION else [page]
+    pages = [CONTINUES[page], page] if page in CONTINUES else [page]
     steps = [(source, block) for source in pages for block in blocks_of(source)]
     began, ran, compared = time.monotonic(), 0, 0
     with tempfile.TemporaryDirectory() as scratch, PAGES[page](page, options, Path(scratch)) as place:
