@@ -15,6 +15,12 @@ ci:
 soak *arguments:
     bash .ci/soak {{arguments}}
 
+# The example shop in chores and accidents; docs/internals/game-day.md has the options.
+game-day *arguments:
+    #!/usr/bin/env bash
+    . .ci/tools && packages && can_play_game_day && drover=$(deploy/quick-build) &&
+        python3 -B tests/game-day/run.py "$drover" {{arguments}}
+
 # The same requests and command lines for Nomad and for Drover; docs/internals/comparing.md has the options.
 compare *arguments:
     deploy/quick-build

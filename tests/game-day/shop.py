@@ -1,0 +1,249 @@
+"""The example shop on three machines, as its two guides leave it, and the workstation of its operator."""
+
+import itertools
+import json
+import math
+import re
+import shutil
+import subprocess
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+from host import Host
+from monitor import Monitor, targets_up
+from rig.images import install_binaries, load_ingress
+from rig.machines import COMMAND_SECONDS, OWN_ETC, Failed, run
+from rig.pebble import Pebble
+from rig.postgres import install_entrypoint, load_postgres
+from rig.sink import Sink
+from rig.wait import eventually
+from visitor import HOST, Visitor
+
+ROOT = Path(__file__).resolve().parents[2]
+BINARIES = Path("/usr/local/sbin")
+JOB = "shop.mesh.nomad.hcl"
+POLICY = 'namespace "%s" { variables { path "nomad/jobs/shop" { capabilities = ["%s"] } } }'
+# All that differs in the example's files on machines without Docker.
+FOR_EXEC = {
+    '"docker"': '"exec"',
+    'image = "postgres:17"': 'command = "docker-entrypoint.sh"',
+    'image = "prom/prometheus:v3.5.0"': 'command = "prometheus"',
+    'ports = ["http"]': "",
+    "capability {": 'parameters { uid = "65534" }\ncapability {',
+}
+# These match the command lines or the control groups of the tasks' processes.
+POSTGRES = "^postgres\0-h"
+WEB = "^perl\0-e"
+TRAEFIK = "--entrypoints"
+DB_SIDECAR = "connect-proxy-shop-db"
+
+Edit = tuple[str, str]
+
+
+def note(text: str) -> None:
+    print(time.strftime("%H:%M:%S"), text, flush=True)
+
+
+class Shop:
+    def __init__(self, scratch: Path, drover: Path, driver: str) -> None:
+        self.scratch = scratch
+        self.driver = driver
+        self.home = scratch / "home"
+        shutil.copytree(ROOT / "deploy/examples/shop", self.home)
+        shutil.copy(ROOT / "deploy/prometheus/alerts.yml", self.home)
+        if driver == "exec":
+            for file, (old, new) in itertools.product(self.home.glob("*.hcl"), FOR_EXEC.items()):
+                file.write_text(file.read_text().replace(old, new))
+        self.pebble = Pebble(scratch)
+        self.visitor = Visitor(self.pebble.trust())
+        install_binaries(["traefik", "lego", "prometheus", str(ROOT / "tests/manual/stand-ins/systemctl")])
+        # A copy, because a build may replace the binary during the run.
+        shutil.copy(drover, BINARIES / "drover")
+        self.env = install_entrypoint(BINARIES) | {"UNIT": str(ROOT / "deploy/systemd/drover.service")}
+        if engine := shutil.which("dockerd"):
+            self.env["PATH"] += f":{Path(engine).parent}"
+        run("sh", "-ec", OWN_ETC, scratch / "etc")
+        self.sink = Sink()
+        # All machines that have ever existed, and the members of the cluster.
+        self.hosts: list[Host] = []
+        self.members: list[Host] = []
+        self.releases = 0
+        self.databases = 1
+        self.database_restarts: list[tuple[float, float]] = []
+
+    def open(self) -> None:
+        first = self.new_host()
+        founded = json.loads(first.drover("cluster", "init", "-json", f"-advertise={first.private}"))
+        self.members.append(first)
+        self.sh(f"drover context add -ca-pin {founded['CAPin']} shop {first.private} {founded['ManagementToken']}")
+        self.sh(f"drover cluster ca show -pem >drover-ca.pem; echo {founded['BackupKey']} >backup.key")
+        self.monitor = Monitor(self.scratch / "monitor", self.home / "alerts.yml", self.home / "drover-ca.pem")
+        for _ in range(2):
+            self.join(self.new_host(), "both")
+        self.publish(self.members)
+        self.set_up_ingress()
+        self.sh("drover volume create db.volume.hcl; drover volume create dumps.volume.hcl")
+        self.allow_password("default", "shop", "write", "-group db")
+        self.sh("drover intention create -deny '*' '*'; drover intention create shop-web shop-db")
+        for job in ("migrate", "dump"):
+            self.allow_password("default", job, "read")
+            self.sh(f"drover intention create shop-{job} shop-db")
+        self.deploy()
+        self.sh("drover job run dump.mesh.nomad.hcl")
+        self.await_serving()
+        eventually("three scraped machines", lambda: targets_up(self.monitor.api) == 3)
+        self.visitor.start()
+        eventually("the first row", lambda: self.visitor.acknowledged)
+
+    def new_host(self) -> Host:
+        host = Host(len(self.hosts) + 1, self.scratch, BINARIES / "drover", self.env, self.driver == "docker")
+        self.hosts.append(host)
+        shutil.copy(self.home / "log-sink.hcl", host.dir / "config")
+        if self.driver == "docker":
+            load_ingress([host], self.scratch)
+            load_postgres([host], self.scratch)
+        return host
+
+    def join(self, host: Host, role: str) -> None:
+        token = self.sh(f"drover cluster token create -quiet -role {role}")
+        note(host.drover("cluster", "join", self.members[0].private, "-", stdin=token))
+        self.members.append(host)
+        self._follow_members()
+
+    def remove(self, host: Host) -> None:
+        self.publish([member for member in self.members if member is not host])
+        self.sh(f"drover cluster remove {host.name}")
+        self.members.remove(host)
+        host.drover("cluster", "reset", "-yes")
+        self._follow_members()
+
+    def _follow_members(self) -> None:
+        self.monitor.watch([host.private for host in self.members])
+        self.sh("drover context refresh")
+
+    def publish(self, hosts: list[Host]) -> None:
+        """Points the shop's DNS records at these machines."""
+        self.visitor.addresses = [host.public for host in hosts]
+        self.pebble.point(HOST, self.visitor.addresses)
+
+    def set_up_ingress(self, flags: str = "") -> None:
+        acme = " ".join(self.pebble.flags)
+        self.sh(f"drover setup ingress -driver {self.driver} -email ops@example.com -allow default {acme} {flags}")
+
+    def allow_password(self, namespace: str, job: str, capability: str, flags: str = "") -> None:
+        line = f"drover acl policy apply -namespace {namespace} -job {job} {flags} {namespace}-{job} -"
+        self.sh(line, POLICY % (namespace, capability))
+
+    def attempt(self, line: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
+        return subprocess.run(
+            ["sh", "-ec", line],
+            input=stdin,
+            cwd=self.home,
+            env={"PATH": self.env["PATH"], "HOME": str(self.home)},
+            capture_output=True,
+            text=True,
+            timeout=COMMAND_SECONDS,
+        )
+
+    def sh(self, line: str, stdin: str = "") -> str:
+        """Runs a command line at the workstation, and returns its standard output."""
+        note(f"$ {line}")
+        done = self.attempt(line, stdin)
+        print(*(done.stdout + done.stderr).splitlines()[-25:], sep="\n", flush=True)
+        if done.returncode:
+            raise Failed(f"{line}: status {done.returncode}: {(done.stderr or done.stdout)[-300:]}")
+        return done.stdout
+
+    def get(self, path: str) -> Any:
+        done = self.attempt(f"drover operator api -X GET '{path}'")
+        try:
+            return json.loads(done.stdout)
+        except ValueError:
+            raise Failed(f"GET {path}: {done.stdout}{done.stderr}") from None
+
+    def edited(self, file: str, *edits: Edit) -> str:
+        text = (self.home / file).read_text()
+        for old, new in edits:
+            assert old in text, f"{file} does not have {old!r}"
+            text = text.replace(old, new)
+        return text
+
+    def deploy(self, *edits: Edit, flags: str = "") -> str:
+        """Runs the shop's job with these changes to its file. Without any, it undoes earlier ones."""
+        return self.sh(f"drover job run -var title=v{self.releases} {flags} -", self.edited(JOB, *edits))
+
+    def release(self, *edits: Edit, flags: str = "") -> None:
+        self.releases += 1
+        self.deploy(*edits, flags=flags)
+
+    def run_script(self, name: str, script: str, job: str = "", task: str = "") -> None:
+        """Registers a job of another team. `job` and `task` are further lines of those blocks."""
+        self.sh("drover namespace apply other")
+        image = 'image = "postgres:17"' if self.driver == "docker" else ""
+        config = f'config {{\n{image}\ncommand = "sh"\nargs = ["-c", {json.dumps(script)}]\n}}'
+        body = f'task "main" {{\ndriver = "{self.driver}"\n{config}\n{task}\n}}'
+        self.sh("drover job run -namespace other -detach -", f'job "{name}" {{\n{job}\ngroup "main" {{\n{body}\n}}\n}}')
+
+    def sql(self, statement: str) -> str:
+        return self.sh("drover alloc exec -job -group db -task postgres shop psql -qAt -v ON_ERROR_STOP=1", statement)
+
+    def allocs(self, group: str) -> list[Any]:
+        wanted = {"TaskGroup": group, "DesiredStatus": "run", "ClientStatus": "running"}
+        return [alloc for alloc in self.get("/v1/job/shop/allocations") if wanted.items() <= alloc.items()]
+
+    def database_host(self) -> Host:
+        return next(host for host in self.members if host.task_processes(POSTGRES))
+
+    def web_host(self) -> Host:
+        """A machine that runs the application, and not the database."""
+        others = [host for host in self.members if not host.task_processes(POSTGRES)]
+        found = [host for host in others if host.task_processes(WEB)]
+        assert found, "both instances of the application run on the database's machine"
+        return found[0]
+
+    def spread_out(self) -> None:
+        """An earlier accident may have left both instances of the application on one machine."""
+        if len({alloc["NodeID"] for alloc in self.allocs("web")}) == 1:
+            self.sh("drover operator rebalance -yes -job shop; drover job wait shop")
+
+    def leader(self) -> Host:
+        address = self.get("/v1/status/leader")
+        return next(host for host in self.members if address.startswith(f"{host.private}:"))
+
+    def node(self, host: Host) -> str:
+        return host.path("/var/lib/drover/client/client-id").read_text().strip()
+
+    def volume(self, name: str) -> tuple[Host, Any]:
+        found = next(volume for volume in self.get("/v1/volumes?type=host") if volume["Name"] == name)
+        host = next(host for host in self.members if self.node(host) == found["NodeID"])
+        return host, self.get(f"/v1/volume/host/{found['ID']}")
+
+    def await_output(self, line: str, pattern: str) -> str:
+        """Waits until a command prints a match, and returns the match."""
+
+        def look() -> str:
+            done = self.attempt(line)
+            if found := re.search(pattern, " ".join((done.stdout + done.stderr).split())):
+                return found[0]
+            raise Failed(done.stdout + done.stderr)
+
+        return eventually(f"{pattern!r} from {line}", look)
+
+    def await_servers(self) -> None:
+        self.await_output("drover operator autopilot health", "Healthy: true FailureTolerance: 1")
+
+    def await_serving(self, host: str = HOST) -> None:
+        addresses = [member.public for member in self.members] * 2
+        eventually(f"{host} everywhere", lambda: [self.visitor.page(one, host, "/orders") for one in addresses], 240)
+
+    @contextmanager
+    def restarting_the_database(self) -> Iterator[None]:
+        """Requests may fail until the site has its only database again."""
+        began = time.monotonic()
+        self.database_restarts.append((began, math.inf))
+        yield
+        self.await_serving()
+        self.database_restarts[-1] = (began, time.monotonic())

@@ -1,0 +1,165 @@
+"""The operator's planned work on machines, keys and certificates."""
+
+import re
+from contextlib import contextmanager
+
+from monitor import targets_up
+from rig.api import Api
+from rig.images import load_prometheus
+from rig.machines import run
+from rig.wait import eventually
+from shop import POSTGRES, TRAEFIK, WEB
+from step import Place, chore
+
+
+def reboot(shop, host):
+    host.shut_down()
+    host.power_on()
+    shop.await_output(f"drover node status -address https://{host.private}:4646 -self", "Status = ready")
+    shop.await_servers()
+
+
+@contextmanager
+def out_of_dns(shop, host):
+    """The guide's advice for planned work that stops a machine's ingress proxy."""
+    shop.publish([member for member in shop.members if member is not host])
+    yield
+    shop.await_serving()
+    shop.publish(shop.members)
+
+
+@chore(Place.WEB_HOST)
+def drain_and_reboot(shop, host):
+    with out_of_dns(shop, host):
+        shop.sh(f"drover node drain -enable -yes {host.name}")
+        reboot(shop, host)
+        shop.sh(f"drover node eligibility -enable {host.name}; drover operator rebalance -yes")
+
+
+@chore(Place.WEB_HOST)
+def reboot_without_a_drain(shop, host):
+    with out_of_dns(shop, host):
+        reboot(shop, host)
+
+
+@chore(Place.DATABASE_HOST)
+def reboot_the_database(shop, host):
+    with shop.restarting_the_database():
+        reboot(shop, host)
+    log = shop.sh("drover alloc logs -stderr -job -group db -task postgres shop")
+    assert re.findall("database system was (shut down|interrupted)", log)[-1] == "shut down"
+
+
+@chore()
+def replace_the_binary(shop):
+    def oldest_processes():
+        return [host.task_processes(task)[:1] for host in shop.members for task in (POSTGRES, TRAEFIK, WEB)]
+
+    before = oldest_processes()
+    run("sh", "-ec", 'cp "$0" "$0.new"; mv "$0.new" "$0"', shop.members[0].binary)
+    for host in shop.members:
+        host.systemctl("restart")
+        shop.await_output(f"drover node status -address https://{host.private}:4646 -self", "Status = ready")
+        shop.await_servers()
+    assert oldest_processes() == before, "a task has restarted"
+
+
+@chore()
+def add_and_remove_a_node(shop):
+    host = shop.new_host()
+    shop.join(host, "node")
+    shop.await_serving()
+    shop.publish(shop.members)
+    shop.sh("drover job scale shop web 4; drover job wait shop")
+    assert host.task_processes(WEB), "the new node has got no work"
+    shop.remove(host)
+    shop.sh("drover job scale shop web 2")
+
+
+@chore()
+def replace_a_server(shop):
+    with_data = [shop.volume(name)[0] for name in ("db", "dumps")]
+    old = next(host for host in shop.members if host not in with_data)
+    new = shop.new_host()
+    shop.join(new, "both")
+    shop.await_output("drover operator raft list-peers", rf"{new.private}:4647 \w+ true")
+    shop.await_serving()
+    shop.remove(old)
+
+
+@chore()
+def move_the_database(shop):
+    source, old = shop.volume("db")
+    target = shop.web_host()
+    shop.sh("drover volume create -", shop.edited("db.volume.hcl") + f'node_id = "{shop.node(target)}"\n')
+    listed = shop.get(f"/v1/volumes?type=host&node_id={shop.node(target)}")
+    new = next(shop.get(f"/v1/volume/host/{volume['ID']}") for volume in listed if volume["Name"] == "db")
+    warning = shop.sh(f"drover node drain -enable -yes -detach {source.name} 2>&1")
+    with shop.restarting_the_database():
+        shop.sh(f"drover job stop shop; drover node drain -monitor {source.name}")
+        run("cp", "-aT", source.path(old["HostPath"]), target.path(new["HostPath"]))
+        target.run("sync", "--file-system", new["HostPath"])
+        shop.sh(re.findall("`(drover volume claim delete .*?)`", warning)[0], "y\n")
+        shop.deploy()
+        shop.sh(f"drover volume delete -type host {old['ID']}; drover node eligibility -enable {source.name}")
+    assert shop.database_host() is target
+
+
+@chore()
+def hand_over_the_leadership(shop):
+    successor = next(host for host in shop.members if host is not shop.leader())
+    shop.sh(f"drover operator raft transfer-leadership -peer-address {successor.private}:4647")
+    shop.release()
+
+
+@chore()
+def replace_the_cluster_ca(shop):
+    shop.sh("drover cluster ca rotate")
+    shop.release()
+    shop.sh("drover context refresh; drover cluster ca show -pem >new.pem; mv new.pem drover-ca.pem")
+
+
+@chore()
+def replace_the_mesh_ca(shop):
+    shop.sh("drover operator api -X PUT /v1/consul/v1/connect/ca/rotate")
+    shop.release()
+
+
+@chore()
+def rotate_the_root_key(shop):
+    shop.sh("drover operator root keyring rotate -full -now")
+    shop.release()
+
+
+@chore()
+def renew_the_site_certificate(shop):
+    def certificate():
+        return shop.get("/v1/var/certs/shop_example_com?namespace=ingress")["Items"]["crt"]
+
+    before = certificate()
+    shop.sh("drover var put -force -namespace ingress orders/shop_example_com at=0")
+    eventually("a new certificate", lambda: certificate() != before)
+
+
+@chore(job="ingress-proxy")
+def update_the_ingress(shop):
+    for flags in ("-trusted-proxy 192.0.2.0/24", ""):
+        shop.set_up_ingress(flags)
+        shop.sh("drover job wait -namespace ingress ingress-proxy")
+
+
+@chore()
+def back_up_and_collect_garbage(shop):
+    shop.sh("drover operator snapshot save -key-file backup.key now.snap; drover system gc")
+    assert "opens it" in shop.sh("drover operator snapshot inspect -key-file backup.key now.snap")
+
+
+@chore(job="prometheus")
+def run_prometheus(shop):
+    if shop.driver == "docker":
+        load_prometheus(shop.members, shop.scratch)
+    shop.sh("drover acl policy apply -namespace default -job prometheus prometheus -", 'node { policy = "read" }')
+    shop.sh("drover job run -var alertmanager=10.0.0.100:9093 prometheus.nomad.hcl")
+    address = shop.await_output("drover service info prometheus", r"10\.0\.0\.\d+:9090")
+    eventually("all its targets", lambda: targets_up(Api(f"http://{address}")) == len(shop.members))
+    shop.sh("drover job stop -purge prometheus")

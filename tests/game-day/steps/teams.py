@@ -1,0 +1,74 @@
+"""Colleagues, staging, and other teams in the same cluster."""
+
+from rig.wait import eventually
+from shop import JOB, POSTGRES
+from step import accident, chore
+
+STAGING = "staging.example.com"
+SLEEP = "exec sleep 9999"
+QUOTA = 'name = "small"\nlimit {\nregion = "global"\nregion_limit { memory = 500 }\n}'
+
+
+@chore()
+def colleague_joins_and_leaves(shop):
+    shop.sh("drover acl policy apply shop-team team.policy.hcl")
+    accessor, secret = shop.sh("drover acl token create -policy shop-team -t '{{.AccessorID}} {{.SecretID}}'").split()
+    shop.release(flags=f"-token {secret}")
+    assert "Permission denied" in shop.attempt(f"drover var purge -token {secret} nomad/jobs/shop").stderr
+    shop.sh(f"drover acl token delete {accessor}")
+    shop.await_output(f"drover job status -token {secret} shop", "403")
+
+
+@chore()
+def run_staging(shop):
+    shop.pebble.point(STAGING, shop.visitor.addresses)
+    shop.sh("drover namespace apply staging; drover volume create -namespace staging db.volume.hcl")
+    shop.set_up_ingress(f"-allow staging={STAGING}")
+    shop.allow_password("staging", "shop", "write", "-group db")
+    shop.databases = 2
+    shop.sh("drover intention create staging-web staging-db")
+    shop.sh(f"drover job run -namespace staging -var host={STAGING} -var prefix=staging {JOB}")
+    shop.await_serving(STAGING)
+    assert {shop.visitor.page(host.public, STAGING, "/orders") for host in shop.members} == {""}
+    shop.sh("drover job stop -purge -namespace staging shop; drover var purge -namespace staging nomad/jobs/shop")
+    volume = shop.get("/v1/volumes?type=host&namespace=staging")[0]["ID"]
+    eventually("a free volume", lambda: shop.sh(f"drover volume delete -type host -namespace staging {volume}"))
+    eventually("one database", lambda: sum(len(host.task_processes(POSTGRES)) for host in shop.members) == 1)
+    shop.databases = 1
+    shop.sh("drover intention delete staging-web staging-db")
+
+
+@chore(job="large")
+def team_exceeds_its_quota(shop):
+    shop.sh("drover quota apply -; drover namespace apply -quota small other", QUOTA)
+    shop.run_script("large", SLEEP, task="resources { memory = 600 }")
+    shop.await_output("drover job explain -namespace other large", "[Qq]uota")
+    shop.sh("drover job stop -purge -namespace other large; drover namespace apply -quota '' other")
+
+
+@accident()
+def team_uses_the_same_names(shop):
+    service = 'service {\nname = "%s"\ntags = ["https=shop.example.com"]\n}\n'
+    shop.run_script("twin", SLEEP, task="".join(service % name for name in ("web", "db", "shop-db-sidecar-proxy")))
+    shop.sh("drover job wait -namespace other twin")
+    yield
+    shop.sh("drover job stop -purge -namespace other twin")
+
+
+@accident()
+def team_floods_its_log(shop):
+    script = f"for round in $(seq 30); do yes $(seq -s- 300) | head -n 3000; sleep 1; done; {SLEEP}"
+    shop.run_script("flood", script, 'type = "system"', "logs {\nmax_files = 2\nmax_file_size = 1\n}")
+    yield
+    shop.sh("drover job stop -purge -namespace other flood")
+
+
+@accident()
+def team_takes_all_memory(shop):
+    node = shop.get(f"/v1/node/{shop.node(shop.database_host())}")
+    memory = node["NodeResources"]["Memory"]["MemoryMB"] - node["ReservedResources"]["Memory"]["MemoryMB"]
+    database = shop.allocs("db")[0]["ID"]
+    shop.run_script("hog", SLEEP, 'type = "system"\npriority = 100', f"resources {{ memory = {memory - 100} }}")
+    yield ["hog", "ingress-proxy"]
+    assert shop.allocs("db")[0]["ID"] == database, "the protected database was evicted"
+    shop.sh("drover job stop -purge -namespace other hog")
