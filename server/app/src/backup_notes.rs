@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::App;
 use crate::keystore::snapshot_key::SnapshotKey;
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const LOOK_EVERY: Duration = Duration::from_secs(5);
 /// Beside the directory of the root keys.
 const FILE: &str = "backups.json";
 
@@ -59,8 +59,8 @@ pub(crate) async fn update(app: &Arc<App>, saved: Option<Saved<'_>>) {
     };
     let mut notes = before;
     for member in app.raft.members() {
-        if let Some(report) = app.seen(member.id).condition.backups {
-            notes.take_newer(&report);
+        if let Some(report) = &app.seen(member.id).condition.backups {
+            notes.take_newer(report);
         }
     }
     let (key, key_error) = match app.keys().snapshot_key().await {

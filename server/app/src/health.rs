@@ -23,7 +23,7 @@ const PROBE: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub(crate) struct Health {
     /// The results of the last round of probes, by server id.
-    round: ArcSwap<BTreeMap<u64, ProbeResult>>,
+    round: ArcSwap<BTreeMap<u64, Arc<ProbeResult>>>,
     /// Notified after each round in which a server was silent.
     unanswered: Notify,
     /// Notified after each round in which this server's disk was full.
@@ -54,7 +54,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
         let config = app.state().autopilot_configuration();
         let (mut reports, mut round) = (BTreeMap::new(), BTreeMap::new());
         for (server, answer) in servers.iter().zip(answers) {
-            let mut seen = app.seen(server.id);
+            let mut seen = Arc::unwrap_or_clone(app.seen(server.id));
             let mut fault = answer.as_ref().err().copied();
             seen.reports = answer.as_ref().ok().map(Option::is_some).or(seen.reports);
             if let Ok(Some(condition)) = answer {
@@ -75,7 +75,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
                     tracing::warn!(server = server.name, "a server is not healthy: {fault}");
                 }
             }
-            round.insert(server.id, ProbeResult { fault, ..seen });
+            round.insert(server.id, Arc::new(ProbeResult { fault, ..seen }));
         }
         before = reports;
         let is_unanswered = round.values().any(|seen| seen.fault == Some(Fault::Silent));
@@ -144,7 +144,9 @@ impl App {
     /// How the other servers follow the leader. A follower knows from its probes.
     pub fn followers(&self) -> Vec<Follower> {
         match self.known_leader() {
-            Some(leader) if leader.id != self.raft.server_id() => self.seen(leader.id).condition.followers,
+            Some(leader) if leader.id != self.raft.server_id() => {
+                self.seen(leader.id).condition.followers.clone()
+            }
             _ => self.raft.followers().iter().map(follower).collect(),
         }
     }
@@ -153,23 +155,23 @@ impl App {
     pub(crate) fn backup_failure(&self) -> String {
         match self.known_leader() {
             Some(leader) if leader.id != self.raft.server_id() => {
-                self.seen(leader.id).condition.backup_failure
+                self.seen(leader.id).condition.backup_failure.clone()
             }
             _ => self.leader.backup_failure.lock().clone(),
         }
     }
 
     /// A server's health at the last probe.
-    pub fn seen(&self, server: u64) -> ProbeResult {
+    pub fn seen(&self, server: u64) -> Arc<ProbeResult> {
         let fault = (server != self.raft.server_id()).then_some(Fault::Silent);
-        let unprobed = ProbeResult {
+        let unprobed = || ProbeResult {
             condition: Condition::default(),
             fault,
             reports: None,
             since_ns: self.started_ns,
             skew: ClockSkew::default(),
         };
-        self.health.round.load().get(&server).cloned().unwrap_or(unprobed)
+        self.health.round.load().get(&server).cloned().unwrap_or_else(|| Arc::new(unprobed()))
     }
 
     /// True if the server answered the last probe.

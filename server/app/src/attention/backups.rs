@@ -42,8 +42,11 @@ impl App {
         let answering = self.raft.members().into_iter().filter(|member| self.reachable(member.id));
         let reports = answering.filter_map(|member| {
             let is_own = member.id == self.raft.server_id();
-            let report =
-                if is_own { self.backup_notes.report() } else { self.seen(member.id).condition.backups };
+            let report = if is_own {
+                self.backup_notes.report()
+            } else {
+                self.seen(member.id).condition.backups.clone()
+            };
             Some((member.name, report?))
         });
         reports.collect()

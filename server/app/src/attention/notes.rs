@@ -103,7 +103,7 @@ impl App {
         let servers = self.raft.members().into_iter().map(|member| member.id);
         let others = servers.filter(|id| *id != self.raft.server_id() && self.reachable(*id));
         let mut distinct = BTreeMap::new();
-        for note in others.flat_map(|id| self.seen(id).condition.notes).chain(self.own_notes()) {
+        for note in others.flat_map(|id| self.seen(id).condition.notes.clone()).chain(self.own_notes()) {
             if let Some(subject) = SubjectType::from_name(&note.subject)
                 && let Some(kind) = ConditionKind::named(subject, &note.kind)
             {

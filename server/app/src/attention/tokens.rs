@@ -48,9 +48,12 @@ impl App {
     pub(crate) fn note_refusal_of(&self, token: &Token) {
         let now_ms = self.now_ms();
         let mut tokens = self.refused_tokens.0.lock();
-        tokens.retain(|_, refusals| now_ms.saturating_sub(refusals.last_ms) < PAUSE_MS);
-        if tokens.len() >= TOKENS_MAX && !tokens.contains_key(&token.accessor_id) {
-            return;
+        let goes_on = |refusals: &Refusals| now_ms.saturating_sub(refusals.last_ms) < PAUSE_MS;
+        if !tokens.get(&token.accessor_id).is_some_and(goes_on) {
+            tokens.retain(|_, refusals| goes_on(refusals));
+            if tokens.len() >= TOKENS_MAX {
+                return;
+            }
         }
         let first = Refusals { count: 0, first_ms: now_ms, last_ms: now_ms };
         let refusals = tokens.entry(token.accessor_id.clone()).or_insert(first);
