@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use acl::{Capability, Rights, Scope};
 use api::attention::{Attention, AttentionList};
+use controllers::attention::notifications::SubjectKey;
 pub use controllers::clock_skew::ClockSkew;
 use model::Job;
 use model::condition::{ConditionKind, Conditions, Fault, SubjectType};
@@ -44,13 +45,23 @@ impl Item {
 #[derive(Default)]
 pub(crate) struct Listing {
     pub(crate) items: Vec<Item>,
-    omitted: u64,
+    /// The subjects beyond the limit, with their namespaces and ids.
+    pub(crate) omitted: Vec<SubjectKey>,
 }
 
 impl Listing {
-    fn add<T>(&mut self, mut found: impl Iterator<Item = T>, describe: impl Fn(T) -> Item) {
-        self.items.extend(found.by_ref().take(LISTED_MAX).map(describe));
-        self.omitted += found.count() as u64;
+    /// Only the listed ones are put into words.
+    fn add<T>(
+        &mut self,
+        mut found: impl Iterator<Item = T>,
+        key: impl Fn(&T) -> SubjectKey,
+        conditions: impl Fn(T) -> Conditions,
+    ) {
+        for one in found.by_ref().take(LISTED_MAX) {
+            let (subject, namespace, id) = key(&one);
+            self.items.push(Item { subject, namespace, id, conditions: conditions(one) });
+        }
+        self.omitted.extend(found.map(|one| key(&one)));
     }
 }
 
@@ -90,7 +101,7 @@ impl App {
                 .ok_or_else(|| ApiError::BadRequest(format!("namespace {namespace:?} does not exist")))?;
         }
         let Listing { items, omitted } = self.list_attention(&state, &reads);
-        let mut list = AttentionList { omitted, ..AttentionList::default() };
+        let mut list = AttentionList { omitted: omitted.len() as u64, ..AttentionList::default() };
         for subject in [SubjectType::Server, SubjectType::Node, SubjectType::Volume, SubjectType::Job] {
             if !asked().all(|name| reads(subject, name)) {
                 list.unchecked.push(format!("{}s", subject.as_str()));
@@ -110,31 +121,34 @@ impl App {
 
     /// `reads` gets a type of subject, and its namespace if it has one.
     pub(crate) fn list_attention(&self, state: &State, reads: &dyn Fn(SubjectType, &str) -> bool) -> Listing {
-        let mut list = Listing { items: self.cluster_items(), omitted: 0 };
+        let mut list = Listing { items: self.cluster_items(), omitted: Vec::new() };
         list.items.retain(|item| reads(item.subject, ""));
         if reads(SubjectType::Node, "") {
             let nodes = state.nodes().filter_map(|node| Some((node.id, node_condition(state, node)?)));
-            list.add(nodes, |(id, conditions)| Item::new(SubjectType::Node, id.text(), conditions));
-            list.add(node_warnings(state), |(node, fault)| {
-                Item::new(SubjectType::Node, node.id.text(), fault)
-            });
+            let key = |id: model::NodeId| (SubjectType::Node, String::new(), id.text());
+            list.add(nodes, |(id, _)| key(*id), |(_, conditions)| conditions);
+            list.add(node_warnings(state), |(node, _)| key(node.id), |(_, fault)| fault.into());
         }
         let volumes =
             waiting_volumes(state).into_iter().filter(|key| reads(SubjectType::Volume, &key.namespace));
-        list.add(volumes, |key| {
-            let reason = state.waits_of(key).next().map(|(.., wait)| wait).unwrap_or_default();
-            let fault = Fault { kind: ConditionKind::VolumeWaits, reason };
-            Item { namespace: key.namespace.clone(), ..Item::new(SubjectType::Volume, key.id.clone(), fault) }
-        });
+        list.add(
+            volumes,
+            |key| (SubjectType::Volume, key.namespace.clone(), key.id.clone()),
+            |key| {
+                let reason = state.waits_of(key).next().map(|(.., wait)| wait).unwrap_or_default();
+                Fault { kind: ConditionKind::VolumeWaits, reason }.into()
+            },
+        );
         let jobs = self.jobs_needing_attention(state).into_iter();
-        list.add(jobs.filter(|(job, _)| reads(SubjectType::Job, &job.namespace)), |(job, kind)| {
-            let blocked = || Fault { kind, reason: deployment_wait(state, job).unwrap_or_default() }.into();
-            let conditions = job_condition(state, job).unwrap_or_else(blocked);
-            Item {
-                namespace: job.namespace.clone(),
-                ..Item::new(SubjectType::Job, job.id.clone(), conditions)
-            }
-        });
+        list.add(
+            jobs.filter(|(job, _)| reads(SubjectType::Job, &job.namespace)),
+            |(job, _)| (SubjectType::Job, job.namespace.clone(), job.id.clone()),
+            |(job, kind)| {
+                let blocked =
+                    || Fault { kind, reason: deployment_wait(state, job).unwrap_or_default() }.into();
+                job_condition(state, job).unwrap_or_else(blocked)
+            },
+        );
         list
     }
 

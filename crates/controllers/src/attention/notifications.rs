@@ -14,6 +14,17 @@ const PLANNED_NS: i64 = 3_600 * SECOND_NS;
 /// The most ends that wait for a receiver that is away.
 const ENDS_MAX: usize = 5_000;
 
+/// A subject's type, namespace and id.
+pub type SubjectKey = (SubjectType, String, String);
+
+/// What needs attention at one moment.
+#[derive(Debug, Default)]
+pub struct Listed {
+    pub notices: Vec<Notice>,
+    /// These subjects are beyond the list's limit. Their conditions neither begin nor end.
+    pub omitted: BTreeSet<SubjectKey>,
+}
+
 /// One condition of one subject.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Notice {
@@ -50,17 +61,17 @@ enum Stage {
 
 #[derive(Default)]
 pub struct Notifications {
-    known: BTreeMap<(SubjectType, String, String, ConditionKind), (Notice, Stage)>,
+    known: BTreeMap<(SubjectKey, ConditionKind), (Notice, Stage)>,
     has_looked: bool,
 }
 
 impl Notifications {
     /// A condition begins for the receiver when it has lasted for `delay_ns`, and ends when it is no longer listed.
-    pub fn note(&mut self, listed: Vec<Notice>, delay_ns: i64, now: Now) {
+    pub fn note(&mut self, listed: &Listed, delay_ns: i64, now: Now) {
         let mut present = BTreeSet::new();
-        for notice in listed {
+        for notice in &listed.notices {
             let Condition { kind, since_ns, well_since_ns, .. } = notice.condition;
-            let key = (notice.subject, notice.namespace.clone(), notice.id.clone(), kind);
+            let key = ((notice.subject, notice.namespace.clone(), notice.id.clone()), kind);
             let is_planned = kind.policy().urgency == Urgency::Planned;
             let delay_ns = if is_planned { delay_ns.max(PLANNED_NS) } else { delay_ns };
             let age_ns = if since_ns == 0 { 0 } else { (now.wall_ns - since_ns).max(0) };
@@ -80,12 +91,12 @@ impl Notifications {
                 other => other,
             };
             present.insert(key.clone());
-            self.known.insert(key, (notice, stage));
+            self.known.insert(key, (notice.clone(), stage));
         }
         self.has_looked = true;
         let mut ends = 0;
         self.known.retain(|key, (_, stage)| match stage {
-            _ if present.contains(key) => true,
+            _ if present.contains(key) || listed.omitted.contains(&key.0) => true,
             Stage::Young(_) => false,
             _ => {
                 *stage = Stage::Ended;

@@ -1,6 +1,6 @@
 //! What a webhook hears, and when.
 
-use controllers::attention::notifications::{Notice, Notifications};
+use controllers::attention::notifications::{Listed, Notice, Notifications};
 use controllers::leader::Now;
 use model::condition::{Condition, ConditionKind};
 
@@ -19,7 +19,7 @@ fn notice(kind: ConditionKind, since: i64, well_since: i64) -> Notice {
 /// How many have begun and ended at this second, with a delay of a minute.
 fn news(known: &mut Notifications, listed: &[Notice], second: i64) -> (usize, usize) {
     known.note(
-        listed.to_vec(),
+        &Listed { notices: listed.to_vec(), ..Listed::default() },
         60 * SECOND_NS,
         Now { ticks_ns: second * SECOND_NS, wall_ns: second * SECOND_NS },
     );
@@ -54,4 +54,15 @@ fn a_new_leader_repeats_what_is_open_and_ends_what_was_in_its_good_minute() {
     assert_eq!(news(&mut known, &stored, 500), (1, 0));
     known.delivered();
     assert_eq!(news(&mut known, &stored[..1], 560), (0, 1));
+}
+
+#[test]
+fn a_subject_beyond_the_limit_of_the_list_is_not_resolved() {
+    let mut known = Notifications::default();
+    assert_eq!(news(&mut known, &[notice(ConditionKind::Failed, 100, 0)], 500), (1, 0));
+    known.delivered();
+    let crowded_out = Listed { omitted: [Default::default()].into(), ..Listed::default() };
+    known.note(&crowded_out, 0, Now { ticks_ns: 510 * SECOND_NS, wall_ns: 510 * SECOND_NS });
+    assert_eq!(known.news().lasting.len(), 1);
+    assert_eq!(news(&mut known, &[], 520), (0, 1));
 }

@@ -6,12 +6,13 @@ mod message;
 use std::sync::Arc;
 use std::time::Duration;
 
-use controllers::attention::notifications::{Notice, Notifications};
+use controllers::attention::notifications::{Listed, Notice, Notifications};
 use model::condition::ConditionKind;
+use sorting::Inserted;
 
 use self::endpoint::Endpoint;
 use crate::App;
-use crate::attention::Item;
+use crate::attention::{Item, Listing};
 
 /// All that happens within this time goes into one message.
 const ROUND: Duration = Duration::from_secs(10);
@@ -28,19 +29,20 @@ pub(super) async fn run(app: Arc<App>) {
     let mut for_alertmanager = Notifications::default();
     loop {
         tokio::time::sleep(ROUND).await;
-        // This reads every job.
-        let reader = Arc::clone(&app);
-        let Ok(listed) = runtime::task::spawn_blocking(move || notices(&reader)).await else { continue };
+        // This reads every job, and a dead man's switch does not need that.
+        let reader = (slack.is_some() || alertmanager.is_some()).then(|| Arc::clone(&app));
+        let read = move || reader.as_deref().map(list).unwrap_or_default();
+        let Ok(listed) = runtime::task::spawn_blocking(read).await else { continue };
         let now = app.now();
         if let Some(slack) = &mut slack {
-            for_slack.note(listed.clone(), delay_ns, now);
+            for_slack.note(&listed, delay_ns, now);
             let news = for_slack.news();
             if news.has_changes() && slack.send(Some(message::for_slack(cluster, &news))).await {
                 for_slack.delivered();
             }
         }
         if let Some(alertmanager) = &mut alertmanager {
-            for_alertmanager.note(listed, delay_ns, now);
+            for_alertmanager.note(&listed, delay_ns, now);
             let news = for_alertmanager.news();
             let is_due = news.has_changes() || alertmanager.is_repeat_due();
             if is_due && alertmanager.send(Some(message::for_alertmanager(cluster, &news, now.wall_ns))).await
@@ -59,9 +61,9 @@ pub(super) async fn run(app: Arc<App>) {
     }
 }
 
-fn notices(app: &App) -> Vec<Notice> {
+fn list(app: &App) -> Listed {
     let mut notices = Vec::new();
-    let items = app.list_attention(&app.state(), &|_, _| true).items;
+    let Listing { items, omitted } = app.list_attention(&app.state(), &|_, _| true);
     for Item { subject, namespace, id, conditions } in items {
         for condition in conditions.each() {
             notices.push(Notice {
@@ -75,5 +77,5 @@ fn notices(app: &App) -> Vec<Notice> {
             });
         }
     }
-    notices
+    Listed { notices, omitted: omitted.into_iter().inserted() }
 }
