@@ -110,6 +110,7 @@ mod alloc {
     pub(crate) mod network_watch;
     pub(crate) mod oom_watch;
     pub(crate) mod outbox;
+    mod port_gate;
     pub mod reconcile;
     mod record;
     pub(crate) mod registry;

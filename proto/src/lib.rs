@@ -39,6 +39,8 @@ pub const QUESTIONS_MAX: usize = 100_000;
 
 /// The key of a task's `meta` that asks its agent for the API on a TCP port.
 pub const API_PORT_KEY: &str = "drover_api_port";
+/// The key of a group's `meta` that asks its agent to refuse new connections while the tasks start or stop.
+pub const GATE_PORTS_KEY: &str = "drover_gate_ports";
 
 impl v1::HttpRequestFrame {
     /// What a server signs once it has authorized a request: the session and every field but the signature.

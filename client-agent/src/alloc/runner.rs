@@ -16,6 +16,7 @@ use super::context::AllocContext;
 use super::health_tracker::HealthTracker;
 use super::max_run_duration;
 use super::network_lease::NetworkLease;
+use super::port_gate::PortGate;
 use super::record::AllocRecord;
 use super::rolling_restart::RollingRestart;
 use super::service_registrations::ServiceRegistrations;
@@ -83,6 +84,7 @@ pub(crate) fn begin(
         volumes: VolumeLease::new(&context.tasks.inputs.csi.mounts, &alloc, &root),
         record: AllocRecord::new(&context.tasks, alloc, row),
         withdrawal: Withdrawal::default(),
+        gate: PortGate::default(),
         mesh: Default::default(),
         tasks: TaskSet::new(reports),
         network: NetworkLease::new(Arc::clone(context), root.clone()),
@@ -131,6 +133,7 @@ struct AllocRunner {
     volumes: VolumeLease,
     services: ServiceRegistrations,
     withdrawal: Withdrawal,
+    gate: PortGate,
     mesh: super::mesh_member::MeshMember,
     health: HealthTracker,
     rolling: RollingRestart,
@@ -253,6 +256,7 @@ impl AllocRunner {
         let alloc = self.record.alloc();
         let shutdown = self.shutdown.as_ref().map(|_| KillReason::Shutdown);
         self.volumes.update(&mut self.tasks, self.record.kill_reason().or(shutdown));
+        self.gate.close_unless_up(&alloc, &self.tasks).await;
         if self.shutdown.is_none() {
             for (task, order) in decide(self.tasks.roles(), self.tasks.states(), self.record.kill_reason()) {
                 let is_refused =
@@ -266,6 +270,7 @@ impl AllocRunner {
         let stopping = self.record.stopping() || self.shutdown.is_some() || halts;
         let mut of_group = self.withdrawal.of_group(&self.record, &self.tasks, self.ends());
         let services = self.services.update(&alloc, &self.tasks, &self.network, stopping, &mut of_group);
+        let gate_timer = self.gate.open_if_ready(&alloc, &self.tasks, &self.services.check_results());
         let is_withdrawn = of_group != GroupServices::Offered;
         self.mesh.update(&self.context.tasks, &alloc, &self.root, is_withdrawn, self.tasks.all_dead());
         if !is_withdrawn {
@@ -298,7 +303,7 @@ impl AllocRunner {
                 self.tasks.release_runners();
             }
         }
-        [run_timer, disconnect_timer, health_timer, turn_timer, signal_timer]
+        [run_timer, disconnect_timer, health_timer, turn_timer, signal_timer, gate_timer]
             .into_iter()
             .flatten()
             .fold(SLEEP_MAX, Duration::min)

@@ -11,6 +11,7 @@ mod log_macros;
 
 mod capabilities;
 mod clock;
+pub mod closed_ports;
 pub mod cni;
 mod config_reader;
 mod connect_proxy;

@@ -3,7 +3,7 @@
 //! Checks run in Nomad's order, because the first failure determines the response. Rules that need only the job
 //! itself are in `model::job::validate` and are called from here. Sentinel policies come last; see `policies`.
 
-pub(crate) mod api_port;
+pub(crate) mod agent_keys;
 pub(crate) mod stopping;
 
 use acl::{Capability, Right, Scope};
@@ -271,7 +271,7 @@ impl Jobs<'_> {
         self.app.identities().add_vault_identities(job);
         self.app.identities().add_consul_identities(job);
         job.add_implied_constraints();
-        api_port::constrain(job);
+        agent_keys::constrain(job);
         Ok(())
     }
 
@@ -286,7 +286,7 @@ impl Jobs<'_> {
         let mut lines =
             if is_user || is_misspelt() { self.namespace_and_pool_faults(job) } else { Vec::new() };
         lines.extend(self.own_faults(job, is_user));
-        lines.extend(api_port::faults(job));
+        lines.extend(agent_keys::faults(job));
         let stored = if is_user { self.app.state().job(&job.key()).cloned() } else { None };
         lines.extend(job.missing_braces(stored.as_deref()));
         if stored.is_none() {

@@ -40,8 +40,8 @@ impl App {
         if let Some(key) = job.key_of_release_0_5() {
             self.require_level(FeatureLevel::RELEASE_0_5, key).await?;
         }
-        if job.task_groups.iter().any(crate::admission::api_port::is_asked) {
-            self.require_level(FeatureLevel::RELEASE_0_5, proto::API_PORT_KEY).await?;
+        if let Some(key) = job.task_groups.iter().find_map(crate::admission::agent_keys::used_by) {
+            self.require_level(FeatureLevel::RELEASE_0_5, key).await?;
         }
         if let Some(key) = job.key_of_release_0_4() {
             self.require_level(FeatureLevel::RELEASE_0_4, key).await?;

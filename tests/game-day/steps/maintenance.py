@@ -1,7 +1,6 @@
 """The operator's planned work on machines, keys and certificates."""
 
 import re
-from contextlib import contextmanager
 
 from monitor import targets_up
 from rig.api import Api
@@ -19,27 +18,16 @@ def reboot(shop, host):
     shop.await_servers()
 
 
-@contextmanager
-def out_of_dns(shop, host):
-    """The guide's advice for planned work that stops a machine's ingress proxy."""
-    shop.publish([member for member in shop.members if member is not host])
-    yield
-    shop.await_serving()
-    shop.publish(shop.members)
-
-
 @chore(Place.WEB_HOST)
 def drain_and_reboot(shop, host):
-    with out_of_dns(shop, host):
-        shop.sh(f"drover node drain -enable -yes {host.name}")
-        reboot(shop, host)
-        shop.sh(f"drover node eligibility -enable {host.name}; drover operator rebalance -yes")
+    shop.sh(f"drover node drain -enable -yes {host.name}")
+    reboot(shop, host)
+    shop.sh(f"drover node eligibility -enable {host.name}; drover operator rebalance -yes")
 
 
 @chore(Place.WEB_HOST)
 def reboot_without_a_drain(shop, host):
-    with out_of_dns(shop, host):
-        reboot(shop, host)
+    reboot(shop, host)
 
 
 @chore(Place.DATABASE_HOST)

@@ -7,7 +7,7 @@ use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 
-/// Where the agent looks for `iptables`.
+/// Where the agent looks for `iptables` and `nft`.
 const SYSTEM_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /// Fails unless this user can write in the directory, or create it.
@@ -65,7 +65,7 @@ pub(super) fn lacks(config: &Config) -> Vec<&'static str> {
     };
     let has_docker = UnixStream::connect(docker_socket(config)).is_ok();
     let has_cni = ["bridge", "host-local", "portmap"].iter().all(|plugin| has(&cni_dirs, plugin));
-    let has_iptables = has(&Vec::from_iter(std::env::split_paths(SYSTEM_PATH)), "iptables");
+    let system_dirs = Vec::from_iter(std::env::split_paths(SYSTEM_PATH));
     let needs = [
         (
             has_docker,
@@ -76,7 +76,11 @@ pub(super) fn lacks(config: &Config) -> Vec<&'static str> {
             "The CNI plugins are missing, and without Docker bridge networks need them. Debian's package is \
              containernetworking-plugins.",
         ),
-        (has_iptables, "iptables is missing, and bridge networks need it."),
+        (has(&system_dirs, "iptables"), "iptables is missing, and bridge networks need it."),
+        (
+            has(&system_dirs, "nft"),
+            "nftables is missing, and without it a restart of the ingress drops requests.",
+        ),
         (nix::unistd::geteuid().is_root(), "The driver \"exec\" needs an agent that runs as root."),
     ];
     needs.into_iter().filter(|(is_met, _)| !is_met && config.client.enabled).map(|(_, text)| text).collect()

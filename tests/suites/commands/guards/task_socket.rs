@@ -57,3 +57,13 @@ fn the_api_port_needs_a_network_of_its_own_and_a_new_agent() {
     let constraints = agent.get("/v1/job/port")["TaskGroups"][0]["Constraints"].to_string();
     assert!(constraints.contains("drover.feature_level"), "{constraints}");
 }
+
+#[test]
+fn the_key_that_gates_ports_is_refused_where_it_would_do_nothing() {
+    let agent = Agent::with_node(&["-dev"], "");
+    let mut job = job("gate", "service", "true");
+    job["Job"]["TaskGroups"][0]["Meta"] = json!({ "drover_gate_ports": "yes" });
+    refused(&agent, "/v1/jobs", &job, "must be true or false");
+    job["Job"]["Meta"] = json!({ "drover_gate_ports": "true" });
+    refused(&agent, "/v1/jobs", &job, "belongs in a group");
+}

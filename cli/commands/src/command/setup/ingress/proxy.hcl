@@ -11,7 +11,9 @@ job "ingress-proxy" {
   }
 
   group "proxy" {
-    shutdown_delay = "0s"
+    # Traefik drops connections at its start and stop. The node refuses them instead, so clients try another node.
+    meta { drover_gate_ports = "true" }
+    shutdown_delay = "1s"
 
     update {
       max_parallel     = 1
@@ -47,7 +49,7 @@ job "ingress-proxy" {
       check {
         type     = "http"
         path     = "/.well-known/ingress-health"
-        interval = "5s"
+        interval = "1s"
         timeout  = "5s"
       }
     }

@@ -1,18 +1,27 @@
-//! What admission says about a task that asks for its API on a TCP port.
+//! What admission says about the keys of `meta` that ask the agent for something.
 
 use std::num::NonZeroU16;
 
 use model::job::Constraint;
 use model::{FeatureLevel, Job, TaskGroup};
-use proto::API_PORT_KEY;
+use proto::{API_PORT_KEY, GATE_PORTS_KEY};
 
-pub(crate) fn is_asked(group: &TaskGroup) -> bool {
-    group.tasks.iter().any(|task| task.meta.contains_key(API_PORT_KEY))
+/// One such key that the group or a task of it has.
+pub(crate) fn used_by(group: &TaskGroup) -> Option<&'static str> {
+    let has_api_port = group.tasks.iter().any(|task| task.meta.contains_key(API_PORT_KEY));
+    has_api_port.then_some(API_PORT_KEY).or(group.meta.contains_key(GATE_PORTS_KEY).then_some(GATE_PORTS_KEY))
 }
 
 pub(super) fn faults(job: &Job) -> Vec<String> {
     let mut faults = Vec::new();
+    let mut tasks = job.task_groups.iter().flat_map(|group| &group.tasks);
+    if job.meta.contains_key(GATE_PORTS_KEY) || tasks.any(|task| task.meta.contains_key(GATE_PORTS_KEY)) {
+        faults.push(format!("meta.{GATE_PORTS_KEY} belongs in a group"));
+    }
     for group in job.task_groups.iter() {
+        if group.meta.get(GATE_PORTS_KEY).is_some_and(|value| value != "true" && value != "false") {
+            faults.push(format!("meta.{GATE_PORTS_KEY} of group {:?} must be true or false", group.name));
+        }
         let has_network = group.networks.iter().any(|network| !matches!(network.mode.as_str(), "" | "host"));
         for task in &group.tasks {
             let why = match task.meta.get(API_PORT_KEY) {
@@ -28,7 +37,7 @@ pub(super) fn faults(job: &Job) -> Vec<String> {
 
 /// Keeps such a group off the nodes whose agents would ignore the key.
 pub(super) fn constrain(job: &mut Job) {
-    for group in job.task_groups.iter_mut().filter(|group| is_asked(group)) {
+    for group in job.task_groups.iter_mut().filter(|group| used_by(group).is_some()) {
         let constraint = Constraint {
             l_target: "${attr.drover.feature_level}".to_owned(),
             operand: ">=".into(),
