@@ -45,16 +45,28 @@ impl Warnings {
         running.front.spawn(running.cancel.child_token().run_until_cancelled_owned(watching));
     }
 
+    /// Each has its own loop, because a disk may hang.
     async fn run(self) {
-        let mut is_filling = false;
+        tokio::join!(self.watch_certificates(), self.watch_disks());
+    }
+
+    async fn watch_certificates(&self) {
         loop {
             let expiring = self.expiring();
             if let Some(server) = &self.server {
                 server.note_own_warning(CertificateExpires, expiring.as_deref());
-                is_filling = server.look_at_disks(self.server_dirs.clone(), is_filling).await;
             } else if let Some(client) = &self.client {
                 client.set_fault(CertificateExpires, expiring);
             }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+
+    async fn watch_disks(&self) {
+        let Some(server) = &self.server else { return };
+        let mut is_filling = false;
+        loop {
+            is_filling = server.look_at_disks(self.server_dirs.clone(), is_filling).await;
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }

@@ -18,7 +18,7 @@ use tokio::time::{Instant, timeout};
 const WRITE_EVERY: Duration = Duration::from_secs(60);
 /// A probe that takes longer goes on in the background, and the last finding stands.
 const WAIT: Duration = Duration::from_secs(1);
-const HANGS_AFTER: Duration = Duration::from_secs(30);
+pub(super) const HANGS_AFTER: Duration = Duration::from_secs(30);
 const FILE: &str = ".drover-probe";
 
 /// What the node does with a directory.

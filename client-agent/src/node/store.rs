@@ -23,6 +23,7 @@ use parking_lot::Mutex;
 use supervisor::process::{boot_id, container_life};
 use tokio::sync::watch;
 
+use crate::node::disk_probe::{Failure, HANGS_AFTER};
 use crate::node::live::DynamicMeta;
 use crate::node::store::task_row::TaskRow;
 use database::{Database, Found};
@@ -44,6 +45,8 @@ pub(crate) enum StoreError {
     Io(#[from] std::io::Error),
     #[error("client state: its writer is gone")]
     Gone,
+    #[error("client state: its disk {}", Failure::Hangs)]
+    Hangs,
     /// An earlier write has failed with this message.
     #[error("{0}")]
     Trouble(String),
@@ -135,12 +138,17 @@ impl Store {
     /// supervisors bring allocations and tasks back.
     ///
     /// # Errors
-    /// If the write fails, and from then on at once until the store is healed.
+    /// If the write fails or hangs, and from then on at once until the store is healed.
     pub(crate) async fn flush(&self) -> Result<(), StoreError> {
         self.0.check()?;
         let (inner, wanted) = (Arc::clone(&self.0), self.0.memory.lock().version);
         // A task of its own, because a caller that gives up must not lose the changes of others.
-        runtime::task::spawn(async move { inner.write(wanted).await }).await.unwrap_or(Err(StoreError::Gone))
+        let writing = runtime::task::spawn(async move { inner.write(wanted).await });
+        let Ok(written) = tokio::time::timeout(HANGS_AFTER, writing).await else {
+            self.0.note_trouble(&StoreError::Hangs);
+            return Err(StoreError::Hangs);
+        };
+        written.unwrap_or(Err(StoreError::Gone))
     }
 
     /// Like [`Store::flush`], but waits until the store is healed instead of failing.
@@ -273,7 +281,9 @@ impl Inner {
             let mut memory = self.memory.lock();
             (std::mem::take(&mut memory.unwritten), memory.version)
         };
-        writer.medium.change(changes).await.inspect_err(|error| self.fail(&mut writer, error))?;
+        // After a hang, the agent has gone on without its disk.
+        let changed = writer.medium.change(changes).await.and_then(|()| self.check());
+        changed.inspect_err(|error| self.fail(&mut writer, error))?;
         writer.version = version;
         tracing::trace!("client state is on disk");
         Ok(())
@@ -299,6 +309,10 @@ impl Inner {
 
     fn fail(&self, writer: &mut Writer, error: &StoreError) {
         writer.medium.set_life(None);
+        self.note_trouble(error);
+    }
+
+    fn note_trouble(&self, error: &StoreError) {
         self.trouble.send_if_modified(|trouble| trouble.replace(error.to_string()).is_none());
     }
 }

@@ -61,6 +61,8 @@ const WRITTEN_TIMEOUT: Duration = Duration::from_secs(60);
 const ACKNOWLEDGE_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 /// Interval of the checks made while waiting for an acknowledgement.
 const ACKNOWLEDGE_POLL: Duration = Duration::from_secs(5);
+/// How long the news of an exit waits for a disk that hangs.
+const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long output may trickle in after every process of the task is gone.
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -193,8 +195,7 @@ fn run(dir: &Path, spec: &Spec, spec_path: &Path, record: &mut StartRecord) -> R
         }
     };
     let exit = ExitRecord { finished_at_ns: runtime::Clock::system().now_ns(), ..exit };
-    let mut written = write_durably(dir, files::EXIT, &exit).is_ok();
-    shared.exited(exit.clone());
+    let mut written = record_and_report(dir, &exit, &shared);
     announce();
     if written {
         // Nothing is lost any more if this process ends, so an operator or a shutdown may end it.
@@ -212,6 +213,23 @@ fn run(dir: &Path, spec: &Spec, spec_path: &Path, record: &mut StartRecord) -> R
         }
     }
     Ok(())
+}
+
+/// Returns whether the record is written. The agent hears of the exit after that, unless the disk hangs.
+fn record_and_report(dir: &Path, exit: &ExitRecord, shared: &Shared) -> bool {
+    let (writing, ended) = std::sync::mpsc::channel::<()>();
+    std::thread::scope(|scope| {
+        let reporter = std::thread::Builder::new().spawn_scoped(scope, move || {
+            let _ended_or_hangs = ended.recv_timeout(RECORD_TIMEOUT);
+            shared.exited(exit.clone());
+        });
+        let is_written = write_durably(dir, files::EXIT, exit).is_ok();
+        drop(writing);
+        if reporter.is_err() {
+            shared.exited(exit.clone());
+        }
+        is_written
+    })
 }
 
 /// Notifies the agent through standard output that the socket is ready.

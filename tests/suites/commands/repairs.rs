@@ -1,73 +1,10 @@
-//! A node on a machine of its own, whose disks, firewall and bridge the tests take away.
+//! A node whose disks, firewall and bridge the tests take away.
 
-use std::process::Command;
-
-use crate::commands::agent::{Agent, Done, eventually};
 use crate::commands::hosts::can;
+use crate::commands::own_machine::{ATTENTION, Machine, VISIT};
 
-const MACHINE: &str = "set -e; ip link set lo up; ip link add eth0 type veth peer name eth1; ip link set eth1 up
-    ip addr add 192.0.2.1/24 dev eth0; ip link set eth0 up; mount -t tmpfs none /var/lib; mount -t tmpfs none /run";
 const FLUSH: &str = r"printf '*nat\nCOMMIT\n*filter\nCOMMIT\n' | iptables-restore";
-const VISIT: &str = "curl -m 2 --noproxy '*' http://192.0.2.1:8080/";
-const ATTENTION: &str = "$drover operator attention";
-
-struct Machine(Agent);
-
-impl Machine {
-    fn start(prepare: &str, client: &str) -> Option<Machine> {
-        can("test -x /usr/lib/cni/portmap && which busybox curl && unshare --net iptables -S").then(|| {
-            let script = format!("{MACHINE}\n{prepare}\nexec \"$@\"");
-            let config = format!("client {{\nnetwork_interface = \"eth0\"\n{client}\n}}");
-            let wrapper = ["unshare", "--net", "--mount", "sh", "-c", &script, "sh"];
-            let machine = Machine(Agent::start_under(&wrapper, &["-dev"], &config));
-            machine.until("$drover node status", "ready");
-            machine
-        })
-    }
-
-    fn serving(prepare: &str, client: &str) -> Option<Machine> {
-        let machine = Machine::start(prepare, client)?;
-        machine.submit("web", "network {\nmode = \"bridge\"\nport \"p\" { static = 8080 }\n}", "");
-        machine.until(VISIT, "page");
-        Some(machine)
-    }
-
-    fn sh(&self, script: &str) -> Done {
-        let mut command = Command::new("nsenter");
-        command.args(["--net", "--mount", "--target", &self.0.pid().to_string(), "sh", "-ec", script]);
-        Done(command.env("drover", tests::bin()).env("NOMAD_ADDR", &self.0.address).output().unwrap())
-    }
-
-    fn until(&self, script: &str, part: &str) -> String {
-        eventually(&format!("{part:?} from {script}"), || {
-            Some(self.sh(script).text()).filter(|text| text.contains(part))
-        })
-    }
-
-    fn until_event(&self, job: &str, part: &str) -> String {
-        self.until(&format!("$drover operator api /v1/job/{job}/allocations"), part)
-    }
-
-    fn submit(&self, name: &str, group: &str, task: &str) {
-        let job = format!(
-            r#"job "{name}" {{
-              group "g" {{
-                {group}
-                task "t" {{
-                  {task}
-                  driver       = "exec"
-                  kill_timeout = "100ms"
-                  config {{
-                    command = "/bin/sh"
-                    args    = ["-c", "echo page >local/index.html; exec busybox httpd -f -p 8080 -h local"]
-                  }}
-                }}
-              }}
-            }}"#
-        );
-        self.sh(&format!("$drover job run -detach {}", self.0.file("job.hcl", &job).display())).ok();
-    }
-}
+const DISK: &str = "truncate -s 64M /run/image; mkfs.ext4 -q /run/image; mkdir /run/disk; mount -o loop /run/image /run/disk";
 
 #[test]
 fn lost_rules_and_a_lost_bridge_come_back_behind_the_operators_rule() {
@@ -159,9 +96,46 @@ fn a_disk_that_fails_is_noticed_while_no_task_starts() {
     if !can("which mkfs.ext4 perl && losetup --find") {
         return;
     }
-    let disk = "truncate -s 32M /run/image; mkfs.ext4 -q /run/image; mkdir /run/disk; mount -o loop /run/image /run/disk";
-    let Some(machine) = Machine::start(disk, "alloc_dir = \"/run/disk/alloc\"") else { return };
+    let Some(machine) = Machine::start(DISK, "alloc_dir = \"/run/disk/alloc\"") else { return };
     // This is `EXT4_IOC_SHUTDOWN`.
     machine.sh(r#"perl -e 'ioctl(STDIN, 0x8004587D, $flags = pack("L", 0)) or die $!' </run/disk"#).ok();
     machine.until(ATTENTION, "The disk of /run/disk/alloc fails");
+}
+
+/// Thaws the disk also after a failure, because a process that waits for it cannot be killed.
+struct Frozen<'a>(&'a Machine);
+
+impl Drop for Frozen<'_> {
+    fn drop(&mut self) {
+        self.0.sh("fsfreeze --unfreeze /run/disk");
+    }
+}
+
+#[test]
+fn a_disk_that_hangs_is_reported_and_holds_up_no_stop() {
+    if !can("which mkfs.ext4 fsfreeze && losetup --find") {
+        return;
+    }
+    let dirs = "alloc_dir = \"/run/disk/alloc\"\nstate_dir = \"/run/disk/state\"\ndisk_free_mb = 2000";
+    let Some(machine) = Machine::serving(DISK, dirs) else { return };
+    let frozen = Frozen(&machine);
+    machine.sh("fsfreeze --freeze /run/disk; $drover job stop -detach web").ok();
+    machine.until(ATTENTION, "has not responded for 30 seconds");
+    machine.until_event("web", "\"complete\"");
+    drop(frozen);
+    machine.submit("next", "", "");
+    machine.until(VISIT, "page");
+}
+
+#[test]
+fn a_server_warns_of_its_own_disk() {
+    let Some(machine) = Machine::start_with(
+        "mkdir /run/audit; mount -t tmpfs -o size=100m none /run/audit; fallocate -l 95M /run/audit/old",
+        "",
+        "audit {\nenabled = true\nsink \"file\" { path = \"/run/audit/audit.log\" }\n}",
+    ) else {
+        return;
+    };
+    let shown = machine.until(ATTENTION, "The disk of /run/audit");
+    assert!(shown.lines().any(|line| line.contains("Server") && line.contains("/run/audit")), "{shown}");
 }

@@ -4,6 +4,7 @@ use model::acl::Token;
 use serde_json::{Value, json};
 use tests::agent::ask_with;
 use tests::eventually::eventually;
+use tests::fault::host::BadHosts;
 
 use crate::promises::site::Site;
 
@@ -55,6 +56,23 @@ fn only_a_long_lived_token_expires_soon() {
     };
     assert!(on_day(365, 352) && on_day(10, 9));
     assert!(!on_day(365, 350) && !on_day(10, 7) && !on_day(1, 1));
+}
+
+#[tokio::test]
+async fn a_token_that_expires_soon_is_a_warning_once_it_is_used() {
+    let mut site = Site::with_acls().await;
+    site.cluster.restart_with(0, "acl { token_max_expiration_ttl = \"240h\" }").await.unwrap();
+    let body = json!({ "Name": "nightly", "Type": "management", "ExpirationTTL": "240h" });
+    let token = eventually("a leader", async || site.cluster.put(0, "/v1/acl/token", &body).await).await;
+    let hosts = BadHosts::build(site.cluster.dir()).unwrap();
+    hosts.clock("0", 9 * 86_400).unwrap();
+    site.cluster.stop(0).await.unwrap();
+    let env = hosts.environment("0");
+    site.cluster.spawn_with(0, &env.each_ref().map(|(name, value)| (*name, value.as_str()))).unwrap();
+    let unused = eventually("a leader", async || site.cluster.get(0, "/v1/operator/attention").await).await;
+    assert!(!unused.to_string().contains("nightly"), "{unused}");
+    let line = format!("operator attention -token {}", token["SecretID"].as_str().unwrap());
+    site.prints(&line, 0, "“nightly” is in use, and expires").await;
 }
 
 #[tokio::test]
