@@ -23,13 +23,12 @@ impl Health {
         self,
         state: &State,
         job: &Job,
-        reason: impl FnOnce(ConditionKind) -> String,
+        reason: impl Fn(ConditionKind) -> String,
     ) -> Option<Conditions> {
-        let evident = match self {
-            _ if self.is_at_rest() || history::is_superseded(state, job) => return None,
-            Health::Needs(kind) => Some(Fault { kind, reason: reason(kind) }),
-            _ => None,
-        };
+        if self.is_at_rest() || history::is_superseded(state, job) {
+            return None;
+        }
+        let evident = self.kinds(state, job).into_iter().map(|kind| Fault { kind, reason: reason(kind) });
         Conditions::present(state.condition(&Subject::Job(job.key())), evident)
     }
 }

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use model::condition::ConditionKind;
-use model::{Allocation, Deployment, DeploymentStatus, Evaluation, Job, JobStatus, Node, NodeStatus};
+use model::{Allocation, DeploymentStatus, Evaluation, Job, JobStatus, Node, NodeStatus};
 use state::{JobSummary, State};
 
+use super::outcome::is_overcome;
 use super::{
     Notice, awaits_promotion, current, is_broken, may_stall, paced, runs_everywhere, sort_living_first,
     volume_waits, worst,
@@ -85,10 +86,7 @@ impl Health {
         }
         // The summary also counts failures of the past, so only the allocations say what is wrong now.
         let worst = if starting + broken > 0 { worst() } else { None };
-        let deployment = state.latest_deployment(&job.key());
-        let rollout = deployment
-            .filter(|one| one.job_version == job.version)
-            .and_then(|one| Health::of_rollout(state, one));
+
         // Placements on other nodes can bring the summary's count of a system job to 0 while one node still lacks room.
         let is_blocked =
             || state.evals_of_job(&job.key()).any(|eval| eval.status == model::EvalStatus::Blocked);
@@ -102,7 +100,7 @@ impl Health {
             }
         } else if worst.is_some() {
             Health::Needs(ConditionKind::Restarting)
-        } else if let Some(health) = rollout {
+        } else if let Some(health) = Health::of_rollout(state, job) {
             health
         } else if running > 0 {
             Health::Running
@@ -117,11 +115,23 @@ impl Health {
         }
     }
 
-    fn of_rollout(state: &State, deployment: &Deployment) -> Option<Health> {
+    /// The kind of this evident health, and those of the job's update that it hides.
+    pub(super) fn kinds(self, state: &State, job: &Job) -> Vec<ConditionKind> {
+        let Health::Needs(worst) = self else { return Vec::new() };
+        let of_update = match Health::of_rollout(state, job) {
+            Some(Health::Needs(kind)) if !job.stop => Some(kind),
+            _ => None,
+        };
+        let is_stalled = may_stall(state, job) && stalls(state, job).next().is_some();
+        let hidden = of_update.into_iter().chain(is_stalled.then_some(ConditionKind::Stalled));
+        std::iter::once(worst).chain(hidden.filter(|kind| *kind != worst)).collect()
+    }
+
+    fn of_rollout(state: &State, job: &Job) -> Option<Health> {
+        let deployment = state.latest_deployment(&job.key()).filter(|one| one.job_version == job.version)?;
         match deployment.status {
-            DeploymentStatus::Failed => {
-                (!state.mends_itself(deployment)).then_some(Health::Needs(ConditionKind::DeploymentFailed))
-            }
+            DeploymentStatus::Failed => (!is_overcome(state, job, deployment))
+                .then_some(Health::Needs(ConditionKind::DeploymentFailed)),
             DeploymentStatus::Paused => Some(Health::Needs(ConditionKind::Paused)),
             DeploymentStatus::Running if awaits_promotion(state, deployment) => {
                 Some(Health::Needs(ConditionKind::NeedsPromotion))

@@ -123,7 +123,7 @@ fn deployment(state: &State, job: &Job) -> Option<Notice> {
     let deployment = state.open_deployment(job)?;
     let outlook = match gate(state, job) {
         // The groups say whether all have found room since.
-        Gate::Short if state.mends_itself(deployment) => Outlook::Note,
+        Gate::Short if super::outcome::is_overcome(state, job, deployment) => Outlook::Note,
         Gate::Short | Gate::Failed | Gate::FailedBeforeTurn => Outlook::Stopped,
         Gate::Paused => Outlook::Attention,
         Gate::Canaries if awaits_promotion(state, deployment) => Outlook::Attention,

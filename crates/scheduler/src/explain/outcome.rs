@@ -4,10 +4,11 @@ use std::cell::OnceCell;
 use std::cmp::Reverse;
 
 use model::alloc::Leaving;
-use model::{Deployment, DeploymentStatus, EvalStatus, Job, JobStatus, JobType};
+use model::{Allocation, Deployment, DeploymentStatus, EvalStatus, Job, JobStatus, JobType};
 use sorting::SliceOrder;
 use state::{Gate, State, Work};
 
+use super::defect::Defect;
 use super::failure::{Failure, failures};
 use super::holds::has_queue;
 use super::next_attempt::NextAttempt;
@@ -92,6 +93,21 @@ pub fn failed_evaluation(state: &State, job: &Job) -> Option<String> {
     let eval = last.filter(|eval| eval.status == EvalStatus::Failed)?;
     let (id, why) = (eval.id.short(), &eval.status_description);
     Some(format!("Evaluation {id} has failed: {why}. `drover job eval` tries again."))
+}
+
+/// True if the failed deployment of the present version leaves nothing for an operator to do. A new count says nothing
+/// against the revision, so that is also true once its unhealthy allocations work or are replaced.
+pub(super) fn is_overcome(state: &State, job: &Job, deployment: &Deployment) -> bool {
+    let still_fails = |alloc: &Allocation| {
+        alloc.deployment_id == deployment.id
+            && alloc.verdict() == Some(false)
+            && alloc.next_allocation.is_nil()
+            && Defect::of(state, alloc).is_some()
+    };
+    state.mends_itself(deployment)
+        || state.revisions(job).changes_only_counts()
+            && !deployment.keeps_surplus()
+            && !state.allocs_of_job(&job.key()).any(|alloc| still_fails(alloc))
 }
 
 /// The failed deployment of the present version or of the one before it, which `auto_revert` may have just replaced.

@@ -51,20 +51,19 @@ impl<'a> Sign<'a> {
 pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign<'a>>> {
     let key = job.key();
     let mut signs = Vec::new();
-    match Health::evident(state, job, state.job_summary(&key)?) {
-        health if health.is_at_rest() || history::is_superseded(state, job) => return None,
-        Health::Needs(kind) => {
-            let has_ended = kind == ConditionKind::Failed
-                && job.kind.runs_to_completion()
-                && job.status == JobStatus::Dead;
-            let is_past = has_ended || kind.policy().clears == Clears::OrAcknowledged;
-            signs.push(Sign {
-                timer: Timer::Job,
-                occurrence: if is_past { job.job_modify_index } else { 0 },
-                ..Sign::lazy(kind, move || reason::of_evident(state, job, kind))
-            });
-        }
-        _ => {}
+    let health = Health::evident(state, job, state.job_summary(&key)?);
+    if health.is_at_rest() || history::is_superseded(state, job) {
+        return None;
+    }
+    for kind in health.kinds(state, job) {
+        let has_ended =
+            kind == ConditionKind::Failed && job.kind.runs_to_completion() && job.status == JobStatus::Dead;
+        let is_past = has_ended || kind.policy().clears == Clears::OrAcknowledged;
+        signs.push(Sign {
+            timer: Timer::Job,
+            occurrence: if is_past { job.job_modify_index } else { 0 },
+            ..Sign::lazy(kind, move || reason::of_evident(state, job, kind))
+        });
     }
     if job.stop || job.launches_children() {
         signs.extend(history::of_schedule(state, job));

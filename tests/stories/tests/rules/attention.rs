@@ -155,3 +155,29 @@ fn a_silent_node_with_data_names_the_way_back_after_a_reinstallation() {
     story.steps("die n1, wait 60");
     assert!(story.node_conditions("n1").unwrap().reason.contains("`drover node reclaim n1`"));
 }
+
+#[test]
+fn a_failed_instance_does_not_hide_that_canaries_wait() {
+    let mut story = Script::start(1);
+    let web = story.deploy("web count=2 reschedule=never");
+    story.run("web count=2 reschedule=never canary=1 release=1");
+    until(&mut story, "web", ConditionKind::NeedsPromotion);
+    story.crash(&web.allocs[0]);
+    story.step("wait 40");
+    let all = kinds(&story.see("web").condition.unwrap());
+    assert_eq!(all[..2], [("degraded", true), ("needs promotion", true)]);
+}
+
+#[test]
+fn a_failed_change_of_count_needs_no_attention_once_all_work() {
+    let mut story = with_ports();
+    story.deploy("web checked count=2 deadline=15");
+    story.steps("scale web 3, wait 1, hang web 0");
+    story.until("web", "the failure", |web| {
+        web.deployment(1) == "failed" && web.allocs.iter().any(|alloc| alloc.healthy == Some(false))
+    });
+    assert!(kinds(&story.see("web").condition.unwrap()).contains(&("deployment failed", true)));
+    story.steps("mend-all, wait 90");
+    let web = story.see("web");
+    assert_eq!((web.live().len(), &web.condition), (3, &None));
+}
