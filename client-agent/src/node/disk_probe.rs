@@ -56,7 +56,8 @@ pub(crate) struct Finding {
     /// Known only at the first look, and after a change of the device. It is then kept current while it is true.
     pub(crate) is_empty: bool,
     /// A directory that never was writable is read-only on purpose.
-    was_writable: bool,
+    pub(crate) was_writable: bool,
+    pub(crate) is_read_only: bool,
 }
 
 #[derive(Default)]
@@ -129,15 +130,16 @@ fn examine((dir, usage): &Target, last: &Finding, writes: bool) -> Finding {
     if !metadata.is_dir() {
         return found;
     }
-    let is_same = found.device == last.device;
-    found.is_mount_point = fs::metadata(dir.join("..")).is_ok_and(|parent| parent.dev() != metadata.dev());
+    found.is_mount_point = workdir::mounts::is_mount_point(dir);
+    let is_same = found.device == last.device && found.is_mount_point == last.is_mount_point;
     found.is_empty =
         (last.is_empty || !is_same) && fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_none());
     if *usage >= Usage::Lent {
         let tried = touch(dir, *usage).and_then(|()| if writes { write(dir, *usage) } else { Ok(()) });
         found.was_writable = tried.is_ok() || is_same && last.was_writable;
         found.failure = tried.err().and_then(|error| failure_of(&error));
-        found.failure.take_if(|failure| *failure == Failure::ReadOnly && !found.was_writable);
+        found.is_read_only = found.failure == Some(Failure::ReadOnly);
+        found.failure.take_if(|_| found.is_read_only && !found.was_writable);
     }
     if *usage >= Usage::Measured {
         found.shortage = workdir::space::shortage(dir, last.shortage.is_some());

@@ -6,8 +6,8 @@
 )]
 
 mod availability;
+mod known_disks;
 mod mkdir;
-mod mount_points;
 mod plugin;
 mod records;
 

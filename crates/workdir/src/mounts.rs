@@ -6,6 +6,16 @@ use std::os::unix::ffi::OsStringExt;
 use std::path::{Path, PathBuf};
 
 use nix::mount::{MntFlags, umount2};
+use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
+
+/// Follows a link. Before Linux 5.8, it misses a bind mount within one file system.
+pub fn is_mount_point(dir: &Path) -> bool {
+    let mount = |dir: &Path| {
+        let found = statx(CWD, dir, AtFlags::empty(), StatxFlags::MNT_ID).ok()?;
+        Some((found.stx_mnt_id, found.stx_dev_major, found.stx_dev_minor))
+    };
+    mount(dir).zip(mount(&dir.join(".."))).is_some_and(|(own, of_parent)| own != of_parent)
+}
 
 /// This process's mount points, in mount order.
 pub fn points() -> Vec<PathBuf> {

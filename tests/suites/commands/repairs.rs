@@ -139,3 +139,13 @@ fn a_server_warns_of_its_own_disk() {
     let shown = machine.until(ATTENTION, "The disk of /run/audit");
     assert!(shown.lines().any(|line| line.contains("Server") && line.contains("/run/audit")), "{shown}");
 }
+
+#[test]
+fn a_bind_mount_within_one_file_system_is_missed_when_it_is_away() {
+    let mount = "mkdir /run/real /run/data; touch /run/real/rows; mount --bind /run/real /run/data";
+    let Some(machine) = Machine::start(mount, "host_volume \"data\" { path = \"/run/data\" }") else {
+        return;
+    };
+    machine.sh("umount --lazy /run/data").ok();
+    machine.until(ATTENTION, "no longer a mount point");
+}

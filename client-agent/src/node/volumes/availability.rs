@@ -10,7 +10,7 @@ use model::condition::ConditionKind;
 use model::node::HostVolume;
 use model::node::faults::MISSING_VOLUME;
 
-use super::mount_points::MountPoints;
+use super::known_disks::KnownDisks;
 use super::{Volumes, enter, host_volume};
 use crate::node::disk_probe::{Failure, Finding, Probes, Target, Usage};
 
@@ -21,12 +21,12 @@ pub(super) struct Availability {
     configured: BTreeMap<String, HostVolume>,
     /// The first error of each volume that its plugin has not restored since the agent's start.
     pub(super) unrestored: BTreeMap<String, String>,
-    mount_points: MountPoints,
+    known_disks: KnownDisks,
 }
 
 impl Availability {
     pub(super) fn new(configured: BTreeMap<String, HostVolume>, state_dir: &Path) -> Self {
-        Availability { configured, unrestored: BTreeMap::new(), mount_points: MountPoints::load(state_dir) }
+        Availability { configured, unrestored: BTreeMap::new(), known_disks: KnownDisks::load(state_dir) }
     }
 
     fn all(&self, node: &Node) -> Vec<HostVolume> {
@@ -34,13 +34,9 @@ impl Availability {
     }
 
     fn why_unavailable(&mut self, volume: &HostVolume, found: &Finding) -> Option<String> {
-        let is_bare = self.mount_points.lacks_its_disk(Path::new(&volume.path), found);
+        let loss = self.known_disks.loss(Path::new(&volume.path), found);
         let of_plugin = self.unrestored.get(&volume.name).map(|error| format!("is not restored: {error}"));
-        of_plugin.or(found.failure.map(|failure| failure.to_string())).or_else(|| {
-            is_bare.then(|| {
-                "is empty and no longer a mount point; mount its disk, or put a file there".to_owned()
-            })
-        })
+        of_plugin.or(found.failure.map(|failure| failure.to_string())).or(loss.map(str::to_owned))
     }
 }
 
@@ -100,7 +96,7 @@ impl Volumes {
                 changes.push((volume, why.is_none()));
             }
         }
-        availability.mount_points.save(|dir| findings.keys().any(|(probed, _)| probed == dir));
+        availability.known_disks.save(|dir| findings.keys().any(|(probed, _)| probed == dir));
         if !changes.is_empty() {
             self.node
                 .change(|node| changes.into_iter().for_each(|(volume, usable)| offer(node, volume, usable)));

@@ -1,0 +1,81 @@
+//! Remembers how each volume's directory was when it worked, across restarts of the agent.
+//!
+//! A mount point also exists without its disk, and only a directory that once was writable is read-only by a fault.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+use workdir::durable_file;
+
+use crate::node::disk_probe::Finding;
+
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+struct Known {
+    is_mount_point: bool,
+    is_writable: bool,
+}
+
+pub(super) struct KnownDisks {
+    file: PathBuf,
+    known: BTreeMap<PathBuf, Known>,
+    saved: BTreeMap<PathBuf, Known>,
+    saving: Option<tokio::task::JoinHandle<()>>,
+}
+
+impl KnownDisks {
+    pub(super) fn load(state_dir: &Path) -> Self {
+        let file = state_dir.join("volume-disks.json");
+        let known = std::fs::read(&file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
+        let known: BTreeMap<PathBuf, Known> = known.unwrap_or_default();
+        KnownDisks { file, saved: known.clone(), known, saving: None }
+    }
+
+    /// Notes a finding, and says what the directory has lost. The text follows "the directory".
+    pub(super) fn loss(&mut self, dir: &Path, found: &Finding) -> Option<&'static str> {
+        let known = self.known.entry(dir.to_owned()).or_default();
+        // Files in the bare directory mean that the operator has moved the data there.
+        if found.is_mount_point || found.device.is_some() && !found.is_empty {
+            known.is_mount_point = found.is_mount_point;
+        }
+        if known.is_mount_point && !found.is_mount_point && found.is_empty {
+            return Some("is empty and no longer a mount point; mount its disk, or put a file there");
+        }
+        known.is_writable |= found.was_writable;
+        (known.is_writable && found.is_read_only).then_some("is read-only")
+    }
+
+    /// Forgets what is no volume any more. It writes in the background, because the agent's disk may hang.
+    pub(super) fn save(&mut self, is_volume: impl Fn(&PathBuf) -> bool) {
+        self.known.retain(|dir, _| is_volume(dir));
+        if self.known == self.saved || self.saving.as_ref().is_some_and(|work| !work.is_finished()) {
+            return;
+        }
+        self.saved.clone_from(&self.known);
+        let (file, bytes) = (self.file.clone(), serde_json::to_vec(&self.known).unwrap_or_default());
+        self.saving = Some(runtime::task::spawn_blocking(move || {
+            if let Err(error) = durable_file::write(&file, &bytes, 0o600) {
+                tracing::warn!(%error, "cannot note the state of the host volumes' disks");
+            }
+        }));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_next_agent_knows_that_a_read_only_directory_was_writable() {
+        let state = tempfile::tempdir().unwrap();
+        let mut first = KnownDisks::load(state.path());
+        assert_eq!(first.loss(Path::new("/db"), &Finding { was_writable: true, ..Finding::default() }), None);
+        first.save(|_| true);
+        first.saving.unwrap().await.unwrap();
+        let mut next = KnownDisks::load(state.path());
+        let read_only = Finding { is_read_only: true, ..Finding::default() };
+        assert_eq!(next.loss(Path::new("/db"), &read_only), Some("is read-only"));
+        assert_eq!(next.loss(Path::new("/archive"), &read_only), None);
+    }
+}
