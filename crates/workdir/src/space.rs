@@ -4,6 +4,7 @@ use std::path::Path;
 
 use nix::sys::statvfs::statvfs;
 
+const FULL_PERCENT: u64 = 99;
 const WARNING_PERCENT: u64 = 90;
 /// A warning ends only below this, so that a disk near the limit does not flap.
 const RELIEF_PERCENT: u64 = 88;
@@ -14,16 +15,18 @@ pub fn shortage(dir: &Path, has_warned: bool) -> Option<String> {
     let disk = statvfs(dir).ok()?;
     let limit = if has_warned { RELIEF_PERCENT } else { WARNING_PERCENT };
     // As in `df`, what only root may use does not count. A file system without a limit reports a total of 0.
-    let is_short = |total: u64, free: u64, available: u64| {
+    let exceeds = |limit: u64, total: u64, free: u64, available: u64| {
         let used = u128::from(total.saturating_sub(free));
         used * 100 > (used + u128::from(available)) * u128::from(limit)
     };
-    let lacking = if is_short(disk.blocks(), disk.blocks_free(), disk.blocks_available()) {
-        "space"
-    } else if is_short(disk.files(), disk.files_free(), disk.files_available()) {
-        "inodes"
-    } else {
-        return None;
-    };
-    Some(format!("The disk of {} has a tenth or less of its {lacking} left", dir.display()))
+    [(FULL_PERCENT, "almost none"), (limit, "a tenth or less")].into_iter().find_map(|(limit, rest)| {
+        let lacking = if exceeds(limit, disk.blocks(), disk.blocks_free(), disk.blocks_available()) {
+            "space"
+        } else if exceeds(limit, disk.files(), disk.files_free(), disk.files_available()) {
+            "inodes"
+        } else {
+            return None;
+        };
+        Some(format!("The disk of {} has {rest} of its {lacking} left", dir.display()))
+    })
 }

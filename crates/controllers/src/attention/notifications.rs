@@ -13,6 +13,8 @@ use crate::leader::Now;
 const PLANNED_NS: i64 = 3_600 * SECOND_NS;
 /// The most ends that wait for a receiver that is away.
 const ENDS_MAX: usize = 5_000;
+/// The most sentences that are remembered for one condition.
+const PARTS_MAX: usize = 100;
 
 /// A subject's type, namespace and id.
 pub type SubjectKey = (SubjectType, String, String);
@@ -56,12 +58,36 @@ enum Stage {
     Young(i64),
     Begun,
     Delivered,
+    /// The former leader has probably delivered its beginning, so this one owes its end.
+    Inherited,
     Ended,
+}
+
+struct Known {
+    notice: Notice,
+    stage: Stage,
+    /// The sentences that it has had, if each of them is about another disk or certificate.
+    parts: BTreeSet<String>,
+}
+
+impl Known {
+    /// Returns true if the notice has a part that is new.
+    fn update(&mut self, notice: &Notice) -> bool {
+        use ConditionKind::{CertificateExpires, DiskFilling, VolumeMissing};
+        self.notice.clone_from(notice);
+        let before = self.parts.len();
+        if matches!(notice.condition.kind, CertificateExpires | DiskFilling | VolumeMissing) {
+            let parts = notice.condition.reason.split(". ").flat_map(|sentence| sentence.split(": "));
+            self.parts
+                .extend(parts.map(|part| part.trim_end_matches('.').to_owned()).take(PARTS_MAX - before));
+        }
+        self.parts.len() > before
+    }
 }
 
 #[derive(Default)]
 pub struct Notifications {
-    known: BTreeMap<(SubjectKey, ConditionKind), (Notice, Stage)>,
+    known: BTreeMap<(SubjectKey, ConditionKind), Known>,
     has_looked: bool,
 }
 
@@ -69,37 +95,43 @@ impl Notifications {
     /// A condition begins for the receiver when it has lasted for `delay_ns`, and ends when it is no longer listed.
     pub fn note(&mut self, listed: &Listed, delay_ns: i64, now: Now) {
         let mut present = BTreeSet::new();
+        // One fault of a job passes through several kinds again and again, so these end together.
+        let mut failing_jobs = BTreeSet::new();
         for notice in &listed.notices {
             let Condition { kind, since_ns, well_since_ns, .. } = notice.condition;
-            let key = ((notice.subject, notice.namespace.clone(), notice.id.clone()), kind);
+            let subject = (notice.subject, notice.namespace.clone(), notice.id.clone());
+            if notice.subject == SubjectType::Job && kind.may_recur() {
+                failing_jobs.insert(subject.clone());
+            }
+            present.insert((subject.clone(), kind));
             let is_planned = kind.policy().urgency == Urgency::Planned;
             let delay_ns = if is_planned { delay_ns.max(PLANNED_NS) } else { delay_ns };
-            let age_ns = if since_ns == 0 { 0 } else { (now.wall_ns - since_ns).max(0) };
-            let stage = match self.known.get(&key) {
-                Some((_, stage)) => *stage,
-                // The former leader has delivered its beginning, so this one owes its end.
-                None if !self.has_looked && well_since_ns != 0 && well_since_ns - since_ns >= delay_ns => {
-                    Stage::Delivered
-                }
-                None => Stage::Young(now.ticks_ns - age_ns),
+            let known = self.known.entry((subject, kind)).or_insert_with(|| {
+                let age_ns = if since_ns == 0 { 0 } else { (now.wall_ns - since_ns).max(0) };
+                let is_inherited =
+                    !self.has_looked && well_since_ns != 0 && well_since_ns - since_ns >= delay_ns;
+                let stage = if is_inherited { Stage::Inherited } else { Stage::Young(now.ticks_ns - age_ns) };
+                Known { notice: Notice::default(), stage, parts: BTreeSet::new() }
+            });
+            let has_grown = known.update(notice);
+            let begins = match known.stage {
+                Stage::Young(from_ns) => now.ticks_ns - from_ns >= delay_ns && notice.is_shown,
+                Stage::Inherited => notice.is_shown,
+                Stage::Delivered => has_grown,
+                Stage::Begun | Stage::Ended => true,
             };
-            let stage = match stage {
-                Stage::Young(from_ns) if now.ticks_ns - from_ns >= delay_ns && notice.is_shown => {
-                    Stage::Begun
-                }
-                Stage::Ended => Stage::Begun,
-                other => other,
-            };
-            present.insert(key.clone());
-            self.known.insert(key, (notice.clone(), stage));
+            if begins {
+                known.stage = Stage::Begun;
+            }
         }
         self.has_looked = true;
         let mut ends = 0;
-        self.known.retain(|key, (_, stage)| match stage {
-            _ if present.contains(key) || listed.omitted.contains(&key.0) => true,
+        self.known.retain(|key @ (subject, kind), known| match known.stage {
+            _ if present.contains(key) || listed.omitted.contains(subject) => true,
             Stage::Young(_) => false,
+            _ if kind.may_recur() && failing_jobs.contains(subject) => true,
             _ => {
-                *stage = Stage::Ended;
+                known.stage = Stage::Ended;
                 ends += 1;
                 ends <= ENDS_MAX
             }
@@ -108,11 +140,11 @@ impl Notifications {
 
     pub fn news(&self) -> News<'_> {
         let mut news = News::default();
-        for (notice, stage) in self.known.values() {
+        for Known { notice, stage, .. } in self.known.values() {
             match stage {
                 Stage::Young(_) => {}
                 Stage::Begun => news.begun.push(notice),
-                Stage::Delivered => news.lasting.push(notice),
+                Stage::Delivered | Stage::Inherited => news.lasting.push(notice),
                 Stage::Ended => news.ended.push(notice),
             }
         }
@@ -121,7 +153,7 @@ impl Notifications {
 
     /// The receiver has accepted the news.
     pub fn delivered(&mut self) {
-        self.known.retain(|_, (_, stage)| {
+        self.known.retain(|_, Known { stage, .. }| {
             if *stage == Stage::Begun {
                 *stage = Stage::Delivered;
             }

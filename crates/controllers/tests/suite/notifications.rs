@@ -13,7 +13,7 @@ fn notice(kind: ConditionKind, since: i64, well_since: i64) -> Notice {
         well_since_ns: well_since * SECOND_NS,
         ..Condition::default()
     };
-    Notice { condition, is_shown: well_since == 0, ..Notice::default() }
+    Notice { subject: kind.policy().subjects[0], condition, is_shown: well_since == 0, ..Notice::default() }
 }
 
 /// How many have begun and ended at this second, with a delay of a minute.
@@ -65,4 +65,44 @@ fn a_subject_beyond_the_limit_of_the_list_is_not_resolved() {
     known.note(&crowded_out, 0, Now { ticks_ns: 510 * SECOND_NS, wall_ns: 510 * SECOND_NS });
     assert_eq!(known.news().lasting.len(), 1);
     assert_eq!(news(&mut known, &[], 520), (0, 1));
+}
+
+#[test]
+fn a_job_that_goes_from_one_kind_to_the_next_is_resolved_only_when_it_works() {
+    let mut known = Notifications::default();
+    let mut round = |kind| {
+        let counts = news(&mut known, &[notice(kind, 100, 0)], 500);
+        known.delivered();
+        counts
+    };
+    let kinds = [ConditionKind::CrashLoop, ConditionKind::Failed];
+    assert_eq!(kinds.map(&mut round), [(1, 0); 2]);
+    assert_eq!(kinds.map(&mut round), [(0, 0); 2]);
+    assert_eq!(news(&mut known, &[], 600), (0, 2));
+}
+
+#[test]
+fn a_second_disk_is_posted_once() {
+    let mut known = Notifications::default();
+    let reasons = [
+        "Client n: /b fills.",
+        "Client n: /a fills. /b fills.",
+        "Client n: /b fills.",
+        "Client n: /a fills.",
+    ];
+    let begun = reasons.map(|reason| {
+        let mut filling = notice(ConditionKind::DiskFilling, 100, 0);
+        filling.condition.reason = reason.to_owned();
+        let (begun, _) = news(&mut known, &[filling], 500);
+        known.delivered();
+        begun
+    });
+    assert_eq!(begun, [1, 1, 0, 0]);
+}
+
+#[test]
+fn a_new_leader_posts_what_comes_back_from_its_good_minute() {
+    let mut known = Notifications::default();
+    assert_eq!(news(&mut known, &[notice(ConditionKind::Restarting, 100, 490)], 500), (0, 0));
+    assert_eq!(news(&mut known, &[notice(ConditionKind::Restarting, 100, 0)], 510), (1, 0));
 }

@@ -56,8 +56,9 @@ pub(super) async fn run(app: Arc<App>) {
         {
             heartbeat.send(None).await;
         }
-        let failure = slack.iter().chain(&alertmanager).chain(&heartbeat).find_map(Endpoint::failure);
-        app.note_own_warning(ConditionKind::WebhookFails, failure);
+        let failures = slack.iter().chain(&alertmanager).chain(&heartbeat).filter_map(Endpoint::failure);
+        let text = Vec::from_iter(failures).join(". ");
+        app.note_own_warning(ConditionKind::WebhookFails, (!text.is_empty()).then_some(&text));
     }
 }
 
