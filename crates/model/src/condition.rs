@@ -152,10 +152,6 @@ impl Conditions {
         self.well_since_ns != 0 && self.each.iter().all(|own| own.is_acknowledged || own.is_ending(now_ns))
     }
 
-    pub fn has_acknowledged(&self, kind: ConditionKind) -> bool {
-        self.each.iter().any(|own| own.is_acknowledged && own.kind == kind)
-    }
-
     /// The same with the acknowledgments that were stored after the leader had made it.
     pub fn after(&self, stored: Option<&Conditions>) -> Option<Conditions> {
         if stored.is_some_and(|stored| stored.each.iter().any(|own| own.is_acknowledged)) {

@@ -207,6 +207,8 @@ async fn only_a_past_failure_is_acknowledged_and_only_until_the_next() {
         })
         .await;
         listed(&site, "dump", "last run failed").await;
+        let items = site.get("/v1/operator/attention").await["Items"].to_string();
+        assert!(items.matches(r#""ID":"dump/"#).count() <= 1, "an acknowledged run is back: {items}");
         site.prints("job acknowledge dump", 0, "last run failed").await;
         site.prints("operator attention", 0, "Nothing needs attention").await;
     }

@@ -1,6 +1,6 @@
 //! What only a job's recent past shows: a task that crashes again and again, and launches or runs that went wrong.
 
-use model::condition::{ConditionKind, Subject};
+use model::condition::ConditionKind;
 use model::{Allocation, EventKind, Job, JobKey, JobStatus, TaskEvent};
 use state::State;
 
@@ -59,14 +59,11 @@ fn follows_crash(event: &TaskEvent) -> bool {
         && event.details.get("restart_reason").is_some_and(|reason| !reason.is_empty())
 }
 
-/// True for an ended run of a periodic job, if a later one has succeeded or an operator has acknowledged the last.
+/// True for an ended run of a periodic job, if a later one has succeeded.
 pub(super) fn is_superseded(state: &State, job: &Job) -> bool {
     let Some(parent) = job.parent_key().filter(|_| job.status == JobStatus::Dead) else { return false };
     state.periodic_history(&parent).is_some_and(|history| {
-        let has_good_successor =
-            history.ended_index > job.create_index && history.succeeded_ns > job.submit_time_ns;
-        let stored = state.condition(&Subject::Job(parent.clone()));
-        has_good_successor || stored.is_some_and(|stored| stored.has_acknowledged(ConditionKind::RunFailed))
+        history.ended_index > job.create_index && history.succeeded_ns > job.submit_time_ns
     })
 }
 

@@ -1,15 +1,17 @@
 //! Lets an operator take note of a past event, so that its job needs no attention until the next one.
 
 use model::condition::{Condition, ConditionKind, Conditions, Subject};
-use model::{FeatureLevel, JobKey};
-use scheduler::explain::signs;
+use model::{FeatureLevel, JobKey, JobStatus};
+use scheduler::explain::{Sign, signs};
 use state::Operation;
 
 use crate::App;
 use crate::error::ApiError;
 
+const JOBS_IN_COMMAND: usize = 256;
+
 impl App {
-    /// Returns the kinds that are acknowledged. What is still going wrong is not among them.
+    /// Returns the kinds that are acknowledged for the job and its children. What is still going wrong is not among them.
     ///
     /// # Errors
     /// Fails for an unknown job, and until all servers run 0.5.0.
@@ -18,26 +20,48 @@ impl App {
         let state = self.state();
         let job = state.job(&key).ok_or_else(|| ApiError::NotFound("job not found".to_owned()))?;
         let now_ns = self.clock.now_ns();
-        let subject = Subject::Job(key.clone());
-        let stored = state.condition(&subject);
-        let mut each = stored.map(Conditions::each).unwrap_or_default();
+        let prefix = format!("{}/", job.id);
+        let children = state.jobs_with_prefix(&job.namespace, &prefix).map(|(child, _)| child);
         let mut kinds = Vec::new();
-        for sign in signs(&state, job, now_ns).into_iter().flatten().filter(|sign| sign.occurrence != 0) {
-            kinds.push(sign.kind);
-            each.retain(|old| old.kind != sign.kind);
-            each.push(Condition {
-                kind: sign.kind,
-                since_ns: now_ns,
-                reason: (sign.reason)(),
-                occurrence: sign.occurrence,
-                is_acknowledged: true,
-                ..Condition::default()
-            });
+        let mut changes = Vec::new();
+        for one in std::iter::once(job).chain(children.filter(|child| child.parent_id == job.id)) {
+            let signs = signs(&state, one, now_ns).unwrap_or_default();
+            let subject = Subject::Job(one.key());
+            let stored = state.condition(&subject);
+            let mut each = acknowledged(&signs, now_ns);
+            if each.is_empty() {
+                continue;
+            }
+            for own in &each {
+                if !kinds.contains(&own.kind) {
+                    kinds.push(own.kind);
+                }
+            }
+            // Nothing comes back to a job that has ended, so its other conditions need no good minute.
+            let mut others =
+                stored.filter(|_| one.status != JobStatus::Dead).map(Conditions::each).unwrap_or_default();
+            others.retain(|old| each.iter().all(|own| own.kind != old.kind));
+            each.extend(others);
+            changes.push((subject, Conditions::of(each, stored)));
         }
-        if !kinds.is_empty() {
-            let changes = vec![(subject, Conditions::of(each, stored))];
-            self.operate(Operation::SetConditions { tenure: state.tenure(), changes }).await?;
+        for changes in changes.chunks(JOBS_IN_COMMAND) {
+            self.operate(Operation::SetConditions { tenure: state.tenure(), changes: changes.to_vec() })
+                .await?;
         }
         Ok(kinds)
     }
+}
+
+/// A condition for each sign that is about a past event.
+fn acknowledged(signs: &[Sign<'_>], now_ns: i64) -> Vec<Condition> {
+    let past = signs.iter().filter(|sign| sign.occurrence != 0);
+    let conditions = past.map(|sign| Condition {
+        kind: sign.kind,
+        since_ns: now_ns,
+        reason: (sign.reason)(),
+        occurrence: sign.occurrence,
+        is_acknowledged: true,
+        ..Condition::default()
+    });
+    conditions.collect()
 }
