@@ -141,6 +141,8 @@ impl TaskSet {
     /// Closes the control channels, which makes the task runners exit.
     pub(super) fn release_runners(&mut self) {
         self.controls.clear();
+        // No report comes any more.
+        self.unrecovered.clear();
     }
 
     /// Sends a start or kill order unless the task already has it. A kill is never followed by a start.

@@ -143,3 +143,18 @@ async fn a_long_shutdown_withdraws_services_and_only_what_is_still_wanted_return
         .await;
     assert_eq!(site.words("stale"), ["start"]);
 }
+
+#[tokio::test]
+async fn the_next_agent_says_that_an_ended_allocation_cannot_restart() {
+    let mut site = Site::start(1).await;
+    site.run(&of_type("batch", "work").runs("true")).await;
+    let path = "/v1/job/work/allocations";
+    let allocs = site.cluster.until(0, path, |allocs| allocs[0]["ClientStatus"] == "complete").await;
+    site.cluster.restart_with(1, "").await.unwrap();
+    let restart = format!("alloc restart {}", allocs[0]["ID"].as_str().unwrap());
+    eventually("the refusal", async || match site.command(&restart).await {
+        (1, text) if text.contains("not running") => Ok(()),
+        other => Err(other),
+    })
+    .await;
+}
