@@ -139,7 +139,7 @@ def update_the_ingress(shop):
 @chore()
 def back_up_and_collect_garbage(shop):
     shop.sh("drover operator snapshot save -key-file backup.key now.snap; drover system gc")
-    assert "opens it" in shop.sh("drover operator snapshot inspect -key-file backup.key now.snap")
+    assert "opens it" in shop.sh("drover operator snapshot inspect -key-file backup.key now.snap; rm now.snap")
 
 
 @chore(job="prometheus")

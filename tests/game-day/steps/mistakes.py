@@ -66,7 +66,7 @@ def old_backup_is_restored(shop):
     shop.sh("drover operator snapshot save -key-file backup.key old.snap; drover intention create report shop-db")
     shop.release()
     assert "report" in shop.sh("drover operator snapshot restore -dry-run -key-file backup.key old.snap")
-    shop.sh("drover operator snapshot restore -key-file backup.key old.snap")
+    shop.sh("drover operator snapshot restore -key-file backup.key old.snap; rm old.snap")
     yield
     shop.deploy()
 
@@ -79,7 +79,7 @@ def backup_key_is_overwritten(shop):
     shop.await_output("drover operator attention", "backup .* key")
     yield
     key.write_text(former)
-    shop.sh("drover operator snapshot save -key-file backup.key now.snap")
+    shop.sh("drover operator snapshot save -key-file backup.key now.snap; rm now.snap")
 
 
 @accident(Place.WEB_HOST)
