@@ -14,6 +14,7 @@ mod evictions;
 mod giving_way;
 mod handover;
 mod job_file;
+mod job_restart;
 mod launches;
 mod machines;
 mod moved_data;

@@ -82,7 +82,7 @@ def change_the_password(shop):
     user, password = f"shop_{secrets.token_hex(4)}", secrets.token_hex()
     shop.sql(f"CREATE USER {user} PASSWORD '{password}' IN ROLE postgres; ALTER USER {user} SET role = postgres")
     shop.sh(f"drover var put -force nomad/jobs/shop user={user} password={password}")
-    shop.sh("drover job restart -group web -batch-wait 20s -on-error fail shop")
+    shop.sh("drover job restart -group web -on-error fail shop")
     shop.sql(f"ALTER USER {former} PASSWORD NULL")
 
 

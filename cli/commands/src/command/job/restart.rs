@@ -1,6 +1,7 @@
 //! `job restart`: restart or reschedule the allocations of a job.
 
 mod batching;
+mod checks;
 mod replace;
 
 use crate::args::General;
@@ -151,13 +152,14 @@ impl Restart<'_> {
                 let what = allocation_count(batch.len());
                 self.say(true, &format!("Restarting {} batch of {what}", ordinal(index + 1)));
             }
-            let done = futures::future::join_all(batch.iter().map(|alloc| self.one(alloc))).await;
+            let last = index + 1 == count;
+            let done = futures::future::join_all(batch.iter().map(|alloc| self.one(alloc, last))).await;
             let errors: Vec<Failure> = done.into_iter().filter_map(Result::err).collect();
             self.failed += errors.len();
             for error in &errors {
                 self.console.error(&error.message);
             }
-            let last = index + 1 == count;
+
             if !errors.is_empty() && !self.continues_after_error(last)? {
                 return Ok(false);
             }
@@ -168,7 +170,21 @@ impl Restart<'_> {
         Ok(true)
     }
 
-    async fn one(&self, alloc: &Allocation) -> Result<(), Failure> {
+    async fn one(&self, alloc: &Allocation, is_last_batch: bool) -> Result<(), Failure> {
+        let passed = if is_last_batch { 0 } else { checks::passing(self.client, &alloc.id).await };
+        let id = self.restart_or_replace(alloc).await?;
+        if passed == 0 {
+            return Ok(());
+        }
+        self.say(
+            false,
+            &format!("Waiting for the checks of allocation {:?}", output::id(&id, self.args.verbose)),
+        );
+        checks::until_passing(self.client, &id, passed, self.args.verbose).await
+    }
+
+    /// Returns the id of the allocation that runs afterwards.
+    async fn restart_or_replace(&self, alloc: &Allocation) -> Result<String, Failure> {
         let id = output::id(&alloc.id, self.args.verbose);
         let place = format!("allocation {id:?} for group {:?}", alloc.task_group);
         if self.args.reschedule {
@@ -185,7 +201,7 @@ impl Restart<'_> {
             self.say(false, &format!("Restarting task {task:?} in {place}"));
             self.restart(alloc, task).await?;
         }
-        self.until_running(alloc).await
+        self.until_running(alloc).await.map(|()| alloc.id.clone())
     }
 
     /// Restarts one task, or with an empty name those that `-all-tasks` selects.

@@ -9,11 +9,12 @@ use api::allocations::{AllocStub, Allocation};
 use model::{ClientStatus, JobType};
 use serde_json::{Value, json};
 
+/// Returns the id of the replacement.
 pub(super) async fn replace(
     client: &ApiClient,
     alloc: &Allocation,
     args: &JobRestart,
-) -> Result<(), Failure> {
+) -> Result<String, Failure> {
     let id = output::id(&alloc.id, args.verbose);
     let path = format!("/v1/allocation/{}/stop", path_segment(&alloc.id));
     let mut query = Vec::new();
@@ -27,7 +28,7 @@ pub(super) async fn replace(
     loop {
         if let Some(next) = successor(client, alloc).await? {
             match next.client_status.known() {
-                Some(ClientStatus::Running | ClientStatus::Complete) => return Ok(()),
+                Some(ClientStatus::Running | ClientStatus::Complete) => return Ok(next.id),
                 Some(ClientStatus::Pending) => {}
                 _ => {
                     let status = &next.client_status;

@@ -1,0 +1,60 @@
+//! Waits until a restarted allocation serves again, so that the next batch does not take the last instance away.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use api::client::CheckStatus;
+
+use super::PAUSE;
+use crate::command::shared::alloc_target::fetch_alloc;
+use crate::console::Failure;
+use crate::http::{ApiClient, path_segment};
+use crate::output;
+
+/// The default of `healthy_deadline`.
+const WAIT_MAX: Duration = Duration::from_mins(5);
+/// Time for the proxies to hear that the instance is back.
+const SETTLE: Duration = Duration::from_secs(1);
+
+/// How many checks that count in a deployment have passed at this time or later. 0 if that cannot be read.
+async fn passing_since(client: &ApiClient, id: &str, since_seconds: i64) -> usize {
+    let path = format!("/v1/client/allocation/{}/checks", path_segment(id));
+    let response = client.patient(false).get_typed::<Option<BTreeMap<String, CheckStatus>>>(&path, &[]).await;
+    let checks = response.ok().and_then(|(checks, _)| checks).unwrap_or_default();
+    let counted =
+        checks.values().filter(|check| check.mode == "healthiness" && check.timestamp >= since_seconds);
+    counted.filter(|check| check.status == "success").count()
+}
+
+pub(super) async fn passing(client: &ApiClient, id: &str) -> usize {
+    passing_since(client, id, 0).await
+}
+
+/// `wanted` is how many passed before the restart. An allocation that was unhealthy already holds nothing up.
+pub(super) async fn until_passing(
+    client: &ApiClient,
+    id: &str,
+    wanted: usize,
+    verbose: bool,
+) -> Result<(), Failure> {
+    let began = Instant::now();
+    while began.elapsed() < WAIT_MAX {
+        let alloc = fetch_alloc(client, id).await?;
+        match alloc.client_status.known() {
+            Some(model::ClientStatus::Complete) => return Ok(()),
+            Some(model::ClientStatus::Running | model::ClientStatus::Pending) => {}
+            _ => break,
+        }
+        let starts = alloc.task_states.iter().flatten().filter_map(|(_, task)| task.started_at.as_deref());
+        let started_ns = starts.filter_map(api::time::parse_rfc3339).max().unwrap_or(0);
+        if passing_since(client, id, started_ns / 1_000_000_000).await >= wanted {
+            tokio::time::sleep(SETTLE).await;
+            return Ok(());
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+    let id = output::id(id, verbose);
+    Err(Failure::new(format!(
+        "Allocation {id:?} does not pass its checks after its restart; see `drover alloc checks {id}`"
+    )))
+}
