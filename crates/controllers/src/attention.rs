@@ -56,7 +56,11 @@ impl Attention {
         }
         if now.ticks_ns >= self.compare_at_ns && self.known.index() != state.index() {
             self.compare_at_ns = now.ticks_ns.saturating_add(SECOND_NS);
+            let is_first = self.known.index() == 0;
             self.note_changes(state, now.ticks_ns);
+            if is_first {
+                self.inherit_times(state, now);
+            }
         }
         let mut work = 0;
         while work < WORK_MAX && self.due.first().is_some_and(|(at_ns, _)| *at_ns <= now.ticks_ns) {
@@ -112,6 +116,16 @@ impl Attention {
             // A large job changes all the time, and each look reads all of it.
             let pause_ns = (size(state, &subject) / 100).saturating_mul(SECOND_NS).min(POLL_NS);
             self.look_at(subject, now_ns.saturating_add(pause_ns));
+        }
+    }
+
+    fn inherit_times(&mut self, state: &State, now: Now) {
+        for (subject, watch) in &mut self.watches {
+            if let Subject::Job(key) = subject
+                && let Some(job) = state.job(key)
+            {
+                watch.inherited_ns = now.wall_ns.saturating_sub(job.submit_time_ns);
+            }
         }
     }
 

@@ -20,6 +20,8 @@ const REWORD_NS: i64 = 10 * SECOND_NS;
 #[derive(Default)]
 pub(super) struct Watch {
     pub(super) due_ns: Option<i64>,
+    /// For how long a former leader may have watched this version of a job. The first look uses it up.
+    pub(super) inherited_ns: i64,
     spells: BTreeMap<Timer, Spell>,
     looked_ns: i64,
     reword_from_ns: i64,
@@ -131,8 +133,11 @@ impl Watch {
             }
             now_ns - *spell.well_since_ns.get_or_insert(now_ns) < WELL_NS
         });
+        // Readers show an evident fault already. If its time began anew, a new version could end it before it is stored.
+        let inherited_ns = std::mem::take(&mut self.inherited_ns).clamp(0, PATIENCE_NS);
+        let lasted_ns = if signs.iter().any(|sign| sign.timer == Timer::Job) { inherited_ns } else { 0 };
         for sign in signs {
-            let new = Spell { lasted_ns: 0, well_since_ns: None };
+            let new = Spell { lasted_ns, well_since_ns: None };
             self.spells.entry(sign.timer).or_insert(new).well_since_ns = None;
         }
     }
