@@ -177,7 +177,7 @@ impl NodeAgent for Service {
             else {
                 return;
             };
-            let answer = {
+            {
                 let mut inner = inner.lock().unwrap();
                 inner.sessions += 1;
                 inner.secrets.insert(hello.secret);
@@ -185,7 +185,7 @@ impl NodeAgent for Service {
                 inner.nodes.insert(node.id, node);
                 inner.to_agent = Some(to_agent.clone());
                 inner.questions.clear();
-                match inner.refuse.clone() {
+                let answer = match inner.refuse.clone() {
                     Some(refused) => ServerBody::Refused(refused),
                     None => ServerBody::Welcome(v1::Welcome {
                         root_keys: None,
@@ -204,9 +204,10 @@ impl NodeAgent for Service {
                         wants_inventory: false,
                         access: inner.acls.then(v1::SessionAccess::default),
                     }),
-                }
-            };
-            to_agent.send(Ok(server_message(answer))).await.ok();
+                };
+                // Under the lock, or a test's request could reach the agent before its welcome.
+                to_agent.try_send(Ok(server_message(answer))).ok();
+            }
             let mut sent = BTreeSet::new();
             changed.mark_changed();
             loop {
