@@ -28,7 +28,7 @@ MOUNT = 'volume_mount {\nvolume = "v"\ndestination = "/v"\npropagation_mode = "b
 # For each job, the words that the check must have for it, and its parts.
 REFUSED = {
     "mesh": (
-        "connect.gateway is not supported",
+        "connect.gateway.mesh is not supported",
         {"group": BRIDGE + 'service {\nname = "a"\nport = "80"\nconnect {\ngateway {\nmesh {}\n}\n}\n}'},
     ),
     "ipv6": (

@@ -19,7 +19,6 @@ pub mod output;
 pub mod reasons;
 pub mod secret;
 pub mod session;
-mod spelling;
 pub mod top;
 pub mod user_file;
 pub mod view;

@@ -74,7 +74,9 @@ pub(super) fn portable(job: &Value, stop: bool) -> Value {
         // Each cluster makes its own proxies from the `connect` blocks.
         if let Some(tasks) = group.get_mut("Tasks").and_then(Value::as_array_mut) {
             tasks.retain(|task| {
-                !task["Kind"].as_str().is_some_and(|kind| kind.starts_with(model::mesh::PROXY))
+                !task["Kind"].as_str().is_some_and(|kind| {
+                    kind.starts_with(model::mesh::PROXY) || kind.starts_with(model::mesh::INGRESS)
+                })
             });
         }
         if let Some(constraints) = group.get_mut("Constraints").and_then(Value::as_array_mut) {

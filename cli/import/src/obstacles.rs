@@ -99,8 +99,8 @@ pub(super) async fn of_mesh(drover: &Cluster, job: &Job) -> Result<Vec<String>, 
             .find::<Value>("/v1/consul/v1/connect/intentions/exact", &[("source", "*"), ("destination", "*")])
             .await?
             .is_some();
-    let advice = "it is in Consul's mesh, whose intentions Drover does not have; let Drover use that Consul, or write them \
-                  again with `drover intention create`, with one from '*' to '*' for the default";
+    let advice = "it is in Consul's mesh, whose intentions Drover does not have; let Drover use that Consul, or run \
+                  `drover intention copy`, or write them with `drover intention create`, with one from '*' to '*'";
     Ok(Vec::from_iter((!is_safe).then(|| advice.to_owned())))
 }
 

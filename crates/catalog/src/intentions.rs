@@ -85,8 +85,8 @@ impl<'a> Catalog<'a> {
     }
 
     fn check(&self, source: &str, destination: &str) -> Result<Value, ConsulResponse> {
-        let sees = |name| self.state.mesh_owner(name).map(self.sees_namespace);
-        if sees(destination) == Some(false) && sees(source) != Some(true) {
+        let owner = |name| self.state.mesh_owner(name).unwrap_or_default();
+        if !self.sees_call((source, owner(source)), (destination, owner(destination))) {
             return Err(ConsulResponse::text(
                 403,
                 "Permission denied: this needs read-job where one of the services runs",
@@ -121,11 +121,30 @@ impl<'a> Catalog<'a> {
         }))
     }
 
-    /// By precedence. A caller sees those that may concern a service which it sees.
+    /// A caller sees what may concern a service that it sees. Each side is a name and its namespace, which may be empty.
+    fn sees_call(&self, source: (&str, &str), destination: (&str, &str)) -> bool {
+        let sees = |(name, namespace): (&str, &str)| {
+            self.own_services.as_ref().is_some_and(|own| own.contains(&name))
+                || !namespace.is_empty() && (self.sees_namespace)(namespace)
+        };
+        let may_be_its = match &self.own_services {
+            Some(own) => destination.0 == ANY && (!own.is_empty() || self.sees_any_namespace()),
+            None => destination.1.is_empty(),
+        };
+        may_be_its || sees(source) || sees(destination)
+    }
+
+    fn sees_any_namespace(&self) -> bool {
+        self.state.namespaces("").any(|namespace| (self.sees_namespace)(&namespace.name))
+    }
+
+    /// Those that the caller sees, by precedence.
     fn ordered(&self, all: impl Iterator<Item = &'a Arc<Intention>>) -> std::vec::IntoIter<&'a Intention> {
         let is_seen = |one: &&Intention| {
-            let (from, to) = (&one.source.namespace, &one.destination.namespace);
-            to.is_empty() || (self.sees_namespace)(to) || (!from.is_empty() && (self.sees_namespace)(from))
+            self.sees_call(
+                (&one.source.name, &one.source.namespace),
+                (&one.destination.name, &one.destination.namespace),
+            )
         };
         let mut seen = Vec::from_iter(all.map(|one| &**one).filter(is_seen));
         seen.order_by_key(|one| (Reverse(one.precedence()), &one.source.name, &one.destination.name));
@@ -139,6 +158,7 @@ fn shown(one: &Intention) -> Value {
         "ID": one.id, "Description": one.description, "Meta": one.meta, "Action": one.action(), "Precedence": one.precedence(),
         "SourceNS": "default", "SourceName": one.source.name, "SourceType": "consul",
         "DestinationNS": "default", "DestinationName": one.destination.name,
+        "SourceOwner": one.source.namespace, "DestinationOwner": one.destination.namespace,
         "CreatedAt": time(one.create_time_ns), "UpdatedAt": time(one.modify_time_ns),
         "CreateIndex": one.create_index, "ModifyIndex": one.modify_index,
     })

@@ -5,6 +5,7 @@ mod agent;
 mod instance;
 pub mod intentions;
 pub mod keys;
+mod listed_tags;
 mod lists;
 mod query;
 mod routes;
@@ -17,6 +18,7 @@ use serde_json::{Value, json};
 use state::State;
 
 pub use instance::{Instance, node_address};
+pub use listed_tags::{TRAEFIK_PREFIX, listed_tags};
 pub use query::Query;
 pub use routes::Routes;
 pub use short_names::ShortNames;
@@ -28,6 +30,8 @@ pub struct Catalog<'a> {
     pub local: Option<&'a Node>,
     /// Whether the caller may see the services of a namespace.
     pub sees_namespace: &'a dyn Fn(&str) -> bool,
+    /// If the caller is a task, its group's services in the mesh. It sees the intentions about these.
+    pub own_services: Option<Vec<&'a str>>,
     /// Whether the caller may see nodes apart from their services, and their metadata.
     pub sees_nodes: bool,
     /// RPC address of the leader.

@@ -59,7 +59,7 @@ impl<'a> Catalog<'a> {
         for one in self.instances(query) {
             if query.filter.is_none() || query.admits(&self.flat_json(one))? {
                 let name = one.service.service_name.as_str();
-                let new = one.service.tags.iter().map(String::as_str).filter(|tag| seen.insert((name, *tag)));
+                let new = crate::listed_tags(self.state, one.service).filter(|tag| seen.insert((name, *tag)));
                 names.entry(name).or_default().extend(new);
             }
         }

@@ -4,9 +4,11 @@
 use catalog::{Body, Catalog, Query};
 use model::Node;
 use model::id::NodeId;
+use model::mesh::consul::Listed;
+use model::mesh::{Callers, Intention, Party};
 use model::node::{NodeEvent, NodeStatus};
 use serde_json::{Value, json};
-use state::{Command, Envelope, Outcome, Seed, State};
+use state::{Command, Envelope, Operation, Outcome, Seed, State};
 
 fn apply(state: &mut State, command: Command) {
     let outcome = state.apply(Envelope { trace: String::new(), now_ns: 1, command }).outcome;
@@ -22,17 +24,22 @@ fn register(state: &mut State, name: &str, datacenter: &str) -> NodeId {
 
 /// One field of each entry in the list that a read returns.
 fn listed(state: &State, path: &str, query: &str, field: &str) -> Value {
+    read(state, path, query).as_array().unwrap().iter().map(|entry| entry[field].clone()).collect()
+}
+
+fn read(state: &State, path: &str, query: &str) -> Value {
     let catalog = Catalog {
         state,
         local: None,
         sees_namespace: &|_| true,
         sees_nodes: true,
+        own_services: None,
         leader: String::new(),
         servers: Vec::new(),
     };
     let answer = catalog.answer(path, &Query::parse(query).unwrap()).unwrap();
-    let Body::Json(Value::Array(entries)) = &answer.body else { panic!("no list: {answer:?}") };
-    entries.iter().map(|entry| entry[field].clone()).collect()
+    let Body::Json(json) = answer.body else { panic!("no JSON: {answer:?}") };
+    json
 }
 
 #[test]
@@ -63,4 +70,38 @@ fn a_read_covers_all_datacenters_unless_it_names_one() {
 fn a_blocking_query_waits_five_minutes_by_default_and_ten_at_most() {
     let waits = ["", "wait=0s", "wait=-1s", "wait=90s", "wait=1h"];
     assert_eq!(waits.map(|query| Query::parse(query).unwrap().wait.as_secs()), [300, 300, 300, 90, 600]);
+}
+
+/// Each of six intentions is absent, denies or allows. The first four are in the order of their precedence.
+#[test]
+fn intention_check_and_the_proxy_agree() {
+    let pairs = [("web", "db"), ("*", "db"), ("web", "*"), ("*", "*"), ("shop", "*"), ("web", "cache")];
+    for choice in 0..3_usize.pow(6) {
+        let party = |name: &str| Party { name: name.into(), namespace: String::new() };
+        let actions = (0..6).map(|digit| [None, Some(false), Some(true)][choice / 3_usize.pow(digit) % 3]);
+        let put = pairs.iter().zip(actions.clone()).filter_map(|((source, destination), allows)| {
+            Some(Intention {
+                source: party(source),
+                destination: party(destination),
+                allows: allows?,
+                ..Intention::default()
+            })
+        });
+        let mut state = State::new();
+        apply(
+            &mut state,
+            Command::Operate {
+                operation: Operation::ChangeIntentions { remove: Vec::new(), put: put.collect() },
+            },
+        );
+        let matched = read(&state, "connect/intentions/match", "by=destination&name=db");
+        let listed: Vec<Listed> = serde_json::from_value(matched["db"].clone()).unwrap();
+        let callers = Callers::of("db", listed.iter().rev().map(Listed::rule), true);
+        assert_eq!(callers.allow("web"), actions.take(4).flatten().next().unwrap_or(true), "{matched}");
+        for source in ["web", "shop", "unnamed"] {
+            let checked =
+                read(&state, "connect/intentions/check", &format!("source={source}&destination=db"));
+            assert_eq!(checked["Allowed"], callers.allow(source), "{source} under {matched}");
+        }
+    }
 }

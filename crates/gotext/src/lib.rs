@@ -11,6 +11,7 @@ pub mod number;
 mod quote;
 mod redaction;
 pub mod regexp;
+pub mod spelling;
 pub mod strconv;
 mod trim;
 mod unquote;

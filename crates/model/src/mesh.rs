@@ -1,10 +1,16 @@
 //! The service mesh: its names, its intentions and its authority.
 
+pub mod consul;
+mod decision;
+mod read;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
 use crate::acl::Sealed;
+pub use decision::{Callers, Rule, deciding};
+pub use read::{LEAF, ROOTS, Read};
 
 /// The proxy's driver and command, and the start of its task's name, kind and port.
 pub const PROXY: &str = "connect-proxy";
@@ -14,7 +20,12 @@ pub const PROXY_SOCKET: &str = "mesh.sock";
 pub const SIDECAR_SUFFIX: &str = "-sidecar-proxy";
 /// Stands for every service in an intention.
 pub const ANY: &str = "*";
-pub const INTENTIONS_MAX: usize = 20_000;
+/// The start of the name and the kind of an ingress gateway's task.
+pub const INGRESS: &str = "connect-ingress";
+/// The key in the metadata of an intention that stands for what Consul decided. `intention copy` replaces only those.
+pub const FROM_CONSUL: &str = "drover-from-consul";
+pub const NOT_IN_FORCE: &str =
+    "This cluster uses Consul, whose intentions decide. Drover's take effect only when it leaves Consul.";
 
 /// Allows or denies the calls of one service to another.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,7 +53,7 @@ pub struct Party {
 }
 
 impl Intention {
-    /// Of those that match a call, the highest decides. The numbers are Consul's.
+    /// Consul's number for the order of [`deciding`], by which lists are sorted.
     pub fn precedence(&self) -> u8 {
         5 + 3 * u8::from(self.destination.name != ANY) + u8::from(self.source.name != ANY)
     }
@@ -96,8 +107,18 @@ pub fn is_name(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
 }
 
+/// True for what can be the source or the destination of an intention.
+pub fn is_party(name: &str) -> bool {
+    name == ANY || (is_name(name) && !name.contains(char::is_uppercase))
+}
+
 /// The service that a certificate's URI names, in whichever datacenter.
 pub fn service_of<'a>(uri: &'a str, trust_domain: &str) -> Option<&'a str> {
+    datacenter_and_service_of(uri, trust_domain).map(|(_, service)| service)
+}
+
+pub fn datacenter_and_service_of<'a>(uri: &'a str, trust_domain: &str) -> Option<(&'a str, &'a str)> {
     let rest = uri.strip_prefix("spiffe://")?.strip_prefix(trust_domain)?.strip_prefix("/ns/default/dc/")?;
-    rest.split_once('/')?.1.strip_prefix("svc/").filter(|name| is_name(name))
+    let (datacenter, rest) = rest.split_once('/')?;
+    Some((datacenter, rest.strip_prefix("svc/").filter(|name| is_name(name))?))
 }

@@ -114,7 +114,9 @@ pub enum Refusal {
     #[error(transparent)]
     Machine(#[from] model::machine::MachineRefusal),
     #[error(
-        "the service {name:?} in the mesh belongs to another namespace, while a job or an intention has that name"
+        "the service {name:?} in the mesh belongs to another namespace, while a job or an intention has that name. \
+         All namespaces share the mesh's names, so write it as \"{name}-${{NOMAD_NAMESPACE}}\" in the service and in its \
+         upstreams. If only an intention has it, delete that, and create it again after this job"
     )]
     MeshNameIsTaken { name: String },
     #[error("the node has no such copy; a copy gets a new id each time that it starts")]

@@ -4,6 +4,7 @@
 //! itself are in `model::job::validate` and are called from here. Sentinel policies come last; see `policies`.
 
 pub(crate) mod agent_keys;
+pub(crate) mod services;
 pub(crate) mod stopping;
 
 use acl::{Capability, Right, Scope};
@@ -69,6 +70,7 @@ impl Jobs<'_> {
         caller.may_submit(&job, Capability::RegisterJob, request.policy_override)?;
         caller.may_mount(&job)?;
         stopping::may_protect(&self.app.state(), caller, &job)?;
+        services::may_take_names(&self.app.state(), caller, &job)?;
         self.app.access().accepts_jobs_from(caller)?;
         caller.accessor_id().clone_into(&mut job.nomad_token_id);
         job.origin = self.origin(caller, Cause::Run);
@@ -87,6 +89,7 @@ impl Jobs<'_> {
         warnings.extend(too_large);
         warnings.extend(self.dependency_warnings(caller, &job));
         warnings.extend(self.keeps_the_broken(&job));
+        warnings.extend(self.app.mesh().upstream_warnings(caller, &job));
         if job.multiregion.is_none() {
             warnings.extend(self.region_warnings(&job));
         }
@@ -217,7 +220,7 @@ impl Jobs<'_> {
         if region_is_empty {
             job.region.clear();
         }
-        job.use_own_proxies();
+        self.use_own_proxies(&mut job);
         if let Some(text) = job.incomplete() {
             return Err(ApiError::Refused(text));
         }
@@ -261,7 +264,7 @@ impl Jobs<'_> {
             return Err(no_path());
         }
         job.region.clone_from(region);
-        job.use_own_proxies();
+        self.use_own_proxies(job);
         if let Some(text) = job.incomplete() {
             return Err(ApiError::Refused(text));
         }
@@ -273,6 +276,11 @@ impl Jobs<'_> {
         job.add_implied_constraints();
         agent_keys::constrain(job);
         Ok(())
+    }
+
+    fn use_own_proxies(self, job: &mut Job) {
+        let stored = job.mesh_services().next().and_then(|_| self.app.state().job(&job.key()).cloned());
+        job.use_own_proxies(stored.as_deref());
     }
 
     fn faults(self, caller: &Caller, job: &Job) -> Vec<String> {
@@ -287,6 +295,7 @@ impl Jobs<'_> {
             if is_user || is_misspelt() { self.namespace_and_pool_faults(job) } else { Vec::new() };
         lines.extend(self.own_faults(job, is_user));
         lines.extend(agent_keys::faults(job));
+        lines.extend(services::faults(job));
         let stored = if is_user { self.app.state().job(&job.key()).cloned() } else { None };
         lines.extend(job.missing_braces(stored.as_deref()));
         if stored.is_none() {
@@ -323,6 +332,7 @@ impl Jobs<'_> {
         let mut warnings = job.warnings(self.oversubscribes());
         warnings.extend(former_version_warning(job, runtime::COMPAT_VERSION));
         warnings.extend(api::ingress::warnings(job));
+        warnings.extend(services::warnings(job, self.app.mesh().is_consuls()));
         warnings.extend(stopping::cut_timeouts(&self.app.state(), job));
         warnings
     }

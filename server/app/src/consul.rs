@@ -92,10 +92,14 @@ impl App {
     }
 }
 
-/// The leader's task. It runs until the cluster has taken a Consul or has a job.
+/// The leader's task. It runs until the cluster has taken a Consul or has a job, and then prepares the mesh for leaving.
 pub(crate) async fn look(app: Arc<App>) {
     while app.may_take_consul() {
         app.take_found_consul().await;
+        tokio::time::sleep(EVERY).await;
+    }
+    app.mesh().warn_of_idle_intentions();
+    while app.mesh().is_consuls() && app.mesh().close().await.is_err() {
         tokio::time::sleep(EVERY).await;
     }
 }

@@ -54,6 +54,7 @@ impl App {
 
     /// Registers a node on this server, which must be the leader.
     pub async fn register_node_here(&self, node: Node) -> Result<u64, CommandError> {
+        self.mesh().before_node_changes(&node).await?;
         let command = Command::RegisterNode { node: Box::new(node), seed: self.seed() };
         let committed = self.propose(command).await?;
         match committed.outcome {

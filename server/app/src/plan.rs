@@ -69,10 +69,16 @@ impl Jobs<'_> {
         let mut job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
         job.forced_ns = self.forced_time(&job, request.force);
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
+        crate::admission::services::may_take_names(&self.app.state(), caller, &job)?;
         let failed = self.app.policies().judge_plan(caller, &job, request.policy_override).await?;
-        let warnings =
-            [self.warnings(&job), failed, self.dependency_warnings(caller, &job), self.region_warnings(&job)]
-                .concat();
+        let warnings = [
+            self.warnings(&job),
+            failed,
+            self.dependency_warnings(caller, &job),
+            self.app.mesh().upstream_warnings(caller, &job),
+            self.region_warnings(&job),
+        ]
+        .concat();
         let turn = self.app.long_work.turn(&caller.team()).await;
         let eval = self.new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
         let context = Context { now_ns: self.app.clock.now_ns(), seed: self.app.seed() };

@@ -1,10 +1,11 @@
-//! The `request` object of an audit line. Of a body it takes only a job's id and namespace.
+//! The `request` object of an audit line. Of a body it takes only a job's id and namespace, and what an intention says.
 
 use api::jobs::RegisterRequest;
 use serde_json::{Value, json};
 use state::State;
 
 use super::mask;
+use crate::http::handlers::consul::audited_intentions;
 use crate::http::path_parameter;
 use crate::http::pipeline::job_names::JobNames;
 use crate::http::pipeline::strangers;
@@ -43,6 +44,11 @@ pub(super) fn describe(
     }
     if let Some(job) = job {
         event["job"]["id"] = short(&job).into();
+    }
+    if strangers::may_decode(request, sender)
+        && let Some(intentions) = audited_intentions(request, path, state)
+    {
+        event["intentions"] = intentions;
     }
     if path.starts_with("/v1/client/allocation/") && path.ends_with("/exec") {
         let command: Vec<String> =

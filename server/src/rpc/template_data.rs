@@ -218,7 +218,7 @@ fn digest(app: &App, state: &State, node: NodeId, rights: &Rights, question: &Da
         }
         Some(About::Mesh(path)) => {
             let alloc = asker(state, node, question).map(|alloc| &**alloc);
-            mesh::Question { app, state, rights, alloc, path }.digest(&mut hasher);
+            mesh::Question { app, state, rights, alloc, node, path }.digest(&mut hasher);
         }
         Some(About::Routes(list)) => routes::digest(state, rights, list, &mut hasher),
         Some(About::ShortNames(_)) => app.short_names.of(state, namespace).digest.hash(&mut hasher),
@@ -278,7 +278,7 @@ async fn run_query(
         }
         Some(About::Mesh(path)) => {
             let alloc = asker(state, node, question).map(|alloc| &**alloc);
-            match Box::pin(mesh::Question { app, state, rights, alloc, path }.answer()).await {
+            match Box::pin(mesh::Question { app, state, rights, alloc, node, path }.answer()).await {
                 Ok(json) => result.json = json,
                 Err(why) => result.error = why,
             }

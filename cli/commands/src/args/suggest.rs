@@ -2,7 +2,7 @@
 
 use super::{Found, PROGRAM, help};
 use crate::definition::Command;
-use crate::spelling::closest;
+use gotext::spelling::closest;
 use strsim::osa_distance;
 
 /// More commands than this are no help as a suggestion.

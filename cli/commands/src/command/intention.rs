@@ -1,5 +1,7 @@
 //! `intention`: say which services of the mesh may call each other.
 
+mod copy;
+
 use serde_json::{Value, json};
 
 use crate::args::{General, GeneralArgs};
@@ -22,6 +24,8 @@ flags! {
         deny: bool,
         /// Why the intention exists
         description: Option<String> = value("text"),
+        /// The namespace that has the source, or will have it. For a new name, the default is that of the destination
+        source_namespace: Option<String> = value("name"),
         source: String = argument(),
         destination: String = argument(),
     }
@@ -54,6 +58,12 @@ pub(super) fn command() -> Command {
             "Say whether one service can call another, and exit with 2 if not",
             check,
         )),
+        Command::new(
+            "copy",
+            "Copy the intentions of the Consul at CONSUL_HTTP_ADDR, with CONSUL_HTTP_TOKEN",
+            copy::run,
+        )
+        .arity(Arity::none()),
         on_pair(Command::new("create", "Create or replace an intention", create)),
         on_pair(Command::new("delete", "Delete an intention", delete)),
         Command::new("list", "List the intentions by precedence", list).arity(Arity::none()),
@@ -69,10 +79,12 @@ async fn create(args: &Create, console: Console) -> Result<u8, Failure> {
         if args.deny { "deny" } else { "allow" },
         [("source", &*args.source), ("destination", &args.destination)],
     );
-    let body = json!({ "Action": action, "Description": args.description });
+    let body =
+        json!({ "Action": action, "Description": args.description, "SourceOwner": args.source_namespace });
     let written = client(&args.general)?.put::<_, Value>(EXACT, &query, &body).await;
     written.map_err(|e| Failure::because("Error writing the intention", &e))?;
     console.line(format!("Created: {} => {} ({action})", args.source, args.destination));
+    warn_if_idle(&args.general, console).await?;
     Ok(0)
 }
 
@@ -81,6 +93,7 @@ async fn delete(args: &Pair, console: Console) -> Result<u8, Failure> {
     client.get::<Value>(EXACT, &args.query()).await.map_err(failed)?;
     client.delete::<Value>(EXACT, &args.query()).await.map_err(failed)?;
     console.line(format!("Deleted: {} => {}", args.source, args.destination));
+    warn_if_idle(&args.general, console).await?;
     Ok(0)
 }
 
@@ -103,9 +116,20 @@ async fn check(args: &Pair, console: Console) -> Result<u8, Failure> {
 async fn list(args: &GeneralArgs, console: Console) -> Result<u8, Failure> {
     let listed = client(&args.general)?.get::<Vec<Value>>(PATH, &[]).await;
     let (all, _) = listed.map_err(|e| Failure::because("Error listing the intentions", &e))?;
-    let mut rows = vec![["Source", "Destination", "Action", "Description"]];
-    let fields = ["SourceName", "DestinationName", "Action", "Description"];
+    let mut rows =
+        vec![["Source", "Destination", "Action", "Description", "Source Namespace", "Destination Namespace"]];
+    let fields =
+        ["SourceName", "DestinationName", "Action", "Description", "SourceOwner", "DestinationOwner"];
     rows.extend(all.iter().map(|one| fields.map(|field| one[field].as_str().unwrap_or_default())));
     console.line(if all.is_empty() { "No intentions found".to_owned() } else { output::list(&rows) });
+    warn_if_idle(&args.general, console).await?;
     Ok(0)
+}
+
+async fn warn_if_idle(general: &General, console: Console) -> Result<(), Failure> {
+    let authority = client(general)?.get::<Value>("/v1/consul/v1/connect/ca/configuration", &[]).await;
+    if authority.is_ok_and(|(authority, _)| authority["Provider"] == "consul") {
+        console.error(model::mesh::NOT_IN_FORCE);
+    }
+    Ok(())
 }

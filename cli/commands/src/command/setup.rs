@@ -2,7 +2,7 @@
 //!
 //! The objects in Consul and Vault have the names that Nomad gives them.
 
-mod consul;
+pub(super) mod consul;
 mod ingress;
 mod vault;
 

@@ -7,9 +7,9 @@ use super::{even, long_enough, may_reject_prefix};
 use crate::console::Failure;
 use crate::http::{ApiClient, HttpError};
 use crate::output::list;
-use crate::spelling::closest;
 use crate::view;
 use api::nodes::NodeStub;
+use gotext::spelling::closest;
 use std::io::IsTerminal;
 
 /// For the help of commands that take a node.

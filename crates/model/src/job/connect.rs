@@ -5,9 +5,9 @@ use super::{RequestedDevice, VolumeMount, WorkloadIdentity};
 use crate::wire::{Dict, Free, List, Ns, wire};
 
 wire! {
-    /// A service's part in the service mesh. Gateways and the transparent proxy are refused.
+    /// A service's part in the service mesh. The transparent proxy is refused.
     Connect {
-        /// Not supported. Makes the service a gateway of the mesh.
+        /// Makes the service a gateway of the mesh.
         "Gateway" gateway: Option<Gateway>,
         /// True if the task joins the mesh by itself, without a proxy.
         "Native" native: bool,

@@ -3,30 +3,30 @@
 use crate::wire::{Dict, Free, List, Map, Ns, wire};
 
 wire! {
-    /// A gateway of Consul's service mesh. Drover refuses to register a job that has one.
+    /// A gateway of the service mesh. Drover runs ingress gateways for TCP.
     Gateway {
         /// Makes it a gateway for traffic into the mesh.
         "Ingress" ingress: Option<Ingress>,
-        /// Makes it a gateway between datacenters.
+        /// Not supported. Makes it a gateway between datacenters.
         "Mesh" mesh: Option<Mesh>,
         /// The settings of the gateway's proxy.
         "Proxy" proxy: Option<GatewayProxy>,
-        /// Makes it a gateway for traffic out of the mesh.
+        /// Not supported. Makes it a gateway for traffic out of the mesh.
         "Terminating" terminating: Option<Terminating>,
     }
     /// A mesh gateway, which has no settings.
     Mesh as "GatewayMesh" {}
     /// The settings of a gateway's proxy.
     GatewayProxy {
-        /// Options that are passed to the proxy.
+        /// Options for Envoy. Only `envoy_prometheus_bind_addr` has an effect.
         "Config" config: Free,
-        /// How long a connection to an upstream may take.
+        /// How long a connection to an upstream may take. It has no effect.
         "ConnectTimeout" connect_timeout: Option<Ns>,
-        /// How the proxy resolves host names.
+        /// How the proxy resolves host names. It has no effect.
         "EnvoyDNSDiscoveryType" envoy_dns_discovery_type: String,
         /// Further addresses on which the proxy listens, by name.
         "EnvoyGatewayBindAddresses" envoy_gateway_bind_addresses: Map<BindAddress>,
-        /// If true, the proxy also listens on the service's tagged addresses.
+        /// Not supported. If true, the proxy also listens on the service's tagged addresses.
         "EnvoyGatewayBindTaggedAddresses" envoy_gateway_bind_tagged_addresses: bool,
         /// If true, the proxy does not listen on the service's own address.
         "EnvoyGatewayNoDefaultBind" envoy_gateway_no_default_bind: bool,
@@ -35,44 +35,44 @@ wire! {
     BindAddress as "GatewayBindAddress" {
         /// The IP address.
         "Address" address: String,
-        /// The name of the listener.
+        /// The name of the address.
         "Name" name: String,
-        /// The number of the port.
+        /// It has no effect, because each listener has its own port.
         "Port" port: i64,
     }
     /// A gateway for traffic into the mesh.
     Ingress as "IngressGateway" {
         /// The ports on which it listens.
         "Listeners" listeners: List<Listener>,
-        /// The TLS settings of all listeners.
+        /// Not supported. The TLS settings of all listeners.
         "TLS" tls: Option<GatewayTls>,
     }
     /// A port of an ingress gateway.
     Listener as "IngressListener" {
         /// The number of the port.
         "Port" port: i64,
-        /// `tcp`, `http`, `http2` or `grpc`.
+        /// Only `tcp` is supported, which is the default.
         "Protocol" protocol: String,
         /// The services behind the port.
         "Services" services: List<IngressService>,
     }
     /// A service behind an ingress gateway.
     IngressService {
-        /// The host names that lead to the service.
+        /// Not supported. The host names that lead to the service.
         "Hosts" hosts: List<String>,
-        /// The most requests in progress.
+        /// Not supported. The most requests in progress.
         "MaxConcurrentRequests" max_concurrent_requests: Option<u32>,
-        /// The most open connections.
+        /// Not supported. The most open connections.
         "MaxConnections" max_connections: Option<u32>,
-        /// The most requests that wait for a connection.
+        /// Not supported. The most requests that wait for a connection.
         "MaxPendingRequests" max_pending_requests: Option<u32>,
         /// The name of the service.
         "Name" name: String,
-        /// Changes to the headers of requests.
+        /// Not supported. Changes to the headers of requests.
         "RequestHeaders" request_headers: Option<HeaderModifiers>,
-        /// Changes to the headers of responses.
+        /// Not supported. Changes to the headers of responses.
         "ResponseHeaders" response_headers: Option<HeaderModifiers>,
-        /// The TLS settings for this service.
+        /// Not supported. The TLS settings for this service.
         "TLS" tls: Option<GatewayTls>,
     }
     /// Changes that a gateway makes to HTTP headers.

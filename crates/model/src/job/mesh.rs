@@ -2,6 +2,7 @@
 
 mod exposed;
 mod gateway;
+mod ingress;
 mod members;
 mod names;
 mod own_proxy;
@@ -12,38 +13,48 @@ use sorting::Inserted;
 
 use super::connect::SidecarTask;
 use super::{
-    Constraint, LogConfig, NetworkAsk, PortAsk, Resources, Task, TaskGroup, TaskLifecycle, WorkloadIdentity,
+    Constraint, LogConfig, NetworkAsk, PortAsk, Resources, Service, Task, TaskGroup, TaskLifecycle,
+    WorkloadIdentity,
 };
 use crate::job::LifecycleHook;
 use crate::job::defaults::{DEFAULT_KILL_TIMEOUT_NS, DEFAULT_PORT_NETWORK, SECOND_NS};
 use crate::mesh::PROXY;
 use crate::wire::{Free, Ns};
 
+/// What a proxy's name gets if another task has it.
+const SECOND_NAME: &str = "-mesh";
+
 impl TaskGroup {
+    /// The task that Nomad makes for a service with a sidecar or a gateway.
+    fn envoy_of(&self, service: &Service) -> Task {
+        let mut task = match service.gateway() {
+            Some(gateway) => envoy(gateway.prefix(), &service.name, "${meta.connect.gateway_image}", self),
+            None => Task {
+                lifecycle: Some(TaskLifecycle { hook: LifecycleHook::Prestart, sidecar: true }),
+                ..envoy(PROXY, &service.name, "${meta.connect.sidecar_image}", self)
+            },
+        };
+        if let Some(changes) = service.sidecar_task() {
+            apply(&mut task, changes.clone());
+        }
+        task
+    }
+
     /// Adds the sidecar and its port for every service that has one, unless they are there already.
     pub(super) fn add_sidecars(&mut self) {
         if self.services.iter().all(|service| service.connect.is_none()) {
             return;
         }
-        let services: Vec<_> = self
-            .services
-            .iter()
-            .filter_map(|service| {
-                let connect = service.connect.as_ref()?;
-                let port = service.sidecar_port()?;
-                Some((service.name.clone(), connect.sidecar_task.clone(), port))
-            })
-            .collect();
         // A sidecar needs exactly one group network. Validation reports other cases.
         let alone = self.networks.len() == 1;
         let mut present = Present::of(self);
         let mut names: BTreeSet<_> = self.tasks.iter().map(|task| task.name.clone()).inserted();
-        for (service, changes, port) in services.into_iter().filter(|_| alone) {
-            let kind = format!("{PROXY}:{service}");
-            if present.kinds.insert(kind) {
-                let mut task = sidecar(&service, changes, self);
+        for service in self.services.iter().filter(|_| alone) {
+            let Some(port) = service.sidecar_port() else { continue };
+            if present.kinds.insert(format!("{PROXY}:{}", service.name)) {
+                let mut task = self.envoy_of(service);
                 if !names.insert(task.name.clone()) {
-                    task.name += "-mesh";
+                    task.name += SECOND_NAME;
                 }
                 self.tasks.push(task);
             }
@@ -106,17 +117,6 @@ impl Present {
             network.dynamic_ports.push(PortAsk { label, to: -1, host_network, ..PortAsk::default() });
         }
     }
-}
-
-fn sidecar(service: &str, changes: Option<SidecarTask>, group: &TaskGroup) -> Task {
-    let mut task = Task {
-        lifecycle: Some(TaskLifecycle { hook: LifecycleHook::Prestart, sidecar: true }),
-        ..envoy(PROXY, service, "${meta.connect.sidecar_image}", group)
-    };
-    if let Some(changes) = changes {
-        apply(&mut task, changes);
-    }
-    task
 }
 
 /// An Envoy task for the role that `prefix` names.

@@ -8,7 +8,8 @@ use model::wire::List;
 #[test]
 fn only_the_mesh_and_partitions_need_consul() {
     let plain = Service { name: "web".into(), provider: "consul".into(), ..Service::default() };
-    let gateway = Connect { gateway: Some(Default::default()), ..Connect::default() };
+    let gateway = model::job::gateway::Gateway { mesh: Some(Default::default()), ..Default::default() };
+    let gateway = Connect { gateway: Some(gateway), ..Connect::default() };
     let meshed = Service { name: "api".into(), connect: Some(gateway), ..plain.clone() };
     let consul = Consul { partition: "east".into(), ..Consul::default() };
     let task = Task { name: "t".into(), consul: Some(consul), ..Task::default() };
@@ -21,7 +22,7 @@ fn only_the_mesh_and_partitions_need_consul() {
     assert_eq!(
         needs,
         [
-            "group \"g\": service \"api\": connect.gateway is not supported",
+            "group \"g\": service \"api\": connect.gateway.mesh is not supported",
             "group \"g\": task \"t\": consul partition \"east\" needs Consul, which is not configured",
         ]
     );

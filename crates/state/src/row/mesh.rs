@@ -37,7 +37,7 @@ impl State {
         let mesh = Arc::make_mut(&mut self.mesh);
         match str::from_utf8(&key.bytes[1..]).map_err(|_| RowError::UnknownKey(key.clone()))? {
             "" => mesh.authority = Some(Arc::new(read(key, value)?)),
-            name => mesh.intentions.put(name, Arc::new(read(key, value)?)),
+            name => mesh.set_intention(name, Some(Arc::new(read(key, value)?))),
         }
         Ok(())
     }

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use imbl::{OrdMap, OrdSet};
 use model::ServiceRegistration;
-use model::mesh::{ANY, Authority, Intention, SIDECAR_SUFFIX};
+use model::mesh::{Authority, Intention, Party, SIDECAR_SUFFIX, deciding};
 
+use crate::table::job_links::note_in;
 use crate::table::named::Named;
 use crate::{Refusal, State};
 
@@ -13,6 +15,26 @@ pub(crate) struct Mesh {
     pub(crate) authority: Option<Arc<Authority>>,
     /// By [`intention_key`].
     pub(crate) intentions: Named<Intention>,
+    /// For each name that intentions hold for a namespace, the keys of those.
+    holders: OrdMap<String, OrdSet<String>>,
+}
+
+impl Mesh {
+    /// Stores an intention, or with `None` removes it.
+    pub(crate) fn set_intention(&mut self, key: &str, new: Option<Arc<Intention>>) {
+        for (intention, present) in [(&self.intentions.remove(key), false), (&new, true)] {
+            for party in intention.iter().flat_map(|intention| held_by(intention)) {
+                note_in(&mut self.holders, party.name.clone(), &key.to_owned(), present);
+            }
+        }
+        if let Some(new) = new {
+            self.intentions.put(key, new);
+        }
+    }
+}
+
+fn held_by(intention: &Intention) -> impl Iterator<Item = &Party> {
+    [&intention.source, &intention.destination].into_iter().filter(|party| !party.namespace.is_empty())
 }
 
 pub(crate) fn intention_key(source: &str, destination: &str) -> String {
@@ -41,8 +63,7 @@ impl State {
 
     /// The one that decides about a call. Without one, the call is allowed.
     pub fn deciding_intention(&self, source: &str, destination: &str) -> Option<&Arc<Intention>> {
-        let by_precedence = [(source, destination), (ANY, destination), (source, ANY), (ANY, ANY)];
-        by_precedence.into_iter().find_map(|(source, destination)| self.intention(source, destination))
+        deciding(source, destination, |source, destination| self.intention(source, destination))
     }
 
     /// The sidecars and native instances that take a service's calls.
@@ -50,6 +71,20 @@ impl State {
         let of_sidecars = format!("{name}{SIDECAR_SUFFIX}");
         let named = self.services_everywhere(name).chain(self.services_everywhere(&of_sidecars));
         named.filter(|one| one.entrance().is_some_and(|(service, _)| service == name)).collect()
+    }
+
+    /// The names in the mesh that jobs have, each with its namespace.
+    pub fn mesh_names(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.jobs
+            .links
+            .mesh_names
+            .iter()
+            .filter_map(|(name, jobs)| Some((name.as_str(), jobs.get_min()?.namespace())))
+    }
+
+    /// True if a job or a running instance has this name in the mesh.
+    pub fn has_mesh_service(&self, name: &str) -> bool {
+        self.jobs.links.mesh_names.contains_key(name) || !self.mesh_instances(name).is_empty()
     }
 
     /// Refuses a job that has a name of another namespace.
@@ -63,8 +98,8 @@ impl State {
     pub fn mesh_owner(&self, name: &str) -> Option<&str> {
         let of_job = self.jobs.links.mesh_names.get(name).and_then(|jobs| Some(jobs.get_min()?.namespace()));
         of_job.or_else(|| Some(&self.mesh_instances(name).first()?.namespace)).or_else(|| {
-            let mut parties = self.intentions().flat_map(|one| [&one.source, &one.destination]);
-            Some(&parties.find(|party| party.name == name && !party.namespace.is_empty())?.namespace)
+            let holder = self.mesh.intentions.get(self.mesh.holders.get(name)?.get_min()?)?;
+            Some(&held_by(holder).find(|party| party.name == name)?.namespace)
         })
     }
 }

@@ -123,7 +123,12 @@ impl JobLinks {
     }
 }
 
-fn note_in<K: Ord + Clone>(index: &mut OrdMap<K, OrdSet<JobKey>>, under: K, key: &JobKey, present: bool) {
+pub(crate) fn note_in<K: Ord + Clone, V: Ord + Clone>(
+    index: &mut OrdMap<K, OrdSet<V>>,
+    under: K,
+    key: &V,
+    present: bool,
+) {
     let keys = index.entry(under.clone()).or_default();
     if present {
         keys.insert(key.clone());

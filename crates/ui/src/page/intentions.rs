@@ -14,12 +14,15 @@ pub(crate) const URL: &str = "/ui/intentions";
 
 pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     let all: Vec<Value> = cx.ask(Call::get(API))?;
+    let authority: Value = cx.ask(Call::get("/v1/consul/v1/connect/ca/configuration"))?;
     let mut table = Table::new("intentions", &all, |one: &Value| format!("{URL}#{}", text_of(&one["ID"])));
     for (heading, field) in [
         ("Source", "SourceName"),
         ("Destination", "DestinationName"),
         ("Action", "Action"),
         ("Description", "Description"),
+        ("Source namespace", "SourceOwner"),
+        ("Destination namespace", "DestinationOwner"),
     ] {
         table = table.column(heading, move |one| html! { (text_of(&one[field])) });
     }
@@ -36,6 +39,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
         div.actions { button.primary { "Save intention" } }
     };
     Ok(Page::new("Intentions").without_updates().body(html! {
+        @if authority["Provider"] == "consul" { p { strong { (model::mesh::NOT_IN_FORCE) } } }
         p { "The first intention that matches a call decides. Without one, the call is allowed." }
         (card("By precedence", table.render(cx)))
         section.card.narrow { (form::post(cx, "intention-save", &[], fields)) }

@@ -9,6 +9,10 @@ use crate::error::ApiError;
 impl From<Refusal> for ApiError {
     fn from(refusal: Refusal) -> Self {
         let full = refusal.to_string();
+        // Nomad has no such refusal, so no client expects its status 500.
+        if matches!(refusal, MeshNameIsTaken { .. }) {
+            return ApiError::BadRequest(full);
+        }
         let code = code_of(&refusal);
         let error = match source_and_brief(refusal) {
             Some((source, brief)) => Guarded::new([source], full, brief.to_owned()).into(),

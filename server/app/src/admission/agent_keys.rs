@@ -1,4 +1,4 @@
-//! What admission says about the keys of `meta` that ask the agent for something.
+//! What admission says about the keys that only agents of 0.5 follow: two in `meta`, and gateways.
 
 use std::num::NonZeroU16;
 
@@ -9,7 +9,10 @@ use proto::{API_PORT_KEY, GATE_PORTS_KEY};
 /// One such key that the group or a task of it has.
 pub(crate) fn used_by(group: &TaskGroup) -> Option<&'static str> {
     let has_api_port = group.tasks.iter().any(|task| task.meta.contains_key(API_PORT_KEY));
-    has_api_port.then_some(API_PORT_KEY).or(group.meta.contains_key(GATE_PORTS_KEY).then_some(GATE_PORTS_KEY))
+    has_api_port
+        .then_some(API_PORT_KEY)
+        .or(group.meta.contains_key(GATE_PORTS_KEY).then_some(GATE_PORTS_KEY))
+        .or_else(|| group.services.iter().find_map(|service| service.gateway()).map(|_| "connect.gateway"))
 }
 
 pub(super) fn faults(job: &Job) -> Vec<String> {
@@ -22,11 +25,12 @@ pub(super) fn faults(job: &Job) -> Vec<String> {
         if group.meta.get(GATE_PORTS_KEY).is_some_and(|value| value != "true" && value != "false") {
             faults.push(format!("meta.{GATE_PORTS_KEY} of group {:?} must be true or false", group.name));
         }
-        let has_network = group.networks.iter().any(|network| !matches!(network.mode.as_str(), "" | "host"));
         for task in &group.tasks {
             let why = match task.meta.get(API_PORT_KEY) {
                 Some(port) if port.parse::<NonZeroU16>().is_err() => "must be a number from 1 to 65535",
-                Some(_) if !has_network => "needs a network of the group's own, such as mode = \"bridge\"",
+                Some(_) if !group.has_own_network() => {
+                    "needs a network of the group's own, such as mode = \"bridge\""
+                }
                 _ => continue,
             };
             faults.push(format!("meta.{API_PORT_KEY} of task {:?} {why}", task.name));

@@ -35,7 +35,7 @@ impl Mesh<'_> {
                 self.rotate(false).await?;
             }
         } else {
-            let target = format!("/v1/consul/v1/{}", super::ROOTS);
+            let target = format!("/v1/consul/v1/{}", model::mesh::ROOTS);
             self.app
                 .forward_to_leader(&Request::new(
                     http::Method::GET,

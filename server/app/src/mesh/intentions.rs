@@ -4,16 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use acl::{Capability, Right};
-use model::mesh::{ANY, INTENTIONS_MAX, Intention, is_name};
+use model::mesh::{ANY, Intention, is_party};
 use state::{Operation, State};
 
+use super::leaving_consul::is_stand_in;
 use crate::Mesh;
 use crate::error::ApiError;
 use crate::jobs::namespace_or_default;
 use crate::message::Request;
 
-/// The sources of one destination. Each change sends them all to each of its proxies.
-const SOURCES_MAX: usize = 1_000;
 /// Bytes of a description and the metadata together.
 const TEXT_MAX: usize = 4 << 10;
 
@@ -21,7 +20,7 @@ const TEXT_MAX: usize = 4 << 10;
 #[derive(Default)]
 pub struct Change {
     pub remove: Vec<Arc<Intention>>,
-    /// None may have the names of one that stays.
+    /// All have one destination, and none may have the names of one that stays.
     pub put: Vec<Intention>,
 }
 
@@ -39,28 +38,65 @@ impl Mesh<'_> {
         let _alone = self.app.changing_mesh.lock().await;
         self.app.catch_up().await?;
         let state = self.app.state();
-        let Change { remove, mut put } = decide(&state)?;
-        for old in &remove {
+        let mut change = decide(&state)?;
+        for old in &change.remove {
             may_write(request, &old.destination.namespace)?;
         }
-        let names = |one: &Intention| (one.source.name.clone(), one.destination.name.clone());
-        let (remove, mut seen) = (Vec::from_iter(remove.iter().map(|old| names(old))), BTreeSet::new());
-        check_counts(&state, &remove, &put)?;
-        for new in &mut put {
+        let destination = change.put.first().map(|new| namespace_of(&state, request, &new.destination.name));
+        for new in &mut change.put {
             check(new)?;
-            new.destination.namespace = namespace_of(&state, request, &new.destination.name).to_owned();
+            destination.unwrap_or_default().clone_into(&mut new.destination.namespace);
             may_write(request, &new.destination.namespace)?;
+        }
+        super::limits::check(&state, &change, request.caller.rights.is_management())?;
+        let names = |one: &Intention| (one.source.name.clone(), one.destination.name.clone());
+        let (remove, mut put) = (Vec::from_iter(change.remove.iter().map(|old| names(old))), change.put);
+        let mut seen = BTreeSet::new();
+        for new in &mut put {
+            new.source.namespace = self.source_owner(&state, request, new)?.to_owned();
             let pair = names(new);
-            if (state.intention(&pair.0, &pair.1).is_some() && !remove.contains(&pair))
-                || !seen.insert(pair.clone())
-            {
+            let exists = state.intention(&pair.0, &pair.1).is_some_and(|old| !is_stand_in(old));
+            if (exists && !remove.contains(&pair)) || !seen.insert(pair.clone()) {
                 return Err(ApiError::BadRequest(format!(
                     "duplicate intention found: {} => {}",
                     pair.0, pair.1
                 )));
             }
         }
+        let default = (ANY.to_owned(), ANY.to_owned());
+        if self.is_consuls() && remove.contains(&default) && !seen.contains(&default) {
+            put.push(self.stand_in());
+        }
         self.app.operate(Operation::ChangeIntentions { remove, put }).await.map(drop)
+    }
+
+    /// An allow holds a free source's name, or any team could become the allowed caller. Empty for no namespace.
+    fn source_owner<'a>(
+        self,
+        state: &'a State,
+        request: &'a Request,
+        new: &'a Intention,
+    ) -> Result<&'a str, ApiError> {
+        let (name, named, of_destination) =
+            (&new.source.name, new.source.namespace.as_str(), new.destination.namespace.as_str());
+        let owner = match name.as_str() {
+            ANY => Some(""),
+            same if same == new.destination.name => Some(of_destination),
+            other => state.mesh_owner(other),
+        };
+        match (owner, named) {
+            (Some(owner), _) if named.is_empty() || named == owner => Ok(owner),
+            (Some(_), _) => Err(ApiError::BadRequest(format!(
+                "the source {name:?} cannot be held for {named:?}, because it is * or another namespace has it"
+            ))),
+            (None, "") if !new.allows || !self.app.acls_enabled() => Ok(""),
+            (None, "") if of_destination.is_empty() => Ok(namespace_of(state, request, name)),
+            (None, "") => Ok(of_destination),
+            (None, _) if state.has_namespace(named) => Ok(named),
+            (None, _) => {
+                Err(ApiError::BadRequest(format!("the source's namespace {named:?} does not exist")))
+            }
+        }
     }
 }
 
@@ -83,8 +119,7 @@ fn may_write(request: &Request, namespace: &str) -> Result<(), ApiError> {
 }
 
 fn check(new: &Intention) -> Result<(), ApiError> {
-    let is_valid = |name: &str| name == ANY || (is_name(name) && !name.contains(char::is_uppercase));
-    if let Some(name) = [&new.source.name, &new.destination.name].into_iter().find(|name| !is_valid(name)) {
+    if let Some(name) = [&new.source.name, &new.destination.name].into_iter().find(|name| !is_party(name)) {
         return Err(ApiError::BadRequest(format!(
             "{name:?} is neither the name of a service, in lower case, nor * alone"
         )));
@@ -94,20 +129,6 @@ fn check(new: &Intention) -> Result<(), ApiError> {
     {
         return Err(ApiError::BadRequest(format!(
             "the description and the metadata have more than {TEXT_MAX} bytes"
-        )));
-    }
-    Ok(())
-}
-
-/// All of `put` have one destination.
-fn check_counts(state: &State, remove: &[(String, String)], put: &[Intention]) -> Result<(), ApiError> {
-    let Some(name) = put.first().map(|first| &first.destination.name) else { return Ok(()) };
-    let leaving = remove.iter().filter(|(_, destination)| destination == name).count();
-    if state.intentions_to(name).count() + put.len() > SOURCES_MAX + leaving
-        || state.intentions().count() + put.len() > INTENTIONS_MAX + remove.len()
-    {
-        return Err(ApiError::BadRequest(format!(
-            "the limits are {SOURCES_MAX} intentions for a destination, and {INTENTIONS_MAX} in all"
         )));
     }
     Ok(())

@@ -1,5 +1,6 @@
 //! Consul's API under `/v1/consul/v1`: blocking, rights and headers. The crate `catalog` makes the answers.
 
+mod audited;
 mod certificates;
 pub mod last_known;
 pub(crate) mod port;
@@ -14,6 +15,7 @@ use std::time::Duration;
 use acl::{Capability, Scope};
 use catalog::{Body, Catalog, ConsulResponse, Query, keys};
 use http::StatusCode;
+use model::mesh::{LEAF, ROOTS};
 use state::{State, Table};
 use tokio::time::{Instant, sleep};
 
@@ -23,6 +25,7 @@ use app::access::{Identity, require};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
+pub(crate) use audited::intentions as audited_intentions;
 pub(crate) use writes::write;
 
 /// A waiting read rests this many times as long as its last look took, so that large answers cannot fill a processor.
@@ -33,7 +36,7 @@ const REST_MIN: Duration = Duration::from_millis(20);
 /// `node_id` names the node that `agent/…` is about.
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> Result<Response, ApiError> {
     let rights = &request.caller.rights;
-    let is_roots = [app::mesh::ROOTS, "connect/ca/roots"].contains(&path);
+    let is_roots = [ROOTS, "connect/ca/roots"].contains(&path);
     require(
         is_roots
             || app
@@ -55,11 +58,11 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
             app.state().index(),
         ));
     }
-    if is_of_mesh(path) {
+    if is_of_mesh(path) && !is_of_stored_intentions(path) {
         app.mesh().require_own()?;
     }
-    if is_roots || path.starts_with(app::mesh::LEAF) {
-        return Box::pin(certificates::read(app, request, path.strip_prefix(app::mesh::LEAF), &query)).await;
+    if is_roots || path.starts_with(LEAF) {
+        return Box::pin(certificates::read(app, request, path.strip_prefix(LEAF), &query)).await;
     }
     if !path.starts_with("status/") {
         app.require_known_services()?;
@@ -107,6 +110,25 @@ fn is_of_mesh(path: &str) -> bool {
     path == "config" || ["config/", "connect/", "agent/connect/"].iter().any(|start| path.starts_with(start))
 }
 
+/// True for the paths that work while the mesh is Consul's, so that an operator can prepare to leave it.
+fn is_of_stored_intentions(path: &str) -> bool {
+    path.starts_with("config")
+        || path.strip_prefix("connect/intentions").is_some_and(|rest| !["/check", "/match"].contains(&rest))
+}
+
+/// If the caller is a task, its group's services in the mesh.
+fn own_services<'a>(state: &'a State, request: &Request) -> Option<Vec<&'a str>> {
+    let Identity::Task { alloc, .. } = &request.caller.identity else { return None };
+    let group = state.alloc(*alloc).and_then(|alloc| alloc.group());
+    Some(
+        group
+            .into_iter()
+            .flat_map(|group| group.mesh_services())
+            .map(|service| service.name.as_str())
+            .collect(),
+    )
+}
+
 fn local_node(app: &HttpApp, request: &Request) -> Option<model::NodeId> {
     request.param("node_id").parse().ok().or_else(|| app.options.local_agent.as_ref()?.node_id())
 }
@@ -132,10 +154,17 @@ fn read_catalog(
 ) -> Result<ConsulResponse, ConsulResponse> {
     let rights = &request.caller.rights;
     let only = only_namespace(app, request, path, query);
+    // Every task may read all services, but not their intentions.
+    let is_of_intentions = is_of_mesh(path);
+    let reads = |namespace: &str| match is_of_intentions {
+        true => rights.namespace(namespace, &[Capability::ReadJob]),
+        false => rights.services(namespace),
+    };
     let catalog = Catalog {
         state,
         local: local_node(app, request).and_then(|id| state.node(id)).map(|node| &**node),
-        sees_namespace: &|namespace| only.is_none_or(|only| only == namespace) && rights.services(namespace),
+        sees_namespace: &|namespace| only.is_none_or(|only| only == namespace) && reads(namespace),
+        own_services: own_services(state, request),
         sees_nodes: rights.cluster(Scope::Node, Capability::Read),
         leader: app.known_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),
         servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),

@@ -52,7 +52,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
             for registration in registrations {
                 let services = by_namespace.entry(registration.namespace.clone()).or_default();
                 let tags = services.entry(registration.service_name.clone()).or_default();
-                tags.extend(registration.tags.iter().cloned());
+                tags.extend(catalog::listed_tags(state, &registration).map(str::to_owned));
             }
             let stub = |(service_name, tags): (String, BTreeSet<String>)| ServiceStub {
                 service_name,

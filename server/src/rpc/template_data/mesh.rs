@@ -4,13 +4,13 @@ use std::hash::{DefaultHasher, Hash};
 
 use acl::Rights;
 use catalog::{Body, Catalog, Instance, Query};
-use model::Allocation;
-use model::mesh::ANY;
+use model::mesh::{ANY, Read};
+use model::{Allocation, NodeId};
 use state::State;
 
 use app::App;
 use app::mesh::leaves::{Holder, may_have};
-use app::mesh::{LEAF, ROOTS};
+use app::mesh::leaving_consul::follows_consul;
 
 pub(super) const DENIED: &str =
     "Permission denied: the group has no such service in the mesh, and the job lacks mesh-certificate";
@@ -21,31 +21,24 @@ pub(super) struct Question<'a> {
     pub(super) rights: &'a Rights,
     /// The allocation that asks, if it runs on the session's node.
     pub(super) alloc: Option<&'a Allocation>,
+    pub(super) node: NodeId,
     pub(super) path: &'a str,
-}
-
-enum Read<'a> {
-    Roots,
-    /// The name, and a sidecar's key.
-    Leaf(&'a str, Option<&'a str>),
-    Instances(&'a str),
-    Callers(&'a str),
 }
 
 impl Question<'_> {
     /// `None` for what the node may not ask.
     fn read(&self) -> Option<Read<'_>> {
-        if let Some(rest) = self.path.strip_prefix(LEAF) {
-            let (name, key) = rest.split_once("?key=").map_or((rest, None), |(name, key)| (name, Some(key)));
-            // A sidecar gets only its own name, also without ACLs.
-            let rights = if key.is_some() { &Rights::default() } else { self.rights };
-            return may_have(self.state, rights, Some(self.alloc?), name).then_some(Read::Leaf(name, key));
-        }
-        let callers =
-            self.path.strip_prefix("connect/intentions/match?by=destination&name=").map(Read::Callers);
-        callers
-            .or(self.path.strip_prefix("health/connect/").map(Read::Instances))
-            .or((self.path == ROOTS).then_some(Read::Roots))
+        Read::parse(self.path).filter(|read| match read {
+            // A proxy gets only its own name, also without ACLs.
+            Read::Leaf { service, key: Some(_) } => self.may_have(&Rights::default(), service),
+            Read::Leaf { service, key: None } => self.may_have(self.rights, service),
+            Read::MayHaveLeaf(_) => self.alloc.is_some(),
+            Read::Roots | Read::Callers(_) | Read::Instances(_) => true,
+        })
+    }
+
+    fn may_have(&self, rights: &Rights, service: &str) -> bool {
+        self.alloc.is_some() && may_have(self.state, rights, self.alloc, service)
     }
 
     pub(super) fn digest(&self, hasher: &mut DefaultHasher) {
@@ -53,7 +46,10 @@ impl Question<'_> {
         match self.read() {
             None => {}
             Some(Read::Roots) => self.app.mesh().certificate_index(state, "").hash(hasher),
-            Some(Read::Leaf(name, _)) => self.app.mesh().certificate_index(state, name).hash(hasher),
+            Some(Read::MayHaveLeaf(service)) => self.may_have(self.rights, service).hash(hasher),
+            Some(Read::Leaf { service, .. }) => {
+                self.app.mesh().certificate_index(state, service).hash(hasher)
+            }
             Some(Read::Instances(name)) => {
                 for one in state.mesh_instances(name).into_iter().filter_map(|one| Instance::of(state, one)) {
                     (&one.service.id, one.service.changed_index(), one.health()).hash(hasher);
@@ -71,10 +67,15 @@ impl Question<'_> {
     /// The JSON, or why there is none.
     pub(super) async fn answer(&self) -> Result<String, String> {
         let mesh = self.app.mesh();
-        mesh.require_own().map_err(|error| error.text())?;
         let made = match self.read().ok_or(DENIED)? {
+            Read::MayHaveLeaf(service) => Ok(self.may_have(self.rights, service).into()),
+            _ if mesh.is_consuls() => return Err(app::mesh::ASK_CONSUL.to_owned()),
+            // The leader closes the mesh before it stores that the node has left.
+            _ if self.state.node(self.node).is_some_and(|node| follows_consul(node)) => {
+                return Err("the node has not yet reported that it has left Consul".to_owned());
+            }
             Read::Roots => mesh.roots().await,
-            Read::Leaf(name, key) => {
+            Read::Leaf { service: name, key } => {
                 let alloc = self.alloc.ok_or(DENIED)?;
                 let datacenter = self.state.node(alloc.node_id).map_or("", |node| &node.datacenter);
                 mesh.leaf(name, datacenter, key.map_or(Holder::Named(&alloc.id.text()), Holder::WithKey))
@@ -92,6 +93,7 @@ impl Question<'_> {
             local: None,
             sees_namespace: &|_| true,
             sees_nodes: false,
+            own_services: None,
             leader: String::new(),
             servers: Vec::new(),
         };

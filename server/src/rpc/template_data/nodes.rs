@@ -46,6 +46,7 @@ pub(super) fn answer(state: &State, rights: &Rights, own: NodeId, about: &About)
         local: None,
         sees_namespace: &|namespace| rights.services(namespace),
         sees_nodes: true,
+        own_services: None,
         leader: String::new(),
         servers: Vec::new(),
     };

@@ -1,6 +1,6 @@
 //! `setup consul`: make Consul accept the identities of tasks and services.
 
-use super::{Setup, Target, connect, require_trust, spec, switch, variable};
+use super::{ApiClient, Setup, Target, connect, require_trust, spec, switch, variable};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 use serde_json::{Value, json};
@@ -45,7 +45,8 @@ pub(super) fn command() -> Command {
         .arity(Arity::none())
 }
 
-async fn run(args: &Setup, console: Console) -> Result<u8, Failure> {
+/// A client for the Consul that Consul's own variables name.
+pub(crate) fn consul_client() -> Result<ApiClient, Failure> {
     let mut address = variable("CONSUL_HTTP_ADDR").unwrap_or_else(|| "127.0.0.1:8500".to_owned());
     if !address.contains("://") {
         address.insert_str(0, if switch("CONSUL_HTTP_SSL") == Some(true) { "https://" } else { "http://" });
@@ -53,9 +54,12 @@ async fn run(args: &Setup, console: Console) -> Result<u8, Failure> {
     let from_file =
         variable("CONSUL_HTTP_TOKEN_FILE").map(|path| spec::text(&path)).transpose().map_err(Failure::new)?;
     let token = from_file.or_else(|| variable("CONSUL_HTTP_TOKEN")).unwrap_or_default();
-    let client = connect("CONSUL", address, switch("CONSUL_HTTP_SSL_VERIFY") == Some(false))?
-        .with_header("X-Consul-Token", token.trim());
-    let consul = Target { client, console, asks: !args.y };
+    Ok(connect("CONSUL", address, switch("CONSUL_HTTP_SSL_VERIFY") == Some(false))?
+        .with_header("X-Consul-Token", token.trim()))
+}
+
+async fn run(args: &Setup, console: Console) -> Result<u8, Failure> {
+    let consul = Target { client: consul_client()?, console, asks: !args.y };
     let method = args.method(METHOD)?;
     let methods = consul.read("/v1/acl/auth-methods").await?;
     if items(&methods).any(|one| one["Name"] == method) {

@@ -18,9 +18,10 @@ impl TaskGroup {
             let (Some(local_path_port), mut paths) = (local_port(&ports, service), Vec::new()) else {
                 continue;
             };
+            let generated = format!("svc_{}_ck_", service.name);
             for (number, check) in service.checks.iter_mut().filter(|check| is_exposed(check)).enumerate() {
                 if check.port_label.is_empty() {
-                    check.port_label = format!("svc_{}_ck_{number:06x}", service.name);
+                    check.port_label = format!("{generated}{number:06x}");
                     present.add_port(network, check.port_label.clone());
                 }
                 let is_grpc = check.kind.ignoring_case() == CheckKind::Grpc;
@@ -31,7 +32,16 @@ impl TaskGroup {
                     protocol: check.protocol.clone(),
                 });
             }
-            let sidecar = service.connect.as_mut().and_then(|connect| connect.sidecar_service.as_mut());
+            let mut sidecar = service.connect.as_mut().and_then(|connect| connect.sidecar_service.as_mut());
+            // A job that is read, edited and registered again has the paths of its former checks.
+            if let Some(expose) = sidecar.as_mut().and_then(|sidecar| sidecar.proxy.as_mut()?.expose.as_mut())
+            {
+                let current: BTreeMap<_, _> = paths.iter().map(|path| (&path.listener_port, path)).inserted();
+                expose.paths.0.retain(|path| {
+                    !path.listener_port.starts_with(&generated)
+                        || current.get(&path.listener_port) == Some(&path)
+                });
+            }
             if let Some(sidecar) = sidecar.filter(|_| !paths.is_empty()) {
                 super::add(
                     &mut sidecar.proxy.get_or_insert_default().expose.get_or_insert_default().paths.0,

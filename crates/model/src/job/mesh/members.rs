@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use sorting::Inserted;
 
-use crate::job::connect::{Proxy, SidecarService, Upstream};
+use crate::job::connect::{Proxy, SidecarService, SidecarTask, Upstream};
+use crate::job::gateway::Gateway;
 use crate::job::{Job, Service, Task, TaskGroup};
-use crate::mesh::PROXY;
+use crate::mesh::{INGRESS, PROXY};
 
 const NATIVE_KIND: &str = "connect-native:";
 
@@ -54,6 +55,36 @@ impl Service {
         self.connect.as_ref()?.sidecar_service.as_ref()
     }
 
+    pub fn gateway(&self) -> Option<&Gateway> {
+        self.connect.as_ref()?.gateway.as_ref().filter(|_| self.sidecar().is_none())
+    }
+
+    pub(super) fn sidecar_task(&self) -> Option<&SidecarTask> {
+        self.connect.as_ref()?.sidecar_task.as_ref()
+    }
+
+    /// The kind of the task that runs Drover's proxy for it.
+    pub fn proxy_kind(&self) -> Option<String> {
+        let prefix =
+            self.sidecar().map(|_| PROXY).or_else(|| self.gateway()?.ingress.as_ref().map(|_| INGRESS))?;
+        Some(format!("{prefix}:{}", self.name))
+    }
+
+    /// The services that its sidecar or its gateway calls.
+    pub fn destinations(&self) -> impl Iterator<Item = &str> {
+        let routed = self.gateway().into_iter().flat_map(Gateway::routes).map(|(_, name)| name);
+        self.upstreams().map(|upstream| upstream.destination_name.as_str()).chain(routed)
+    }
+
+    /// Where its proxy serves metrics, before interpolation.
+    pub fn metrics_address(&self) -> Option<&str> {
+        let config = self
+            .proxy()
+            .map(|proxy| &proxy.config)
+            .or_else(|| Some(&self.gateway()?.proxy.as_ref()?.config))?;
+        config.get(Proxy::METRICS_KEY)?.as_str()
+    }
+
     pub fn proxy(&self) -> Option<&Proxy> {
         self.sidecar()?.proxy.as_ref()
     }
@@ -83,8 +114,12 @@ impl Proxy {
 }
 
 impl Task {
-    /// The service whose sidecar this is.
+    /// The service whose sidecar or ingress gateway this is.
     pub fn proxy_for(&self) -> Option<&str> {
+        self.sidecar_for().or_else(|| self.kind.strip_prefix(INGRESS)?.strip_prefix(':'))
+    }
+
+    pub fn sidecar_for(&self) -> Option<&str> {
         self.kind.strip_prefix(PROXY)?.strip_prefix(':')
     }
 

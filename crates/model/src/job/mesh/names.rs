@@ -23,7 +23,15 @@ impl Job {
                 let called = proxy
                     .flat_map(|proxy| &mut proxy.upstreams.0)
                     .map(|upstream| &mut upstream.destination_name);
-                called.chain([&mut service.name]).for_each(|name| *name = resolved(name, value));
+                let ingress = connect.gateway.iter_mut().flat_map(|gateway| &mut gateway.ingress);
+                let routed = ingress
+                    .flat_map(|ingress| &mut ingress.listeners)
+                    .flat_map(|listener| &mut listener.services)
+                    .map(|routed| &mut routed.name);
+                called
+                    .chain(routed)
+                    .chain([&mut service.name])
+                    .for_each(|name| *name = resolved(name, value));
             }
         }
     }

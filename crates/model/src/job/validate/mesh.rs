@@ -114,6 +114,9 @@ impl TaskGroup {
             if service.sidecar().is_some() && !names.insert(own) {
                 faults.add(format!("group {name:?} has two services {own:?} with a sidecar"));
             }
+            if service.gateway().is_some() && !names.insert(own) {
+                faults.add(format!("group {name:?} has a gateway and another proxy with the name {own:?}"));
+            }
             for upstream in service.upstreams().filter(|upstream| upstream.local_bind_port != 0) {
                 let (address, port) = (&upstream.local_bind_address, upstream.local_bind_port);
                 if let Some(other) = bound.insert((upstream.bind_address(), port), own) {
@@ -130,7 +133,7 @@ impl TaskGroup {
 impl Task {
     /// Checks that a sidecar task belongs to a Connect service.
     pub(super) fn validate_kind(&self, meshed: &BTreeSet<&str>, faults: &mut Faults) {
-        let Some(service) = self.proxy_for() else { return };
+        let Some(service) = self.sidecar_for() else { return };
         if meshed.is_empty() {
             faults.add(format!("No Connect services in task group with Connect proxy (\"{service}\")"));
         } else if !meshed.contains(service) {

@@ -38,7 +38,7 @@ impl Tx<'_> {
             }
         }
         for key in remove.iter().map(|(source, destination)| intention_key(source, destination)) {
-            Arc::make_mut(&mut self.state.mesh).intentions.remove(&key);
+            Arc::make_mut(&mut self.state.mesh).set_intention(&key, None);
             self.note_mesh_row(&key);
         }
         for mut intention in put {
@@ -75,7 +75,7 @@ impl Tx<'_> {
 
     fn put_intention(&mut self, intention: Intention) {
         let key = intention_key(&intention.source.name, &intention.destination.name);
-        Arc::make_mut(&mut self.state.mesh).intentions.put(&key, Arc::new(intention));
+        Arc::make_mut(&mut self.state.mesh).set_intention(&key, Some(Arc::new(intention)));
         self.note_mesh_row(&key);
     }
 

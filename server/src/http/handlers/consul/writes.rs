@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use acl::Right;
+use acl::{Capability, Right};
 use catalog::intentions::{ENTRY_KIND, bare, other_entry, verdict};
 use http::Method;
-use model::mesh::{Intention, service_of};
+use model::mesh::{Intention, NOT_IN_FORCE, service_of};
 use serde_json::{Value, json};
 use state::State;
 
@@ -20,7 +20,9 @@ pub(crate) async fn write(app: &Arc<HttpApp>, request: &Request, path: &str) -> 
     if !super::is_of_mesh(path) {
         return Err(ApiError::MethodNotAllowed);
     }
-    app.mesh().require_own()?;
+    if !super::is_of_stored_intentions(path) {
+        app.mesh().require_own()?;
+    }
     let deletes = request.method == Method::DELETE;
     let body: Value =
         if deletes || request.body.is_empty() { Value::Null } else { api::json::from_slice(&request.body)? };
@@ -36,14 +38,23 @@ pub(crate) async fn write(app: &Arc<HttpApp>, request: &Request, path: &str) -> 
             app.mesh().change_intentions(request, |state| asked.change(state, path, &mut answer)).await?;
         }
     }
-    Ok(Response::json(&answer, request.params.pretty()))
+    let response = Response::json(&answer, request.params.pretty());
+    Ok(if app.mesh().is_consuls() {
+        response.with_header("warning", format!("299 - \"{NOT_IN_FORCE}\""))
+    } else {
+        response
+    })
 }
 
 async fn authorize(app: &HttpApp, request: &Request, body: Written<'_>) -> Result<Value, ApiError> {
     blocking::barrier(app).await?;
     let (state, target) = (app.state(), body.text("Target"));
     require(
-        request.caller.rights.services(state.mesh_owner(target).unwrap_or("*")),
+        super::own_services(&state, request).is_some_and(|own| own.contains(&target))
+            || request
+                .caller
+                .rights
+                .namespace(state.mesh_owner(target).unwrap_or("*"), &[Capability::ReadJob]),
         "read-job where the target runs",
     )?;
     let source =

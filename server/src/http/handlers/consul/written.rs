@@ -66,7 +66,7 @@ impl<'a> Written<'a> {
         };
         let party = |name| Party { name: bare(name).to_owned(), namespace: String::new() };
         Ok(Intention {
-            source: party(source),
+            source: Party { namespace: self.text("SourceOwner").to_owned(), ..party(source) },
             destination: party(destination),
             allows,
             description: self.text("Description").to_owned(),

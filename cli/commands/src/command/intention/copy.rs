@@ -1,0 +1,121 @@
+//! `intention copy`: give Drover the intentions and the default of a Consul. Those written in Drover stay as they are.
+
+use std::collections::BTreeMap;
+
+use model::mesh::consul::{Listed, UNNAMED, Verdict};
+use model::mesh::{ANY, FROM_CONSUL};
+use serde_json::{Value, json};
+use sorting::{Inserted, SliceOrder};
+
+use super::{EXACT, PATH};
+use crate::args::GeneralArgs;
+use crate::command::setup::consul::consul_client;
+use crate::console::{Console, Failure, client};
+
+/// By source and destination.
+type Intentions = BTreeMap<(String, String), Intention>;
+
+struct Intention {
+    allows: bool,
+    description: String,
+    meta: BTreeMap<String, String>,
+}
+
+pub(super) async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Failure> {
+    let (wanted, drover) = (read_consul(console).await?, client(&args.general)?);
+    let listed = drover.get::<Vec<Listed>>(PATH, &[]).await;
+    let (listed, _) = listed.map_err(|e| Failure::because("Error listing Drover's intentions", &e))?;
+    let present: Intentions = listed.into_iter().map(by_names).inserted();
+    let mut changes = Vec::from_iter(wanted.iter().map(|(names, new)| (names, Some(new), new.allows)));
+    changes.extend(
+        present
+            .iter()
+            .filter(|(names, _)| !wanted.contains_key(names))
+            .map(|(names, old)| (names, None, !old.allows)),
+    );
+    // What can open a call comes last, so that a copy which fails halfway allows nothing that both sides deny.
+    changes.order_by_key(|(_, new, opens)| (*opens, new.is_none()));
+    for (names @ (source, destination), new, _) in changes {
+        let query = [("source", source.as_str()), ("destination", destination.as_str())];
+        let failed = |e| Failure::because(&format!("Error copying {source} => {destination}"), &e);
+        match (present.get(names).filter(|old| !old.meta.contains_key(FROM_CONSUL)), new) {
+            (Some(own), _) => console.line(format!(
+                "Kept: {source} => {destination} ({}), which was written in Drover",
+                own.action()
+            )),
+            (None, Some(new)) => {
+                let mut body =
+                    json!({"Action": new.action(), "Description": new.description, "Meta": new.meta});
+                body["Meta"][FROM_CONSUL] = "copied".into();
+                drover.put::<_, Value>(EXACT, &query, &body).await.map_err(failed)?;
+                console.line(format!("Copied: {source} => {destination} ({})", new.action()));
+            }
+            (None, None) => {
+                drover.delete::<Value>(EXACT, &query).await.map_err(failed)?;
+                console.line(format!("Deleted: {source} => {destination}, which Consul no longer has"));
+            }
+        }
+    }
+    super::warn_if_idle(&args.general, console).await?;
+    Ok(0)
+}
+
+async fn read_consul(console: Console) -> Result<Intentions, Failure> {
+    let consul = consul_client()?;
+    let failed = |e| {
+        Failure::because(
+            "Error reading the Consul at CONSUL_HTTP_ADDR, with a token that must read all intentions",
+            &e,
+        )
+    };
+    // Consul would only shorten its list for a token that reads some services. It refuses these two requests instead.
+    let unnamed = [("source", UNNAMED), ("destination", UNNAMED)];
+    let (default, _) =
+        consul.get::<Verdict>("/v1/connect/intentions/check", &unnamed).await.map_err(failed)?;
+    consul
+        .get::<Value>("/v1/connect/intentions/match", &[("by", "destination"), ("name", UNNAMED)])
+        .await
+        .map_err(failed)?;
+    let (listed, _) = consul.get::<Vec<Listed>>("/v1/connect/intentions", &[]).await.map_err(failed)?;
+    let mut all = Intentions::new();
+    for intention in listed {
+        let rule = intention.rule();
+        let names = format!("{} => {}", rule.source, rule.destination);
+        if !intention.is_local() || ![rule.source, rule.destination].into_iter().all(model::mesh::is_party) {
+            console
+                .error(format!("Skipped: {names}, which is about a service that cannot be in Drover's mesh"));
+            continue;
+        }
+        if intention.has_http_rules() {
+            console.error(format!("{names} has HTTP rules, which are not supported, so it becomes a deny"));
+        }
+        let (names, intention) = by_names(intention);
+        all.entry(names).or_insert(intention);
+    }
+    let default = Intention {
+        allows: default.allowed,
+        description: "Consul's default".to_owned(),
+        meta: BTreeMap::new(),
+    };
+    all.entry((ANY.to_owned(), ANY.to_owned())).or_insert(default);
+    Ok(all)
+}
+
+fn by_names(listed: Listed) -> ((String, String), Intention) {
+    let rule = listed.rule();
+    let (names, allows) = ((rule.source.to_owned(), rule.destination.to_owned()), rule.allows);
+    (
+        names,
+        Intention {
+            allows,
+            description: listed.description.unwrap_or_default(),
+            meta: listed.meta.unwrap_or_default(),
+        },
+    )
+}
+
+impl Intention {
+    fn action(&self) -> &'static str {
+        if self.allows { "allow" } else { "deny" }
+    }
+}

@@ -1,0 +1,70 @@
+//! Keeps a mesh that was Consul's closed until an operator chooses its default. See `docs/internals/mesh.md`.
+
+use model::mesh::{ANY, FROM_CONSUL, Intention, Party};
+use model::node::CONSUL_ADDRESS_ATTRIBUTE;
+use model::{FeatureLevel, Node, NodeStatus};
+use state::{Command, Operation};
+
+use crate::{CommandError, Mesh};
+
+/// The value of [`FROM_CONSUL`] in the deny that the leader writes.
+const UNKNOWN: &str = "unknown";
+
+/// True if the node's proxies follow Consul's intentions, as far as the node has reported.
+pub fn follows_consul(node: &Node) -> bool {
+    node.attributes.contains_key(CONSUL_ADDRESS_ATTRIBUTE)
+}
+
+pub(super) fn is_stand_in(intention: &Intention) -> bool {
+    !intention.allows && intention.meta.get(FROM_CONSUL).is_some_and(|value| value == UNKNOWN)
+}
+
+impl Mesh<'_> {
+    /// The deny that stands for Consul's intentions, which the servers cannot read.
+    pub(super) fn stand_in(self) -> Intention {
+        let any = Party { name: ANY.to_owned(), namespace: String::new() };
+        Intention {
+            id: self.app.mint.id(),
+            source: any.clone(),
+            destination: any,
+            description: "Consul's intentions are not copied yet; run: drover intention copy".to_owned(),
+            meta: [(FROM_CONSUL.to_owned(), UNKNOWN.to_owned())].into(),
+            ..Intention::default()
+        }
+    }
+
+    /// Writes that deny, unless the mesh has a default.
+    pub(crate) async fn close(self) -> Result<(), CommandError> {
+        let _alone = self.app.changing_mesh.lock().await;
+        if self.app.state().intention(ANY, ANY).is_none() {
+            let operation = Operation::ChangeIntentions { remove: Vec::new(), put: vec![self.stand_in()] };
+            self.app.propose_despite_backlog(Command::Operate { operation }).await?;
+            self.warn_of_idle_intentions();
+        }
+        Ok(())
+    }
+
+    /// Only the nodes show that a cluster has left Consul in the same step in which it was upgraded or restored.
+    pub(crate) async fn before_node_changes(self, new: &Node) -> Result<(), CommandError> {
+        let leaves = |state: &state::State| {
+            state.node(new.id).is_some_and(|old| follows_consul(old)) && !follows_consul(new)
+&& state.has_level(FeatureLevel::RELEASE_0_4)
+// A node that returns long after the others have left must not close a mesh that works.
+&& (state.mesh_authority().is_none() || state.nodes().filter(|node| node.status == NodeStatus::Ready).all(|node| follows_consul(node)))
+        };
+        if leaves(&self.app.state()) { Box::pin(self.close()).await } else { Ok(()) }
+    }
+
+    /// Logs if the intentions that an operator has written are not the ones that decide.
+    pub(crate) fn warn_of_idle_intentions(self) {
+        let state = self.app.state();
+        if self.is_consuls() && state.intentions().any(|intention| !is_stand_in(intention)) {
+            tracing::warn!("{}", model::mesh::NOT_IN_FORCE);
+        } else if !self.is_consuls() && state.intention(ANY, ANY).is_some_and(|default| is_stand_in(default))
+        {
+            tracing::warn!(
+                "the mesh was Consul's, so it denies each call that no intention allows; run: drover intention copy"
+            );
+        }
+    }
+}
