@@ -26,7 +26,7 @@ impl MeshMember {
     ) {
         let tasks = alloc.group().filter(|_| !has_ended).map_or(&[][..], |group| &group.tasks);
         if self.is_stopping.replace(is_stopping) != Some(is_stopping) {
-            for task in tasks.iter().filter(|task| task.proxy_for().is_some()) {
+            for task in tasks.iter().filter(|task| task.sidecar_for().is_some()) {
                 // A proxy that does not run takes no calls.
                 let _ = mesh::send(&root.task(&task.name), &Order::Stopping(is_stopping));
             }

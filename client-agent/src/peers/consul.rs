@@ -6,6 +6,7 @@ mod environment;
 pub(crate) mod ledger;
 pub(crate) mod login;
 pub(crate) mod mesh;
+pub(crate) mod mesh_queries;
 #[cfg(test)]
 pub(crate) mod observed;
 pub(crate) mod read;
@@ -37,15 +38,27 @@ pub(crate) struct Consul {
     /// True once a server has said whether there is a link.
     is_decided: watch::Sender<bool>,
     bearer: Bearer,
+    pub(crate) mesh_queries: Arc<mesh_queries::MeshQueries>,
 }
 
 /// Whose token the requests carry.
 pub(crate) enum Bearer {
     Agent,
-    /// Empty for none.
-    Token(String),
+    Anonymous,
+    /// The current token of one that has logged in.
+    LoggedIn(Arc<ledger::Ledger>, model::AllocId, ledger::Holder),
     /// A task that does not log in. If the servers make tasks do so, leaving that out must not win it more rights.
     AgentUnlessTasksLogIn,
+}
+
+impl Bearer {
+    fn is_agent(&self, api: &Api) -> bool {
+        match self {
+            Bearer::Agent => true,
+            Bearer::AgentUnlessTasksLogIn => !api.demanded.of_tasks,
+            Bearer::Anonymous | Bearer::LoggedIn(..) => false,
+        }
+    }
 }
 
 impl Consul {
@@ -55,13 +68,27 @@ impl Consul {
             Api::new(settings.url(), &settings).map_err(|why| format!("consul: {why}"))?;
         }
         let (link, is_decided) = (watch::Sender::new(None), watch::Sender::new(false));
-        Ok(Consul { settings: Arc::new(settings), link, beside: None, is_decided, bearer: Bearer::Agent })
+        Ok(Consul {
+            settings: Arc::new(settings),
+            link,
+            beside: None,
+            is_decided,
+            bearer: Bearer::Agent,
+            mesh_queries: Arc::default(),
+        })
     }
 
     /// The same link for another party.
     pub(crate) fn used_by(&self, bearer: Bearer) -> Arc<Self> {
         let (link, is_decided) = (self.link.clone(), self.is_decided.clone());
-        Arc::new(Consul { settings: Arc::clone(&self.settings), link, beside: None, is_decided, bearer })
+        Arc::new(Consul {
+            settings: Arc::clone(&self.settings),
+            link,
+            beside: None,
+            is_decided,
+            bearer,
+            mesh_queries: Arc::clone(&self.mesh_queries),
+        })
     }
 
     /// Follows a server's configuration. The agent's own address wins over the server's.
@@ -101,10 +128,17 @@ impl Consul {
     pub(crate) fn api(&self) -> Option<Arc<Api>> {
         let api = self.link.borrow().clone()?;
         Some(match &self.bearer {
-            Bearer::Token(token) => api.with_token(token),
-            Bearer::AgentUnlessTasksLogIn if api.demanded.of_tasks => api.with_token(""),
-            Bearer::Agent | Bearer::AgentUnlessTasksLogIn => api,
+            Bearer::LoggedIn(ledger, alloc, holder) => {
+                api.with_token(&ledger.token(*alloc, holder).unwrap_or_default())
+            }
+            bearer if bearer.is_agent(&api) => api,
+            _ => api.with_token(""),
         })
+    }
+
+    /// True if this party's requests carry the agent's token.
+    pub(crate) fn lends_token(&self) -> bool {
+        self.link.borrow().as_ref().is_some_and(|api| self.bearer.is_agent(api))
     }
 
     /// Like [`Consul::api`], but waits for a server's word if this agent has had none.

@@ -21,6 +21,8 @@ pub(crate) struct CheckSpec {
     pub(crate) port: i64,
     /// The service was written for Consul, whose checks judge some answers differently.
     pub(crate) of_consul: bool,
+    /// For a sidecar's own check, the task of the proxy. The kernel accepts connections for a frozen one too.
+    pub(crate) proxy_task: Option<String>,
     /// The check, interpolated except for its command, which needs the task's environment.
     pub(crate) check: ServiceCheck,
 }

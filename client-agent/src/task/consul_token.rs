@@ -1,15 +1,24 @@
-//! Decides with which token a task's templates read Consul, and which one the task gets.
+//! Decides with which token a task's templates read Consul, and keeps the one that the task gets valid.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
+use futures::stream::{self, BoxStream, StreamExt};
+use model::job::WorkloadIdentity;
+use proto::CONSUL_TASK_IDENTITY;
 use sorting::Inserted;
 
 use super::config::{ConfigInputs, TaskSite};
 use super::context::TaskContext;
 use super::templates::remote::RemoteSources;
 use crate::peers::consul::ledger::Holder;
-use crate::peers::consul::{Bearer, Consul};
+use crate::peers::consul::login::Login;
+use crate::peers::consul::{Api, Bearer, Consul};
+
+const FILE: &str = "consul_token";
+/// How often a running task's token is looked at. Consul's shortest lasts a minute.
+const EVERY: Duration = Duration::from_secs(5);
 
 /// The sources of the tasks that have no token of their own. Only tasks with the same token may share an answer.
 pub(crate) struct SharedSources {
@@ -26,7 +35,7 @@ impl SharedSources {
         };
         let usual = of(match settings.use_client_consul_token {
             Some(true) => Bearer::Agent,
-            Some(false) => Bearer::Token(String::new()),
+            Some(false) => Bearer::Anonymous,
             None => Bearer::AgentUnlessTasksLogIn,
         });
         SharedSources { usual, before_logins: of(Bearer::Agent), secrets_from_variables }
@@ -37,9 +46,13 @@ impl SharedSources {
 pub(super) fn sources(context: &TaskContext, site: &TaskSite) -> Arc<RemoteSources> {
     let shared = &context.remotes;
     match own(&context.inputs, site) {
-        Some(token) => {
-            let (consul, settings) =
-                (context.consul.used_by(Bearer::Token(token)), (*context.templates).clone());
+        Some(_) => {
+            let bearer = Bearer::LoggedIn(
+                Arc::clone(&context.inputs.consul),
+                site.alloc.id,
+                Holder::Task(site.task.name.clone()),
+            );
+            let (consul, settings) = (context.consul.used_by(bearer), (*context.templates).clone());
             Arc::new(RemoteSources::new(consul, shared.secrets_from_variables, settings))
         }
         None if context.inputs.consul.is_before_logins(site.alloc.id) => Arc::clone(&shared.before_logins),
@@ -57,4 +70,60 @@ pub(super) fn environment(inputs: &ConfigInputs, site: &TaskSite) -> BTreeMap<St
 /// The token from the task's login.
 pub(super) fn own(inputs: &ConfigInputs, site: &TaskSite) -> Option<String> {
     inputs.consul.token(site.alloc.id, &Holder::Task(site.task.name.clone()))
+}
+
+pub(super) fn login(context: &TaskContext, site: &TaskSite, api: Arc<Api>) -> Login {
+    Login {
+        api,
+        ledger: Arc::clone(&context.inputs.consul),
+        alloc: site.alloc.id,
+        holder: Holder::Task(site.task.name.clone()),
+    }
+}
+
+pub(super) async fn sign_and_send(
+    context: &TaskContext,
+    site: &TaskSite,
+    login: &Login,
+) -> Result<(), String> {
+    let signed = context.signing.sign(login.alloc, &site.task.name).await?;
+    let identity = signed.into_iter().find(|identity| identity.name == CONSUL_TASK_IDENTITY);
+    login.with(&identity.ok_or("the server signed no such identity")?.token).await.map_err(|why| why.message)
+}
+
+pub(super) fn write_file(context: &TaskContext, site: &TaskSite) -> Result<(), String> {
+    let Some(token) = own(&context.inputs, site) else { return Ok(()) };
+    site.dirs
+        .write("secrets", FILE, token.as_bytes())
+        .map_err(|error| format!("cannot write the token: {error}"))
+}
+
+/// Logs a running task in again whenever its token is lost or about to expire, and then yields its identity.
+pub(super) fn renewals<'a>(
+    context: Arc<TaskContext>,
+    site: &'a TaskSite,
+) -> BoxStream<'a, &'a WorkloadIdentity> {
+    let identity = site.task.identities.iter().find(|identity| identity.name == CONSUL_TASK_IDENTITY);
+    let Some(identity) = identity else { return stream::empty().boxed() };
+    let next = move |context: Arc<TaskContext>| async move {
+        loop {
+            tokio::time::sleep(EVERY).await;
+            let token = own(&context.inputs, site)?;
+            let Some(api) = context.consul.api() else { continue };
+            if !api.needs_new_login(&context.inputs.consul, &token).await {
+                continue;
+            }
+            match sign_and_send(&context, site, &login(&context, site, api))
+                .await
+                .and_then(|()| write_file(&context, site))
+            {
+                // A Consul whose ACLs were turned off gives no new token.
+                Ok(()) => return (own(&context.inputs, site)? != token).then_some((identity, context)),
+                Err(error) => {
+                    tracing::warn!(alloc = %site.alloc.id, task = site.task.name, error, "cannot renew a task's token for Consul")
+                }
+            }
+        }
+    };
+    stream::unfold(context, next).fuse().boxed()
 }

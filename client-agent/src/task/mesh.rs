@@ -1,8 +1,10 @@
-//! Gives a sidecar proxy its settings, before its start and for as long as it runs. See `docs/internals/mesh.md`.
+//! Gives a proxy its settings, before its start and for as long as it runs. See `docs/internals/mesh.md`.
 
 mod answers;
+mod instances;
 pub(crate) mod native;
 pub(crate) mod ports;
+pub(crate) mod pulse;
 mod source;
 pub(crate) mod upstreams;
 
@@ -18,6 +20,7 @@ use workdir::{Owner, TaskDirs};
 
 use super::config::TaskSite;
 use super::context::TaskContext;
+pub(crate) use answers::Lack;
 use answers::Part;
 use source::Source;
 
@@ -38,9 +41,8 @@ impl Feed {
     /// The error is for the task's events.
     pub(crate) fn new(context: &Arc<TaskContext>, site: &TaskSite) -> Result<Feed, String> {
         let mut services = site.alloc.group().into_iter().flat_map(|group| &group.services);
-        let service =
-            services.find(|one| one.sidecar().is_some() && site.task.proxy_for() == Some(&one.name));
-        let service = service.ok_or("the task is not the sidecar of a service")?;
+        let service = services.find(|service| service.proxy_kind().as_ref() == Some(&site.task.kind));
+        let service = service.ok_or("the task is not the proxy of a service")?;
         let stored = site.dirs.open_control().and_then(|control| control.read(FILE));
         let stored = stored.ok().and_then(|text| serde_json::from_slice::<Settings>(&text).ok());
         let (has_stored, mut settings) = (stored.is_some(), stored.unwrap_or_default());
@@ -54,26 +56,22 @@ impl Feed {
             runtime::Mint::random().fill(&mut secret);
             Key::from_secret(&secret)
         });
-        let mut parts = vec![Part::Roots, Part::Leaf(Box::new(key)), Part::Callers];
-        parts.extend(service.upstreams().map(|upstream| Part::Instances(upstream.destination_name.clone())));
+        let mut parts = vec![Part::Roots, Part::Leaf(Box::new(key))];
+        parts.extend(settings.ports.inbound.map(|_| Part::Callers));
+        parts.extend(service.destinations().map(|name| Part::Instances(name.to_owned())));
         Ok(Feed {
             site: site.clone(),
             settings,
             has_stored,
             parts,
-            source: Source::new(context, site, &service.name),
+            source: Source::new(context, site, service),
         })
     }
 
-    /// Waits for new answers and takes them in. The error says why one is still missing, and may be empty.
-    pub(crate) async fn next(&mut self) -> Result<(), String> {
-        let mut whole = Ok(());
-        for (part, answer) in self.parts.iter().zip(self.source.next(&self.parts).await) {
-            if let Err(why) = answer.and_then(|answer| part.take(&answer, &self.site, &mut self.settings)) {
-                whole = Err(whole.err().filter(|earlier: &String| !earlier.is_empty()).unwrap_or(why));
-            }
-        }
-        whole
+    /// Waits for new answers and takes them in.
+    pub(crate) async fn next(&mut self) -> Result<(), Lack> {
+        let latest = self.source.next(&self.parts).await;
+        answers::take(&self.parts, latest, &self.site.alloc.resources.ports, &mut self.settings)
     }
 
     pub(crate) async fn store(&self) -> io::Result<()> {
@@ -88,7 +86,9 @@ impl Feed {
         loop {
             if delivered.as_ref() == Some(&self.settings) {
                 // A missing answer leaves its part as it is.
-                let _ = self.next().await;
+                if let Err(error @ (Lack::Undecodable(_) | Lack::Unusable(_))) = self.next().await {
+                    tracing::warn!(alloc = %self.site.alloc.id, %error, "a proxy keeps a part of its old settings");
+                }
                 continue;
             }
             let (dirs, order) = (self.site.dirs.clone(), Order::Settings(Box::new(self.settings.clone())));
@@ -113,4 +113,11 @@ pub(crate) fn send(dirs: &TaskDirs, order: &Order) -> io::Result<()> {
     socket.set_nonblocking(false)?;
     socket.set_write_timeout(Some(SEND_LIMIT))?;
     socket.write_all(&serde_json::to_vec(order)?)
+}
+
+/// Opens a connection without an order.
+fn ask_for_reports(dirs: &TaskDirs) -> io::Result<tokio::net::UnixStream> {
+    let socket = dirs.open_control()?.connect_at_once(PROXY_SOCKET)?;
+    socket.shutdown(std::net::Shutdown::Write)?;
+    tokio::net::UnixStream::from_std(socket)
 }

@@ -34,7 +34,7 @@ impl TaskRole {
             },
             sidecar: task.lifecycle.as_ref().is_some_and(|lifecycle| lifecycle.sidecar),
             leader: task.leader,
-            proxy: task.proxy_for().is_some(),
+            proxy: task.sidecar_for().is_some(),
         }
     }
 

@@ -62,7 +62,7 @@ pub(crate) fn active_services(
             let site = Site { alloc, addresses: &addresses, of, task: &task.name };
             let own = scope.over(variables).service(service);
             site.register(&own, &service.name, &mut active);
-            if let Some(sidecar) = sidecar::of(service) {
+            if let Some(sidecar) = sidecar::of(group, service) {
                 site.register_sidecar(
                     &own,
                     &scope.over(variables).service(&sidecar),
@@ -198,6 +198,7 @@ impl Site<'_> {
             service: name.to_owned(),
             address,
             port,
+            proxy_task: None,
             of_consul: service.provider != ServiceProvider::Nomad,
             check,
         }

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use model::mesh::Read;
 use parking_lot::Mutex;
 use prost::Message;
 use proto::QUESTIONS_MAX;
@@ -147,6 +148,9 @@ fn question(number: u64, (query, asker): &Asked) -> DataQuestion {
         Query::Nodes(NodeQuery::All) => (String::new(), About::Nodes(true)),
         Query::Nodes(NodeQuery::One(name)) => (String::new(), About::Node(name)),
         Query::Nodes(NodeQuery::Mesh(path)) => (String::new(), About::Mesh(path)),
+        Query::Nodes(NodeQuery::MayHaveLeaf(name)) => {
+            (String::new(), About::Mesh(Read::MayHaveLeaf(&name).to_string()))
+        }
         Query::Nodes(NodeQuery::Routes(list)) => (String::new(), About::Routes(list)),
     };
     let (alloc_id, task) = asker.clone().unwrap_or_default();
@@ -189,7 +193,8 @@ impl Subscription {
         let before = (inner.next, inner.numbers.len());
         let asked = |query| {
             let by_task = match &query {
-                Query::Nodes(NodeQuery::Mesh(path)) => path.starts_with(template::ConsulRead::LEAF),
+                Query::Nodes(NodeQuery::Mesh(path)) => matches!(Read::parse(path), Some(Read::Leaf { .. })),
+                Query::Nodes(NodeQuery::MayHaveLeaf(_)) => true,
                 Query::Variable { .. } | Query::Variables { .. } | Query::Nodes(_) => inner.per_task,
                 _ => false,
             };

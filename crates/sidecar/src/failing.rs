@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncWriteExt, Interest};
 use tokio::net::UnixStream;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
@@ -52,13 +52,17 @@ impl Failing {
         });
     }
 
-    /// Writes a line now and after each change, until a write fails.
+    /// Writes a line now and after each change, until the agent has gone.
     pub(crate) async fn tell(&self, mut agent: UnixStream) -> io::Result<()> {
         let mut changes = self.0.subscribe();
         loop {
             let (reasons, until) = self.at(Instant::now());
             agent.write_all((serde_json::to_string(&reasons)? + "\n").as_bytes()).await?;
-            let _ = timeout_at(until, changes.changed()).await;
+            tokio::select! {
+                _ = timeout_at(until, changes.changed()) => {}
+                // A check reads only the first byte, and the kernel reports its close as an error.
+                closed = agent.ready(Interest::ERROR) => return closed.map(drop),
+            }
         }
     }
 

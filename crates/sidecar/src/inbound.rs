@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::SemaphorePermit;
 use tokio::time::timeout;
 
 use crate::refusal::{ACCEPTED, Refusal};
 use crate::report::Direction;
+use crate::room::{Holder, Slot};
 use crate::tls::Secured;
 use crate::{Proxy, listen, pump};
 
@@ -46,19 +46,12 @@ async fn pass_on(proxy: &Proxy, mut caller: Secured) -> io::Result<()> {
             .write_u8(admitted.as_ref().map_or_else(|(refusal, _)| *refusal as u8, |_| ACCEPTED))
             .await?;
     }
-    let Ok((local, _room)) = admitted else { return timeout(CONNECT_LIMIT, caller.stream.shutdown()).await? };
-    let mut settings = proxy.current.subscribe();
-    let denied = async { drop(settings.wait_for(|now| !now.settings.callers.allow(&caller.service)).await) };
-    if pump::both_ways(&mut caller.stream, local, &pair, denied).await {
-        proxy.report.refusal(&pair, Refusal::Denied, "an open connection was closed");
-    }
+    let Ok((local, _slot)) = admitted else { return timeout(CONNECT_LIMIT, caller.stream.shutdown()).await? };
+    pump::both_ways(proxy, caller, local, &pair, Direction::Inbound).await;
     Ok(())
 }
 
-async fn admit<'a>(
-    proxy: &'a Proxy,
-    caller: &Secured,
-) -> Result<(TcpStream, SemaphorePermit<'a>), (Refusal, String)> {
+async fn admit<'a>(proxy: &'a Proxy, caller: &Secured) -> Result<(TcpStream, Slot<'a>), (Refusal, String)> {
     let (now, plain) = (proxy.now(), |refusal| (refusal, String::new()));
     if !now.settings.callers.allow(&caller.service) {
         return Err(plain(Refusal::Denied));
@@ -67,11 +60,12 @@ async fn admit<'a>(
     if caller.is_drover && proxy.is_stopping.load(Ordering::Relaxed) {
         return Err(plain(Refusal::Stopping));
     }
-    let (room, address) =
-        (proxy.room.try_acquire().map_err(|_| plain(Refusal::Full))?, &now.settings.ports.local);
+    let slot =
+        proxy.room.take(Holder::Service(caller.service.clone())).ok_or_else(|| plain(Refusal::Full))?;
+    let address = &now.settings.ports.local;
     let connect = async {
         let local = timeout(CONNECT_LIMIT, TcpStream::connect(address)).await??;
         local.set_nodelay(true).map(|()| local)
     };
-    Ok((connect.await.map_err(|error| (Refusal::NotListening, format!("{address}: {error}")))?, room))
+    Ok((connect.await.map_err(|error| (Refusal::NotListening, format!("{address}: {error}")))?, slot))
 }

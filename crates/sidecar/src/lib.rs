@@ -5,39 +5,17 @@ mod inbound;
 mod listen;
 mod outbound;
 mod plain_http;
+mod proxy;
 mod pump;
 mod refusal;
 mod report;
+mod room;
 pub mod settings;
 mod start;
+mod tcp_state;
 mod tls;
 mod wire;
 
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
-
-use tokio::sync::{Semaphore, watch};
-
+pub use proxy::{Limits, Proxy};
 pub use start::{StartError, run};
-
-/// What all connections share. It lives as long as the process.
-struct Proxy {
-    current: watch::Sender<Arc<Current>>,
-    is_stopping: AtomicBool,
-    /// A permit for each connection that the memory allows.
-    room: Semaphore,
-    report: report::Report,
-    failing: failing::Failing,
-}
-
-/// The settings in force.
-struct Current {
-    settings: settings::Settings,
-    tls: tls::Tls,
-}
-
-impl Proxy {
-    fn now(&self) -> Arc<Current> {
-        self.current.borrow().clone()
-    }
-}
+pub use tls::TlsError;

@@ -1,7 +1,8 @@
-//! Takes the group's calls to an upstream, and finds an instance that accepts each.
+//! Takes the calls of the group's tasks or of a gateway's clients to an upstream, and finds an instance that accepts each.
 
 use std::collections::BTreeMap;
 use std::io;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,8 +14,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::refusal::{ACCEPTED, Refusal};
 use crate::report::{Direction, Pair};
+use crate::room::Holder;
 use crate::tls::Secured;
-use crate::{Proxy, listen, pump};
+use crate::{Proxy, listen, pump, tcp_state};
 
 /// How long an instance may be silent while there is another to try, and how long the last one may.
 const SILENCE: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(5)];
@@ -48,22 +50,28 @@ pub(crate) async fn serve(proxy: &'static Proxy, listener: TcpListener, service:
     // Callers that open one connection each must not all begin with the same instance.
     for number in jiff::Timestamp::now().subsec_microsecond().unsigned_abs() as usize.. {
         let (local, upstream) = (listen::accept(proxy, &listener).await, upstream.clone());
-        tokio::spawn(async move {
-            let Ok(_room) = proxy.room.try_acquire() else {
-                return upstream.failed(Refusal::Full, "the caller's own");
-            };
-            match Box::pin(upstream.call(number)).await {
-                Ok(mut peer) => {
-                    proxy.failing.worked(&upstream.service);
-                    _ = pump::both_ways(&mut peer.stream, local, &upstream.pair, std::future::pending()).await
-                }
-                Err((refusal, detail)) => upstream.failed(refusal, &detail),
-            }
-        });
+        tokio::spawn(async move { upstream.pass_on(local, number).await });
     }
 }
 
 impl Upstream {
+    async fn pass_on(&self, local: TcpStream, number: usize) {
+        // A call that fails must not look like an empty response.
+        tcp_state::reset_on_close(&local, true);
+        // A connection that is reset already has no address, and may still have bytes.
+        let client = local.peer_addr().map_or(Ipv4Addr::UNSPECIFIED.into(), |address| address.ip());
+        let Some(_slot) = self.proxy.room.take(Holder::Client(client, self.service.clone())) else {
+            return self.failed(Refusal::Full, "the caller's own");
+        };
+        match Box::pin(self.call(number)).await {
+            Ok(peer) => {
+                self.proxy.failing.worked(&self.service);
+                pump::both_ways(self.proxy, peer, local, &self.pair, Direction::Outbound).await;
+            }
+            Err((refusal, detail)) => self.failed(refusal, &detail),
+        }
+    }
+
     fn failed(&self, refusal: Refusal, detail: &str) {
         self.proxy.report.refusal(&self.pair, refusal, detail);
         self.proxy.failing.failed(&self.service, refusal, detail, Instant::now());
@@ -117,12 +125,8 @@ impl Upstream {
 
     /// Returns the instance's first byte with it.
     async fn dial(&self, address: &str) -> io::Result<(Secured, u8)> {
-        let (stream, tls) = (TcpStream::connect(address).await?, self.proxy.now().tls.clone());
-        stream.set_nodelay(true)?;
-        let mut peer = tls.connect(stream).await?;
-        if peer.service != self.service {
-            return Err(io::Error::other(format!("its certificate is that of {:?}", peer.service)));
-        }
+        let tls = self.proxy.now().tls.clone();
+        let mut peer = tls.connect(address, &self.service).await?;
         let answer = if peer.is_drover { peer.stream.read_u8().await? } else { ACCEPTED };
         Ok((peer, answer))
     }

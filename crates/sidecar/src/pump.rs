@@ -1,137 +1,136 @@
-//! Moves bytes between a task and a peer. It reads only when all earlier bytes are written, and passes on a half-close.
+//! Joins a task's connection to a peer's, so that each ends as a direct one would. See `docs/internals/mesh.md`.
 
-use std::cell::{Cell, RefCell};
+mod scratch;
+mod side;
+
 use std::future::poll_fn;
-use std::io::{self, ErrorKind};
 use std::pin::{Pin, pin};
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::task::{Context, Poll, ready};
+use std::sync::atomic::Ordering::Relaxed;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
-use bytes::{Buf, Bytes};
-use socket2::SockRef;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio_rustls::TlsStream;
+use tokio::time::{Instant, Sleep, sleep};
 
-use crate::report::Pair;
-use crate::wire::Wire;
+use crate::refusal::Refusal;
+use crate::report::{Direction, Pair};
+use crate::tls::Secured;
+use crate::{Proxy, tcp_state};
+use scratch::OPEN;
+pub(crate) use scratch::with_scratch;
+use side::Side;
 
-/// The bytes of one read. A connection whose reader stops keeps that many.
-const LARGE: usize = 64 << 10;
-/// The same while more than [`FEW`] connections are open.
-const SMALL: usize = 8 << 10;
-const FEW: usize = 32;
-/// After so many reads, the other connections get their turn.
-const STEPS: usize = 4;
+/// How often a connection that is not at rest is checked.
+const PAUSE: Duration = Duration::from_secs(1);
+/// The first pause after a side is lost. No event tells when the last bytes have been acknowledged.
+const PAUSE_MIN: Duration = Duration::from_millis(2);
+/// A reset waits this long for a reader who does not take the bytes before it.
+const LAST_BYTES: Duration = Duration::from_secs(2);
 
-thread_local! {
-    static SCRATCH: RefCell<Vec<Box<[u8]>>> = const { RefCell::new(Vec::new()) };
-    static OPEN: Cell<usize> = const { Cell::new(0) };
-}
-
-/// Lends a buffer that all connections share.
-pub(crate) fn with_scratch<T>(work: impl FnOnce(&mut ReadBuf<'_>) -> T) -> T {
-    let mut buffer = SCRATCH.with_borrow_mut(Vec::pop).unwrap_or_else(|| vec![0; LARGE].into());
-    let result = work(&mut ReadBuf::new(&mut buffer[..if OPEN.get() > FEW { SMALL } else { LARGE }]));
-    SCRATCH.with_borrow_mut(|spare| spare.push(buffer));
-    result
-}
-
-/// Runs until both directions have ended, or `cut` is ready. Returns true in that case.
+/// Runs until the connection has ended, or new settings forbid it.
 pub(crate) async fn both_ways(
-    peer: &mut TlsStream<Wire>,
+    proxy: &Proxy,
+    mut peer: Secured,
     mut task: TcpStream,
     pair: &Pair,
-    cut: impl Future<Output = ()>,
-) -> bool {
-    let (mut to_peer, mut to_task, mut cut, mut is_cut) =
-        (OneWay::default(), OneWay::default(), pin!(cut), false);
+    direction: Direction,
+) {
+    let forbidden = proxy.until(|now| {
+        let is_denied = direction == Direction::Inbound && !now.settings.callers.allow(&peer.service);
+        is_denied.then_some(Refusal::Denied).or((now.tls.era != peer.era).then_some(Refusal::Distrusted))
+    });
+    let sides = [
+        Side::new(&mut task, &pair.sent, false),
+        Side::new(&mut *peer.stream, &pair.received, !peer.is_drover),
+    ];
+    for side in &sides {
+        tcp_state::probe_when_idle(side.socket(), proxy.silence);
+        tcp_state::reset_on_close(side.socket(), true);
+    }
+    let mut link = Link {
+        sides,
+        silence: proxy.silence,
+        timer: pin!(sleep(PAUSE)),
+        is_resting: false,
+        lost_at: None,
+        stuck_since: None,
+    };
     pair.opened.fetch_add(1, Relaxed);
     OPEN.set(OPEN.get() + 1);
-    poll_fn(|context| {
-        is_cut = cut.as_mut().poll(context).is_ready();
-        if is_cut {
-            return Poll::Ready(());
+    tokio::select! {
+        biased;
+        refusal = forbidden => {
+            proxy.report.refusal(pair, refusal, "an open connection was closed");
+            link.reset();
         }
-        let sent = to_peer.poll(context, &mut task, peer, &pair.sent).is_ready();
-        let received = to_task.poll(context, peer, &mut task, &pair.received).is_ready();
-        // A side that was reset takes no more either.
-        let has_ended = (sent && (received || to_peer.is_broken)) || (received && to_task.is_broken);
-        if has_ended { Poll::Ready(()) } else { Poll::Pending }
-    })
-    .await;
+        () = poll_fn(|context| link.poll(context)) => {}
+    }
     OPEN.set(OPEN.get() - 1);
     pair.closed.fetch_add(1, Relaxed);
-    for socket in [&task, &peer.get_ref().0.socket].into_iter().filter(|_| is_cut) {
-        // A reset also discards what the kernel has yet to send. Without it, the connection still closes.
-        let _ = SockRef::from(socket).set_linger(Some(Duration::ZERO));
-    }
-    is_cut
 }
 
-#[derive(Default)]
-struct OneWay {
-    unwritten: Bytes,
-    has_read_all: bool,
-    is_broken: bool,
-    has_ended: bool,
+struct Link<'a> {
+    sides: [Side<'a>; 2],
+    silence: Duration,
+    timer: Pin<&'a mut Sleep>,
+    /// The timer is off, so that an idle connection costs nothing.
+    is_resting: bool,
+    lost_at: Option<Instant>,
+    /// Since when the last bytes of a failed connection have not moved.
+    stuck_since: Option<Instant>,
 }
 
-impl OneWay {
-    /// A failed write ends only this direction, because the last answer may still be on its way in the other.
-    fn poll(
-        &mut self,
-        context: &mut Context<'_>,
-        from: &mut (impl AsyncRead + Unpin),
-        to: &mut (impl AsyncWrite + Unpin),
-        count: &AtomicU64,
-    ) -> Poll<()> {
-        for _ in 0..STEPS {
-            if self.has_ended {
+impl Link<'_> {
+    fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        if std::mem::take(&mut self.is_resting) {
+            self.timer.as_mut().reset(Instant::now() + PAUSE);
+        }
+        loop {
+            let [task, peer] = &mut self.sides;
+            task.pass_on(context, peer);
+            peer.pass_on(context, task);
+            if self.is_over() {
+                if self.sides.iter().any(Side::has_failed) {
+                    self.reset();
+                }
                 return Poll::Ready(());
             }
-            self.has_ended = ready!(self.step(context, Pin::new(from), Pin::new(to), count)).unwrap_or(true);
+            if self.lost_at.is_none() && self.sides.iter().any(Side::is_lost) {
+                self.timer.as_mut().reset(*self.lost_at.insert(Instant::now()) + PAUSE_MIN);
+            }
+            std::task::ready!(self.timer.as_mut().poll(context));
+            self.check();
+            if self.is_resting {
+                return Poll::Pending;
+            }
         }
-        context.waker().wake_by_ref();
-        Poll::Pending
     }
 
-    /// True at the end.
-    fn step(
-        &mut self,
-        context: &mut Context<'_>,
-        mut from: Pin<&mut impl AsyncRead>,
-        mut to: Pin<&mut impl AsyncWrite>,
-        count: &AtomicU64,
-    ) -> Poll<io::Result<bool>> {
-        while !self.unwritten.is_empty() {
-            let written = ready!(to.as_mut().poll_write(context, &self.unwritten))?;
-            self.unwritten.advance(written);
+    fn is_over(&self) -> bool {
+        let [task, peer] = &self.sides;
+        let (lost, other) = match (task.is_lost(), peer.is_lost()) {
+            (false, false) => return task.has_ended() && peer.has_ended(),
+            (true, true) => return true,
+            (true, false) => (task, peer),
+            (false, true) => (peer, task),
+        };
+        (lost.has_ended() && !tcp_state::is_sending(other.socket()))
+            || self.stuck_since.is_some_and(|since| since.elapsed() >= LAST_BYTES)
+    }
+
+    fn check(&mut self) {
+        let now = Instant::now();
+        let moves = self.sides.each_mut().map(|side| side.check(self.silence)).contains(&true);
+        let is_stuck = !moves && self.sides.iter().any(Side::has_failed);
+        self.stuck_since = is_stuck.then(|| self.stuck_since.unwrap_or(now));
+        self.is_resting = self.sides.iter().all(Side::is_at_rest);
+        if !self.is_resting {
+            let pause = self.lost_at.map_or(PAUSE, |since| (now - since).clamp(PAUSE_MIN, PAUSE));
+            self.timer.as_mut().reset(now + pause);
         }
-        self.unwritten = Bytes::new();
-        ready!(to.as_mut().poll_flush(context))?;
-        if self.has_read_all {
-            return to.poll_shutdown(context).map_ok(|()| true);
-        }
-        with_scratch(|read| {
-            while read.remaining() > 0 && !self.has_read_all {
-                let before = read.remaining();
-                match from.as_mut().poll_read(context, read) {
-                    Poll::Pending if read.filled().is_empty() => return Poll::Pending,
-                    Poll::Pending => break,
-                    // Many clients end TLS without its closing message.
-                    Poll::Ready(result) => {
-                        self.is_broken = result.is_err_and(|error| error.kind() != ErrorKind::UnexpectedEof)
-                    }
-                }
-                self.has_read_all = read.remaining() == before;
-            }
-            count.fetch_add(read.filled().len() as u64, Relaxed);
-            let written =
-                if let Poll::Ready(written) = to.poll_write(context, read.filled()) { written? } else { 0 };
-            self.unwritten = Bytes::copy_from_slice(&read.filled()[written..]);
-            Poll::Ready(Ok(false))
-        })
+    }
+
+    fn reset(&self) {
+        self.sides.iter().for_each(|side| tcp_state::reset_on_close(side.socket(), true));
     }
 }

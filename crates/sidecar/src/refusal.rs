@@ -13,12 +13,16 @@ pub(crate) enum Refusal {
     NotListening = 2,
     #[error("the instance is stopping")]
     Stopping = 3,
-    #[error("the proxy has all the connections that its memory allows; raise sidecar_task.resources.memory")]
+    #[error(
+        "the proxy has all the connections that its memory allows for this caller; raise sidecar_task.resources.memory"
+    )]
     Full = 4,
     #[error("no healthy instance")]
     NoInstance,
     #[error("the instance cannot be reached")]
     Unreachable,
+    #[error("the root of its certificate is no longer trusted")]
+    Distrusted,
 }
 
 impl Refusal {
@@ -42,6 +46,7 @@ impl Refusal {
             Refusal::Full => "full",
             Refusal::NoInstance => "no_instance",
             Refusal::Unreachable => "unreachable",
+            Refusal::Distrusted => "distrusted",
         }
     }
 }

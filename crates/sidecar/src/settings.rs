@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use model::mesh::Callers;
 use serde::{Deserialize, Serialize};
 
 /// The file with the [`Settings`], in the proxy's working directory.
@@ -37,7 +38,7 @@ pub struct Settings {
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Ports {
-    /// Where the mesh reaches the proxy.
+    /// Where the mesh reaches the proxy. A gateway has none.
     pub inbound: Option<SocketAddr>,
     /// Where the proxy reaches its service, as `host:port`.
     pub local: String,
@@ -59,16 +60,10 @@ pub struct Credentials {
     pub key: String,
 }
 
-/// Which services may call. The default allows none.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Callers {
-    pub named: BTreeMap<String, bool>,
-    pub others: bool,
-}
-
-impl Callers {
-    pub fn allow(&self, service: &str) -> bool {
-        self.named.get(service).copied().unwrap_or(self.others)
+impl Credentials {
+    /// # Errors
+    /// A proxy could not use them.
+    pub fn check(&self) -> Result<(), crate::TlsError> {
+        crate::tls::Tls::new(self).map(drop)
     }
 }

@@ -3,10 +3,8 @@
 use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
 use bytes::{Buf, Bytes};
-use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
@@ -14,9 +12,6 @@ use crate::pump::with_scratch;
 
 /// The bytes that a peer may send before it has proved its name.
 const HANDSHAKE_BYTES: usize = 16 << 10;
-/// Connections have no idle limit, so the kernel has to find a peer whose machine is gone.
-const KEEPALIVE: TcpKeepalive =
-    TcpKeepalive::new().with_time(Duration::from_secs(60)).with_interval(Duration::from_secs(15));
 
 pub(crate) struct Wire {
     pub(crate) socket: TcpStream,
@@ -30,9 +25,8 @@ impl Wire {
         Wire { socket, ahead: Bytes::new(), allowance: Some(HANDSHAKE_BYTES) }
     }
 
-    pub(crate) fn trust(&mut self) -> io::Result<()> {
+    pub(crate) fn trust(&mut self) {
         self.allowance = None;
-        SockRef::from(&self.socket).set_tcp_keepalive(&KEEPALIVE)
     }
 }
 

@@ -19,6 +19,8 @@ pub struct ProcessName {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stat {
     pub zombie: bool,
+    /// It runs, or waits for a CPU.
+    pub runnable: bool,
     pub parent: i32,
     pub session: i32,
     pub start_ticks: u64,
@@ -58,6 +60,7 @@ fn parse_stat(text: &str) -> Option<Stat> {
     let fields: Vec<&str> = text[text.rfind(')')? + 1..].split_whitespace().collect();
     Some(Stat {
         zombie: matches!(*fields.first()?, "Z" | "X"),
+        runnable: *fields.first()? == "R",
         parent: fields.get(1)?.parse().ok()?,
         session: fields.get(3)?.parse().ok()?,
         start_ticks: fields.get(19)?.parse().ok()?,
@@ -101,7 +104,7 @@ mod tests {
     #[test]
     fn stat_parses_unusual_command_names() {
         let line = "17 (a) b (c) S 4 17 9 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 4242 0 0";
-        let expected = Stat { zombie: false, parent: 4, session: 9, start_ticks: 4242 };
+        let expected = Stat { zombie: false, runnable: false, parent: 4, session: 9, start_ticks: 4242 };
         assert_eq!(parse_stat(line), Some(expected));
         assert_eq!(parse_stat("17 (a"), None);
     }

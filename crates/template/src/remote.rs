@@ -13,6 +13,8 @@ use crate::function::dependency::{QUERY_BYTES, received};
 pub struct Backends {
     /// From a real Consul instead of Drover's catalogue and variables.
     pub consul: bool,
+    /// Consul gets the agent's token, for which it would issue any service's certificate.
+    pub lends_token: bool,
     pub secrets: Secrets,
 }
 

@@ -83,6 +83,8 @@ pub enum NodeQuery {
     One(String),
     /// A read of Consul's API about the service mesh, by its path below `/v1/`.
     Mesh(String),
+    /// Whether the task may have this service's certificate: `true` or `false`.
+    MayHaveLeaf(String),
     /// The routes of the tags `https=HOST`, for this allow list of namespaces.
     Routes(String),
 }

@@ -10,6 +10,7 @@ use tokio::net::TcpStream;
 
 use super::status::Status;
 use crate::peers::services::CheckSpec;
+use crate::task::mesh::pulse::{self, Pulse};
 use script::ScriptTargets;
 
 /// How much probe output is kept.
@@ -35,6 +36,13 @@ impl ProbeResult {
 }
 
 pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> ProbeResult {
+    let proxy =
+        spec.proxy_task.as_ref().and_then(|task| Some(tasks.registry.get(tasks.alloc)?.site(task).dirs));
+    if let Some(dirs) = proxy
+        && pulse::probe(&dirs).await == Pulse::Frozen
+    {
+        return ProbeResult::failure("the proxy is frozen");
+    }
     let answer = match spec.check.kind.ignoring_case() {
         CheckKind::Tcp => connect(spec).await.map(|_| ProbeResult::success("nomad: tcp ok")),
         CheckKind::Http => http::ask(spec).await.map_err(|error| format!("nomad: {error}")),

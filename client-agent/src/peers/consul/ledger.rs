@@ -22,8 +22,8 @@ pub(crate) struct Ledger {
     /// Locked while the file is written, so that an older content never replaces a newer one.
     path: Mutex<PathBuf>,
     kept: Mutex<Kept>,
-    /// Tokens with which a proxy could not read. The next comparison asks Consul whether it still has them.
-    pub(super) doubted: Mutex<BTreeSet<String>>,
+    /// For each token that Consul has confirmed, when it is asked again.
+    pub(super) confirmed_until: Mutex<BTreeMap<String, tokio::time::Instant>>,
     alive: Mutex<BTreeSet<AllocId>>,
 }
 
@@ -74,7 +74,7 @@ impl Ledger {
             path: Mutex::new(path),
             kept: Mutex::new(kept),
             alive: Mutex::new(alive),
-            doubted: Mutex::default(),
+            confirmed_until: Mutex::default(),
         };
         if is_new {
             ledger.write();
@@ -96,9 +96,14 @@ impl Ledger {
         self.save().await;
     }
 
+    /// Has the next check ask Consul about a token with which a request has failed.
+    pub(crate) fn doubt(&self, token: &str) {
+        self.confirmed_until.lock().remove(token);
+    }
+
     /// Forgets tokens that Consul no longer has.
     pub(super) async fn forget(self: &Arc<Self>, gone: &[String]) {
-        self.doubted.lock().retain(|token| !gone.contains(token));
+        self.confirmed_until.lock().retain(|token, _| !gone.contains(token));
         self.kept.lock().tokens.retain(|_, tokens| {
             tokens.retain(|_, token| !gone.contains(token));
             !tokens.is_empty()

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use model::AllocId;
 use serde_json::{Value, json};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::Api;
 use super::ledger::{Holder, Ledger};
@@ -16,6 +16,8 @@ const ATTEMPTS: u32 = 3;
 /// How long a new token may take to reach the server of Consul's that answers this node.
 const SPREAD_TIMEOUT: Duration = Duration::from_secs(5);
 const SPREAD_PAUSE: Duration = Duration::from_millis(100);
+/// How often Consul is asked whether it still has a token.
+const CONFIRMED: Duration = Duration::from_secs(30);
 
 /// The login of one task or service. Its token goes into the ledger.
 #[derive(Clone)]
@@ -64,6 +66,8 @@ impl Login {
         let token =
             token.ok_or_else(|| failed(Failure { message: "no token came".into(), refused: true }))?;
         self.ledger.put(self.alloc, &self.holder, token.to_owned()).await;
+        // A clock that is far ahead of Consul's must not cause logins without a pause.
+        self.ledger.confirmed_until.lock().insert(token.to_owned(), Instant::now() + CONFIRMED);
         // Consul's agent would remember for a while that a token is unknown. This route leaves no such memory.
         let own = self.api.with_token(token);
         let spread = async {
@@ -78,12 +82,22 @@ impl Login {
 }
 
 impl Api {
-    /// True only if Consul says that it has no such token.
-    pub(crate) async fn has_lost(&self, token: &str) -> bool {
-        self.with_token(token)
-            .send("acl/token/self", None, REQUEST_TIMEOUT)
-            .await
-            .is_err_and(|why| why.refused)
+    /// True only if Consul says that it has no such token, or that two thirds of the token's life are over.
+    pub(crate) async fn needs_new_login(&self, ledger: &Ledger, token: &str) -> bool {
+        if ledger.confirmed_until.lock().get(token).is_some_and(|until| Instant::now() < *until) {
+            return false;
+        }
+        let lasts = match self.with_token(token).send("acl/token/self", None, REQUEST_TIMEOUT).await {
+            Ok(answer) => until_renewal(&answer.body).unwrap_or(CONFIRMED).min(CONFIRMED),
+            Err(why) if why.refused => Duration::ZERO,
+            Err(_) => CONFIRMED,
+        };
+        if lasts.is_zero() {
+            ledger.doubt(token);
+        } else {
+            ledger.confirmed_until.lock().insert(token.to_owned(), Instant::now() + lasts);
+        }
+        lasts.is_zero()
     }
 
     /// Logs tokens out until one fails, and takes them out of the ledger. The rest stays due.
@@ -102,4 +116,12 @@ impl Api {
             ledger.forget(&gone).await;
         }
     }
+}
+
+/// `None` for a token that does not expire.
+fn until_renewal(token: &Value) -> Option<Duration> {
+    let seconds = |field| Some(token.get(field)?.as_str()?.parse::<jiff::Timestamp>().ok()?.as_second());
+    let (created, expires) = (seconds("CreateTime")?, seconds("ExpirationTime")?);
+    let left = expires - (expires - created) / 3 - crate::clock::now_ns() / 1_000_000_000;
+    Some(Duration::from_secs(left.max(0).unsigned_abs()))
 }

@@ -11,7 +11,7 @@ use runtime::Backoff;
 use template::ConsulRead;
 use tokio::time::sleep;
 
-use super::{Api, segment};
+use super::{Api, Consul, segment};
 use crate::peers::json_client::{Failure, JsonResponse, REQUEST_TIMEOUT};
 use crate::peers::publisher::Publisher;
 
@@ -20,12 +20,22 @@ const QUERY_PAUSE: Duration = Duration::from_millis(100);
 
 /// Publishes each new answer. While Consul is away, templates keep the last one. If there is none when
 /// `consul_retry` is used up, the failure is the answer until Consul gives a better one.
-pub(crate) async fn follow(api: Arc<Api>, read: ConsulRead, settings: Arc<Settings>, publisher: Publisher) {
+pub(crate) async fn follow(
+    consul: Arc<Consul>,
+    read: ConsulRead,
+    settings: Arc<Settings>,
+    publisher: Publisher,
+) {
     let path = format!("{}{}?dc={}", read.route, segment(&read.name), segment(&read.datacenter));
     let path = if read.recurse { format!("{path}&recurse") } else { path };
     let path = if read.near.is_empty() { path } else { format!("{path}&near={}", segment(&read.near)) };
     let (mut index, mut backoff) = (0, Backoff::new(Duration::from_millis(250), Duration::from_secs(10)));
     loop {
+        // The task's token may have been replaced.
+        let Some(api) = consul.api() else {
+            sleep(backoff.next_delay()).await;
+            continue;
+        };
         match query(&api, &path, index, &settings)
             .and_then(|answer| polled::reduce(&api, &read, answer))
             .await

@@ -77,14 +77,15 @@ impl ServiceLogins {
         }
     }
 
-    /// Makes a service log in again if the reason for a refusal is that Consul has lost its token.
-    pub(super) async fn doubt(&mut self, api: &Api, alloc: AllocId, service: &str) {
+    /// Makes a service log in again if its token is lost or about to expire.
+    pub(super) async fn renew(&mut self, api: &Api, alloc: AllocId, service: &str) {
         let (ledger, holder) = (&self.registrations.ledger, Holder::Service(service.to_owned()));
         if let Some(token) = ledger.token(alloc, &holder)
-            && api.has_lost(&token).await
+            && api.needs_new_login(ledger, &token).await
         {
             ledger.forget(&[token]).await;
             self.attempts.remove(&(alloc, holder));
+            self.registrations.changed.notify_one();
         }
     }
 

@@ -175,9 +175,11 @@ impl Registrar {
             alloc.results.await_consul(&check.id, !confirmed);
             waits |= in_force.is_some() && !confirmed && check.health != Health::Critical;
         }
-        is_refused |= self.registrations.ledger.doubted.lock().remove(own);
-        if let Some(identity) = entry.identity.filter(|_| is_refused) {
-            self.logins.doubt(agent, alloc.alloc, &identity.name).await;
+        if is_refused {
+            self.registrations.ledger.doubt(own);
+        }
+        if let (Some(identity), Token::Own(_)) = (entry.identity, &token) {
+            self.logins.renew(agent, alloc.alloc, &identity.name).await;
         }
         Outcome { is_there, waits }
     }

@@ -1,10 +1,10 @@
-//! Stores the settings of a sidecar proxy. Its first start waits until they are whole.
+//! Stores the settings of a proxy. Its first start waits until they are whole.
 
 use tokio::time::{Instant, timeout_at};
 
 use super::{HookFailure, Preparation};
 use crate::clock::now_ns;
-use crate::task::mesh::Feed;
+use crate::task::mesh::{Feed, Lack};
 use crate::task::{event, kept};
 
 pub(super) async fn provide(preparation: &Preparation) -> Result<(), HookFailure> {
@@ -13,16 +13,19 @@ pub(super) async fn provide(preparation: &Preparation) -> Result<(), HookFailure
     }
     let mut feed = Feed::new(&preparation.context, &preparation.site)
         .map_err(|why| HookFailure::of_step("connect", &why))?;
-    let (mut until, mut why, mut told) = (Instant::now() + kept::PATIENCE, String::new(), None);
+    let (mut until, mut why, mut told) =
+        (Instant::now() + kept::PATIENCE, Lack::NoResponse.to_string(), None);
     loop {
         match timeout_at(until, feed.next()).await {
             Ok(Ok(())) => break,
-            Ok(Err(reason)) => why = reason,
+            Ok(Err(lack @ Lack::Unusable(sidecar::TlsError::Curve(_)))) if !feed.has_stored => {
+                return Err(HookFailure::of_step("connect", &lack.to_string()));
+            }
+            Ok(Err(lack)) => why = lack.to_string(),
             Err(_) if feed.has_stored => break preparation.reuses("certificate, intentions and instances"),
             Err(_) => {
                 until += kept::PATIENCE;
                 if told.replace(why.clone()).as_ref() != Some(&why) {
-                    let why = if why.is_empty() { "their source does not answer" } else { &why };
                     let message = format!("Waiting for the certificate and the intentions: {why}");
                     preparation.emit(event::source_away(now_ns(), message));
                 }

@@ -1,18 +1,21 @@
-//! Turns answers in Consul's form into a proxy's settings. Pure.
+//! Turns responses in Consul's form into a proxy's settings. One that cannot be decoded changes nothing.
 
-use std::net::IpAddr;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
 
 use authority::Key;
-use model::mesh::ANY;
-use serde_json::Value;
-use sidecar::settings::{Callers, Settings};
-use sorting::SliceOrder;
-use template::ConsulRead;
+use model::mesh::consul::Listed;
+use model::mesh::{Callers, Read};
+use model::resources::AllocatedPort;
+use serde::Deserialize;
+use sidecar::settings::Settings;
 
-use super::ports::BRIDGE_TAG;
-use crate::task::config::TaskSite;
+use super::instances;
+use crate::peers::consul::mesh_queries::{Latest, Reply};
 
-/// What one answer decides.
+/// What one response decides.
 pub(super) enum Part {
     Roots,
     /// With the key that the servers certify. Consul's agent makes one itself.
@@ -22,112 +25,118 @@ pub(super) enum Part {
     Instances(String),
 }
 
+/// Why the settings are not whole.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Lack {
+    #[error("their source does not answer")]
+    NoResponse,
+    #[error("{0}")]
+    Refused(String),
+    /// It has no more detail, because a decoder's error may quote a key.
+    #[error("the response to {0} is empty or cannot be decoded; is Connect enabled?")]
+    Undecodable(String),
+    #[error(transparent)]
+    Unusable(#[from] sidecar::TlsError),
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Roots {
+    trust_domain: String,
+    roots: Vec<Root>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Root {
+    root_cert: String,
+}
+
+#[derive(Deserialize)]
+struct Leaf {
+    #[serde(rename = "CertPEM")]
+    chain: String,
+    #[serde(rename = "PrivateKeyPEM")]
+    key: Option<String>,
+}
+
+/// Takes in all that is usable, so that nothing holds up a deny. The error is the first lack that has a cause.
+pub(super) fn take(
+    parts: &[Part],
+    latest: Vec<Latest>,
+    own_ports: &[AllocatedPort],
+    settings: &mut Settings,
+) -> Result<(), Lack> {
+    let (before, mut lacks) = (settings.credentials.clone(), Vec::new());
+    for (part, latest) in parts.iter().zip(latest) {
+        let reply = latest.ok_or(Lack::NoResponse).and_then(|result| result.map_err(Lack::Refused));
+        let taken = reply.and_then(|reply| {
+            part.take(&reply, own_ports, settings)
+                .ok_or_else(|| Lack::Undecodable(part.path(&settings.service, true)))
+        });
+        lacks.extend(taken.err());
+    }
+    // On the way from Consul to the servers, the roots of one do not fit the leaf of the other.
+    if settings.credentials != before
+        && let Err(error) = settings.credentials.check()
+    {
+        settings.credentials = before;
+        if lacks.is_empty() {
+            lacks.push(error.into());
+        }
+    }
+    lacks.into_iter().min_by_key(|lack| matches!(lack, Lack::NoResponse)).map_or(Ok(()), Err)
+}
+
 impl Part {
     /// Below `/v1/`.
     pub(super) fn path(&self, service: &str, of_consul: bool) -> String {
         match self {
-            Part::Roots => ConsulRead::ROOTS.to_owned(),
-            Part::Leaf(_) if of_consul => format!("{}{service}", ConsulRead::LEAF),
-            Part::Leaf(key) => format!("{}{service}?key={}", ConsulRead::LEAF, key.public().to_hex()),
-            Part::Callers => format!("connect/intentions/match?by=destination&name={service}"),
-            Part::Instances(name) => format!("{}{name}", ConsulRead::CONNECT),
+            Part::Roots => Read::Roots.to_string(),
+            Part::Leaf(key) => {
+                Read::Leaf { service, key: (!of_consul).then_some(&key.public().to_hex()) }.to_string()
+            }
+            Part::Callers => Read::Callers(service).to_string(),
+            Part::Instances(name) => Read::Instances(name).to_string(),
         }
     }
 
-    pub(super) fn take(
-        &self,
-        answer: &Value,
-        site: &TaskSite,
-        settings: &mut Settings,
-    ) -> Result<(), String> {
+    fn take(&self, reply: &Reply, own_ports: &[AllocatedPort], settings: &mut Settings) -> Option<()> {
         let credentials = &mut settings.credentials;
         match self {
-            Part::Roots if answer["Roots"][0].is_object() => {
-                credentials.trust_domain = text(&answer["TrustDomain"]).to_owned();
-                credentials.roots =
-                    items(&answer["Roots"]).flat_map(|root| [text(&root["RootCert"]), "\n"]).collect();
+            Part::Roots => {
+                let found =
+                    serde_json::from_str(&reply.json).ok().filter(|found: &Roots| !found.roots.is_empty())?;
+                credentials.roots = found.roots.into_iter().map(|root| root.root_cert + "\n").collect();
+                credentials.trust_domain = found.trust_domain;
             }
-            Part::Leaf(key) if answer["CertPEM"].is_string() => {
-                credentials.chain = text(&answer["CertPEM"]).to_owned();
-                credentials.key =
-                    answer["PrivateKeyPEM"].as_str().map_or_else(|| key.to_pem(), str::to_owned);
+            Part::Leaf(own_key) => {
+                let Leaf { chain, key } = serde_json::from_str(&reply.json).ok()?;
+                (credentials.chain, credentials.key) = (chain, key.unwrap_or_else(|| own_key.to_pem()));
             }
-            Part::Callers if answer.is_object() => settings.callers = callers(&answer[&settings.service]),
-            Part::Instances(name) if answer.is_array() => {
-                let healthy = items(answer)
-                    .filter(|one| items(&one["Checks"]).all(|check| check["Status"] != "critical"));
-                let mut addresses = Vec::from_iter(healthy.map(|one| address(one, site)));
-                addresses.order();
+            Part::Callers => {
+                let by_service: BTreeMap<String, Vec<Listed>> = serde_json::from_str(&reply.json).ok()?;
+                let local =
+                    by_service.get(&settings.service)?.iter().filter(|intention| intention.is_local());
+                let callers =
+                    Callers::of(&settings.service, local.clone().map(Listed::rule), reply.allows_unmatched);
+                for rule in local
+                    .filter(|intention| intention.has_http_rules() && callers != settings.callers)
+                    .map(Listed::rule)
+                {
+                    tracing::warn!(
+                        source = rule.source,
+                        destination = rule.destination,
+                        "an intention with HTTP rules counts as a deny"
+                    );
+                }
+                settings.callers = callers;
+            }
+            Part::Instances(name) => {
+                let addresses = instances::healthy(serde_json::from_str(&reply.json).ok()?, own_ports);
                 settings.instances.insert(name.clone(), addresses);
             }
-            _ => {
-                return Err(format!(
-                    "{} has no answer; is Connect enabled?",
-                    self.path(&settings.service, true)
-                ));
-            }
         }
-        Ok(())
-    }
-}
-
-/// The intentions come by precedence. One with HTTP rules has no action, and so denies.
-fn callers(intentions: &Value) -> Callers {
-    let is_local = |one: &&Value| {
-        let places = ["SourceNS", "SourcePartition", "SourcePeer"];
-        places.iter().all(|place| ["", "default", ANY].contains(&text(&one[place])))
-    };
-    let mut callers = Callers { others: true, ..Callers::default() };
-    for one in items(intentions).filter(is_local) {
-        let allows = one["Action"] == "allow" && one["JWT"].is_null();
-        if one["SourceName"] == ANY {
-            return Callers { others: allows, ..callers };
-        }
-        callers.named.entry(text(&one["SourceName"]).to_owned()).or_insert(allows);
-    }
-    callers
-}
-
-fn address(instance: &Value, site: &TaskSite) -> String {
-    let (service, number) = (&instance["Service"], |port: &Value| port.as_i64().unwrap_or(0));
-    let host = Some(text(&service["Address"]))
-        .filter(|own| !own.is_empty())
-        .unwrap_or(text(&instance["Node"]["Address"]));
-    let (port, inner) = (number(&service["Port"]), &service["TaggedAddresses"][BRIDGE_TAG]);
-    // A group cannot reach its own published ports without hairpin mode, nor those on the machine's loopback address.
-    if let Some(own) =
-        site.alloc.resources.ports.iter().find(|own| own.host_ip == host && i64::from(own.value) == port)
-    {
-        return gotext::host_port("127.0.0.1", if own.to > 0 { own.to } else { port });
-    }
-    match inner.is_object() && host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback()) {
-        true => gotext::host_port(text(&inner["Address"]), number(&inner["Port"])),
-        false => gotext::host_port(host, port),
-    }
-}
-
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
-}
-
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn the_first_intention_for_a_caller_decides_and_http_rules_deny() {
-        let callers = super::callers(&serde_json::json!([
-            {"SourceName": "web", "Permissions": [{"Action": "allow"}]},
-            {"SourceName": "shop", "Action": "allow"},
-            {"SourceName": "far", "SourcePeer": "partner", "Action": "allow"},
-            {"SourceName": "*", "Action": "deny"},
-            {"SourceName": "admin", "Action": "allow"},
-        ]));
-        assert_eq!(
-            ["web", "shop", "far", "admin"].map(|name| callers.allow(name)),
-            [false, true, false, false]
-        );
+        Some(())
     }
 }

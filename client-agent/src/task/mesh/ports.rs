@@ -6,7 +6,6 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use drivers::Root;
 use model::Allocation;
 use model::job::Service;
-use model::job::connect::Proxy;
 use sidecar::settings::Ports;
 
 use crate::task::config::TaskSite;
@@ -49,16 +48,27 @@ pub(super) fn of(context: &TaskContext, site: &TaskSite, service: &Service) -> R
     let parsed =
         |text: String| text.parse().map_err(|_| format!("{text:?} is not an IP address with a port"));
     let (address, port) = local(alloc, service, &variables.text(&service.port_label));
-    let metrics = service.proxy().and_then(|proxy| proxy.config.get(Proxy::METRICS_KEY)?.as_str());
     let mut ports = Ports {
         inbound: service.sidecar_port().as_deref().map(listener).transpose()?,
         local: gotext::host_port(&variables.text(address), port),
-        metrics: metrics.map(|text| parsed(variables.text(text))).transpose()?,
+        metrics: service.metrics_address().map(|text| parsed(variables.text(text))).transpose()?,
         ..Ports::default()
     };
     for upstream in service.upstreams() {
         let address = parsed(gotext::host_port(upstream.bind_address(), upstream.local_bind_port))?;
         ports.upstreams.insert(address, upstream.destination_name.clone());
+    }
+    if let Some(gateway) = service.gateway() {
+        let is_on_node = alloc.group().is_some_and(|group| !group.has_own_network());
+        for (port, name) in gateway.routes() {
+            let port = u16::try_from(port).map_err(|_| format!("{port} is not a port"))?;
+            let granted = alloc.resources.ports.iter().find(|own| is_on_node && own.value == port);
+            let addresses =
+                gateway.bind_addresses(granted.and_then(|own| own.host_ip.parse().ok()).unwrap_or(any));
+            ports
+                .upstreams
+                .extend(addresses.into_iter().map(|ip| (SocketAddr::new(ip, port), name.to_owned())));
+        }
     }
     for exposed in service
         .proxy()

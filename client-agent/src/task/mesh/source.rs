@@ -1,24 +1,27 @@
-//! Follows a proxy's answers at the servers, or at Consul if the cluster uses one.
+//! Follows what a proxy needs at the servers, or at Consul while the cluster uses one.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use serde_json::Value;
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use model::job::Service;
 use sorting::Inserted;
 use template::{NodeQuery, Query};
 use tokio::sync::watch;
-use tokio_util::task::AbortOnDropHandle;
 
 use super::answers::Part;
+use crate::peers::consul::Api;
 use crate::peers::consul::mesh::AsService;
+use crate::peers::consul::mesh_queries::{Latest, Reply, SharedQuery};
 use crate::task::config::TaskSite;
 use crate::task::context::TaskContext;
-use crate::task::template_data::Subscription;
-
-/// The error is empty while there is neither an answer nor a refusal.
-type Answer = Result<Value, String>;
+use crate::task::template_data::{Subscription, TooMuch};
 
 pub(super) struct Source {
     consul: AsService,
+    logs_in: bool,
+    link: watch::Receiver<Option<Arc<Api>>>,
     servers: Subscription,
     following: Following,
 }
@@ -26,57 +29,82 @@ pub(super) struct Source {
 enum Following {
     NotYet,
     Servers,
-    Consul { answers: watch::Receiver<Vec<Answer>>, _readers: Vec<AbortOnDropHandle<()>> },
+    Consul(Vec<(Arc<SharedQuery>, watch::Receiver<Latest>)>),
 }
 
 impl Source {
-    pub(super) fn new(context: &Arc<TaskContext>, site: &TaskSite, service: &str) -> Source {
+    pub(super) fn new(context: &Arc<TaskContext>, site: &TaskSite, service: &Service) -> Source {
         Source {
-            consul: super::native::as_service(context, site.alloc.id, service),
+            consul: super::native::as_service(context, site.alloc.id, &service.name),
+            logs_in: service.identity.is_some(),
+            link: context.consul.link.subscribe(),
             servers: Subscription::new(&context.answers, &site.alloc.id.text(), &site.task.name),
             following: Following::NotYet,
         }
     }
 
-    /// Waits for a change, and returns the answer for each part. The parts must be the same in each call.
-    pub(super) async fn next(&mut self, parts: &[Part]) -> Vec<Answer> {
-        let query = |part: &Part| Query::Nodes(NodeQuery::Mesh(part.path(&self.consul.service, false)));
-        match &mut self.following {
-            Following::Consul { answers, .. } => {
-                // The readers keep the sender.
-                let _ = answers.changed().await;
-                return answers.borrow_and_update().clone();
-            }
-            Following::Servers => self.servers.changed().await,
-            Following::NotYet if self.consul.link.decided().await.is_some() => {
-                self.following = self.read_consul(parts)
-            }
-            Following::NotYet => {
-                if let Err(limit) = self.servers.follow(parts.iter().map(query).inserted()) {
-                    tokio::time::sleep(super::RETRY).await;
-                    return vec![Err(limit.to_string()); parts.len()];
-                }
-                self.following = Following::Servers;
-            }
+    /// Waits for a change, and returns what one source has for each part. The parts must be the same in each call.
+    pub(super) async fn next(&mut self, parts: &[Part]) -> Vec<Latest> {
+        self.changed().await;
+        if matches!(self.following, Following::NotYet)
+            && let Err(limit) = self.begin(parts).await
+        {
+            tokio::time::sleep(super::RETRY).await;
+            return vec![Some(Err(limit.to_string())); parts.len()];
+        }
+        if let Following::Consul(queries) = &mut self.following {
+            return queries.iter_mut().map(|(_, latest)| latest.borrow_and_update().clone()).collect();
         }
         let told = self.servers.told();
-        let answer = |part| {
-            let told = told.get(&query(part)).ok_or_else(String::new)?;
-            serde_json::from_str(&told.json).map_err(|_| told.error.clone())
+        let latest = |part| {
+            told.get(&self.query(part)).map(|told| match told.error.as_str() {
+                "" => Ok(Reply { json: told.json.clone(), allows_unmatched: true }),
+                error => Err(error.to_owned()),
+            })
         };
-        parts.iter().map(answer).collect()
+        parts.iter().map(latest).collect()
     }
 
-    fn read_consul(&self, parts: &[Part]) -> Following {
-        let (sender, answers) = watch::channel(vec![Err(String::new()); parts.len()]);
-        let reader = |(at, part): (usize, &Part)| {
-            let (path, sender) = (part.path(&self.consul.service, true), sender.clone());
-            let publish = move |answer| sender.send_modify(|all| all[at] = answer);
-            runtime::task::spawn_owned(
-                "mesh-consul",
-                self.consul.clone().follow(path, matches!(part, Part::Callers), publish),
-            )
+    async fn changed(&mut self) {
+        let answers = async {
+            match &mut self.following {
+                Following::NotYet => {}
+                Following::Servers => self.servers.changed().await,
+                Following::Consul(queries) => {
+                    _ = FuturesUnordered::from_iter(queries.iter_mut().map(|(_, latest)| latest.changed()))
+                        .next()
+                        .await
+                }
+            }
         };
-        Following::Consul { answers, _readers: parts.iter().enumerate().map(reader).collect() }
+        tokio::select! {
+            biased;
+            _ = self.link.changed() => self.following = Following::NotYet,
+            () = answers => {}
+        }
+    }
+
+    async fn begin(&mut self, parts: &[Part]) -> Result<(), TooMuch> {
+        if self.consul.link.decided().await.is_none() {
+            self.servers.follow(parts.iter().map(|part| self.query(part)).inserted())?;
+            self.following = Following::Servers;
+            return Ok(());
+        }
+        self.servers.follow(BTreeSet::new())?;
+        let share = |part: &Part| {
+            let query = self.consul.link.mesh_queries.share(
+                part.path(&self.consul.service, true),
+                &self.consul,
+                self.logs_in,
+            );
+            let latest = query.latest.subscribe();
+            (query, latest)
+        };
+        self.following = Following::Consul(parts.iter().map(share).collect());
+        Ok(())
+    }
+
+    fn query(&self, part: &Part) -> Query {
+        Query::Nodes(NodeQuery::Mesh(part.path(&self.consul.service, false)))
     }
 }

@@ -1,11 +1,8 @@
 //! Hears from a running proxy which of its upstreams keep failing, and words that as a task event.
 
-use std::io;
-use std::net::Shutdown;
 use std::time::Duration;
 
 use futures::stream::{self, BoxStream, StreamExt};
-use model::mesh::PROXY_SOCKET;
 use model::{EventKind, TaskEvent, TaskState};
 use sidecar::settings::FailingUpstreams;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
@@ -41,13 +38,8 @@ pub(crate) fn is_news(event: &TaskEvent, state: &TaskState) -> bool {
 }
 
 async fn connect(dirs: TaskDirs) -> UnixStream {
-    let attempt = || -> io::Result<UnixStream> {
-        let socket = dirs.open_control()?.connect_at_once(PROXY_SOCKET)?;
-        socket.shutdown(Shutdown::Write)?;
-        UnixStream::from_std(socket)
-    };
     loop {
-        if let Ok(proxy) = attempt() {
+        if let Ok(proxy) = super::ask_for_reports(&dirs) {
             return proxy;
         }
         tokio::time::sleep(RETRY).await;

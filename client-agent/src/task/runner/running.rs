@@ -11,9 +11,9 @@ use super::{Control, RunnerCancelled, TaskRunner, csi_plugin};
 use crate::clock::now_ns;
 use crate::task::config::TaskSite;
 use crate::task::lifecycle::{KillReason, Standing};
-use crate::task::mesh::{Feed, upstreams};
+use crate::task::mesh::{Feed, pulse, upstreams};
 use crate::task::vault_token::Token;
-use crate::task::{event, identities, schedule, short_names, template_changes};
+use crate::task::{consul_token, event, identities, schedule, short_names, template_changes};
 
 impl TaskRunner {
     pub(super) async fn running(&mut self) -> Result<(), RunnerCancelled> {
@@ -29,10 +29,12 @@ impl TaskRunner {
             log!(warn, self, %error, "cannot open the task's API port");
         }
         let (_feeding, mut calls) = (self.feed_proxy(&site), upstreams::follow(&site));
+        let mut frozen = pulse::until_frozen(&site);
         let _discovery = (self.follow_short_names(), self.claim_address(&site.network.ip));
         let overlay_pid = handle.pid().filter(|_| self.has_overlays());
         let user = || self.driver().map(|driver| self.config(driver.as_ref()).user).unwrap_or_default();
         let mut renewals = identities::follow(&self.context, &site, overlay_pid, user);
+        let mut logins = consul_token::renewals(Arc::clone(&self.context), &site);
         let (rendered, vault) = (self.templates.take(), self.vault_token());
         let mut new_tokens = vault.as_deref().map(Token::replacements);
         let mut following = self.driver().map(|driver| {
@@ -60,6 +62,7 @@ impl TaskRunner {
                 Some(event) = calls.next(), if stays => if upstreams::is_news(&event, &self.row.state) {
                     self.note(event).await?;
                 },
+                () = &mut frozen, if stays => self.restart_frozen().await?,
                 health = csi_plugin::next(&mut probes) => self.plugin_is(health).await?,
                 Ok(()) = held.changed(), if self.hold.is_none() => self.rebind(handle.as_ref()).await,
                 () = schedule::until(self.alloc.clone(), &site.task.name, false), if stays => {
@@ -69,10 +72,8 @@ impl TaskRunner {
                 change = template_changes::next(&mut following), if stays => {
                     self.change(change, handle.as_ref()).await?;
                 }
-                renewed = renewals.next(), if stays => {
-                    let why = format!("Identity[{}]: new Identity token acquired", renewed.name);
-                    self.token_changed(&why, &renewed.change_mode, &renewed.change_signal, handle.as_ref()).await?;
-                }
+                Some(login) = logins.next(), if stays => self.renewed("Consul", login, handle.as_ref()).await?,
+                renewed = renewals.next(), if stays => self.renewed("Identity", &renewed, handle.as_ref()).await?,
                 Some(()) = async { new_tokens.as_mut()?.changed().await.ok() }, if stays => {
                     let block = site.task.vault.clone().unwrap_or_default();
                     let (mode, signal) = (block.change_mode.unwrap_or_default(), block.change_signal.unwrap_or_default());
@@ -81,6 +82,22 @@ impl TaskRunner {
                 control = self.control.recv() => self.obey(control.ok_or(RunnerCancelled)?, handle.as_ref()).await?,
             }
         }
+    }
+
+    async fn renewed(
+        &mut self,
+        kind: &str,
+        identity: &model::job::WorkloadIdentity,
+        handle: &dyn TaskHandle,
+    ) -> Result<(), RunnerCancelled> {
+        let why = format!("Identity[{}]: new {kind} token acquired", identity.name);
+        self.token_changed(&why, &identity.change_mode, &identity.change_signal, handle).await
+    }
+
+    /// The job is not at fault, so this uses none of its restart attempts.
+    async fn restart_frozen(&mut self) -> Result<(), RunnerCancelled> {
+        self.row.restart_asked = true;
+        self.end_for_restart("The proxy is frozen", false).await
     }
 
     fn feed_proxy(&self, site: &TaskSite) -> Option<AbortOnDropHandle<()>> {

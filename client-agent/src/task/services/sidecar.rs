@@ -1,7 +1,7 @@
 //! The registration of a service's sidecar, which has the service's health and a check of its own port.
 
 use model::ServiceRegistration;
-use model::job::{CheckKind, Service, ServiceCheck};
+use model::job::{AddressMode, CheckKind, Service, ServiceCheck, TaskGroup};
 use model::mesh::{Entrance, SIDECAR_SUFFIX};
 use model::service_registration::CheckState;
 use model::wire::Ns;
@@ -12,8 +12,8 @@ use crate::task::mesh::ports::{self, BRIDGE_TAG};
 
 const INTERVAL: Ns = Ns(5_000_000_000);
 
-/// The service that stands for the sidecar, before interpolation.
-pub(super) fn of(service: &Service) -> Option<Service> {
+/// The service that stands for the sidecar, before interpolation. It takes from its service only what is named here.
+pub(super) fn of(group: &TaskGroup, service: &Service) -> Option<Service> {
     let sidecar = service.sidecar()?;
     let name = "Connect Sidecar Listening".to_owned();
     let check = ServiceCheck {
@@ -23,20 +23,30 @@ pub(super) fn of(service: &Service) -> Option<Service> {
         timeout: INTERVAL,
         ..ServiceCheck::default()
     };
-    let mut own = Service {
+    // A CNI network may publish no ports on the node. Its jobs must turn off the check, which asks there.
+    let is_unpublished = sidecar.disable_default_tcp_check
+        && group.networks.iter().any(|network| network.mode.starts_with("cni/"));
+    let (tags, canary_tags) = match sidecar.tags.is_empty() {
+        true => (service.tags.clone(), service.canary_tags.clone()),
+        false => (sidecar.tags.clone(), Default::default()),
+    };
+    let (meta, canary_meta) = match sidecar.meta.is_empty() {
+        true => (service.meta.clone(), service.canary_meta.clone()),
+        false => (sidecar.meta.clone(), Default::default()),
+    };
+    Some(Service {
         name: format!("{}{SIDECAR_SUFFIX}", service.name),
         port_label: service.sidecar_port()?,
+        address_mode: if is_unpublished { service.address_mode.clone() } else { AddressMode::Host },
         checks: Vec::from_iter((!sidecar.disable_default_tcp_check).then_some(check)).into(),
-        ..service.clone()
-    };
-    (own.connect, own.check_restart, own.tagged_addresses, own.address) = Default::default();
-    if !sidecar.tags.is_empty() {
-        (own.tags, own.canary_tags) = (sidecar.tags.clone(), Default::default());
-    }
-    if !sidecar.meta.is_empty() {
-        (own.meta, own.canary_meta) = (sidecar.meta.clone(), Default::default());
-    }
-    Some(own)
+        tags,
+        canary_tags,
+        meta,
+        canary_meta,
+        provider: service.provider.clone(),
+        weights: service.weights.clone(),
+        ..Service::default()
+    })
 }
 
 impl Site<'_> {
@@ -60,6 +70,11 @@ impl Site<'_> {
         }
         if let Some(port) = ports::inside(self.alloc, &sidecar.port_label).filter(|_| !inner_ip.is_empty()) {
             details.tagged_addresses.insert(BRIDGE_TAG.to_owned(), gotext::host_port(inner_ip, port));
+        }
+        if let Some(spec) = details.checks.first().and_then(|check| active.checks.get_mut(&check.id)) {
+            let mut tasks = self.alloc.group().into_iter().flat_map(|group| &group.tasks);
+            spec.proxy_task =
+                tasks.find(|task| task.sidecar_for() == Some(&service.name)).map(|task| task.name.clone());
         }
         details.checks.push(CheckState {
             id: format!("{}-{}{ALIAS_SUFFIX}", self.alloc.id, service.name),

@@ -114,6 +114,10 @@ impl Source for Data<'_> {
     }
 
     fn nodes(&self, query: &NodeQuery) -> Option<Result<serde_json::Value, String>> {
+        // This needs no server, and those of 0.4.0 do not know the question.
+        if matches!(query, NodeQuery::MayHaveLeaf(name) if self.site.mesh_names.contains(name)) {
+            return Some(Ok(true.into()));
+        }
         Some(super::remote::nodes(self.told.get(&Query::Nodes(query.clone()))?))
     }
 

@@ -58,11 +58,16 @@ impl RemoteSources {
         }
     }
 
-    fn consul_reader(&self, api: Arc<Api>, read: &ConsulRead) -> Arc<Reader> {
+    fn consul_reader(&self, read: &ConsulRead) -> Arc<Reader> {
         let mut readers = self.consul_readers.lock();
         readers.get(read).and_then(Weak::upgrade).unwrap_or_else(|| {
             let reader = Reader::start(|publisher| {
-                consul::read::follow(api, read.clone(), Arc::clone(&self.settings), publisher)
+                consul::read::follow(
+                    Arc::clone(&self.consul),
+                    read.clone(),
+                    Arc::clone(&self.settings),
+                    publisher,
+                )
             });
             readers.retain(|_, reader| reader.strong_count() > 0);
             readers.insert(read.clone(), Arc::downgrade(&reader));
@@ -199,7 +204,7 @@ impl Remotes {
         for &remote in wanted {
             let reader = match (remote, self.sources.consul.api(), self.vault.clone()) {
                 _ if self.readers.contains_key(remote) => continue,
-                (Remote::Consul(read), Some(api), _) => self.sources.consul_reader(api, read),
+                (Remote::Consul(read), Some(_), _) => self.sources.consul_reader(read),
                 (Remote::Vault(read), _, Some(access)) => self.vault_reader(access, read),
                 _ => continue,
             };
@@ -223,7 +228,11 @@ impl Remotes {
             .filter_map(|(remote, (_, latest))| Some((remote.clone(), latest.borrow().clone()?)))
             .filter(|(_, answer)| !(self.patient && answer.is_err()));
         RemoteData {
-            backends: Backends { consul: self.sources.consul.api().is_some(), secrets },
+            backends: Backends {
+                consul: self.sources.consul.api().is_some(),
+                lends_token: self.sources.consul.lends_token(),
+                secrets,
+            },
             answers: answers.inserted(),
         }
     }

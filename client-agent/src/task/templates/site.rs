@@ -42,6 +42,8 @@ pub(crate) struct Site {
     pub(crate) alloc: String,
     /// Services that the allocation registers before its tasks start.
     pub(crate) services: BTreeSet<String>,
+    /// The group's services in the mesh.
+    pub(super) mesh_names: BTreeSet<String>,
     /// The `client.template` configuration.
     pub(crate) settings: Arc<Settings>,
 }
@@ -62,6 +64,13 @@ impl Site {
             job: site.alloc.job_id.clone(),
             alloc: site.alloc.id.to_string(),
             services: BTreeSet::new(),
+            mesh_names: site
+                .alloc
+                .group()
+                .into_iter()
+                .flat_map(|group| group.mesh_services())
+                .map(|service| service.name.clone())
+                .inserted(),
             settings: Arc::default(),
         }
     }
@@ -160,6 +169,7 @@ mod tests {
             region: "global".into(),
             alloc: String::new(),
             services: BTreeSet::new(),
+            mesh_names: BTreeSet::new(),
             settings: Arc::default(),
         }
     }

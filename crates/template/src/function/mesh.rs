@@ -17,12 +17,26 @@ impl RenderContext<'_> {
         Ok(answer.map(|entries| items(&entries).map(instance).collect()))
     }
 
+    /// Makes the template wait if not.
+    fn may_have_leaf(&mut self, label: &str, name: &str) -> bool {
+        let denied = "Permission denied: the group has no such service in the mesh, and the job lacks mesh-certificate";
+        let answer = match self.ask_servers(NodeQuery::MayHaveLeaf(name.to_owned())) {
+            Some(Ok(verdict)) if verdict != true => Some(Err(denied.to_owned())),
+            other => other,
+        };
+        self.or_wait(label, answer).is_some()
+    }
+
     fn read_mesh(&mut self, kind: &str, route: &'static str, name: &str) -> Result<Option<Json>, String> {
         if !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte)) {
             return Err(format!("{kind}: invalid format: {}", gotext::quote(name)));
         }
+        let label = format!("{kind}({name})");
+        if route == ConsulRead::LEAF && self.backends().lends_token && !self.may_have_leaf(&label, name) {
+            return Ok(None);
+        }
         let read = ConsulRead { route, name: name.to_owned(), ..ConsulRead::default() };
-        self.catalog(&format!("{kind}({name})"), read, NodeQuery::Mesh(format!("{route}{name}")))
+        self.catalog(&label, read, NodeQuery::Mesh(format!("{route}{name}")))
     }
 }
 

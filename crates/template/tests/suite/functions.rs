@@ -20,7 +20,7 @@ impl Source for Cluster {
         (name == "db").then(|| ["blue", "green", "v1.2"].map(tagged).into())
     }
     fn backends(&self) -> Backends {
-        Backends { consul: true, secrets: Secrets::Vault }
+        Backends { consul: true, lends_token: false, secrets: Secrets::Vault }
     }
     fn remote(&self, request: &Remote) -> Option<Result<Value, String>> {
         Some(Ok(match request {

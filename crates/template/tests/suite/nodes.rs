@@ -28,7 +28,8 @@ impl Source for Catalog {
     }
     fn nodes(&self, query: &NodeQuery) -> Option<Result<Value, String>> {
         Some(match (self, query) {
-            (Catalog::Refusing, _) | (_, NodeQuery::Mesh(_) | NodeQuery::Routes(_)) => {
+            (Catalog::Refusing, _)
+            | (_, NodeQuery::Mesh(_) | NodeQuery::MayHaveLeaf(_) | NodeQuery::Routes(_)) => {
                 Err("too old".to_owned())
             }
             (_, NodeQuery::Datacenters) => Ok(json!(["east", "west"])),

@@ -152,6 +152,7 @@ mod tests {
 
     fn spec(port: u16, of_consul: bool) -> CheckSpec {
         CheckSpec {
+            proxy_task: None,
             id: String::new(),
             group: String::new(),
             task: String::new(),
