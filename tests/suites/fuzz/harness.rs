@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 /// Default processor time for all targets together. By the clock, a busy machine would try fewer inputs.
 const SECONDS: u64 = 30;
 /// Targets that share the time.
-const TARGETS: u32 = 21;
+const TARGETS: u32 = 22;
 /// Limit of processor time for one input in an unoptimized build.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Unoptimized builds need much more stack than releases.
