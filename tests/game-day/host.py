@@ -9,12 +9,12 @@ import uuid
 from contextlib import suppress
 from pathlib import Path
 
+from rig.cgroups import remove_cgroups
 from rig.machines import Machine, run
 from rig.process import Process
 from rig.wait import eventually
 
 DATA = "/var/lib/drover"
-CGROUPS = Path("/sys/fs/cgroup")
 EXT4_IOC_SHUTDOWN = 0x8004587D
 WITHOUT_FLUSH = 2
 MOUNTS = """
@@ -102,9 +102,7 @@ class Host(Machine):
             self.engine.kill()
         eventually(f"the end of {self.name}", self._power.has_ended)
         eventually("the release of its disk", lambda: not run("losetup", "--associated", self.dir / "disk"))
-        for top in [*CGROUPS.glob(self._cgroup), *CGROUPS.glob(f"*/{self._cgroup}")]:
-            for group, _, _ in os.walk(top, topdown=False):
-                os.rmdir(group)
+        remove_cgroups(self._cgroup)
 
     def fail_disk(self) -> None:
         """From now on, every access to the disk gives an I/O error."""

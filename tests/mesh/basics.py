@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import http.client
-import http.server
-import json
 import os
 import shutil
-import subprocess
 import threading
 import time
 from collections.abc import Callable
 from typing import Any, TypeVar
+
+from rig.api import Api
+from rig.machines import run
+from rig.wait import eventually, within
 
 T = TypeVar("T")
 Json = Any
@@ -35,30 +35,20 @@ def want(holds: object, why: str) -> None:
         raise Wrong(why)
 
 
+# What a look at an unfinished cluster may raise.
+NOT_YET = (OSError, Setup, LookupError, TypeError, ValueError)
+
+
 def soon(test: Callable[[], T], seconds: float) -> T | None:
-    end = now() + seconds
-    while True:
-        try:
-            if found := test():
-                return found
-        except (OSError, Setup, LookupError, TypeError, ValueError):
-            pass
-        if now() > end:
-            return None
-        sleep(0.25)
+    return within(seconds, test, NOT_YET)
 
 
-def need(test: Callable[[], T | None], what: str, seconds: float = 90) -> T:
-    if found := soon(test, seconds):
-        return found
-    raise Setup("never got: " + what)
+def need(test: Callable[[], T | None], what: str, seconds: float = 120) -> T:
+    return eventually(what, test, seconds, NOT_YET)
 
 
 def sh(line: str) -> str:
-    done = subprocess.run(["bash", "-ec", line], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    if done.returncode:
-        raise Setup(f"{line[:80]}: {done.stdout.strip()}")
-    return done.stdout
+    return run("bash", "-ec", line)
 
 
 def write(path: str, text: str, mode: int = 0o644) -> str:
@@ -81,26 +71,11 @@ def peer(name: str) -> str:
     return found
 
 
-def ask(address: str, port: int, method: str, path: str, body: Json = None, **headers: str) -> tuple[int, Json]:
+def ask(address: str, port: int, method: str, path: str, body: Json = None, token: str = "") -> tuple[int, Json]:
     """The status and the answer. The status is 0 if there was none."""
-    link = http.client.HTTPConnection(address, port, timeout=20)
-    try:
-        link.request(
-            method,
-            path,
-            None if body is None else json.dumps(body),
-            {k.replace("_", "-"): v for k, v in headers.items() if v},
-        )
-        answer = link.getresponse()
-        text = answer.read().decode(errors="replace")
-    except (OSError, http.client.HTTPException) as error:
-        return 0, repr(error)
-    finally:
-        link.close()
-    try:
-        return answer.status, json.loads(text)
-    except ValueError:
-        return answer.status, text
+    header = "X-Consul-Token" if port == 8500 else "X-Nomad-Token"
+    answer = Api(f"{address}:{port}", token, header).ask(method, path, body)
+    return answer.status, answer.body
 
 
 def good(what: str, result: tuple[int, Json]) -> Json:

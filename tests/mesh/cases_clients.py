@@ -16,7 +16,7 @@ from basics import (
     want,
 )
 from cluster import Mesh
-from job_files import job, service
+from job_files import job, service, task
 from traffic import Who, who
 
 
@@ -58,6 +58,11 @@ def traefik(m: Mesh) -> None:
             (status, api.id in str(text)) for status, text in (ask(m.n1.ip, 8000, "GET", "/") for _ in range(times))
         }
 
+    plain = 'tags = ["traefik.enable=true", "traefik.http.routers.shop.rule=PathPrefix(`/shop`)"]'
+    public = task(BIND="0.0.0.0")
+    m.run(job("shop", service("shop", port="p", more=plain), "n2", tasks=public, ports='port "p" { to = 8080 }'))
+    shop = m.deployed("shop")[0]
+    want(soon(lambda: shop.id in str(ask(m.n1.ip, 8000, "GET", "/shop")), 60), "a sidecar breaks a plain route")
     want(soon(lambda: answers() == {(200, True)}, 60), f"Traefik answers {ask(m.n1.ip, 8000, 'GET', '/')}")
     m.intend("traefik", "api", "deny")
     want(

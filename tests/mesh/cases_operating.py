@@ -26,12 +26,6 @@ from job_files import job, service, task
 from traffic import Line, Traffic, Who, who
 
 
-def cli(m: Mesh, *words: str) -> tuple[int, str]:
-    env = {**os.environ, "NOMAD_ADDR": f"http://{m.via.ip}:4646", "NOMAD_TOKEN": m.token}
-    done = subprocess.run([m.program, *words], env=env, text=True, capture_output=True)
-    return done.returncode, done.stdout + done.stderr
-
-
 def says_why(m: Mesh) -> None:
     """The caller's log, its metrics, `intention check` and `job explain` name each cause."""
     m.up(nodes=1)
@@ -40,19 +34,19 @@ def says_why(m: Mesh) -> None:
     web = m.pair(job("api", service("api") + service("deaf", port="1")), caller)
     web.must_reach("web", UPSTREAM + 3)
     line = Line(web)
-    want(cli(m, "intention", "create", "-deny", "web", "api")[0] == 0, "the command fails")
+    want(m.cli("intention", "create", "-deny", "web", "api")[0] == 0, "the command fails")
     want(soon(lambda: not line.works(), SPREADS), "a deny leaves an open connection")
     logs = f"/v1/client/fs/logs/{web.id}?task=connect-proxy-web&plain=true&type=stderr"
     for port, text in enumerate(["api: denied", "deaf: nothing is listening", "gone: no healthy instance"], UPSTREAM):
         web.who(port)
         need(lambda text=text: "web => " + text in m.get(logs), text)
     want('destination="api",cause="denied"} 1' in ask(*m.port(web, "m"), "GET", "/metrics")[1], "no refusal is counted")
-    want([cli(m, "intention", "check", "web", to)[0] for to in ("api", "gone", "web")] == [2, 2, 0], "check is wrong")
-    told = " ".join(cli(m, "job", "explain", "web")[1].split())
+    want([m.cli("intention", "check", "web", to)[0] for to in ("api", "gone", "web")] == [2, 2, 0], "check is wrong")
+    told = " ".join(m.cli("job", "explain", "web")[1].split())
     want("web => api denies it" in told and "gone has no healthy instance" in told, told)
-    refusal = cli(m, "alloc", "exec", "-i=false", "-task", "connect-proxy-web", web.id, "id")[1]
+    refusal = m.cli("alloc", "exec", "-i=false", "-task", "connect-proxy-web", web.id, "id")[1]
     want("no command can run" in refusal, refusal)
-    want(cli(m, "alloc", "logs", web.id)[0] == 0, "the proxy counts as a task to choose from")
+    want(m.cli("alloc", "logs", web.id)[0] == 0, "the proxy counts as a task to choose from")
     m.run(job("api", service("api") + service("deaf")))
     need(lambda: web.reaches("api", UPSTREAM + 1), "a call to the corrected port")
     m.run(job("clash", service("clash", ["api"], proxy=config.replace("9102", str(UPSTREAM)))))
@@ -64,13 +58,13 @@ def failing_calls(m: Mesh) -> None:
     """Calls that keep failing need attention until one works, also if the agent restarts."""
     m.up(nodes=1)
     web = m.pair(job("api", service("api")), job("web", service("web", ["api", "gone"])))
-    want(cli(m, "intention", "create", "-deny", "*", "*")[0] == 0, "the command fails")
-    told = " ".join(cli(m, "job", "explain", "web")[1].split())
+    want(m.cli("intention", "create", "-deny", "*", "*")[0] == 0, "the command fails")
+    told = " ".join(m.cli("job", "explain", "web")[1].split())
     want("gone has no healthy instance" in told, told)
 
     def listed() -> str:
         web.who()
-        lines = cli(m, "operator", "attention")[1].splitlines()
+        lines = m.cli("operator", "attention")[1].splitlines()
         return "".join(line for line in lines if "upstream fails" in line)
 
     told = need(listed, "the condition")
@@ -78,7 +72,7 @@ def failing_calls(m: Mesh) -> None:
     m.nodes[0].kill()
     m.nodes[0].start()
     m.nodes[0].wait_until_up()
-    need(lambda: cli(m, "intention", "delete", "*", "*")[0] == 0, "the intention's end")
+    need(lambda: m.cli("intention", "delete", "*", "*")[0] == 0, "the intention's end")
     need(lambda: "well again" in listed(), "the condition's end")
     want(str(m.stubs("web")).count("Upstream Unavailable") == 1, "the new agent repeats the event")
 
@@ -103,7 +97,7 @@ def rotation(m: Mesh) -> None:
     m.up()
     web = m.pair()
     line, traffic, first = Line(web), Traffic(web), m.roots()["ActiveRootID"]
-    want(cli(m, "operator", "snapshot", "save", m.dir + "/backup")[0] == 0, "no backup")
+    want(m.cli("operator", "snapshot", "save", m.dir + "/backup")[0] == 0, "no backup")
 
     def serial() -> Json:
         with m.tls(m.sidecar("web"), m.leaf("guest")) as link:
@@ -117,7 +111,7 @@ def rotation(m: Mesh) -> None:
     want(line.works() and len(m.roots()["Roots"]) == 2, "an open connection or the former root is gone")
     m.n2.start()
     m.intend("web", "api", "deny")
-    restored = cli(m, "operator", "snapshot", "restore", m.dir + "/backup")
+    restored = m.cli("operator", "snapshot", "restore", m.dir + "/backup")
     want("web => api" in restored[1] and "mesh root" in restored[1], f"the restore says only {restored}")
     need(lambda: m.roots()["ActiveRootID"] == first and serial() == before, f"the first root, after {restored}")
     web.must_reach("api")
@@ -156,10 +150,18 @@ def teams(m: Mesh) -> None:
         leaves = [m.consul("GET", "/v1/agent/connect/ca/leaf/" + name, None, token)[0] for name in ("web", "api", "x")]
         written = [m.consul("PUT", exact + name, {"Action": "allow"}, token)[0] for name in ("web", "api", "*")]
         want(leaves + written == [200, 403, 403, writes, 403, 403], f"{leaves} {written}")
+    m.intend("secret", "api", "deny")
+    own = web.env["CONSUL_HTTP_TOKEN"]
+    for path in ("connect/intentions", "config/service-intentions", "connect/intentions/match?by=destination&name=api"):
+        want("secret" not in str(m.consul("GET", "/v1/" + path, None, own)), f"a task reads another team's {path}")
+    want(len(m.consul("GET", "/v1/connect/intentions", None, own)[1]) == 1, "a task does not see its own intention")
+    for target, status in (("web", 200), ("api", 403)):
+        asked = {"Target": target, "ClientCertURI": m.uri("secret")}
+        want(m.consul("POST", "/v1/agent/connect/authorize", asked, own)[0] == status, f"authorize for {target}")
     good("purge", m.raw("DELETE", "/v1/job/web?purge=true"))
     need(lambda: m.must("GET", "/v1/health/connect/web") == [], "the end of the service")
     want(m.register(job("twin", service("web"), top='namespace = "other"'))[0] != 200, "an intention keeps no name")
-    want(cli(m, "intention", "create", "-namespace=other", "-deny", "*", "pay")[0] == 0, "the command fails")
+    want(m.cli("intention", "create", "-namespace=other", "-deny", "*", "pay")[0] == 0, "the command fails")
     want(m.register(job("pay", service("pay")))[0] != 200, "a management token reserves no name")
 
 
@@ -194,4 +196,4 @@ def beside_consul(m: Mesh) -> None:
     want(soon(lambda: all(both()), SPREADS), f"the two calls give {both()}")
     consul("intention create -deny * *").wait()
     want(soon(lambda: not any(both()), SPREADS), f"after a deny, the two calls give {both()}")
-    want("uses Consul" in cli(m, "intention", "create", "web", "old")[1], "an intention without effect is accepted")
+    want("uses Consul" in m.cli("intention", "create", "web", "old")[1], "an intention without effect gets no warning")

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import os
+
 from basics import (
     need,
+    sh,
     sleep,
     want,
 )
@@ -73,3 +76,26 @@ def servers_lost(m: Mesh) -> None:
     sleep(15)
     want(line.works(), "an open connection ends when the server returns")
     traffic.must_be_clean("the outage")
+
+
+def frozen_proxy(m: Mesh) -> None:
+    """A frozen proxy fails its check and is restarted, and one that works is left alone, also after an upgrade."""
+    new_program, m.program = m.program, os.environ.get("DROVER_PREVIOUS", m.program)
+    m.up(nodes=1)
+    m.run(job("api", service("api"), group='restart {\n attempts = 0\n mode = "fail"\n}'))
+    api, pid = m.deployed("api")[0], sh("pgrep -f 'connect-proxy$'")
+    m.run(job("web", service("web", ["api"])))
+    web, m.program = m.deployed("web")[0], new_program
+    m.n1.restart()
+    sh(f"kill -STOP {pid}")
+    need(lambda: "is frozen" in str(m.get(f"/v1/client/allocation/{api.id}/checks")), "a failed check", 60)
+    need(lambda: web.reaches("api"), "a call after the restart")
+    m.sidecar("web")
+    restarts = m.restarts("api") | m.restarts("web")
+    want(restarts == {"connect-proxy-api": 1}, f"the restarts are {restarts}")
+
+
+def bridge_address(m: Mesh) -> None:
+    """A service that is registered at its address in the bridge is reached from another node."""
+    m.up()
+    m.pair(job("api", service("api", more='address_mode = "alloc"'), "n2"))

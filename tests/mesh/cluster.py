@@ -5,12 +5,12 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import signal
 import socket
 import ssl
 import subprocess
 import uuid
 from collections.abc import Callable
+from pathlib import Path
 
 from basics import (
     OUTSIDE,
@@ -29,6 +29,7 @@ from basics import (
     write,
 )
 from job_files import job, service
+from rig.process import Process
 from traffic import Alloc, who
 
 
@@ -36,21 +37,15 @@ class Host:
     def __init__(self, mesh: Mesh, name: str, number: int) -> None:
         self.mesh, self.name, self.number, self.ip = mesh, name, number, f"10.9.0.{number}"
         self.server, self.dir = name[0] == "s", f"{mesh.dir}/{name}"
-        self.agent: subprocess.Popen[bytes] | None = None
+        self.agent: Process | None = None
         sh(f"""ip netns add {name}; ip link add v{name} type veth peer name eth0 netns {name}
                ip link set v{name} master hub up
                ip -n {name} link set lo up; ip -n {name} addr add {self.ip}/24 dev eth0
                ip -n {name} link set eth0 up""")
 
-    def spawn(self, log: str, *args: str) -> subprocess.Popen[bytes]:
-        with open(f"{self.dir}.{log}", "a") as file:
-            return subprocess.Popen(
-                ["nsenter", "--net=/run/netns/" + self.name, *args],
-                stdout=file,
-                stderr=file,
-                stdin=subprocess.DEVNULL,
-                cwd=self.mesh.dir,
-            )
+    def spawn(self, log: str, *args: str) -> Process:
+        words = ["nsenter", "--net=/run/netns/" + self.name, *args]
+        return Process(words, Path(f"{self.dir}.{log}"), cwd=Path(self.mesh.dir))
 
     def start(self) -> None:
         mesh = self.mesh
@@ -69,6 +64,7 @@ class Host:
             text += (
                 f'client {{\n enabled = true\n servers = {servers}\n network_interface = "eth0"\n'
                 f' cni_path = "{mesh.cni}"\n'
+                f' cgroup_parent = "{Path(mesh.dir).name}-{self.name}"\n'
             )
             text += " cpu_total_compute = 4000\n memory_total_mb = 4000\n gc_disk_usage_threshold = 100\n}\n"
         text += (
@@ -78,10 +74,14 @@ class Host:
         )
         self.agent = self.spawn("log", mesh.program, "agent", "-config", write(self.dir + ".hcl", text))
 
-    def kill(self, how: signal.Signals = signal.SIGKILL) -> None:
+    def kill(self) -> None:
         if self.agent:
-            self.agent.send_signal(how)
-            self.agent.wait(60)
+            self.agent.kill()
+
+    def restart(self) -> None:
+        self.kill()
+        self.start()
+        self.wait_until_up()
 
     def wait_until_up(self) -> None:
         need(lambda: ask(self.ip, 4646, "GET", "/v1/agent/health")[0] == 200, self.name + " healthy")
@@ -117,7 +117,9 @@ class Mesh:
         sh(f"ip link set lo up; ip link add hub type bridge; ip addr add {OUTSIDE}/24 dev hub; ip link set hub up")
         self.servers = [Host(self, f"s{i + 1}", i + 1) for i in range(servers)]
         self.nodes = [Host(self, f"n{i + 1}", i + 11) for i in range(nodes)]
-        self.via, self.n1, self.n2 = self.servers[0], self.nodes[0], self.nodes[-1]
+        self.via = self.servers[0]
+        if self.nodes:
+            self.n1, self.n2 = self.nodes[0], self.nodes[-1]
         for host in self.servers:
             host.start()
         need(lambda: self.get("/.well-known/jwks.json")["keys"], "a leader")
@@ -140,10 +142,27 @@ class Mesh:
             "Consul's API",
         )
 
+    def cli(self, *words: str, **env: str) -> tuple[int, str]:
+        env = {**os.environ, "NOMAD_ADDR": f"http://{self.via.ip}:4646", "NOMAD_TOKEN": self.token, **env}
+        done = subprocess.run([self.program, *words], env=env, text=True, capture_output=True)
+        return done.returncode, done.stdout + done.stderr
+
+    def command(self, line: str, **env: str) -> str:
+        status, text = self.cli(*line.split(), **env)
+        want(status == 0, f"{line}: {text}")
+        return text
+
+    def team(self, namespace: str) -> str:
+        """Makes a namespace, and returns a token that may run jobs and write intentions there."""
+        self.put(f"/v1/namespace/{namespace}", {"Name": namespace})
+        rules = f'namespace "{namespace}" {{\n policy = "write"\n capabilities = ["write-intentions"]\n}}'
+        self.put(f"/v1/acl/policy/{namespace}", {"Name": namespace, "Rules": rules})
+        return str(self.put("/v1/acl/token", {"Type": "client", "Policies": [namespace]})["SecretID"])
+
     # Nomad's API
 
-    def raw(self, method: str, path: str, body: Json = None) -> tuple[int, Json]:
-        return ask(self.via.ip, 4646, method, path, body, X_Nomad_Token=self.token)
+    def raw(self, method: str, path: str, body: Json = None, token: str = "") -> tuple[int, Json]:
+        return ask(self.via.ip, 4646, method, path, body, token or self.token)
 
     def get(self, path: str) -> Json:
         return good("GET " + path, self.raw("GET", path))
@@ -155,9 +174,9 @@ class Mesh:
         parsed = self.put("/v1/jobs/parse", {"JobHCL": text.replace("@DIR@", self.dir)})
         return parsed
 
-    def register(self, text: str) -> tuple[int, Json]:
+    def register(self, text: str, token: str = "") -> tuple[int, Json]:
         parsed = self.parse(text)
-        return self.raw("PUT", "/v1/jobs?namespace=" + (parsed.get("Namespace") or "default"), {"Job": parsed})
+        return self.raw("PUT", "/v1/jobs?namespace=" + (parsed.get("Namespace") or "default"), {"Job": parsed}, token)
 
     def run(self, *texts: str) -> None:
         for text in texts:
@@ -253,7 +272,7 @@ class Mesh:
     def consul(
         self, method: str, path: str, body: Json = None, token: str | None = None, via: Host | None = None
     ) -> tuple[int, Json]:
-        return ask((via or self.n1).ip, 8500, method, path, body, X_Consul_Token=self.token if token is None else token)
+        return ask((via or self.n1).ip, 8500, method, path, body, token=self.token if token is None else token)
 
     def must(self, method: str, path: str, body: Json = None) -> Json:
         status, answer = self.consul(method, path, body)

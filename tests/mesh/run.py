@@ -1,7 +1,8 @@
 """Tries the service mesh from outside. Usage: run.py DROVER [CASE...]
 
 A case is a function in cases_*.py that has a description. Each gets its agents in network, mount and PID namespaces of
-its own, with no route out. It needs root, iptables, the CNI plugins and openssl; four need Traefik or Consul.
+its own, with no route out. It needs root, iptables, the CNI plugins and openssl; some need Traefik or Consul.
+DROVER_PREVIOUS names the binary of the previous release, with which the cases about upgrades then begin.
 """
 
 import importlib
@@ -15,6 +16,8 @@ from pathlib import Path
 
 from basics import sh
 from cluster import Mesh
+from rig.cgroups import remove_cgroups
+from rig.machines import APART
 
 CASES = {
     name: case
@@ -22,8 +25,6 @@ CASES = {
     for name, case in vars(importlib.import_module(file.stem)).items()
     if getattr(case, "__module__", "") == file.stem and case.__doc__
 }
-# Agents, tasks and mounts end with the namespaces. The shell reaps orphans.
-APART = ["unshare", "-n", "-m", "-p", "--fork", "--kill-child", "--mount-proc", "bash", "-c", '"$@"; exit $?', "-"]
 
 
 def holds(program: str, name: str) -> bool:
@@ -31,7 +32,10 @@ def holds(program: str, name: str) -> bool:
     os.chmod(folder, 0o755)
     env = {key: value for key, value in os.environ.items() if not re.match("(?i)NOMAD_|CONSUL_|.*_proxy$", key)}
     words = [*APART, sys.executable, "-B", __file__, program, name]
-    done = subprocess.run(words, env=env | {"MESH_DIR": folder}, capture_output=True, text=True, timeout=420)
+    try:
+        done = subprocess.run(words, env=env | {"MESH_DIR": folder}, capture_output=True, text=True, timeout=420)
+    finally:
+        remove_cgroups(f"{Path(folder).name}-*")
     print(
         f"FAIL {name}, with logs in {folder}:\n{done.stderr[-1500:]}" if done.returncode else f"ok {name}", flush=True
     )

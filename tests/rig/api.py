@@ -40,16 +40,17 @@ class Answer:
 class Api:
     """The API at an address such as `http://127.0.0.1:4646`."""
 
-    def __init__(self, address: str, token: str = "") -> None:
+    def __init__(self, address: str, token: str = "", token_header: str = "X-Nomad-Token") -> None:
         self.address = address
         self.token = token
+        self._token_header = token_header
 
     def ask(self, method: str, path: str, body: Any = None, timeout: float = TIMEOUT_SECONDS) -> Answer:
         """Sends bytes as they are, and any other body as JSON."""
         data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
         connection = http.client.HTTPConnection(self.address.removeprefix("http://"), timeout=timeout)
         try:
-            connection.request(method, path, data, {"X-Nomad-Token": self.token} if self.token else {})
+            connection.request(method, path, data, {self._token_header: self.token} if self.token else {})
             response = connection.getresponse()
             return Answer(response.status, response.read(), response.headers)
         except (OSError, http.client.HTTPException) as error:

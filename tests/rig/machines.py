@@ -19,6 +19,8 @@ from .wait import eventually
 # The script's own address in the public network.
 OUTSIDE = "203.0.113.100"
 COMMAND_SECONDS = 600
+# Runs a command in namespaces that end with it. The shell is the first process, because Python collects no orphans.
+APART = ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", '"$@"; exit $?', "sh"]
 # Replaces /etc by the directory $0, which has room for /etc/drover and names no real resolver.
 OWN_ETC = """mkdir -p "$0/drover"; cp -L /etc/passwd /etc/group /etc/hosts /etc/ld.so.cache "$0"
 cp -a /etc/alternatives "$0"; echo nameserver 10.0.0.100 >"$0/resolv.conf"; mount --bind "$0" /etc"""
@@ -41,9 +43,7 @@ def isolate() -> Path:
     if "RIG_SCRATCH" not in os.environ:
         with tempfile.TemporaryDirectory(prefix="rig") as scratch:
             os.chmod(scratch, 0o755)
-            # The shell is the first process, because it collects orphans and Python does not.
-            words = ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", '"$@"; exit $?', "sh"]
-            done = subprocess.run([*words, sys.executable, "-B", *sys.argv], env=os.environ | {"RIG_SCRATCH": scratch})
+            done = subprocess.run([*APART, sys.executable, "-B", *sys.argv], env=os.environ | {"RIG_SCRATCH": scratch})
         sys.exit(done.returncode)
     run("ip", "link", "set", "lo", "up")
     for bridge, address in (("private", "10.0.0.100"), ("public", OUTSIDE)):

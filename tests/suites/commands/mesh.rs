@@ -49,11 +49,42 @@ fn a_team_has_rights_only_over_its_own_services() {
 }
 
 #[test]
+fn a_call_passes_a_gateway_and_a_deny_stops_it() {
+    case("gateway");
+}
+
+#[test]
+fn a_frozen_proxy_fails_its_check_and_is_restarted() {
+    case("frozen_proxy");
+}
+
+#[test]
+fn a_proxy_follows_its_service_at_each_registration() {
+    case("derived_proxy");
+}
+
+#[test]
+fn a_registration_names_what_will_not_work() {
+    case("warnings");
+}
+
+#[test]
+fn no_team_becomes_the_allowed_caller_of_another() {
+    case("held_names");
+}
+
+#[test]
+fn a_denied_call_stays_denied() {
+    if can("which consul-1.8") {
+        case("denied_stays_denied");
+    }
+}
+
+#[test]
 fn jobs_are_stored_or_refused_as_by_nomad() {
     let (agent, mut faults) =
         (Agent::with_node(&["-dev", "-dc=elsewhere", "-node-pool=other"], ""), Vec::new());
     let unbuilt = [
-        "gateway-ingress",
         "gateway-mesh",
         "gateway-terminating",
         "mesh-gateway",
