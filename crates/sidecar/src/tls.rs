@@ -98,7 +98,11 @@ impl Tls {
             roots: roots.clone(),
             algorithms: provider.signature_verification_algorithms,
         };
-        let mut client = ClientConfig::builder_with_provider(provider)
+        // rustls chooses P-384 whenever a caller offers it, and that takes most of a handshake's time. The leaves have only
+        // the strength of P-256.
+        let mut offered = Arc::unwrap_or_clone(provider);
+        offered.kx_groups.retain(|group| group.name() != rustls::NamedGroup::secp384r1);
+        let mut client = ClientConfig::builder_with_provider(offered.into())
             .with_safe_default_protocol_versions()?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier))

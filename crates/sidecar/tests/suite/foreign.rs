@@ -47,6 +47,10 @@ async fn a_call_has_consuls_server_name_no_http_version_and_a_full_handshake() {
                 (session.alpn_protocol(), session.handshake_kind()),
                 (None, Some(HandshakeKind::Full))
             );
+            assert_ne!(
+                session.negotiated_key_exchange_group().unwrap().name(),
+                rustls::NamedGroup::secp384r1
+            );
             // It ends without the closing message of TLS, as many programs do.
             stream.write_all(b"response").await.unwrap();
             drop(stream);
