@@ -46,8 +46,8 @@ async fn pass_on(proxy: &Proxy, mut caller: Secured) -> io::Result<()> {
             .write_u8(admitted.as_ref().map_or_else(|(refusal, _)| *refusal as u8, |_| ACCEPTED))
             .await?;
     }
-    let Ok((local, _slot)) = admitted else { return timeout(CONNECT_LIMIT, caller.stream.shutdown()).await? };
-    pump::both_ways(proxy, caller, local, &pair, Direction::Inbound).await;
+    let Ok((local, slot)) = admitted else { return timeout(CONNECT_LIMIT, caller.stream.shutdown()).await? };
+    pump::both_ways(proxy, caller, local, &pair, slot).await;
     Ok(())
 }
 

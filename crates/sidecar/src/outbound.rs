@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::refusal::{ACCEPTED, Refusal};
 use crate::report::{Direction, Pair};
-use crate::room::Holder;
+use crate::room::{Holder, Slot};
 use crate::tls::Secured;
 use crate::{Proxy, listen, pump, tcp_state};
 
@@ -60,13 +60,13 @@ impl Upstream {
         tcp_state::reset_on_close(&local, true);
         // A connection that is reset already has no address, and may still have bytes.
         let client = local.peer_addr().map_or(Ipv4Addr::UNSPECIFIED.into(), |address| address.ip());
-        let Some(_slot) = self.proxy.room.take(Holder::Client(client, self.service.clone())) else {
+        let Some(slot) = self.proxy.room.take(Holder::Client(client, self.service.clone())) else {
             return self.failed(Refusal::Full, "the caller's own");
         };
-        match Box::pin(self.call(number)).await {
+        match Box::pin(self.call(number, &slot)).await {
             Ok(peer) => {
                 self.proxy.failing.worked(&self.service);
-                pump::both_ways(self.proxy, peer, local, &self.pair, Direction::Outbound).await;
+                pump::both_ways(self.proxy, peer, local, &self.pair, slot).await;
             }
             Err((refusal, detail)) => self.failed(refusal, &detail),
         }
@@ -77,7 +77,7 @@ impl Upstream {
         self.proxy.failing.failed(&self.service, refusal, detail, Instant::now());
     }
 
-    async fn call(&self, number: usize) -> Result<Secured, (Refusal, String)> {
+    async fn call(&self, number: usize, slot: &Slot<'_>) -> Result<Secured, (Refusal, String)> {
         let began = Instant::now();
         loop {
             let (mut failure, mut instances) = ((Refusal::NoInstance, String::new()), self.instances(number));
@@ -105,6 +105,9 @@ impl Upstream {
             }
             if began.elapsed() > PATIENCE {
                 return Err(failure);
+            }
+            if failure.0 == Refusal::Full {
+                slot.make_room();
             }
             sleep(PAUSE).await;
         }

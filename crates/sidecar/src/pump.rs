@@ -13,7 +13,8 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, Sleep, sleep};
 
 use crate::refusal::Refusal;
-use crate::report::{Direction, Pair};
+use crate::report::Pair;
+use crate::room::{Holder, Slot};
 use crate::tls::Secured;
 use crate::{Proxy, tcp_state};
 use scratch::OPEN;
@@ -33,10 +34,11 @@ pub(crate) async fn both_ways(
     mut peer: Secured,
     mut task: TcpStream,
     pair: &Pair,
-    direction: Direction,
+    slot: Slot<'_>,
 ) {
     let forbidden = proxy.until(|now| {
-        let is_denied = direction == Direction::Inbound && !now.settings.callers.allow(&peer.service);
+        let is_denied =
+            matches!(slot.holder, Holder::Service(_)) && !now.settings.callers.allow(&peer.service);
         is_denied.then_some(Refusal::Denied).or((now.tls.era != peer.era).then_some(Refusal::Distrusted))
     });
     let sides = [
@@ -61,6 +63,10 @@ pub(crate) async fn both_ways(
         biased;
         refusal = forbidden => {
             proxy.report.refusal(pair, refusal, "an open connection was closed");
+            link.reset();
+        }
+        () = slot.evicted() => {
+            proxy.report.refusal(pair, Refusal::Full, "an open connection was closed for another client");
             link.reset();
         }
         () = poll_fn(|context| link.poll(context)) => {}

@@ -15,7 +15,7 @@ const PAIRS_MAX: usize = 2_000;
 /// Different lines in one second. The counts have the rest.
 const LINES_MAX: usize = 20;
 
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy)]
 pub(crate) enum Direction {
     Inbound,
     Outbound,

@@ -32,3 +32,19 @@ async fn a_finished_connection_is_freed_and_its_response_stays_readable() {
     caller.read_to_string(&mut response).await.unwrap();
     assert_eq!(response, "response");
 }
+
+#[tokio::test]
+async fn a_client_of_a_gateway_that_has_filled_the_upstream_gives_way_to_another() {
+    let ((gateway, _api, task), mut kept) = (pair().await, Vec::new());
+    while let Some(ends) = call(gateway.address, &task).await {
+        kept.push(ends);
+    }
+    let socket = tokio::net::TcpSocket::new_v4().unwrap();
+    socket.bind("127.0.0.2:0".parse().unwrap()).unwrap();
+    let mut other = socket.connect(gateway.address).await.unwrap();
+    tokio::select! {
+        accepted = task.accept() => drop(accepted.unwrap()),
+        refused = other.read_u8() => panic!("{refused:?}"),
+    }
+    assert!(crate::rig::works(&mut kept[0]).await);
+}
