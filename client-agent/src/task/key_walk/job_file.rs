@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const BASE: [(&str, &str); 1] = [("group.task.driver", "\"docker\"")];
 
 /// The label of each block that needs one, by the end of its path. `task_u` is a second task.
-const LABELS: [(&str, &str); 13] = [
+const LABELS: [(&str, &str); 14] = [
+    ("envoy_gateway_bind_addresses", "a"),
     (".multiregion.region", "global"),
     (".group", "g"),
     (".task", "t"),

@@ -63,8 +63,8 @@ pub(super) fn of(context: &TaskContext, site: &TaskSite, service: &Service) -> R
         for (port, name) in gateway.routes() {
             let port = u16::try_from(port).map_err(|_| format!("{port} is not a port"))?;
             let granted = alloc.resources.ports.iter().find(|own| is_on_node && own.value == port);
-            let addresses =
-                gateway.bind_addresses(granted.and_then(|own| own.host_ip.parse().ok()).unwrap_or(any));
+            let addresses = gateway
+                .bind_addresses(port.into(), granted.and_then(|own| own.host_ip.parse().ok()).unwrap_or(any));
             ports
                 .upstreams
                 .extend(addresses.into_iter().map(|ip| (SocketAddr::new(ip, port), name.to_owned())));

@@ -37,7 +37,7 @@ wire! {
         "Address" address: String,
         /// The name of the address.
         "Name" name: String,
-        /// It has no effect, because each listener has its own port.
+        /// The port of the listener that is to use the address.
         "Port" port: i64,
     }
     /// A gateway for traffic into the mesh.

@@ -11,6 +11,7 @@ mod data;
 mod devices;
 mod extra_claims;
 mod fit;
+mod gateway;
 mod go_duration;
 mod groups;
 mod index_conflict;

@@ -8,7 +8,7 @@ use sorting::Inserted;
 use super::gateway::CONNECT_TIMEOUT;
 use crate::job::TaskGroup;
 use crate::job::connect::Proxy;
-use crate::job::gateway::{Gateway, GatewayTls, Listener};
+use crate::job::gateway::{BindAddress, Gateway, GatewayTls, Listener};
 use crate::mesh::is_name;
 
 impl Gateway {
@@ -18,10 +18,12 @@ impl Gateway {
             .filter_map(|listener| Some((listener.port, listener.services.first()?.name.as_str())))
     }
 
-    /// The addresses of every listener. `usual` counts unless the job turns it off and names others.
-    pub fn bind_addresses(&self, usual: IpAddr) -> Vec<IpAddr> {
-        let mut all =
-            Vec::from_iter(self.named_addresses().filter_map(|address| address.parse::<IpAddr>().ok()));
+    /// The addresses of a listener: those named with its port, or else all that are named. `usual` counts too, unless the
+    /// job turns it off and names others.
+    pub fn bind_addresses(&self, port: i64, usual: IpAddr) -> Vec<IpAddr> {
+        let has_own = self.named_addresses().any(|bound| bound.port == port);
+        let named = self.named_addresses().filter(|bound| bound.port == port || !has_own);
+        let mut all = Vec::from_iter(named.filter_map(|bound| bound.address.parse::<IpAddr>().ok()));
         if all.is_empty() || self.proxy.as_ref().is_none_or(|proxy| !proxy.envoy_gateway_no_default_bind) {
             all.push(usual);
         }
@@ -37,9 +39,8 @@ impl Gateway {
         self.ingress.iter().flat_map(|ingress| &ingress.listeners)
     }
 
-    fn named_addresses(&self) -> impl Iterator<Item = &str> {
-        let named = self.proxy.iter().flat_map(|proxy| proxy.envoy_gateway_bind_addresses.values());
-        named.map(|bound| bound.address.as_str())
+    fn named_addresses(&self) -> impl Iterator<Item = &BindAddress> {
+        self.proxy.iter().flat_map(|proxy| proxy.envoy_gateway_bind_addresses.values())
     }
 
     pub(super) fn unbuilt_keys(&self) -> Vec<(bool, &'static str)> {
@@ -54,7 +55,7 @@ impl Gateway {
                 "envoy_gateway_bind_tagged_addresses",
             ),
             (
-                self.named_addresses().any(|address| address.parse::<IpAddr>().is_err()),
+                self.named_addresses().any(|bound| bound.address.parse::<IpAddr>().is_err()),
                 "an address in envoy_gateway_bind_addresses that is not an IP address",
             ),
         ];
