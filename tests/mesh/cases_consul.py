@@ -99,3 +99,22 @@ def unsupported_ca(m: Mesh) -> None:
     consul.start(m, connect={"enabled": True, "ca_config": {"private_key_type": "ec", "private_key_bits": 521}})
     m.run(job("api", service("api")))
     need(lambda: "P-521" in str(m.stubs("api")), "the event", SPREADS)
+
+
+def copied_intentions(m: Mesh) -> None:
+    """A copy needs a token from which Consul hides nothing, follows Consul, and holds no name of a later caller."""
+    m.more = consul.block()
+    m.up(nodes=0, acl=True)
+    consul.start(m)
+    m.run(job("api", service("api")))
+    intend("later", "allow")
+    API.call("/v1/acl/policy", {"Name": "most", "Rules": 'service_prefix "" { policy = "read" }'})
+    token = API.call("/v1/acl/token", {"Policies": [{"Name": "most"}]})["SecretID"]
+    status, said = m.cli("intention", "copy", **consul.ENV | {"CONSUL_HTTP_TOKEN": token})
+    want(status == 1 and "global-management" in said, said)
+    m.command("intention create -deny own api")
+    said = m.command("intention copy", **consul.ENV)
+    want(all(part in said for part in ("Copied: later => api (allow)", "Copied: * => * (deny)", "Kept: own")), said)
+    want(m.register(job("later", service("later"), top='namespace = "b"'), m.team("b"))[0] == 200, "a name is held")
+    API.call("/v1/connect/intentions/" + API.call("/v1/connect/intentions")[0]["ID"], method="DELETE")
+    want("Deleted: later => api" in m.command("intention copy", **consul.ENV), "a former allow stays")

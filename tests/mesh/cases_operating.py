@@ -197,3 +197,5 @@ def beside_consul(m: Mesh) -> None:
     consul("intention create -deny * *").wait()
     want(soon(lambda: not any(both()), SPREADS), f"after a deny, the two calls give {both()}")
     want("uses Consul" in m.cli("intention", "create", "web", "old")[1], "an intention without effect gets no warning")
+    said = m.command("intention copy", CONSUL_HTTP_ADDR=env["CONSUL_HTTP_ADDR"])
+    want("Copied: * => * (deny)" in said, f"the copy from a Consul without ACLs says {said}")

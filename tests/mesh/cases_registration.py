@@ -70,6 +70,7 @@ def held_names(m: Mesh) -> None:
     m.command("intention create late db")
     for name in ("early", "web", "late"):
         want(not takes("b", name) and takes("a", name), f"{name} is not held for the destination's team")
+    m.command("intention create guest db", NOMAD_TOKEN=tokens["a"])
     m.command("intention create -source-namespace=b guest db", NOMAD_TOKEN=tokens["a"])
     want("guest db allow <none> b a" in " ".join(m.command("intention list").split()), "the list has no owners")
     want(not takes("a", "guest") and takes("b", "guest"), "a name is not held for the namespace that was named")

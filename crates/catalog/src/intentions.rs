@@ -35,8 +35,11 @@ pub fn lack_of_instances(state: &State, name: &str) -> Option<String> {
         return None;
     }
     let why = match all.len() {
-        0 if state.services_everywhere(name).next().is_some() => "it has no connect block",
-        0 => "none is registered",
+        0 if state.services_everywhere(name).all(|service| service.service_name != name) => {
+            "none is registered"
+        }
+        0 if state.has_mesh_service(name) => "none of its instances has a sidecar",
+        0 => "it has no connect block",
         _ => "each fails a check or has lost its node",
     };
     Some(format!("{name} has no healthy instance in the mesh, because {why}"))

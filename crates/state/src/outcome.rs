@@ -116,7 +116,7 @@ pub enum Refusal {
     #[error(
         "the service {name:?} in the mesh belongs to another namespace, while a job or an intention has that name. \
          All namespaces share the mesh's names, so write it as \"{name}-${{NOMAD_NAMESPACE}}\" in the service and in its \
-         upstreams. If only an intention has it, delete that, and create it again after this job"
+         upstreams. If only an intention has it, delete that, or write it again with -source-namespace"
     )]
     MeshNameIsTaken { name: String },
     #[error("the node has no such copy; a copy gets a new id each time that it starts")]

@@ -70,7 +70,7 @@ impl Jobs<'_> {
         caller.may_submit(&job, Capability::RegisterJob, request.policy_override)?;
         caller.may_mount(&job)?;
         stopping::may_protect(&self.app.state(), caller, &job)?;
-        services::may_take_names(&self.app.state(), caller, &job)?;
+        services::may_take_names(self.app, caller, &job)?;
         self.app.access().accepts_jobs_from(caller)?;
         caller.accessor_id().clone_into(&mut job.nomad_token_id);
         job.origin = self.origin(caller, Cause::Run);

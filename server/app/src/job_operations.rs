@@ -36,7 +36,7 @@ impl Jobs<'_> {
             caller.may_mount_stored(&job)?;
             self.app.access().accepts_jobs_from(caller)?;
             self.admit_stored(&job)?;
-            crate::admission::services::may_take_names(&self.app.state(), caller, &job)?;
+            crate::admission::services::may_take_names(self.app, caller, &job)?;
             crate::admission::stopping::may_protect(&self.app.state(), caller, &job)?;
             caller.accessor_id().clone_into(&mut job.nomad_token_id);
             job.origin = self.origin(caller, Cause::Revert);

@@ -69,7 +69,7 @@ impl Jobs<'_> {
         let mut job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
         job.forced_ns = self.forced_time(&job, request.force);
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
-        crate::admission::services::may_take_names(&self.app.state(), caller, &job)?;
+        crate::admission::services::may_take_names(self.app, caller, &job)?;
         let failed = self.app.policies().judge_plan(caller, &job, request.policy_override).await?;
         let warnings = [
             self.warnings(&job),

@@ -87,6 +87,13 @@ impl State {
         self.jobs.links.mesh_names.contains_key(name) || !self.mesh_instances(name).is_empty()
     }
 
+    /// The intention that holds a name, if nothing else does.
+    pub fn only_holder(&self, name: &str) -> Option<&Arc<Intention>> {
+        let keys =
+            self.mesh.holders.get(name).filter(|keys| keys.len() == 1 && !self.has_mesh_service(name))?;
+        self.mesh.intentions.get(keys.get_min()?)
+    }
+
     /// Refuses a job that has a name of another namespace.
     pub(crate) fn check_mesh_names(&self, job: &model::Job) -> Result<(), Refusal> {
         let taken =

@@ -73,7 +73,7 @@ pub(super) fn intention(cx: &Context, verb: &str) -> Result<String, Interrupt> {
     let call = match verb {
         "save" => Call::put(
             target,
-            &json!({ "Action": cx.field("verdict"), "Description": cx.field("description") }),
+            &json!({ "Action": cx.field("verdict"), "SourceOwner": cx.field("owner").trim(), "Description": cx.field("description") }),
         ),
         "delete" => Call::delete(target),
         _ => return Err(unknown(cx)),

@@ -33,6 +33,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     });
     let fields = html! {
         (form::input(cx, "Source: a service, or *", "source", ""))
+        (form::input(cx, "Namespace of a new source, if not that of the destination", "owner", ""))
         (form::input(cx, "Destination: a service, or *", "destination", ""))
         (form::select(cx, "Action", "verdict", &["allow", "deny"], "allow"))
         (form::input(cx, "Description", "description", ""))

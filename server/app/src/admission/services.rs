@@ -7,8 +7,8 @@ use catalog::TRAEFIK_PREFIX;
 use model::job::{AddressMode, CheckKind, Service};
 use model::{Job, TaskGroup};
 use sorting::Inserted;
-use state::State;
 
+use crate::App;
 use crate::access::Caller;
 use crate::error::ApiError;
 use crate::jobs::namespace_or_default;
@@ -17,9 +17,10 @@ const CONNECT_TAG: &str = "traefik.consulcatalog.connect=true";
 
 /// An allow holds no namespace for its source if 0.4.0 wrote it, or an operator while both names were free. To take
 /// that name grants the calls, so another namespace than the destination's needs the permission for that.
-pub(crate) fn may_take_names(state: &State, caller: &Caller, job: &Job) -> Result<(), ApiError> {
+pub(crate) fn may_take_names(app: &App, caller: &Caller, job: &Job) -> Result<(), ApiError> {
+    let state = app.state();
     let new: BTreeSet<_> = job.mesh_names().filter(|name| !state.has_mesh_service(name)).inserted();
-    if new.is_empty() || caller.rights.is_management() {
+    if new.is_empty() || caller.rights.is_management() || app.mesh().is_consuls() {
         return Ok(());
     }
     for allow in state.intentions().filter(|one| one.allows && new.contains(&*one.source.name)) {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use acl::{Capability, Right};
-use model::mesh::{ANY, Intention, is_party};
+use model::mesh::{ANY, FROM_CONSUL, Intention, is_party};
 use state::{Operation, State};
 
 use super::leaving_consul::is_stand_in;
@@ -63,6 +63,11 @@ impl Mesh<'_> {
                 )));
             }
         }
+        // `apply` lets no name change its owner within one command. No call depends on these, because no job has the name.
+        let released = Vec::from_iter(put.iter().filter(|new| hands_over(&state, new)).map(names));
+        if !released.is_empty() {
+            self.app.operate(Operation::ChangeIntentions { remove: released, put: Vec::new() }).await?;
+        }
         let default = (ANY.to_owned(), ANY.to_owned());
         if self.is_consuls() && remove.contains(&default) && !seen.contains(&default) {
             put.push(self.stand_in());
@@ -82,14 +87,17 @@ impl Mesh<'_> {
         let owner = match name.as_str() {
             ANY => Some(""),
             same if same == new.destination.name => Some(of_destination),
+            _ if hands_over(state, new) => None,
             other => state.mesh_owner(other),
         };
         match (owner, named) {
             (Some(owner), _) if named.is_empty() || named == owner => Ok(owner),
             (Some(_), _) => Err(ApiError::BadRequest(format!(
-                "the source {name:?} cannot be held for {named:?}, because it is * or another namespace has it"
+                "the source {name:?} cannot be held for {named:?}, because it is *, or a job or another intention has it"
             ))),
             (None, "") if !new.allows || !self.app.acls_enabled() => Ok(""),
+            // Its source may still run outside Drover, and move into any namespace.
+            (None, "") if new.meta.contains_key(FROM_CONSUL) => Ok(""),
             (None, "") if of_destination.is_empty() => Ok(namespace_of(state, request, name)),
             (None, "") => Ok(of_destination),
             (None, _) if state.has_namespace(named) => Ok(named),
@@ -98,6 +106,17 @@ impl Mesh<'_> {
             }
         }
     }
+}
+
+/// True if `new` names another namespace for a source that only the allow holds which it replaces.
+fn hands_over(state: &State, new: &Intention) -> bool {
+    !new.source.namespace.is_empty()
+        && state.only_holder(&new.source.name).is_some_and(|old| {
+            old.allows
+                && old.source.name == new.source.name
+                && old.destination.name == new.destination.name
+                && old.source.namespace != new.source.namespace
+        })
 }
 
 /// A team that writes the first intention for a free name takes that name, and a management token gives it to the

@@ -33,8 +33,11 @@ impl Mesh<'_> {
         let warnings = self.calls(job).into_iter().filter_map(|(source, destination)| {
             if own.contains(destination) || state.has_mesh_service(destination) {
                 let why = sentence(source, destination, &denial(&state, source, destination)?);
+                let is_apart = state.mesh_owner(destination).is_some_and(|owner| owner != job.namespace);
+                let flag =
+                    if is_apart { format!("-source-namespace={} ", job.namespace) } else { String::new() };
                 return Some(format!(
-                    "{why} To allow it, run: drover intention create {source} {destination}"
+                    "{why} To allow it, run: drover intention create {flag}{source} {destination}"
                 ));
             }
             if state.services_everywhere(destination).any(|service| reads(&service.namespace)) {

@@ -12,6 +12,8 @@ use crate::args::GeneralArgs;
 use crate::command::setup::consul::consul_client;
 use crate::console::{Console, Failure, client};
 
+const NEEDS_TOKEN: &str = "CONSUL_HTTP_TOKEN must have only the policy global-management or builtin/global-read-only, or Consul may hide intentions";
+
 /// By source and destination.
 type Intentions = BTreeMap<(String, String), Intention>;
 
@@ -62,20 +64,18 @@ pub(super) async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Fail
 
 async fn read_consul(console: Console) -> Result<Intentions, Failure> {
     let consul = consul_client()?;
-    let failed = |e| {
-        Failure::because(
-            "Error reading the Consul at CONSUL_HTTP_ADDR, with a token that must read all intentions",
-            &e,
-        )
-    };
-    // Consul would only shorten its list for a token that reads some services. It refuses these two requests instead.
+    let failed = |e| Failure::because("Error reading the Consul at CONSUL_HTTP_ADDR", &e);
+    // Consul leaves out of its list what the token may not read, and a missing deny would open a call.
+    match consul.get::<Value>("/v1/acl/token/self", &[]).await {
+        Ok((token, _)) if reads_everything(&token) => {}
+        Ok(_) => return Err(Failure::new(NEEDS_TOKEN)),
+        Err(error) if error.to_string().contains("ACL support disabled") => {}
+        Err(error) if error.to_string().contains("ACL") => return Err(Failure::because(NEEDS_TOKEN, &error)),
+        Err(error) => return Err(failed(error)),
+    }
     let unnamed = [("source", UNNAMED), ("destination", UNNAMED)];
     let (default, _) =
         consul.get::<Verdict>("/v1/connect/intentions/check", &unnamed).await.map_err(failed)?;
-    consul
-        .get::<Value>("/v1/connect/intentions/match", &[("by", "destination"), ("name", UNNAMED)])
-        .await
-        .map_err(failed)?;
     let (listed, _) = consul.get::<Vec<Listed>>("/v1/connect/intentions", &[]).await.map_err(failed)?;
     let mut all = Intentions::new();
     for intention in listed {
@@ -99,6 +99,15 @@ async fn read_consul(console: Console) -> Result<Intentions, Failure> {
     };
     all.entry((ANY.to_owned(), ANY.to_owned())).or_insert(default);
     Ok(all)
+}
+
+/// A further policy or a role could deny some services.
+fn reads_everything(token: &Value) -> bool {
+    let is_global = |policy: &Value| {
+        policy["Name"] == "global-management" || policy["Name"] == "builtin/global-read-only"
+    };
+    token["Roles"][0].is_null()
+        && token["Policies"].as_array().is_some_and(|all| !all.is_empty() && all.iter().all(is_global))
 }
 
 fn by_names(listed: Listed) -> ((String, String), Intention) {
