@@ -158,6 +158,9 @@ def teams(m: Mesh) -> None:
     for target, status in (("web", 200), ("api", 403)):
         asked = {"Target": target, "ClientCertURI": m.uri("secret")}
         want(m.consul("POST", "/v1/agent/connect/authorize", asked, own)[0] == status, f"authorize for {target}")
+    rules = 'namespace "other" { capabilities = ["mesh-certificate"] }'
+    m.put("/v1/acl/policy/acts", {"Name": "acts", "Rules": rules, "JobACL": {"Namespace": "default", "JobID": "web"}})
+    good("authorize with mesh-certificate", m.consul("POST", "/v1/agent/connect/authorize", asked, own))
     good("purge", m.raw("DELETE", "/v1/job/web?purge=true"))
     need(lambda: m.must("GET", "/v1/health/connect/web") == [], "the end of the service")
     want(m.register(job("twin", service("web"), top='namespace = "other"'))[0] != 200, "an intention keeps no name")

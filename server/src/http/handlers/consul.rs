@@ -116,6 +116,12 @@ fn is_of_stored_intentions(path: &str) -> bool {
         || path.strip_prefix("connect/intentions").is_some_and(|rest| !["/check", "/match"].contains(&rest))
 }
 
+/// Every task may read all services, but their intentions only if it may read their jobs or act as them.
+fn reads_intentions(rights: &acl::Rights, namespace: &str) -> bool {
+    rights.services(namespace)
+        && rights.namespace(namespace, &[Capability::ReadJob, Capability::MeshCertificate])
+}
+
 /// If the caller is a task, its group's services in the mesh.
 fn own_services<'a>(state: &'a State, request: &Request) -> Option<Vec<&'a str>> {
     let Identity::Task { alloc, .. } = &request.caller.identity else { return None };
@@ -154,10 +160,9 @@ fn read_catalog(
 ) -> Result<ConsulResponse, ConsulResponse> {
     let rights = &request.caller.rights;
     let only = only_namespace(app, request, path, query);
-    // Every task may read all services, but not their intentions.
     let is_of_intentions = is_of_mesh(path);
     let reads = |namespace: &str| match is_of_intentions {
-        true => rights.namespace(namespace, &[Capability::ReadJob]),
+        true => reads_intentions(rights, namespace),
         false => rights.services(namespace),
     };
     let catalog = Catalog {

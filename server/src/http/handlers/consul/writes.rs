@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use acl::{Capability, Right};
+use acl::Right;
 use catalog::intentions::{ENTRY_KIND, bare, other_entry, verdict};
 use http::Method;
 use model::mesh::{Intention, NOT_IN_FORCE, service_of};
@@ -51,10 +51,7 @@ async fn authorize(app: &HttpApp, request: &Request, body: Written<'_>) -> Resul
     let (state, target) = (app.state(), body.text("Target"));
     require(
         super::own_services(&state, request).is_some_and(|own| own.contains(&target))
-            || request
-                .caller
-                .rights
-                .namespace(state.mesh_owner(target).unwrap_or("*"), &[Capability::ReadJob]),
+            || super::reads_intentions(&request.caller.rights, state.mesh_owner(target).unwrap_or("*")),
         "read-job where the target runs",
     )?;
     let source =
