@@ -77,7 +77,8 @@ pub(super) fn warnings(job: &Job, uses_consul: bool) -> Vec<String> {
                         "address_mode = \"alloc\""
                     };
                     warnings.push(format!(
-                        "Service {name:?}: the check {:?} asks port {port} of the node, and not of the group's network; give it {remedy}, or the label of a port",
+                        "Service {name:?}: the check {:?} asks port {port} of the node, and not of the group's network; \
+                         give it {remedy}, or the label of a port",
                         check.name
                     ));
                 }
@@ -87,7 +88,8 @@ pub(super) fn warnings(job: &Job, uses_consul: bool) -> Vec<String> {
                 && misses_group(port, &service.address_mode)
             {
                 warnings.push(format!(
-                    "Service {name:?}: its tags send Traefik to port {port} of the node, unless Traefik calls through the mesh; add the tag \"{CONNECT_TAG}\", or use the label of a port"
+                    "Service {name:?}: its tags send Traefik to port {port} of the node, unless Traefik calls through the mesh; \
+                     add the tag \"{CONNECT_TAG}\", or use the label of a port"
                 ));
             }
         }

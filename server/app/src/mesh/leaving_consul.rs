@@ -3,7 +3,7 @@
 use model::mesh::{ANY, FROM_CONSUL, Intention, Party};
 use model::node::CONSUL_ADDRESS_ATTRIBUTE;
 use model::{FeatureLevel, Node, NodeStatus};
-use state::{Command, Operation};
+use state::{Command, Operation, State};
 
 use crate::{CommandError, Mesh};
 
@@ -17,6 +17,17 @@ pub fn follows_consul(node: &Node) -> bool {
 
 pub(super) fn is_stand_in(intention: &Intention) -> bool {
     !intention.allows && intention.meta.get(FROM_CONSUL).is_some_and(|value| value == UNKNOWN)
+}
+
+/// True if this registration may be the first sign that the cluster leaves Consul.
+fn leaves_with(state: &State, new: &Node) -> bool {
+    let node_leaves = state.node(new.id).is_some_and(|old| follows_consul(old)) && !follows_consul(new);
+    // A node that returns long after the others have left must not close a mesh that works.
+    let own_mesh_works = || {
+        state.mesh_authority().is_some()
+            && state.nodes().any(|node| node.status == NodeStatus::Ready && !follows_consul(node))
+    };
+    node_leaves && state.has_level(FeatureLevel::RELEASE_0_4) && !own_mesh_works()
 }
 
 impl Mesh<'_> {
@@ -46,13 +57,7 @@ impl Mesh<'_> {
 
     /// Only the nodes show that a cluster has left Consul in the same step in which it was upgraded or restored.
     pub(crate) async fn before_node_changes(self, new: &Node) -> Result<(), CommandError> {
-        let leaves = |state: &state::State| {
-            state.node(new.id).is_some_and(|old| follows_consul(old)) && !follows_consul(new)
-&& state.has_level(FeatureLevel::RELEASE_0_4)
-// A node that returns long after the others have left must not close a mesh that works.
-&& (state.mesh_authority().is_none() || state.nodes().filter(|node| node.status == NodeStatus::Ready).all(|node| follows_consul(node)))
-        };
-        if leaves(&self.app.state()) { Box::pin(self.close()).await } else { Ok(()) }
+        if leaves_with(&self.app.state(), new) { Box::pin(self.close()).await } else { Ok(()) }
     }
 
     /// Logs if the intentions that an operator has written are not the ones that decide.
