@@ -3,6 +3,10 @@
 from __future__ import annotations
 
 import os
+import select
+import socket
+import subprocess
+from pathlib import Path
 
 from basics import (
     need,
@@ -93,6 +97,39 @@ def frozen_proxy(m: Mesh) -> None:
     m.sidecar("web")
     restarts = m.restarts("api") | m.restarts("web")
     want(restarts == {"connect-proxy-api": 1}, f"the restarts are {restarts}")
+
+
+def busy_proxy(m: Mesh) -> None:
+    """A proxy that waits for a CPU for longer than a frozen one may be silent passes its check, and is left alone."""
+    m.up(nodes=1)
+    m.run(job("api", service("api")))
+    api, pid = m.deployed("api")[0], sh("pgrep -f 'connect-proxy$'")
+    is_v1 = os.path.isdir("/sys/fs/cgroup/cpu")
+    group = Path("/sys/fs/cgroup", "cpu" if is_v1 else "", Path(m.dir).name + "-busy")
+    group.mkdir()
+    hogs = [subprocess.Popen(["nice", "-n-20", "sh", "-c", "while :; do :; done"]) for _ in range(16)]
+    for member in [pid, *(hog.pid for hog in hogs)]:
+        sh(f"echo {member} >{group}/cgroup.procs")
+    sh(f"chrt --idle -p 0 {pid}")
+    quota, unlimited = (group / "cpu.cfs_quota_us", "-1") if is_v1 else (group / "cpu.max", "max")
+    try:
+        sh(f"echo 1000000 >{group}/cpu.cfs_period_us; echo 1000 >{quota}" if is_v1 else f"echo 1000 1000000 >{quota}")
+        need(lambda: is_silent(pid, 25), "a proxy that is silent for 25 seconds", 200)
+        checks = m.get(f"/v1/client/allocation/{api.id}/checks")
+    finally:
+        quota.write_text(unlimited)
+        for hog in hogs:
+            hog.kill()
+    want({check["Status"] for check in checks.values()} == {"success"}, f"the checks are {checks}")
+    need(lambda: not is_silent(pid, 3), "a response of the same process")
+    want(not m.restarts("api"), f"the restarts are {m.restarts('api')}")
+
+
+def is_silent(proxy_pid: str, seconds: int) -> bool:
+    with socket.socket(socket.AF_UNIX) as control:
+        control.connect(f"/proc/{proxy_pid}/cwd/mesh.sock")
+        control.shutdown(socket.SHUT_WR)
+        return not select.select([control], [], [], seconds)[0]
 
 
 def bridge_address(m: Mesh) -> None:

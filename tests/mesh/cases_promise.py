@@ -89,3 +89,59 @@ def denied_stays_denied(m: Mesh) -> None:
         print(f"seed {seed}: {step.__name__}", file=sys.stderr)
         step()
         story.check()
+
+
+def joining_consul(m: Mesh) -> None:
+    """A deny holds when the cluster begins to use Consul, and no old allow returns when it leaves Consul again."""
+    dice = random.Random(os.environ.get("DROVER_MESH_SEED", "1"))
+    m.up(nodes=1, acl=True)
+    for intention in dice.choice(
+        [
+            ["-deny shop api", "* *", "old api"],
+            ["-deny * *", "web api", "old api"],
+            ["-deny * api", "web api", "old api"],
+            ["-deny shop *", "old *"],
+        ]
+    ):
+        want(m.cli("intention", "create", *intention.split())[0] == 0, intention)
+    names = ("api", "web", "shop", "old")
+    for name in names:
+        m.run(job(name, service(name, [] if name == "api" else ["api"]), group=QUICK_RESTARTS))
+    _, web, shop, old = (m.deployed(name)[0] for name in names)
+    need(lambda: old.reaches("api"), "the call that only Consul will deny")
+
+    def keep_calling() -> None:
+        while True:
+            shop.who(word="forbidden")
+            sleep(0.2)
+
+    def restart(more: str) -> None:
+        m.more = more
+        m.via.restart()
+        m.n1.restart()
+
+    def check(when: str) -> None:
+        need(lambda: not old.reaches("api") and web.reaches("api"), f"only the allowed call {when}")
+        sleep(3)
+        want(not m.heard("api", "forbidden"), f"the denied call has passed {when}")
+
+    spawn(keep_calling)
+    consul.start(m)
+    consul.intend("*", "allow")
+    consul.intend("old", "deny")
+    restart(consul.block())
+    check("beside Consul")
+    m.command("intention create -deny web web")
+    restart(consul.block())
+    check("after a restart")
+    later = m.get("/v1/consul/v1/connect/intentions/exact?source=web&destination=web")
+    want(not later["Meta"], f"a restart has put a later deny in force: {later}")
+    restart("")
+    need(lambda: m.tls(m.sidecar("api"), m.leaf("guest")), "a proxy that follows the servers")
+    m.must_not_reach(lambda: m.tls(m.sidecar("api"), m.leaf("old")), "api", "the caller that Consul denied")
+    m.command("intention copy", **consul.ENV)
+    check("after the copy")
+    restart(consul.block())
+    check("beside Consul again")
+    m.command("intention create shop api")
+    need(lambda: shop.reaches("api"), "the call that an operator has allowed")

@@ -71,7 +71,11 @@ impl Feed {
     /// Waits for new answers and takes them in.
     pub(crate) async fn next(&mut self) -> Result<(), Lack> {
         let latest = self.source.next(&self.parts).await;
-        answers::take(&self.parts, latest, &self.site.alloc.resources.ports, &mut self.settings)
+        let (not_denied, before) = (self.source.not_denied(), self.settings.callers.clone());
+        let taken = answers::take(&self.parts, latest, &self.site.alloc.resources.ports, &mut self.settings);
+        // Without the servers, Consul can deny more callers but allow no new one.
+        self.settings.callers = self.settings.callers.and(not_denied.as_ref().unwrap_or(&before));
+        taken.and(not_denied.map(drop).ok_or(Lack::NoResponse))
     }
 
     pub(crate) async fn store(&self) -> io::Result<()> {

@@ -24,6 +24,15 @@ pub fn verdict(state: &State, source: &str, destination: &str) -> (bool, String)
     let Some(found) = state.deciding_intention(source, destination) else {
         return (true, "no intention matches".to_owned());
     };
+    if !found.allows && found.meta.get(model::mesh::BEFORE_CONSUL).is_some_and(|action| action == "allow") {
+        let names = format!("{} => {}", found.source.name, found.destination.name);
+        return (
+            false,
+            format!(
+                "the allow {names} is from before Consul, and waits for `drover intention copy` or `create`"
+            ),
+        );
+    }
     let verb = if found.allows { "allows" } else { "denies" };
     (found.allows, format!("the intention {} => {} {verb} it", found.source.name, found.destination.name))
 }

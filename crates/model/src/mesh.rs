@@ -24,8 +24,10 @@ pub const ANY: &str = "*";
 pub const INGRESS: &str = "connect-ingress";
 /// The key in the metadata of an intention that stands for what Consul decided. `intention copy` replaces only those.
 pub const FROM_CONSUL: &str = "drover-from-consul";
-pub const NOT_IN_FORCE: &str =
-    "This cluster uses Consul, whose intentions decide. Drover's take effect only when it leaves Consul.";
+/// The key in the metadata of an intention that was in force when the cluster began to use Consul. It has the action.
+pub const BEFORE_CONSUL: &str = "drover-before-consul";
+pub const NOT_IN_FORCE: &str = "This cluster uses Consul, whose intentions decide. Drover's take effect only when it \
+    leaves Consul, except that a deny from before Consul holds until you delete it or allow the call.";
 
 /// Allows or denies the calls of one service to another.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

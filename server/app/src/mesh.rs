@@ -2,6 +2,7 @@
 
 mod authority;
 pub mod intentions;
+pub mod joining_consul;
 pub mod leaves;
 pub mod leaving_consul;
 mod limits;

@@ -21,7 +21,8 @@ pub fn secret_hash(secret: &str) -> String {
 impl App {
     /// Registers a node through the leader, unless that would change nothing. Agents that only reconnect make no
     /// writes, so they neither wait for a busy log nor add to it.
-    pub async fn register_node(&self, node: Node) -> Result<(), CommandError> {
+    pub async fn register_node(&self, mut node: Node) -> Result<(), CommandError> {
+        self.mesh().keep_following(&mut node);
         if self.state().has_registered(&node) {
             self.raft.read_barrier().await.map_err(|error| CommandError::Refused(error.to_string()))?;
             if self.state().has_registered(&node) {

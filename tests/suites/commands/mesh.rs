@@ -81,6 +81,13 @@ fn a_denied_call_stays_denied() {
 }
 
 #[test]
+fn a_deny_holds_when_the_cluster_begins_to_use_consul() {
+    if can("which consul-1.8") {
+        case("joining_consul");
+    }
+}
+
+#[test]
 fn jobs_are_stored_or_refused_as_by_nomad() {
     let (agent, mut faults) =
         (Agent::with_node(&["-dev", "-dc=elsewhere", "-node-pool=other"], ""), Vec::new());

@@ -115,7 +115,14 @@ async fn check(args: &Pair, console: Console) -> Result<u8, Failure> {
 
 async fn list(args: &GeneralArgs, console: Console) -> Result<u8, Failure> {
     let listed = client(&args.general)?.get::<Vec<Value>>(PATH, &[]).await;
-    let (all, _) = listed.map_err(|e| Failure::because("Error listing the intentions", &e))?;
+    let (mut all, _) = listed.map_err(|e| Failure::because("Error listing the intentions", &e))?;
+    for one in all.iter_mut().filter(|one| one["Action"] == "deny") {
+        match one["Meta"][model::mesh::BEFORE_CONSUL].as_str() {
+            Some("allow") => one["Action"] = "suspended allow".into(),
+            Some(_) => one["Action"] = "deny, also beside Consul".into(),
+            None => {}
+        }
+    }
     let mut rows =
         vec![["Source", "Destination", "Action", "Description", "Source Namespace", "Destination Namespace"]];
     let fields =

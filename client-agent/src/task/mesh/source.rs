@@ -1,11 +1,11 @@
 //! Follows what a proxy needs at the servers, or at Consul while the cluster uses one.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use model::job::Service;
+use model::mesh::{Callers, Read};
 use sorting::Inserted;
 use template::{NodeQuery, Query};
 use tokio::sync::watch;
@@ -65,15 +65,33 @@ impl Source {
         parts.iter().map(latest).collect()
     }
 
+    /// The callers that the source's intentions may allow. `None` until the servers have said so.
+    pub(super) fn not_denied(&self) -> Option<Callers> {
+        if !matches!(self.following, Following::Consul(_)) {
+            return Some(Callers::all());
+        }
+        let told = self.servers.told();
+        let told = told.get(&self.kept_denies())?;
+        // Only a server of 0.4.0 refuses the question, and it keeps no denies.
+        if told.error.is_empty() { serde_json::from_str(&told.json).ok() } else { Some(Callers::all()) }
+    }
+
+    fn kept_denies(&self) -> Query {
+        Query::Nodes(NodeQuery::Mesh(Read::KeptDenies(&self.consul.service).to_string()))
+    }
+
     async fn changed(&mut self) {
         let answers = async {
             match &mut self.following {
                 Following::NotYet => {}
                 Following::Servers => self.servers.changed().await,
                 Following::Consul(queries) => {
-                    _ = FuturesUnordered::from_iter(queries.iter_mut().map(|(_, latest)| latest.changed()))
-                        .next()
-                        .await
+                    let mut changes =
+                        FuturesUnordered::from_iter(queries.iter_mut().map(|(_, latest)| latest.changed()));
+                    tokio::select! {
+                        _ = changes.next() => {}
+                        () = self.servers.changed() => {}
+                    }
                 }
             }
         };
@@ -90,7 +108,7 @@ impl Source {
             self.following = Following::Servers;
             return Ok(());
         }
-        self.servers.follow(BTreeSet::new())?;
+        self.servers.follow([self.kept_denies()].into())?;
         let share = |part: &Part| {
             let query = self.consul.link.mesh_queries.share(
                 part.path(&self.consul.service, true),

@@ -52,6 +52,19 @@ impl Callers {
         }
     }
 
+    pub fn all() -> Callers {
+        Callers { named: BTreeMap::new(), others: true }
+    }
+
+    /// The services that both allow.
+    pub fn and(&self, other: &Callers) -> Callers {
+        let names = self.named.keys().chain(other.named.keys());
+        Callers {
+            named: names.map(|name| (name.clone(), self.allow(name) && other.allow(name))).inserted(),
+            others: self.others && other.others,
+        }
+    }
+
     pub fn allow(&self, service: &str) -> bool {
         self.named.get(service).copied().unwrap_or(self.others)
     }

@@ -6,6 +6,7 @@ pub const ROOTS: &str = "agent/connect/ca/roots";
 /// The name of a service follows.
 pub const LEAF: &str = "agent/connect/ca/leaf/";
 const CALLERS: &str = "connect/intentions/match?by=destination&name=";
+const KEPT: &str = "connect/intentions/kept?name=";
 const INSTANCES: &str = "health/connect/";
 const KEY: &str = "?key=";
 const PERMISSION: &str = "?permission";
@@ -22,6 +23,8 @@ pub enum Read<'a> {
     MayHaveLeaf(&'a str),
     /// The intentions that match this destination.
     Callers(&'a str),
+    /// Asks the servers which callers of this destination Consul may allow.
+    KeptDenies(&'a str),
     Instances(&'a str),
 }
 
@@ -30,7 +33,8 @@ impl<'a> Read<'a> {
         let Some(rest) = path.strip_prefix(LEAF) else {
             let callers = path.strip_prefix(CALLERS).map(Read::Callers);
             let instances = path.strip_prefix(INSTANCES).map(Read::Instances);
-            return callers.or(instances).or((path == ROOTS).then_some(Read::Roots));
+            let kept = path.strip_prefix(KEPT).map(Read::KeptDenies);
+            return callers.or(instances).or(kept).or((path == ROOTS).then_some(Read::Roots));
         };
         Some(match (rest.split_once(KEY), rest.strip_suffix(PERMISSION)) {
             (Some((service, key)), _) => Read::Leaf { service, key: Some(key) },
@@ -48,6 +52,7 @@ impl fmt::Display for Read<'_> {
             Read::Leaf { service, key: Some(key) } => write!(formatter, "{LEAF}{service}{KEY}{key}"),
             Read::MayHaveLeaf(service) => write!(formatter, "{LEAF}{service}{PERMISSION}"),
             Read::Callers(service) => write!(formatter, "{CALLERS}{service}"),
+            Read::KeptDenies(service) => write!(formatter, "{KEPT}{service}"),
             Read::Instances(service) => write!(formatter, "{INSTANCES}{service}"),
         }
     }

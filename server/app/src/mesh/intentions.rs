@@ -54,6 +54,7 @@ impl Mesh<'_> {
         let mut seen = BTreeSet::new();
         for new in &mut put {
             new.source.namespace = self.source_owner(&state, request, new)?.to_owned();
+            super::joining_consul::carry_mark(&state, new);
             let pair = names(new);
             let exists = state.intention(&pair.0, &pair.1).is_some_and(|old| !is_stand_in(old));
             if (exists && !remove.contains(&pair)) || !seen.insert(pair.clone()) {

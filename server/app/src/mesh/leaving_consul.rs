@@ -5,6 +5,7 @@ use model::node::CONSUL_ADDRESS_ATTRIBUTE;
 use model::{FeatureLevel, Node, NodeStatus};
 use state::{Command, Operation, State};
 
+use super::joining_consul::was;
 use crate::{CommandError, Mesh};
 
 /// The value of [`FROM_CONSUL`] in the deny that the leader writes.
@@ -15,8 +16,10 @@ pub fn follows_consul(node: &Node) -> bool {
     node.attributes.contains_key(CONSUL_ADDRESS_ATTRIBUTE)
 }
 
+/// True for a deny that the leader has put in the place of what Consul decides.
 pub(super) fn is_stand_in(intention: &Intention) -> bool {
-    !intention.allows && intention.meta.get(FROM_CONSUL).is_some_and(|value| value == UNKNOWN)
+    !intention.allows
+        && (was(intention, "allow") || intention.meta.get(FROM_CONSUL).is_some_and(|value| value == UNKNOWN))
 }
 
 /// True if this registration may be the first sign that the cluster leaves Consul.
@@ -44,8 +47,9 @@ impl Mesh<'_> {
         }
     }
 
-    /// Writes that deny, unless the mesh has a default.
+    /// Suspends the allows from before Consul, and writes that deny unless the mesh has a default.
     pub(crate) async fn close(self) -> Result<(), CommandError> {
+        self.suspend_allows().await?;
         let _alone = self.app.changing_mesh.lock().await;
         if self.app.state().intention(ANY, ANY).is_none() {
             let operation = Operation::ChangeIntentions { remove: Vec::new(), put: vec![self.stand_in()] };
@@ -57,6 +61,9 @@ impl Mesh<'_> {
 
     /// Only the nodes show that a cluster has left Consul in the same step in which it was upgraded or restored.
     pub(crate) async fn before_node_changes(self, new: &Node) -> Result<(), CommandError> {
+        if follows_consul(new) {
+            return Box::pin(self.before_node_joins(new.id)).await;
+        }
         if leaves_with(&self.app.state(), new) { Box::pin(self.close()).await } else { Ok(()) }
     }
 
@@ -65,8 +72,7 @@ impl Mesh<'_> {
         let state = self.app.state();
         if self.is_consuls() && state.intentions().any(|intention| !is_stand_in(intention)) {
             tracing::warn!("{}", model::mesh::NOT_IN_FORCE);
-        } else if !self.is_consuls() && state.intention(ANY, ANY).is_some_and(|default| is_stand_in(default))
-        {
+        } else if !self.is_consuls() && state.intentions().any(|intention| is_stand_in(intention)) {
             tracing::warn!(
                 "the mesh was Consul's, so it denies each call that no intention allows; run: drover intention copy"
             );

@@ -9,6 +9,7 @@ use model::{Allocation, NodeId};
 use state::State;
 
 use app::App;
+use app::mesh::joining_consul::not_denied;
 use app::mesh::leaves::{Holder, may_have};
 use app::mesh::leaving_consul::follows_consul;
 
@@ -33,7 +34,7 @@ impl Question<'_> {
             Read::Leaf { service, key: Some(_) } => self.may_have(&Rights::default(), service),
             Read::Leaf { service, key: None } => self.may_have(self.rights, service),
             Read::MayHaveLeaf(_) => self.alloc.is_some(),
-            Read::Roots | Read::Callers(_) | Read::Instances(_) => true,
+            Read::Roots | Read::Callers(_) | Read::KeptDenies(_) | Read::Instances(_) => true,
         })
     }
 
@@ -55,7 +56,7 @@ impl Question<'_> {
                     (&one.service.id, one.service.changed_index(), one.health()).hash(hasher);
                 }
             }
-            Some(Read::Callers(name)) => {
+            Some(Read::Callers(name) | Read::KeptDenies(name)) => {
                 state
                     .intentions_to(name)
                     .chain(state.intentions_to(ANY))
@@ -69,6 +70,7 @@ impl Question<'_> {
         let mesh = self.app.mesh();
         let made = match self.read().ok_or(DENIED)? {
             Read::MayHaveLeaf(service) => Ok(self.may_have(self.rights, service).into()),
+            Read::KeptDenies(service) => Ok(serde_json::json!(not_denied(self.state, self.node, service))),
             _ if mesh.is_consuls() => return Err(app::mesh::ASK_CONSUL.to_owned()),
             // The leader closes the mesh before it stores that the node has left.
             _ if self.state.node(self.node).is_some_and(|node| follows_consul(node)) => {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::mesh::consul::{Listed, UNNAMED, Verdict};
-use model::mesh::{ANY, FROM_CONSUL};
+use model::mesh::{ANY, BEFORE_CONSUL, FROM_CONSUL, deciding};
 use serde_json::{Value, json};
 use sorting::{Inserted, SliceOrder};
 
@@ -17,6 +17,7 @@ const NEEDS_TOKEN: &str = "CONSUL_HTTP_TOKEN must have only the policy global-ma
 /// By source and destination.
 type Intentions = BTreeMap<(String, String), Intention>;
 
+#[derive(Clone)]
 struct Intention {
     allows: bool,
     description: String,
@@ -28,6 +29,7 @@ pub(super) async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Fail
     let listed = drover.get::<Vec<Listed>>(PATH, &[]).await;
     let (listed, _) = listed.map_err(|e| Failure::because("Error listing Drover's intentions", &e))?;
     let present: Intentions = listed.into_iter().map(by_names).inserted();
+    let wanted = within_kept_denies(wanted, &present);
     let mut changes = Vec::from_iter(wanted.iter().map(|(names, new)| (names, Some(new), new.allows)));
     changes.extend(
         present
@@ -40,7 +42,7 @@ pub(super) async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Fail
     for (names @ (source, destination), new, _) in changes {
         let query = [("source", source.as_str()), ("destination", destination.as_str())];
         let failed = |e| Failure::because(&format!("Error copying {source} => {destination}"), &e);
-        match (present.get(names).filter(|old| !old.meta.contains_key(FROM_CONSUL)), new) {
+        match (present.get(names).filter(|old| old.is_own()), new) {
             (Some(own), _) => console.line(format!(
                 "Kept: {source} => {destination} ({}), which was written in Drover",
                 own.action()
@@ -54,12 +56,37 @@ pub(super) async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Fail
             }
             (None, None) => {
                 drover.delete::<Value>(EXACT, &query).await.map_err(failed)?;
-                console.line(format!("Deleted: {source} => {destination}, which Consul no longer has"));
+                console.line(format!("Deleted: {source} => {destination}, which Consul does not have"));
             }
         }
     }
     super::warn_if_idle(&args.general, console).await?;
     Ok(0)
+}
+
+/// With intentions from before Consul, a call needs both sides. The copy then has the joint verdict for each pair of
+/// names that either side has, and for each pair at which a wildcard source crosses a wildcard destination.
+fn within_kept_denies(of_consul: Intentions, present: &Intentions) -> Intentions {
+    if !present.values().any(|one| one.was("deny")) {
+        return of_consul;
+    }
+    let find = |all: &Intentions, source: &str, destination: &str| {
+        all.get(&(source.to_owned(), destination.to_owned())).cloned()
+    };
+    let holds = |one: &Intention| one.allows || one.meta.contains_key(BEFORE_CONSUL);
+    let joint = |(source, destination): &(String, String)| {
+        let mut verdict = deciding(source, destination, |from, to| find(&of_consul, from, to))?;
+        let kept = deciding(source, destination, |from, to| find(present, from, to).filter(holds));
+        verdict.allows &= kept.is_none_or(|one| !one.was("deny"));
+        Some(verdict)
+    };
+    let named = || of_consul.keys().chain(present.keys());
+    let destinations =
+        Vec::from_iter(named().filter(|(source, _)| source == ANY).map(|(_, destination)| destination));
+    let crossings = named()
+        .filter(|(_, destination)| destination == ANY)
+        .flat_map(|(source, _)| destinations.iter().map(|to| (source.clone(), (*to).clone())));
+    named().cloned().chain(crossings).filter_map(|names| Some((names.clone(), joint(&names)?))).inserted()
 }
 
 async fn read_consul(console: Console) -> Result<Intentions, Failure> {
@@ -124,6 +151,15 @@ fn by_names(listed: Listed) -> ((String, String), Intention) {
 }
 
 impl Intention {
+    fn was(&self, action: &str) -> bool {
+        self.meta.get(BEFORE_CONSUL).is_some_and(|before| before == action)
+    }
+
+    /// False for what a copy replaces: an earlier copy, the leader's default, and an allow from before Consul.
+    fn is_own(&self) -> bool {
+        self.was("deny") || !(self.was("allow") || self.meta.contains_key(FROM_CONSUL))
+    }
+
     fn action(&self) -> &'static str {
         if self.allows { "allow" } else { "deny" }
     }
