@@ -103,23 +103,26 @@ def busy_proxy(m: Mesh) -> None:
     """A proxy that waits for a CPU for longer than a frozen one may be silent passes its check, and is left alone."""
     m.up(nodes=1)
     m.run(job("api", service("api")))
-    api, pid = m.deployed("api")[0], sh("pgrep -f 'connect-proxy$'")
+    api, pid = m.deployed("api")[0], sh("pgrep -f 'connect-proxy$'").strip()
     is_v1 = os.path.isdir("/sys/fs/cgroup/cpu")
     group = Path("/sys/fs/cgroup", "cpu" if is_v1 else "", Path(m.dir).name + "-busy")
     group.mkdir()
-    hogs = [subprocess.Popen(["nice", "-n-20", "sh", "-c", "while :; do :; done"]) for _ in range(16)]
-    for member in [pid, *(hog.pid for hog in hogs)]:
-        sh(f"echo {member} >{group}/cgroup.procs")
-    sh(f"chrt --idle -p 0 {pid}")
     quota, unlimited = (group / "cpu.cfs_quota_us", "-1") if is_v1 else (group / "cpu.max", "max")
+    sh(f"echo 1000000 >{group}/cpu.cfs_period_us; echo 1000 >{quota}" if is_v1 else f"echo 1000 1000000 >{quota}")
+    hogs = [subprocess.Popen(["sh", "-c", "read go; while :; do :; done"], stdin=subprocess.PIPE) for _ in range(16)]
     try:
-        sh(f"echo 1000000 >{group}/cpu.cfs_period_us; echo 1000 >{quota}" if is_v1 else f"echo 1000 1000000 >{quota}")
+        # They begin only under the quota, or they would starve the whole machine.
+        for hog in hogs:
+            (group / "cgroup.procs").write_text(str(hog.pid))
+            os.setpriority(os.PRIO_PROCESS, hog.pid, -20)
+            hog.stdin.close()
+        sh(f"echo {pid} >{group}/cgroup.procs; chrt --idle -p 0 {pid}")
         need(lambda: is_silent(pid, 25), "a proxy that is silent for 25 seconds", 200)
         checks = m.get(f"/v1/client/allocation/{api.id}/checks")
     finally:
-        quota.write_text(unlimited)
         for hog in hogs:
             hog.kill()
+        quota.write_text(unlimited)
     want({check["Status"] for check in checks.values()} == {"success"}, f"the checks are {checks}")
     need(lambda: not is_silent(pid, 3), "a response of the same process")
     want(not m.restarts("api"), f"the restarts are {m.restarts('api')}")
