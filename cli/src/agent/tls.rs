@@ -6,7 +6,10 @@ use transport::{Role, Settings, TlsError, Transport};
 /// Reads the certificates into `transport`. Returns warnings about settings that work but protect less than it seems.
 pub(crate) fn load(config: &Config, transport: &Transport) -> Result<Vec<String>, TlsError> {
     let tls = &config.tls;
-    let [ca_file, cert_file, key_file] = match super::membership::dir(config) {
+    let dir = super::membership::dir(config);
+    // After an error the files may still work, and loading them says so if not.
+    let is_repaired = dir.as_ref().is_some_and(|dir| dir.repair().unwrap_or(false));
+    let [ca_file, cert_file, key_file] = match dir {
         Some(dir) => [dir.ca_file(), dir.cert_file(), dir.key_file()].map(|path| path.display().to_string()),
         None => [&tls.ca_file, &tls.cert_file, &tls.key_file].map(String::clone),
     };
@@ -26,6 +29,10 @@ pub(crate) fn load(config: &Config, transport: &Transport) -> Result<Vec<String>
         prefer_server_cipher_suites: tls.tls_prefer_server_cipher_suites,
     })?;
     let gaps = [
+        (
+            is_repaired,
+            "this machine's cert.pem or ca.pem had been changed, so the agent has written it again",
+        ),
         (
             config.acl.enabled && !tls.rpc,
             "ACLs are on, but RPC has no mutual TLS: any program that reaches a server's RPC port can act as a server \

@@ -70,6 +70,18 @@ impl MachineDir {
         self.write_json(GRANT, grant)
     }
 
+    /// Writes the certificate and the CAs again if they are not the grant's. Returns true if it had to.
+    ///
+    /// # Errors
+    /// The grant cannot be read, or a file cannot be written.
+    pub fn repair(&self) -> Result<bool, Error> {
+        let _lock = self.lock()?;
+        let Some(grant) = self.grant()? else { return Ok(false) };
+        let mut files = vec![(self.ca_file(), grant.ca_pem), (self.cert_file(), grant.chain_pem)];
+        files.retain(|(path, text)| !fs::read(path).is_ok_and(|found| found == text.as_bytes()));
+        files.iter().try_for_each(|(path, text)| write(path, text)).map(|()| !files.is_empty())
+    }
+
     /// # Errors
     /// The file is missing or damaged.
     pub fn key(&self) -> Result<Key, Error> {

@@ -174,3 +174,14 @@ fn running_machines_follow_each_new_ca_and_one_that_has_missed_six_joins_with_fo
     fleet.await_whole();
     assert_eq!(fleet.members().len(), 3);
 }
+
+#[test]
+fn a_machine_starts_after_its_certificates_were_overwritten() {
+    let mut fleet = Fleet::of(&["both", "node"]);
+    let (foreign, own) = (fleet.machines[0].dir(), fleet.machines[1].dir());
+    fleet.machines[1].kill();
+    fs::copy(foreign.cert_file(), own.cert_file()).and(fs::remove_file(own.ca_file())).unwrap();
+    fleet.machines[1].start();
+    fleet.machines[1].await_log("the agent has written it again");
+    fleet.run_job("web", 1, &Value::Null);
+}
