@@ -21,6 +21,8 @@ pub(super) struct Warnings {
     server: Option<Arc<App>>,
     client: Option<Arc<ClientAgent>>,
     server_dirs: Vec<PathBuf>,
+    /// The end of the certificate at the start. `None` if the agent renews it.
+    first_end: Option<i64>,
 }
 
 impl Warnings {
@@ -37,6 +39,12 @@ impl Warnings {
             server,
             client: running.client.clone(),
             server_dirs,
+            first_end: running
+                .http
+                .transport
+                .expiry()
+                .and_then(|expiry| expiry.certificate)
+                .filter(|_| !config.tls.managed),
         }
     }
 
@@ -73,13 +81,14 @@ impl Warnings {
 
     fn expiring(&self) -> Option<String> {
         let expiry = self.transport.expiry()?;
-        // A short-lived certificate is always near its end, and a tool renews it.
+        // A short-lived certificate is always near its end, which is harmless once a tool is known to renew it.
+        let least = if expiry.certificate == self.first_end { DAY_SECONDS } else { 0 };
         let margins = [
-            ("certificate", expiry.certificate, (expiry.lifetime / 5).min(14 * DAY_SECONDS)),
+            ("certificate", expiry.certificate, (expiry.lifetime / 5).clamp(least, 14 * DAY_SECONDS)),
             ("CA", expiry.authority, 60 * DAY_SECONDS),
         ];
         let near = margins.into_iter().filter_map(|(what, end, margin)| {
-            let end = end.filter(|end| end - enrollment::now() < margin)?;
+            let end = end.filter(|end| end - enrollment::now() <= margin)?;
             Some(format!("Its {what} is valid only until {}", api::machines::time(end)))
         });
         near.reduce(|first, second| format!("{first}. {second}"))

@@ -77,6 +77,16 @@ async fn a_token_that_expires_soon_is_a_warning_once_it_is_used() {
 
 #[tokio::test]
 async fn a_ca_that_ends_soon_is_a_warning_and_fails_only_with_the_flag() {
+    let shown = warnings_with_a_certificate_of(5).await;
+    assert!(!shown.contains("Its certificate"), "a short-lived certificate is still young: {shown}");
+}
+
+#[tokio::test]
+async fn the_last_day_of_a_certificate_that_was_never_renewed_is_a_warning() {
+    assert!(warnings_with_a_certificate_of(1).await.contains("Its certificate is valid only until"));
+}
+
+async fn warnings_with_a_certificate_of(days: u8) -> String {
     let dir = tempfile::tempdir().unwrap();
     let drover = |line: &str| {
         std::process::Command::new(tests::bin())
@@ -86,7 +96,7 @@ async fn a_ca_that_ends_soon_is_a_warning_and_fails_only_with_the_flag() {
             .unwrap()
     };
     assert!(drover("tls ca create -days 20").status.success());
-    assert!(drover("tls cert create -server -days 5").status.success());
+    assert!(drover(&format!("tls cert create -server -days {days}")).status.success());
     let files =
         [("ca", "nomad-agent-ca"), ("cert", "global-server-nomad"), ("key", "global-server-nomad-key")];
     let lines = files.map(|(key, name)| format!("{key}_file = \"{}/{name}.pem\"\n", dir.path().display()));
@@ -103,12 +113,12 @@ async fn a_ca_that_ends_soon_is_a_warning_and_fails_only_with_the_flag() {
         }
     })
     .await;
-    assert!(!shown.contains("Its certificate"), "a short-lived certificate is still young: {shown}");
     assert_eq!(drover(&format!("{attention} -fail-on-warnings")).status.code(), Some(2));
     eventually("its series", async || {
         agent.get("/v1/metrics").is_some_and(|all| all.contains("attention.warning"))
     })
     .await;
+    shown
 }
 
 #[tokio::test]
