@@ -24,8 +24,7 @@ pub(super) struct StatusReporter {
 impl StatusReporter {
     /// `acknowledged` is the last update that the servers accepted before the agent restarted.
     pub(super) fn new(outbox: Arc<Outbox>, alloc: &Allocation, acknowledged: Option<AllocUpdate>) -> Self {
-        let span =
-            info_span!("client.alloc", alloc = %alloc.id, job = alloc.job_id, group = alloc.task_group);
+        let span = info_span!("client.alloc", otel.kind = "consumer", alloc = %alloc.id, job = alloc.job_id, group = alloc.task_group);
         runtime::trace::set_parent(&span, &alloc.trace);
         StatusReporter {
             outbox,

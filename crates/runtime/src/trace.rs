@@ -12,7 +12,7 @@ mod log_file;
 mod monitor;
 mod syslog;
 
-pub use context::{current_traceparent, extract, inject, set_parent};
+pub use context::{current_traceparent, extract, fail, inject, responded, set_parent};
 pub use log_file::{LogFile, Rotation};
 pub use monitor::{Monitor, MonitorError};
 pub use syslog::{SyslogTarget, parse_facility};

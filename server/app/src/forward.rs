@@ -57,7 +57,7 @@ pub async fn forward_to_any(
     let (mut leaderless, mut failure) = (0, ApiError::NoLeader);
     let mut refusal = None;
     for server in peers.working_first(servers) {
-        let result = forward_to_address(peers, server, request, 0).await;
+        let result = forward_to_address(peers, server, server, request, 0).await;
         let is_answered = matches!(&result, Ok(ForwardResult::Answer(response)) if !(response.status.is_server_error() && response.error_code().another_server_may_help()));
         peers.note_outcome(server, !is_answered);
         match result {
@@ -114,18 +114,30 @@ impl App {
     }
 
     pub async fn forward_to(&self, to: &Member, request: &Request) -> Result<ForwardResult, ApiError> {
-        let span = tracing::info_span!("http.forward", to = %to.name);
-        forward_to_address(&self.peers, &to.rpc_addr, request, request.hops + 1).instrument(span).await
+        forward_to_address(&self.peers, &to.name, &to.rpc_addr, request, request.hops + 1).await
     }
 }
 
 /// Forwards a request to the server at `address`. `hops` counts the forwarding servers, including this one.
+/// `name` stands for the receiver in the trace.
 pub(crate) async fn forward_to_address(
     peers: &Peers,
+    name: &str,
     address: &str,
     request: &Request,
     hops: u32,
 ) -> Result<ForwardResult, ApiError> {
+    let span = tracing::info_span!("http.forward", otel.kind = "client", to = name, path = request.path);
+    let result = send(peers, address, request, hops).instrument(span.clone()).await;
+    match &result {
+        Ok(ForwardResult::Answer(response)) => runtime::trace::responded(&span, response.status.as_u16()),
+        Ok(ForwardResult::NoEffect) => runtime::trace::fail(&span, &"the server did not take the request"),
+        Err(error) => runtime::trace::fail(&span, &error.text()),
+    }
+    result
+}
+
+async fn send(peers: &Peers, address: &str, request: &Request, hops: u32) -> Result<ForwardResult, ApiError> {
     let internal = |error: tonic::transport::Error| ApiError::Internal(error.to_string());
     let message = wire(request, hops);
     if is_small_write(request) {

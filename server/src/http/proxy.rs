@@ -16,6 +16,7 @@ use runtime::Metrics;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
+use tracing::Instrument;
 
 use super::handlers::agent_actions::reload_this_agent;
 use super::handlers::client;
@@ -101,10 +102,13 @@ async fn answer(state: ProxyState, origin: Origin, request: AxumRequest) -> Axum
         };
         return socket::answer(request, begin).await;
     }
-    let target = request.uri().path().to_owned();
+    let (target, span) = (request.uri().path().to_owned(), super::serve::span_of(&request));
     let handle = |request| catch_panic::catch_panic(Metrics::global(), &target, ask(&state, request));
-    let answered = read::and_answer(&state, origin, request, &std::env::temp_dir(), handle).await;
+    let answered = read::and_answer(&state, origin, request, &std::env::temp_dir(), handle)
+        .instrument(span.clone())
+        .await;
     let mut answer = outgoing(answered.unwrap_or_else(ApiError::into_response));
+    runtime::trace::responded(&span, answer.status().as_u16());
     if cross_site::is_task_output(&target) {
         cross_site::sandbox(answer.headers_mut());
     }

@@ -44,10 +44,7 @@ async fn open_socket(app: Arc<HttpApp>, origin: Origin, request: AxumRequest) ->
 
 /// The futures in here have kilobytes. Each is pinned where it is made, because a wrapper would copy it.
 async fn answer(app: Arc<HttpApp>, origin: Origin, request: AxumRequest) -> AxumResponse {
-    let span = tracing::info_span!("http.request", method = %request.method(), path = %request.uri().path());
-    let parent =
-        runtime::trace::extract(|name| request.headers().get(name).and_then(|value| value.to_str().ok()));
-    runtime::trace::set_parent(&span, &parent);
+    let span = span_of(&request);
     let gzip = gzip::wanted(request.headers());
     let is_task_output = cross_site::is_task_output(request.uri().path());
     let cors = match Cors::of(request.method(), request.uri().path(), request.headers()) {
@@ -60,9 +57,10 @@ async fn answer(app: Arc<HttpApp>, origin: Origin, request: AxumRequest) -> Axum
         catch_panic::catch_panic(app.metrics, &request.target(), pin!(router::dispatch(app, request))).await
     };
     let answered = pin!(read::and_answer(&**app, origin, request, &app.options.raft.data_dir, handle))
-        .instrument(span)
+        .instrument(span.clone())
         .await;
     let answered = answered.unwrap_or_else(ApiError::into_response);
+    runtime::trace::responded(&span, answered.status.as_u16());
     app.request_times.observe_duration(app.clock.ticks().since(started));
     let mut response = outgoing(gzip::compressed(answered, gzip));
     cors.mark(response.headers_mut());
@@ -76,6 +74,15 @@ async fn answer(app: Arc<HttpApp>, origin: Origin, request: AxumRequest) -> Axum
         cross_site::sandbox(response.headers_mut());
     }
     response
+}
+
+/// The span of a request, in its caller's trace.
+pub(super) fn span_of(request: &AxumRequest) -> tracing::Span {
+    let span = tracing::info_span!("http.request", otel.kind = "server", method = %request.method(), path = %request.uri().path());
+    let parent =
+        runtime::trace::extract(|name| request.headers().get(name).and_then(|value| value.to_str().ok()));
+    runtime::trace::set_parent(&span, &parent);
+    span
 }
 
 /// Converts a response for axum.

@@ -61,11 +61,13 @@ impl PeerService {
     }
 
     async fn answer(&self, request: message::Request, peer: &Peer) -> Result<message::Response, Status> {
-        match forwarded::answer(&self.app, request, peer.ip).await {
-            Ok(response) => Ok(response),
-            Err(ApiError::NotLeader) => Err(Status::failed_precondition("not the leader")),
-            Err(error) => Ok(error.into_response()),
-        }
+        let span = span_of(&request);
+        let response = match forwarded::answer(&self.app, request, peer.ip).instrument(span.clone()).await {
+            Err(ApiError::NotLeader) => return Err(Status::failed_precondition("not the leader")),
+            answered => answered.unwrap_or_else(ApiError::into_response),
+        };
+        runtime::trace::responded(&span, response.status.as_u16());
+        Ok(response)
     }
 
     /// Serves forwarded requests on a peer connection until either server stops.
@@ -87,8 +89,8 @@ impl PeerService {
     /// Answers one request from a peer connection with a single message.
     async fn relayed(&self, request: Bytes, peer: &Peer) -> Result<Bytes, Status> {
         let request = self.admit(HttpRequest::decode(request).map_err(malformed("request"))?, peer)?;
-        let span = span_of(&request);
-        let answer = self.answer(request, peer).instrument(span).await?;
+
+        let answer = self.answer(request, peer).await?;
         let (mut chunk, body) = head(answer);
         chunk.body = match body {
             Body::Full(body) => body,
@@ -113,7 +115,7 @@ async fn joined(mut parts: impl Stream<Item = std::io::Result<Bytes>> + Unpin) -
 
 /// The span of a forwarded request, in the sender's trace.
 fn span_of(request: &message::Request) -> tracing::Span {
-    let span = tracing::info_span!("rpc.forward");
+    let span = tracing::info_span!("rpc.forward", otel.kind = "server", method = %request.method, path = request.path);
     let parent = runtime::trace::extract(|name| request.headers.get(name)?.to_str().ok());
     runtime::trace::set_parent(&span, &parent);
     span
@@ -148,9 +150,9 @@ impl PeerService {
     async fn forward(&self, request: Request<HttpRequest>) -> Result<Response<Chunks>, Status> {
         let peer = &peer_of(&request)?;
         let request = self.admit(request.into_inner(), peer)?;
-        let span = span_of(&request);
+
         let is_about_copy = request.copy_order().is_some();
-        let answer = self.answer(request, peer).instrument(span).await?;
+        let answer = self.answer(request, peer).await?;
         // Another region decodes its answer, and an agent keeps one for an outage. Neither waits for a slow caller.
         let is_read_whole = is_about_copy || answer.headers.contains_key(last_known::HEADER);
         Ok(Response::new(chunks(if is_read_whole { answer } else { streamed_if_counted(answer) })))

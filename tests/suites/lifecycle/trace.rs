@@ -30,6 +30,8 @@ struct Span {
     parent: String,
     name: String,
     pid: u64,
+    /// Its kind, its status and that of its response.
+    marks: String,
 }
 
 fn spans(dir: &Path) -> BTreeMap<String, Vec<Span>> {
@@ -43,6 +45,12 @@ fn spans(dir: &Path) -> BTreeMap<String, Vec<Span>> {
                 id: field("span_id"),
                 parent: field("parent_id"),
                 name: field("name"),
+                marks: format!(
+                    "{} {} {}",
+                    field("kind"),
+                    field("status"),
+                    span["attributes"]["http.response.status_code"].as_str().unwrap_or("-")
+                ),
                 pid: span["pid"].as_u64().unwrap_or_default(),
             });
         }
@@ -102,6 +110,23 @@ async fn a_registration_at_a_follower_is_one_trace_across_three_processes() {
                 best.iter().map(|span| span.name.as_str()).collect::<Vec<_>>()
             )),
         }
+    })
+    .await;
+
+    cluster.put(client, "/v1/jobs", &raw_exec("absent", "batch", 1, "/absent", &[])).await.unwrap();
+    eventually("kinds, statuses and parents", || async {
+        let all = Vec::from_iter(spans(traces.path()).into_values().flatten());
+        assert!(!all.iter().any(|span| span.name == "rpc.forward" && span.parent.is_empty()));
+        let wanted = [
+            ("http.request", "server unset 200"),
+            ("http.forward", "client unset 200"),
+            ("rpc.forward", "server unset 200"),
+            ("client.task.start", "internal error -"),
+        ];
+        let missing = wanted
+            .iter()
+            .find(|(name, marks)| !all.iter().any(|span| span.name == *name && span.marks == *marks));
+        missing.map_or(Ok(()), |missing| Err(format!("no span {missing:?}")))
     })
     .await;
 }

@@ -73,7 +73,7 @@ impl TaskRunner {
                 *failure.event = self.redaction().event(*failure.event);
                 let (event, error) = (failure.event.kind.as_str(), &failure.event.display_message);
                 log!(warn, self, event, error, "task not started");
-                self.not_started(failure).await
+                self.not_started(&self.start_span(), failure).await
             }
         }
     }
@@ -153,17 +153,16 @@ impl TaskRunner {
         if !self.row.killing && !self.await_means().await? {
             return Ok(());
         }
+        let span = self.start_span();
         if !self.has_volumes() {
             return self
-                .not_started(drivers::StartFailure::recoverable("a volume is not mounted").into())
+                .not_started(&span, drivers::StartFailure::recoverable("a volume is not mounted").into())
                 .await;
         }
-        let span = info_span!("client.task.start", task = self.role.name, generation = self.row.generation);
         let Some(driver) = self.driver() else {
             let gone = drivers::StartFailure::fatal("the task's driver is gone");
-            return self.not_started(gone.into()).await;
+            return self.not_started(&span, gone.into()).await;
         };
-        runtime::trace::set_parent(&span, &self.trace);
         self.hold_cores();
         let driver_span = info_span!(parent: &span, "driver.start", driver = driver.name());
         let mut config = self.config(driver.as_ref());
@@ -171,14 +170,18 @@ impl TaskRunner {
         if let Some(device) = &config.devices.absent {
             let why = format!("the node no longer has the task's device {device}");
             log!(warn, self, error = why, "task not started");
-            return self.not_started(drivers::StartFailure::recoverable(why).into()).await;
+            return self.not_started(&span, drivers::StartFailure::recoverable(why).into()).await;
         }
         if config.mounts.len() < self.task().volume_mounts.len() {
             let withdrawn = drivers::StartFailure::recoverable("a volume has become unavailable");
-            return self.not_started(withdrawn.into()).await;
+            return self.not_started(&span, withdrawn.into()).await;
         }
         self.started_on = Some(config.cores.clone());
-        let started = driver.start(config).instrument(driver_span).await;
+        let started = driver.start(config).instrument(driver_span.clone()).await;
+        if started.is_err() {
+            runtime::trace::fail(&driver_span, &"the task was not started");
+        }
+        drop(driver_span);
         match started {
             Ok(handle) => {
                 span.in_scope(|| log!(info, self, pid = handle.pid(), "task started"));
@@ -193,12 +196,23 @@ impl TaskRunner {
             Err(mut failure) => {
                 failure.message = self.redaction().text(&failure.message);
                 span.in_scope(|| log!(warn, self, error = %failure, "task not started"));
-                self.not_started(failure.into()).await
+                self.not_started(&span, failure.into()).await
             }
         }
     }
 
-    async fn not_started(&mut self, failure: HookFailure) -> Result<(), RunnerCancelled> {
+    fn start_span(&self) -> tracing::Span {
+        let span = info_span!("client.task.start", task = self.role.name, generation = self.row.generation);
+        runtime::trace::set_parent(&span, &self.trace);
+        span
+    }
+
+    async fn not_started(
+        &mut self,
+        span: &tracing::Span,
+        failure: HookFailure,
+    ) -> Result<(), RunnerCancelled> {
+        runtime::trace::fail(span, &failure.event.display_message);
         self.hold = None;
         disk_watch::suspect(&self.context.node, &self.context.disk);
         let lacks_disk = self.disk_trouble().is_some() || self.awaited_host_volume().is_some();

@@ -133,8 +133,9 @@ impl Proposer {
             recorded.record("index", committed.index);
             Ok(committed)
         }
-        .instrument(span)
+        .instrument(span.clone())
         .await
+        .inspect_err(|error| runtime::trace::fail(&span, error))
     }
 }
 

@@ -43,6 +43,23 @@ pub fn set_parent(span: &tracing::Span, traceparent: &str) {
     }
 }
 
+/// Gives a span the status `Error`.
+pub fn fail(span: &tracing::Span, why: &dyn std::fmt::Display) {
+    if ENABLED.load(Ordering::Relaxed) {
+        span.set_status(opentelemetry::trace::Status::error(why.to_string()));
+    }
+}
+
+/// Notes the status of a response. OpenTelemetry takes only 500 and above for an error of a server.
+pub fn responded(span: &tracing::Span, status: u16) {
+    if ENABLED.load(Ordering::Relaxed) {
+        span.set_attribute("http.response.status_code", i64::from(status));
+    }
+    if status >= 500 {
+        fail(span, &status);
+    }
+}
+
 /// Hand the current trace to `put(header, value)`, which sets a header of an outgoing request. Not called when
 /// nothing is traced.
 pub fn inject(put: impl FnOnce(&'static str, String)) {

@@ -3,7 +3,7 @@
 //! Every span is one `write` to a file opened for appending, so processes may share one. It is for tests and for
 //! looking closely at one run, not for production: each span costs a system call where it ends.
 
-use opentelemetry::trace::SpanId;
+use opentelemetry::trace::{SpanId, Status};
 use opentelemetry_sdk::error::{OTelSdkError, OTelSdkResult};
 use opentelemetry_sdk::trace::{SpanData, SpanExporter};
 use std::fs::{File, OpenOptions};
@@ -50,6 +50,8 @@ fn line(span: &SpanData) -> serde_json::Value {
         "span_id": span.span_context.span_id().to_string(),
         "parent_id": parent,
         "name": span.name,
+        "kind": format!("{:?}", span.span_kind).to_lowercase(),
+        "status": if matches!(span.status, Status::Error { .. }) { "error" } else { "unset" },
         "pid": std::process::id(),
         "start_ns": ns(span.start_time),
         "end_ns": ns(span.end_time),

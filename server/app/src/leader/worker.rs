@@ -31,12 +31,18 @@ async fn attempt(app: &App, assignment: &Assignment) -> Result<Verdict, Verdict>
         _ => tracing::info_span!("eval.update"),
     };
     let _timing = timers::submitted(&command);
-    match app.propose(command).instrument(span).await {
+    match app
+        .propose(command)
+        .instrument(span.clone())
+        .await
+        .inspect_err(|error| runtime::trace::fail(&span, error))
+    {
         Ok(committed) => Ok(Verdict::of(committed.outcome, trimmed)),
         // Not logged: this happens to every pending evaluation, and the next leader delivers them all.
         Err(CommandError::NotLeader) => Err(Verdict::Lost),
         Err(error) => {
             let eval = assignment.eval();
+            runtime::trace::fail(&tracing::Span::current(), &error);
             tracing::warn!(eval = %eval.id, job = %eval.job_id, %error, "failed to process evaluation; it will be redelivered");
             Err(Verdict::Lost)
         }

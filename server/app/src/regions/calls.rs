@@ -9,7 +9,6 @@ use futures::StreamExt;
 use proto::v1::federation_client::FederationClient;
 use tonic::Status;
 use tonic::transport::Channel;
-use tracing::Instrument;
 use transport::Lane;
 
 use super::no_path;
@@ -36,9 +35,9 @@ impl App {
         let (regions, request) = (self.regions(), crossing(request, region, order));
         for address in regions.answering(region)? {
             let peers = regions.peers(region);
-            let passing = forward_to_address(&peers, &address, &request, 0);
+            let passing = forward_to_address(&peers, region, &address, &request, 0);
             let passed = tokio::select! {
-                passed = passing.instrument(tracing::info_span!("http.forward", to = region)) => passed,
+                passed = passing => passed,
                 () = regions.silent(region, &address) => {
                     Err(ApiError::OutcomeUnknown(format!("region \"{region}\" has stopped answering")))
                 }

@@ -34,7 +34,7 @@ pub(super) async fn push_desired(
         }
         let allocs = set.allocs.len();
         for part in writer.write(set) {
-            let span = tracing::info_span!("rpc.push_allocs", node = %agent.node_id.short(), allocs);
+            let span = tracing::info_span!("rpc.push_allocs", otel.kind = "producer", node = %agent.node_id.short(), allocs);
             runtime::trace::set_parent(&span, &traceparent);
             send(to_agent, ToAgent::Desired(part)).instrument(span).await?;
         }

@@ -168,7 +168,7 @@ impl Handler<'_> {
                 }
             }
             FromAgent::Status(batch) => {
-                let span = tracing::info_span!("rpc.alloc_status", node = %agent.node_id.short());
+                let span = tracing::info_span!("rpc.alloc_status", otel.kind = "server", node = %agent.node_id.short());
                 runtime::trace::set_parent(&span, traceparent);
                 let ack = take_status(app, agent, batch).instrument(span).await;
                 send(to_agent, ToAgent::StatusAck(ack)).await?;
