@@ -7,7 +7,7 @@ use config::Config;
 use config::{Server, bytes};
 use model::operator::{PreemptionConfig, SchedulerAlgorithm};
 use model::{AutopilotConfiguration, SchedulerConfiguration};
-use runtime::COMPAT_VERSION;
+use runtime::DROVER_VERSION;
 use server::{HeartbeatTimes, KeyTimes, Limits, Options, RaftOptions, SearchLimits, Thresholds};
 use std::sync::Arc;
 use std::time::Duration;
@@ -177,7 +177,7 @@ fn raft(config: &Config, data_dir: &DataDir, addresses: &Addresses) -> RaftOptio
         datacenter: config.datacenter.clone(),
         rpc_advertise: addresses.rpc_advertise.clone(),
         http_advertise: addresses.http_advertise.clone(),
-        version: COMPAT_VERSION.to_owned(),
+        version: DROVER_VERSION.to_owned(),
         zone: server.redundancy_zone.clone(),
         abstains: server.non_voting_server,
         waits_for_third: config.tls.managed,

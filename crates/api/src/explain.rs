@@ -11,6 +11,17 @@ use crate::shape::shape;
 /// The rule, and the key of `ConstraintFiltered`, under which nodes without a task's driver are counted.
 pub const MISSING_DRIVERS: &str = "missing drivers";
 
+/// How much of a crashed task's standard error a client asks its node for. The servers store none of it.
+pub const LAST_ERRORS_BYTES: usize = 2048;
+
+/// The lines of that text which are shown. A task that restarts repeats itself.
+pub fn last_errors(text: &str) -> Vec<&str> {
+    const LINES_MAX: usize = 10;
+    let mut lines = Vec::from_iter(text.lines().filter(|line| !line.trim().is_empty()));
+    lines.dedup();
+    lines.split_off(lines.len().saturating_sub(LINES_MAX))
+}
+
 model::keywords! {
     /// How a wait will end.
     Outlook {

@@ -41,6 +41,13 @@ impl Member {
         reported.map_or(FeatureLevel::FIRST, FeatureLevel)
     }
 
+    /// Drover's version in words. Earlier releases report that of Nomad's API.
+    pub fn release(&self) -> &str {
+        let reported =
+            self.version.split('+').next().filter(|_| self.feature_level() >= FeatureLevel::RELEASE_0_5);
+        reported.unwrap_or("0.4.0 or earlier")
+    }
+
     /// The server's redundancy zone.
     pub fn zone(&self) -> Option<&str> {
         Some(self.version.rsplit_once(LEVEL_MARK)?.0.split_once(ZONE_MARK)?.1)

@@ -36,6 +36,8 @@ pub struct Context<'a> {
     pub server_warnings: &'a [String],
     /// Says what the autoscaler does about a job's groups.
     pub autoscaler_status: &'a dyn Fn(&Job) -> Vec<String>,
+    /// Drover's version on the server with this id.
+    pub release_of: &'a dyn Fn(&str) -> String,
     /// Hears of the right for whose lack a signed-in viewer gets no page.
     pub log_refusal: &'a dyn Fn(&str),
     pub regions: &'a Regions,

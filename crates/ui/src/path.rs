@@ -77,6 +77,7 @@ fn choose(cx: &Context) -> Result<Page, Interrupt> {
             redirect("administration/sentinel-policies/new")
         }
         ["administration", kind, rest @ ..] => administration::page(cx, kind, rest.first().copied()),
+        ["manual"] | ["manual", "index.html"] => Ok(settings::missing_manual()),
         ["settings"] => redirect("settings/tokens"),
         ["settings", "tokens"] => settings::tokens(cx),
         ["settings", "user-settings"] => Ok(settings::preferences(cx)),

@@ -139,6 +139,7 @@ fn menu(cx: &Context, site: &Site) -> Markup {
             @for (name, url) in site.links { @if !url.is_empty() { (external_link(name, url)) } }
             a href="/ui/settings/tokens" data-key="g p" { @if signed_out { "Sign in" } @else { "Profile" } }
             a href="/ui/settings/user-settings" { "Settings" }
+            a href="/ui/manual/index.html" target="_blank" { "Manual" }
         }
     }
 }

@@ -16,6 +16,8 @@ pub(crate) struct JobAllocs {
     pub(crate) worst: Option<Arc<Allocation>>,
     /// The node and status of each current allocation, by node.
     pub(crate) places: Vec<(NodeId, ClientStatus)>,
+    /// The current ones that run.
+    pub(crate) running: Vec<Arc<Allocation>>,
     pub(crate) counts: Counts,
     by_group: Vec<(String, Counts)>,
 }
@@ -43,6 +45,11 @@ impl JobAllocs {
         JobAllocs {
             all: all.into_iter().cloned().collect(),
             worst: worst(&current).cloned(),
+            running: current
+                .iter()
+                .filter(|alloc| alloc.client_status == ClientStatus::Running)
+                .map(|alloc| Arc::clone(alloc))
+                .collect(),
             places,
             counts,
             by_group: by_group.into_iter().map(|(name, counts)| (name.to_owned(), counts)).collect(),

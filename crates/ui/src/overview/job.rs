@@ -3,11 +3,12 @@
 use std::sync::{Arc, OnceLock};
 
 use model::{Job, JobKey, JobStatus, JobType};
-use scheduler::explain::may_stall;
+use scheduler::explain::{failing_check_count, may_stall};
 use state::State;
 
 use super::JobAllocs;
 use crate::health::Health;
+use crate::part::counts::{Counts, Generation};
 
 /// A job with copies of the fields that lists filter and sort by. Methods take the snapshot of the overview.
 pub(crate) struct JobRow {
@@ -63,6 +64,21 @@ impl JobRow {
 
     pub(crate) fn allocs(&self, state: &State) -> &JobAllocs {
         self.allocs.get_or_init(|| Box::new(JobAllocs::of(state, &self.job)))
+    }
+
+    /// The counts of a group or of the whole job. A check's result does not renew the row, so it is read here.
+    pub(crate) fn counts(&self, state: &State, group: Option<&str>) -> Counts {
+        let allocs = self.allocs(state);
+        let mut counts = group.map_or(allocs.counts, |name| allocs.counts_of(name));
+        if self.health_in(state) < Health::Running {
+            let of_group =
+                allocs.running.iter().filter(|alloc| group.is_none_or(|name| alloc.task_group == name));
+            for alloc in of_group.filter(|alloc| failing_check_count(state, alloc) > 0) {
+                counts.add(Generation::of(alloc, &self.job), "running", -1);
+                counts.add(Generation::of(alloc, &self.job), "unhealthy", 1);
+            }
+        }
+        counts
     }
 
     /// When one of the job's allocations last changed; 0 if it has none.

@@ -115,6 +115,7 @@ pub(crate) fn overview(cx: &Context, alloc: &Allocation, task: Option<&str>) -> 
         @if let Some(reason) = reason::of_alloc(cx.state, alloc) {
             p #reason class={ "notice " (tone(allocations::state(alloc))) } { (reason) }
         }
+        (super::logs::last_errors(cx, alloc))
         section #details .card { (details) }
         (resources(cx, alloc, task))
         @if alloc.client_status == ClientStatus::Running { (checks(cx, alloc)) }

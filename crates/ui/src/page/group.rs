@@ -19,7 +19,7 @@ pub(crate) fn table(cx: &Context, job: &Job) -> Markup {
             link(&group.name, &format!("{}/{}", url::job(&job.key()), url::encode(&group.name)))
         })
         .by(|group| Key::Text(&group.name))
-        .column("Allocations", |group| cx.allocs_of(job).counts_of(&group.name).strip())
+        .column("Allocations", |group| cx.row_of(job).counts(cx.state, Some(&group.name)).strip())
         .column("CPU each", |group| html! { (megahertz(reserved(group).cpu)) })
         .minor()
         .column("Memory each", |group| html! { (mebibytes(reserved(group).memory_mb)) })
@@ -39,7 +39,7 @@ pub(crate) fn page(cx: &Context, job: &Job, name: &str) -> Result<Page, Interrup
     let surges = group.asks_for_surge() && group.surge_obstacle().is_none();
     let body = html! {
         section #details .card {
-            (cx.allocs_of(job).counts_of(name).legend())
+            (cx.row_of(job).counts(cx.state, Some(name)).legend())
             (facts(&[
                 ("Count", &count(cx, job, group)),
                 ("Tasks", &tasks.join(", ")),

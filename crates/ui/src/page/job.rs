@@ -1,6 +1,7 @@
 //! A job's heading, tabs and actions, and its overview.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use acl::Capability::{
     AllocExec, AllocLifecycle, DeregisterJob, DispatchJob, ForcePeriodicJob, PurgeJob, RegisterJob, SubmitJob,
@@ -9,17 +10,19 @@ use maud::{Markup, html};
 use model::condition::ConditionKind;
 use model::job::Dependency;
 use model::{Job, JobKey};
-use sorting::SliceOrder;
+use sorting::{Inserted, SliceOrder};
 
 use super::{group, job_usage, jobs};
 use crate::health::{Health, reason};
-use crate::overview::{JobAllocs, kind};
+use crate::overview::kind;
 use crate::part::form::{self, Confirm};
 use crate::part::mark::{mark, tone};
-use crate::part::text::{card, command_in, counted, external_link, facts, link, pairs, time};
+use crate::part::text::{address, card, command_in, counted, external_link, facts, link, pairs, time};
 use crate::part::{allocations, deployment, multiregion, why};
 use crate::{Context, Page, url};
 
+/// The most images or addresses in the overview.
+const LISTED_MAX: usize = 6;
 const TABS: [(&str, &str); 10] = [
     ("Overview", ""),
     ("Definition", "/definition"),
@@ -118,6 +121,7 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
                 }
             }
         }
+        @if let Some(alloc) = &allocs.worst { (super::logs::last_errors(cx, alloc)) }
         @for wait in reason::waits(cx.state, job, health) { p.notice { (wait) } }
         @for status in (cx.autoscaler_status)(job) { p.notice { (status) } }
         @if health == Health::Needs(ConditionKind::Unplaced) { (why::not_placed(cx, job)) }
@@ -126,7 +130,7 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
         }
         (multiregion::regions(cx, job))
         section #details .card {
-            @if allocs.counts.total() > 0 { (current_allocations(allocs)) }
+            @if allocs.counts.total() > 0 { (current_allocations(cx, job)) }
             (details(cx, job))
         }
         @if job.launches_children() { (card("Launched jobs", children(cx, job))) }
@@ -141,14 +145,15 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
 }
 
 /// The counts, and why the table below may list more allocations than they add up to.
-fn current_allocations(allocs: &JobAllocs) -> Markup {
+fn current_allocations(cx: &Context, job: &Job) -> Markup {
+    let allocs = cx.allocs_of(job);
     let earlier = allocs.all.len() - allocs.places.len();
     html! {
         div.spread {
             h2 { "Current allocations" }
             @if earlier > 0 { span.quiet { "Not counted: " (earlier) " replaced or stopped" } }
         }
-        (allocs.counts.legend())
+        (cx.row_of(job).counts(cx.state, None).legend())
     }
 }
 
@@ -165,6 +170,8 @@ fn details(cx: &Context, job: &Job) -> Markup {
             ("Name", &if job.name == job.id { "" } else { &job.name }),
             ("Type", &kind(job)),
             ("Version", &job.version),
+            ("Image", &images(job)),
+            ("Addresses", &addresses(cx, job)),
             ("Priority", &job.priority),
             ("Namespace", &job.namespace),
             ("Node pool", &job.node_pool),
@@ -180,6 +187,26 @@ fn details(cx: &Context, job: &Job) -> Markup {
         @if !job.payload.is_empty() {
             details { summary { "Payload" } pre { (String::from_utf8_lossy(&job.payload)) } }
         }
+    }
+}
+
+fn images(job: &Job) -> Markup {
+    let tasks = job.task_groups.iter().flat_map(|group| &group.tasks);
+    let names: BTreeSet<_> = tasks.filter_map(|task| task.config.get("image")?.as_str()).inserted();
+    first_few(names.into_iter().map(|name| html! { code { (name) } }))
+}
+
+/// A sidecar's port takes only calls from the mesh.
+fn addresses(cx: &Context, job: &Job) -> Markup {
+    let ports = cx.allocs_of(job).running.iter().flat_map(|alloc| alloc.resources.ports.iter());
+    let open = ports.filter(|port| !port.label.starts_with(model::mesh::PROXY));
+    first_few(open.map(|port| html! { (port.label) " " (address(&port.host_ip, port.value)) }))
+}
+
+fn first_few(mut items: impl Iterator<Item = Markup>) -> Markup {
+    html! {
+        @for item in items.by_ref().take(LISTED_MAX) { div { (item) } }
+        @if items.next().is_some() { div.quiet { "and more" } }
     }
 }
 

@@ -7,7 +7,7 @@ use model::{ClientStatus, Job};
 use sorting::SliceOrder;
 
 use crate::part::table::{Key, Table};
-use crate::part::text::{alloc_link, card, link, node_link};
+use crate::part::text::{address, alloc_link, card, link, node_link};
 use crate::part::{self, deployment, multiregion};
 use crate::{Context, Interrupt, Need, selection, url};
 
@@ -72,7 +72,7 @@ pub(crate) fn services(cx: &Context, job: &Job, name: Option<&str>) -> Markup {
             )
         })
         .by(|one| Key::Text(&one.service_name))
-        .column("Address", |one| html! { code { (one.address) ":" (one.port) } })
+        .column("Address", |one| address(&one.address, one.port))
         .column("Allocation", |one| alloc_link(one.alloc_id))
         .column("Client", |one| node_link(cx, one.node_id))
         .minor()

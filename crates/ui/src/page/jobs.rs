@@ -188,5 +188,5 @@ fn allocations(cx: &Context, Listed { row, health }: &Listed) -> Markup {
         let children = cx.state.job_summary(&row.key).map(|summary| summary.children).unwrap_or_default();
         return html! { span.quiet { (counted(children.pending + children.running + children.dead, "run")) } };
     }
-    html! { @if health.is_some() { (row.allocs(cx.state).counts.strip()) } }
+    html! { @if health.is_some() { (row.counts(cx.state, None).strip()) } }
 }

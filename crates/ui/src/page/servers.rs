@@ -97,7 +97,7 @@ fn table(cx: &Context, members: &[Member], health: Option<&AutopilotHealth>) -> 
         .minor()
         .text("Datacenter", |(member, _)| tag(member, "dc"))
         .minor()
-        .text("Version", |(member, _)| tag(member, "build"))
+        .column("Version", |(member, _)| html! { ((cx.release_of)(tag(member, "id"))) })
         .minor()
         .ordered_by("Name")
         .render(cx)

@@ -97,3 +97,13 @@ pub(crate) fn preferences(cx: &Context) -> Page {
         section.card.narrow { h2 { "Keys" } (shell::keys()) }
     })
 }
+
+/// The server shows the manual itself where a package has installed it.
+pub(crate) fn missing_manual() -> Page {
+    Page::new("Manual").body(html! {
+        section #details .card {
+            p { "This server shows the manual if Drover is installed from its package or tarball." }
+            p { "In a clone, begin with " code { "docs/README.md" } ", or run " code { "deploy/book" } "." }
+        }
+    })
+}

@@ -23,7 +23,7 @@ pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
     // A dynamic volume needs no right to read its node.
     let nodes = || (cx.overview)().nodes().filter(|row| row.has_volumes).map(|row| &row.node);
     let mut dynamic: Vec<_> =
-        nodes().flat_map(|node| node.dynamic_volumes.values().map(move |one| (node, one))).collect();
+        nodes().flat_map(|node| node.dynamic_volumes.values().map(move |one| (node, one.on(node)))).collect();
     dynamic.retain(|(_, one)| {
         (found(&one.name) || found(&one.id))
             && in_namespace(&one.namespace)
@@ -86,5 +86,5 @@ pub(crate) fn volume(cx: &Context, name: &str) -> Result<Page, Interrupt> {
     let users = cx.state.allocs_of_node(node.id).filter(|alloc| alloc.mounts(&volume.name));
     let users = allocations::table(cx, allocations::visible(cx, users));
     let body = html! { section #details .card { (details) } (card("Allocations", users)) };
-    Ok(Page::new(&volume.name).below("Storage", "/ui/storage").state(mark(&volume.state)).body(body))
+    Ok(Page::new(&volume.name).below("Storage", "/ui/storage").state(mark(&volume.on(node).state)).body(body))
 }

@@ -10,7 +10,8 @@ use super::mark::{mark, tone};
 /// Up to this many allocations, a strip has a box for each.
 const BOXES_MAX: i64 = 60;
 const STRIP_WIDTH: f64 = 120.0;
-const STATES: [&str; 7] = ["running", "complete", "pending", "unknown", "not placed", "failed", "lost"];
+const STATES: [&str; 8] =
+    ["running", "complete", "pending", "unknown", "not placed", "failed", "lost", "unhealthy"];
 const GENERATIONS: [Generation; 3] = [Generation::Old, Generation::New, Generation::Canary];
 
 /// The part that an allocation plays in an update.
@@ -63,7 +64,7 @@ impl Generation {
 
 /// Counts in the order of [`GENERATIONS`], and within each in the order of [`STATES`].
 #[derive(Clone, Copy, Default)]
-pub struct Counts([[i64; 7]; 3]);
+pub struct Counts([[i64; 8]; 3]);
 
 impl Counts {
     pub fn add(&mut self, generation: Generation, word: &str, count: i64) {
@@ -88,7 +89,9 @@ impl Counts {
 
     /// The living allocations of each generation; nothing if all are new.
     fn generations(&self) -> impl Iterator<Item = (Generation, i64)> {
-        let alive = self.0.map(|[running, _, pending, unknown, ..]| running + pending + unknown);
+        let alive = self
+            .0
+            .map(|[running, _, pending, unknown, .., unhealthy]| running + pending + unknown + unhealthy);
         let [old, _, canaries] = alive;
         GENERATIONS.into_iter().zip(alive).filter(move |(_, count)| *count > 0 && old + canaries > 0)
     }

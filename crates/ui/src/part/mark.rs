@@ -9,7 +9,7 @@ pub(crate) fn tone(word: &str) -> &'static str {
         "complete" | "successful" => "complete",
         "failed" | "degraded" | "deployment failed" | "down" | "unhealthy" | "failure" | "unreachable"
         | "cannot write" | "address changed" | "cannot start" | "crash loop" | "not running"
-        | "last run failed" => "failed",
+        | "last run failed" | "unavailable" => "failed",
         "not placed" | "blocked" | "restarting" | "paused" | "needs promotion" | "draining"
         | "ineligible" | "waiting" | "stalled" | "waits for a volume" | "unschedulable" | "clock is off"
         | "launch skipped" | "disk not migrated" => "unplaced",

@@ -42,6 +42,11 @@ pub(crate) fn external_link(text: &str, url: &str) -> Markup {
     html! { @if is_http { a href=(url) rel="noreferrer" { (text) } } @else { span { (text) } } }
 }
 
+/// It stays on one line, however wide its neighbours are.
+pub(crate) fn address(host: &str, port: impl std::fmt::Display) -> Markup {
+    html! { code.address { (gotext::host_port(host, port)) } }
+}
+
 pub(crate) fn job_link(key: &JobKey) -> Markup {
     html! {
         a href=(url::job(key)) { (key.id()) }

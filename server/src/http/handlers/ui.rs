@@ -3,6 +3,7 @@
 
 mod cookie;
 mod logs;
+mod manual;
 mod regions;
 mod rooms;
 mod session;
@@ -60,6 +61,11 @@ pub(crate) fn require_enabled(enabled: bool) -> Result<(), ApiError> {
 pub(crate) async fn answer(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     require_enabled(app.options.ui.enabled)?;
     let url = Url::parse(&request.target());
+    if let ["manual", path @ ..] = url.segments().as_slice()
+        && let Some(file) = manual::file(path).await
+    {
+        return Ok(file);
+    }
     let response = match url.segments().as_slice() {
         ["assets", version, name] => asset(version, name)?,
         _ => respond(app, request, url.clone()).await.with_header("cache-control", "no-store"),

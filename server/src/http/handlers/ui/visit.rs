@@ -67,6 +67,7 @@ impl Visit {
                         backup_warnings: &backup_warnings,
                         server_warnings: &server_warnings,
                         autoscaler_status: &|job| app.autoscaler_status(&state, job),
+                        release_of: &|id| release_of(app, id),
                         log_refusal: &|missing| {
                             tracing::info!(
                                 path = self.viewer.request.path,
@@ -102,4 +103,9 @@ impl Visit {
             format!("the page still lacks answers after {ROUNDS_MAX} rounds of requests"),
         ))
     }
+}
+
+fn release_of(app: &app::App, id: &str) -> String {
+    let server = app.raft.servers().into_iter().find(|server| server.id.to_string() == id);
+    server.map(|server| server.release().to_owned()).unwrap_or_default()
 }
