@@ -8,7 +8,9 @@ use crate::command::shared::{decode, parse_index};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
+use crate::http::{ApiClient, HttpError};
 use api::variables::VariableDecrypted;
+use std::io::IsTerminal;
 
 flags! {
     #[derive(Debug)]
@@ -20,6 +22,8 @@ flags! {
         force: bool,
         /// Format of input without a known file extension: hcl or json. Default json
         input: Option<String> = named("in").value("format"),
+        /// Keep the keys that are not given. An empty value removes a key. Without it, all keys are replaced
+        merge: bool,
         out: VarOut,
         /// Print progress to standard error
         verbose: bool,
@@ -57,6 +61,9 @@ async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
         variable.namespace.clone_from(flagged);
         variable.modify_index = 0;
     }
+    if args.merge {
+        merge(&client, &mut variable, &args.arguments).await?;
+    }
     let say = |text: String| {
         if args.verbose {
             console.error(text);
@@ -66,11 +73,18 @@ async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
     say(format!("Writing to path {path:?}"));
     let index = check.unwrap_or(variable.modify_index);
     let cas = index.to_string();
-    let query: &[(&str, &str)] = if args.force { &[] } else { &[("cas", &cas)] };
-    let (written, _) = client
-        .put::<_, serde_json::Value>(&path_of(&path), query, &variable)
-        .await
-        .map_err(|error| conflict_or("Error creating variable", index, &error))?;
+    let query: &[(&str, &str)] = if args.force && !args.merge { &[] } else { &[("cas", &cas)] };
+    let (written, _) =
+        client.put::<_, serde_json::Value>(&path_of(&path), query, &variable).await.map_err(|error| {
+            let mut failure = conflict_or("Error creating variable", index, &error);
+            if args.merge && check.is_none() && error.body_with_status(409).is_some() {
+                failure.message =
+                    "The variable is locked, or has changed meanwhile. Run the command again.".to_owned();
+            } else if !args.merge {
+                failure.message.extend(loss(&error, &variable));
+            }
+            failure
+        })?;
     let warnings = spec::warnings(&variable);
     if !warnings.is_empty() {
         console.error(warnings);
@@ -84,6 +98,42 @@ async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
         out::print(console, &form, &written)?;
     }
     Ok(0)
+}
+
+/// Adds the stored keys that the arguments do not name, and makes the write depend on the version that has them.
+async fn merge(
+    client: &ApiClient,
+    variable: &mut VariableDecrypted,
+    arguments: &[String],
+) -> Result<(), Failure> {
+    let stored = match client
+        .in_namespace(&variable.namespace)
+        .get_typed::<VariableDecrypted>(&path_of(&variable.path), &[])
+        .await
+    {
+        Ok((stored, _)) => stored,
+        Err(error) if error.is_not_found() => VariableDecrypted::default(),
+        Err(error) => return Err(Failure::because("Error reading the variable for -merge", &error)),
+    };
+    let mut items = stored.items.unwrap_or_default();
+    for (key, _) in arguments.iter().filter_map(|argument| argument.split_once('=')) {
+        items.remove(key);
+    }
+    items.extend(variable.items.take().unwrap_or_default());
+    (variable.items, variable.modify_index) = (Some(items), stored.modify_index);
+    Ok(())
+}
+
+/// Says what the `-force` would delete that a conflict advises. A script that writes no new key gets only Nomad's text.
+fn loss(error: &HttpError, new: &VariableDecrypted) -> Option<String> {
+    let stored: VariableDecrypted = api::json::from_slice(error.body_with_status(409)?.as_bytes()).ok()?;
+    let (old, new) = (stored.items.unwrap_or_default(), new.items.as_ref()?);
+    let lost = Vec::from_iter(old.keys().filter(|key| !new.contains_key(*key)));
+    let is_told = std::io::stderr().is_terminal() || new.keys().any(|key| !old.contains_key(key));
+    let which = if lost.is_empty() { String::new() } else { format!(", and so removes {lost:?}") };
+    (is_told && stored.modify_index > 0).then(|| {
+        format!("\nHint: that replaces all keys{which}. To keep the other keys, use -merge instead.")
+    })
 }
 
 /// Builds the variable from the arguments. A path argument overrides a different path in the file and resets the modify
