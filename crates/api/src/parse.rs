@@ -13,6 +13,8 @@ shape! {
         "Canonicalize" canonicalize: bool,
         /// The text of the job file. Required.
         "JobHCL" job_hcl: String,
+        /// Values for the file's variables by name, as `-var` gives them. They override `Variables`.
+        "VariableFlags" variable_flags: model::wire::Dict,
         /// Values for the file's variables, written as in a variables file.
         "Variables" variables: String,
         /// Has no effect, because one parser reads both syntaxes.

@@ -29,8 +29,9 @@ pub(crate) async fn job_file(app: &Arc<HttpApp>, request: &Request) -> Result<Re
 
 fn parse(app: &HttpApp, body: ParseRequest, cancel: &Cancel) -> Result<Value, ApiError> {
     let variables = Given::File { name: NAME.to_owned(), text: body.variables };
+    let flags = body.variable_flags.0.into_iter().map(|(name, value)| Given::Argument { name, value });
     let options = Options {
-        given: vec![variables],
+        given: std::iter::once(variables).chain(flags).collect(),
         undeclared_is_error: false,
         files: None,
         mint: &|| app.mint.uuid().into_bytes(),
