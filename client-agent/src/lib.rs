@@ -84,8 +84,6 @@ mod task {
     pub(crate) mod template_changes;
     pub(crate) mod template_data;
     pub(crate) mod templates;
-    pub(crate) mod unsupported_blocks;
-    pub(crate) mod unused_keys;
     pub(crate) mod vault_token;
     pub(crate) mod volumes;
 }
@@ -154,7 +152,6 @@ pub use api::stats::Stats;
 pub use artifact::{Isolation as ArtifactIsolation, Limits as ArtifactLimits};
 pub use drivers::cni::Settings as CniSettings;
 pub use drivers::device_settings::Settings as DeviceSettings;
-pub use drivers::{ConfigError, unsupported_option};
 pub use node::devices::devices_in;
 pub use node::identity::IdentityError;
 pub use node::plugin_program::{Printed, RunError, run_program};
@@ -165,5 +162,4 @@ pub use options::{
 pub use peers::consul::beside::look_for_consul;
 pub use peers::consul::servers::{AgentEntry, ServerDirectory};
 pub use supervisor::{Rlimits, raise_open_files, supervisor_main};
-pub use task::unsupported_blocks::refusal as task_refusal;
 pub use workdir::mounts::detach_below;

@@ -11,6 +11,7 @@ mod demo;
 mod devices;
 pub(crate) mod discovery;
 mod docker_node;
+mod first_day;
 mod golden;
 mod guards;
 mod hosts;

@@ -16,6 +16,7 @@ mod suggest;
 pub(crate) mod table;
 
 pub use field::Reader;
+pub(crate) use general::DEFAULT_ADDRESS;
 pub use general::{Connection, General};
 pub use go_flags::Line;
 pub use go_value::{GoBool, GoDuration, GoError, GoUint};

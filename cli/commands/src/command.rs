@@ -39,6 +39,7 @@ mod volume;
 use crate::args::{Invocation, PROGRAM};
 use crate::console::Console;
 use crate::definition::Command;
+use crate::hints::{self, About};
 
 /// The commands that need a server, a client agent or the build's commit. Other crates define them, so that an edit
 /// there does not compile this one again.
@@ -101,7 +102,11 @@ pub fn root(supplied: Supplied) -> Command {
 
 /// Runs a parsed command, prints its error or hint, and returns the exit status.
 pub(crate) async fn run(invocation: &Invocation<'_>) -> u8 {
-    let console = invocation.general().as_ref().map_or_else(Console::plain, Console::of);
+    let general = invocation.general();
+    let console = general.as_ref().map_or_else(Console::plain, Console::of);
+    if general.is_some() {
+        shared::connection_advice::warn_of_unread_variables(console);
+    }
     match (invocation.run)(&invocation.line, console).await {
         Ok(0) => {
             shared::hint::print(invocation).await;
@@ -110,6 +115,12 @@ pub(crate) async fn run(invocation: &Invocation<'_>) -> u8 {
         Ok(status) => status,
         Err(failure) => {
             console.error(&failure.message);
+            hints::to(&failure.message, About::Command).iter().for_each(|hint| console.error(hint));
+            if let Some(hint) =
+                general.and_then(|general| shared::connection_advice::after(&failure, &general))
+            {
+                console.error(hint);
+            }
             invocation.command.error_status.unwrap_or(failure.exit)
         }
     }

@@ -13,6 +13,7 @@ pub mod context;
 pub mod definition;
 pub mod find;
 pub mod frames;
+mod hints;
 pub mod http;
 pub mod monitor;
 pub mod output;
@@ -47,6 +48,7 @@ pub fn run(root: &Command, words: Vec<OsString>) -> ExitCode {
             }
         };
     }
+    hints::to_words(&words).iter().for_each(|hint| Console::plain().error(hint));
     let invocation = match args::parse(root, words) {
         Ok(invocation) => invocation,
         Err(refusal) => return refuse(&refusal),
@@ -73,6 +75,7 @@ fn refuse(refusal: &args::Refusal) -> ExitCode {
         complain(&refusal.stderr);
         console.pass_on(console::Stream::Out, refusal.stdout.as_bytes());
     }
+    hints::to(&refusal.stderr, hints::About::Command).iter().for_each(|hint| console.error(hint));
     ExitCode::from(refusal.exit)
 }
 

@@ -3,6 +3,7 @@
 //! The monitor polls twice a second and prints only changes. Interrupting it has no effect on the servers.
 
 mod deployment;
+mod troubles;
 
 pub use deployment::watch as deployment;
 
@@ -50,12 +51,30 @@ pub async fn evaluation(
     }
     // A deployment continues when capacity becomes available.
     if eval.deployment_id.is_empty() {
+        if console.terminal() {
+            advise(console, &eval);
+        }
         return Ok(if failed { PLACEMENT_FAILURE } else { 0 });
     }
     watch.say(true, &format!("Monitoring deployment {:?}", output::id(&eval.deployment_id, verbose)));
     let successful = deployment::watch(client, console, &eval.deployment_id, verbose).await?;
     // A stop has done its work whatever has become of the job's last deployment.
     Ok(if successful || eval.triggered_by == "job-deregister" { 0 } else { 1 })
+}
+
+/// Without a deployment, the command ends before anything more is known.
+fn advise(console: Console, eval: &Evaluation) {
+    let causes =
+        eval.failed_tg_allocs.iter().flatten().flat_map(|(_, metric)| view::metric::lines(metric, ""));
+    crate::hints::to(&causes.collect::<String>(), crate::hints::About::Allocation)
+        .iter()
+        .for_each(|hint| console.line(hint));
+    if eval.triggered_by == "job-register" {
+        console.line(format!(
+            "Hint: this command does not wait for the tasks. \"drover job explain {}\" says how they do.",
+            eval.job_id
+        ));
+    }
 }
 
 /// The state that has already been printed.

@@ -4,7 +4,15 @@
 
 use crate::http::{ApiClient, path_segment};
 use api::evaluations::Evaluation;
-use api::explain::{Failure, JobExplanation};
+use api::explain::{Failure, JobExplanation, LAST_ERRORS_BYTES};
+use futures::{StreamExt, TryStreamExt};
+use std::time::Duration;
+
+/// Number of failing allocations to show at once.
+pub const FAILURES_MAX: usize = 3;
+const NODE_PATIENCE: Duration = Duration::from_secs(3);
+/// A task that has been restarted may write on while its log is read.
+const FRAMES_MAX: usize = 4;
 
 /// Adds to the evaluations' placement failures which drivers the nodes lack now, and why.
 pub async fn name_missing_drivers(client: &ApiClient, job_id: &str, evals: &mut [Evaluation]) {
@@ -22,13 +30,39 @@ pub async fn name_missing_drivers(client: &ApiClient, job_id: &str, evals: &mut 
 }
 
 /// The failing allocations of one version of a job, also if `auto_revert` has replaced that version.
-pub async fn failures(client: &ApiClient, job_id: &str, version: u64) -> Vec<Failure> {
-    let job = explanation(client, job_id).await;
-    if let Some(deployment) = job.failed_deployment.filter(|failed| failed.job_version == version) {
-        return deployment.failures;
+pub fn failures(job: &JobExplanation, version: u64) -> Vec<&Failure> {
+    if let Some(deployment) = job.failed_deployment.as_ref().filter(|failed| failed.job_version == version) {
+        return deployment.failures.iter().collect();
     }
-    let all = job.groups.into_iter().flat_map(|group| group.failures);
-    all.filter(|failure| failure.job_version == version).collect()
+    job.groups
+        .iter()
+        .flat_map(|group| &group.failures)
+        .filter(|failure| failure.job_version == version)
+        .collect()
+}
+
+/// A heading and the end of a crashed task's standard error, if its node gives that to this token.
+pub async fn last_errors(client: &ApiClient, failure: &Failure) -> Option<String> {
+    failure.exit_code?;
+    let (path, offset) =
+        (format!("/v1/client/fs/logs/{}", path_segment(&failure.alloc_id)), LAST_ERRORS_BYTES.to_string());
+    let query = [("task", failure.task.as_str()), ("type", "stderr"), ("origin", "end"), ("offset", &offset)];
+    let read = async {
+        client
+            .patient(false)
+            .frames(&path, &query)
+            .await?
+            .take(FRAMES_MAX)
+            .map_ok(|frame| frame.data)
+            .try_concat()
+            .await
+    };
+    let bytes = tokio::time::timeout(NODE_PATIENCE, read).await.ok()?.ok()?;
+    let lines: String = api::explain::last_errors(&String::from_utf8_lossy(&bytes))
+        .iter()
+        .map(|line| format!("\n  | {}", crate::output::visible(&line.replace('\t', "    "))))
+        .collect();
+    (!lines.is_empty()).then(|| format!("Last lines of standard error of task {:?}:{lines}", failure.task))
 }
 
 /// The sentences of one kind of notice about a job.
@@ -39,7 +73,7 @@ pub async fn notices(client: &ApiClient, job_id: &str, kind: &str) -> Vec<String
         .collect()
 }
 
-async fn explanation(client: &ApiClient, job_id: &str) -> JobExplanation {
+pub async fn explanation(client: &ApiClient, job_id: &str) -> JobExplanation {
     let answer =
         client.patient(false).get_typed(&format!("/v1/job/{}/explain", path_segment(job_id)), &[]).await;
     answer.map(|(job, _)| job).unwrap_or_default()

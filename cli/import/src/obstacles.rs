@@ -4,17 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::evaluations::Metric;
 use api::job::Job;
-use client_agent::ConfigError;
 use commands::http::Whole;
+use driver_options::{ConfigError, DRIVERS};
 use model::job::VolumeRequest;
 use serde_json::{Value, json};
 
 use super::cluster::{Cluster, decode, text};
 use super::data::JobData;
 use super::{Error, Name, contents, job, volumes};
-
-/// The drivers that Drover has. It loads no others.
-pub(super) const DRIVERS: [&str; 7] = ["docker", "podman", "exec", "raw_exec", "java", "qemu", "mock_driver"];
 
 /// The namespaces and node pools that Drover has before an import.
 #[derive(Default)]
@@ -120,29 +117,20 @@ pub(super) fn of_tasks(job: &Job) -> Vec<String> {
     for task in decoded.iter().flat_map(|job| &job.task_groups).flat_map(|group| &group.tasks) {
         let advised =
             |why| format!("task {:?}: {why}; remove the block, or leave the job on Nomad", task.name);
-        found.extend(client_agent::task_refusal(task).map(advised));
+        found.extend(mistakes::secrets::refusal(task).map(advised));
         let advised = |why| format!("task {:?}: {why}; remove it, or leave the job on Nomad", task.name);
         found.extend(unsupported_options(task).into_iter().map(advised));
     }
     found
 }
 
-/// A driver stops at the first option that it lacks, so it is asked again without that one.
+/// Other errors would stop the task on Nomad too.
 fn unsupported_options(task: &model::Task) -> Vec<ConfigError> {
-    let (mut config, mut found) = (task.config.0.clone(), Vec::new());
-    while let Some(error) = client_agent::unsupported_option(&task.driver, &config) {
-        let is_removed = match &error {
-            ConfigError::Unknown { option, .. } | ConfigError::NotBuilt { option, .. } => {
-                config.remove(option).is_some()
-            }
-            _ => false,
-        };
-        found.push(error);
-        if !is_removed {
-            break;
-        }
-    }
-    found
+    let mut errors = driver_options::check(&task.driver, &task.config).errors;
+    errors.retain(|error| {
+        matches!(error, ConfigError::Unknown { .. }) || error.to_string().contains("not supported")
+    });
+    errors
 }
 
 /// The groups that find no place in a plan or an evaluation.

@@ -15,11 +15,6 @@ use super::plugin_program::{self, Ended, RunError};
 /// The providers that need no plugin.
 pub(super) const BUILT_IN: [&str; 2] = ["nomad", "vault"];
 const LIMIT: Duration = Duration::from_secs(10);
-/// A plugin runs as the agent's user, and these variables make a loader or an interpreter run other code. A `*` stands
-/// for any rest of a name.
-const RESERVED: &str = "LD_* PATH HOME SHELL ENV IFS CDPATH PS4 BASH* SHELLOPTS ZDOTDIR XDG_* GCONV_PATH GLIBC_* \
-    LOCPATH NLSPATH OPENSSL_* PYTHON* PERL* RUBY* GEM_* BUNDLE_* NODE_OPTIONS NODE_PATH JAVA_* _JAVA_* JDK_* CLASSPATH \
-    LUA_* PHP* DOTNET_* CORECLR_* GIT_* CURL_HOME";
 
 /// A task's events show this, so it has nothing of the plugin's output but its field `error`.
 #[derive(Debug, thiserror::Error)]
@@ -45,14 +40,6 @@ pub(crate) struct SecretPlugins {
 /// The node attribute with a provider's version.
 pub(super) fn attribute(provider: &str) -> String {
     format!("plugins.secrets.{provider}.version")
-}
-
-/// True if a job may give a plugin an environment variable of this name.
-pub(crate) fn may_set(name: &str) -> bool {
-    let is_reserved =
-        |pattern: &str| pattern.strip_suffix('*').map_or(pattern == name, |start| name.starts_with(start));
-    name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte))
-        && !RESERVED.split_whitespace().any(is_reserved)
 }
 
 impl SecretPlugins {

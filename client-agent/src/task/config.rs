@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use drivers::network::AllocNetwork;
 use drivers::{Abilities, Owner, TaskConfig};
+use mistakes::unused_keys;
 use model::{Allocation, Node, Task};
 use workdir::TaskDirs;
 
@@ -51,6 +52,21 @@ pub(crate) struct TaskSite {
     pub(crate) generation: u64,
     /// Start time, ns since 1970; 0 if irrelevant to the caller.
     pub(crate) started_at_ns: i64,
+}
+
+impl TaskSite {
+    /// A message for each key of the job that does nothing for this task.
+    pub(crate) fn unused_keys(&self) -> Vec<String> {
+        let network = unused_keys::Network {
+            is_made_by_engine: matches!(&self.network.task, drivers::TaskNetwork::Shared(shared) if !shared.container.is_empty()),
+            lacks_port_mapping: self.network.lacks_port_mapping,
+        };
+        let keys = self
+            .alloc
+            .group()
+            .map(|group| unused_keys::messages(&self.alloc.job.kind, group, &self.task, network));
+        keys.into_iter().flatten().map(|(_, message)| message).collect()
+    }
 }
 
 /// A task of an allocation; an empty one when the job does not hold it (any more).

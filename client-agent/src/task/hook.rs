@@ -25,7 +25,7 @@ use super::config::{TaskSite, task_config_within};
 use super::context::TaskContext;
 use super::interpolate::Budget;
 use super::scope::Scope;
-use super::{event, identities, short_names, unused_keys};
+use super::{event, identities, short_names};
 use crate::clock::now_ns;
 use crate::task::templates::Templates;
 use crate::task::vault_token::Token;
@@ -91,7 +91,7 @@ impl Preparation {
         let driver = validation::driver(&self)?;
         if self.first {
             self.emit(event::task_setup(now_ns(), "Building Task Directory"));
-            for message in unused_keys::messages(&self.site) {
+            for message in self.site.unused_keys() {
                 self.emit(event::unused_key(now_ns(), &message));
             }
         }

@@ -8,6 +8,7 @@ mod tests_of_schema;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use mistakes::references::named;
 use model::Node;
 use serde_json::Value;
 use sorting::Inserted;
@@ -28,14 +29,6 @@ pub(crate) struct Variables<'a> {
     pub(crate) node: &'a Node,
     pub(crate) region: &'a str,
     budget: &'a Budget,
-}
-
-/// The names in a string's unescaped `${…}` references.
-pub(crate) fn named(text: &str) -> impl Iterator<Item = &str> {
-    text.split("${").zip(text.split("${").skip(1)).filter_map(|(before, rest)| {
-        let name = rest.split_once('}')?.0.trim();
-        (!before.ends_with('$')).then_some(name)
-    })
 }
 
 impl<'a> Variables<'a> {

@@ -15,10 +15,8 @@ const MINUTE_NS: i64 = 60_000_000_000;
 
 /// The error for a task whose schedule cannot be used.
 pub(super) fn refusal(task: &Task) -> Option<String> {
-    if task.schedule.as_ref()?.cron.is_none() {
-        return Some("the schedule block needs a cron block".to_owned());
-    }
-    windows(task)?.err().map(|error| format!("invalid schedule: {error}"))
+    task.schedule.as_ref()?;
+    mistakes::schedule_refusal(task, TimeZone::system().iana_name().unwrap_or("UTC"))
 }
 
 /// False only outside of a valid schedule. A task with an invalid one goes on to be refused.

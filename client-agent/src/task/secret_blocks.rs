@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use mistakes::references::named;
 use model::job::{Secret, SecretProvider, Task, Template};
 use serde_json::Value;
 
 use super::config::TaskSite;
-use super::interpolate::{Variables, named};
+use super::interpolate::Variables;
 use super::kept;
-use crate::node::secret_plugins;
 
 /// The file with the values, by `block.key`.
 const FILE: &str = "held/secret_blocks.json";
@@ -22,33 +22,6 @@ pub(super) enum SecretError {
     UnknownKey(String),
     #[error("cannot keep the values: {0}")]
     Keep(#[from] std::io::Error),
-}
-
-/// What a block asks for that is not built, if anything.
-pub(super) fn refusal(task: &Task, block: &Secret) -> Option<String> {
-    let key = match &block.provider {
-        SecretProvider::Nomad => "namespace",
-        SecretProvider::Vault if task.vault.is_none() => {
-            return Some("the provider vault needs a vault block".to_owned());
-        }
-        SecretProvider::Vault => "engine",
-        _ if !block.config.is_empty() => return Some("a plugin takes env, and no config".to_owned()),
-        _ => {
-            let name = block.env.keys().find(|name| !secret_plugins::may_set(name))?;
-            return Some(format!("env cannot set {name:?}, because the plugin runs as the agent's user"));
-        }
-    };
-    if !block.env.0.is_empty() {
-        return Some("env is only for the providers of plugins".to_owned());
-    }
-    block.config.iter().find_map(|(name, value)| match value.as_str() {
-        _ if name != key => Some(format!("config has the unknown key {name:?}")),
-        None => Some(format!("{key} must be a text")),
-        Some(engine) if key == "engine" && !["", "kv", "kv_v1", "kv_v2"].contains(&engine) => {
-            Some(format!("the engine {engine:?} is not kv or kv_v2"))
-        }
-        Some(_) => None,
-    })
 }
 
 /// A template whose text is the secret as a JSON object.

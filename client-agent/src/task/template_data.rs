@@ -71,6 +71,8 @@ impl Inner {
 struct Followed {
     number: u64,
     told: Option<Arc<Told>>,
+    /// The servers have refused the first result for lack of a permission.
+    is_denied: bool,
     subscriptions: BTreeMap<u64, Arc<Notify>>,
 }
 
@@ -125,10 +127,14 @@ impl TemplateData {
             // A task that waits for nodes is told why. One that has them keeps them.
             let has_result = followed.told.as_ref().is_some_and(|last| last.error.is_empty());
             if has_result || !matches!(query.0, Query::Nodes(_)) {
+                let is_denied = !has_result && told.error.starts_with("Permission denied");
+                if std::mem::replace(&mut followed.is_denied, is_denied) != is_denied {
+                    followed.subscriptions.values().for_each(|subscription| subscription.notify_one());
+                }
                 return;
             }
         }
-        followed.told = Some(Arc::new(told));
+        (followed.told, followed.is_denied) = (Some(Arc::new(told)), false);
         followed.subscriptions.values().for_each(|subscription| subscription.notify_one());
     }
 }
@@ -207,7 +213,7 @@ impl Subscription {
         inner.check_room(&queries)?;
         for query in queries.difference(&self.queries) {
             let number = inner.next + 1;
-            let fresh = || Followed { number, told: None, subscriptions: BTreeMap::new() };
+            let fresh = || Followed { number, told: None, is_denied: false, subscriptions: BTreeMap::new() };
             let followed = inner.by_query.entry(query.clone()).or_insert_with(fresh);
             followed.subscriptions.insert(self.number, Arc::clone(&self.woken));
             if followed.number == number {
@@ -230,6 +236,23 @@ impl Subscription {
         }
         self.queries = queries;
         Ok(())
+    }
+
+    /// Adds to the names of missing data which of them the task may not read, whether they exist or not.
+    pub(crate) fn name_denied(&self, missing: &mut BTreeSet<String>, region: &str) {
+        let inner = self.answers.inner.lock();
+        for asked in
+            self.queries.iter().filter(|asked| inner.by_query.get(asked).is_some_and(|own| own.is_denied))
+        {
+            let Query::Variable { namespace, path } = &asked.0 else { continue };
+            for function in ["block", "get"] {
+                if let Some(name) =
+                    missing.take(&format!("nomad.var.{function}({path}@{namespace}.{region})"))
+                {
+                    missing.insert(format!("{name} (the task may not read this path; use nomad/jobs/JOB, or give the job a policy with `drover acl policy apply -job`)"));
+                }
+            }
+        }
     }
 
     /// The latest result of each query that has one.

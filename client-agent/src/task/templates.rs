@@ -6,7 +6,6 @@
 mod certificate;
 mod change_script;
 mod data;
-mod env_file;
 mod environment;
 pub(crate) mod event;
 mod files;

@@ -1,6 +1,7 @@
 //! The JSON form of a job. Conversion to the model fills omitted fields from `model::job::defaults`.
 
 pub mod block;
+mod dropped;
 mod group;
 mod limits;
 mod regional;

@@ -47,6 +47,8 @@ shape! {
         "JobModifyIndex" job_modify_index: u64,
         "KnownLeader" known_leader: bool,
         "LastContact" last_contact: u64,
+        /// The warnings that are about one place of the job. Only Drover has this.
+        "Mistakes" mistakes: Vec<model::job::mistake::Mistake> = empty,
         "NextToken" next_token: String,
         "Warnings" warnings: String,
     }

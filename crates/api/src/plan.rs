@@ -1,6 +1,6 @@
 //! Types of `job plan`, the dry run of a registration.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::diff::{ADDED, DELETED, JobDiff, NONE, TaskDiff};
 use crate::evaluations::{Annotations, Evaluation, Metric};
@@ -41,8 +41,12 @@ shape! {
         "JobModifyIndex" job_modify_index: u64,
         /// If a multiregion job keeps none of its regions, those in which it would be stopped. Only Drover has this.
         "LeftRegions" left_regions: Vec<String> = empty,
+        /// The warnings that are about one place of the job. Only Drover has this.
+        "Mistakes" mistakes: Vec<model::job::mistake::Mistake> = empty,
         /// When a periodic job would launch next, in RFC 3339.
         "NextPeriodicLaunch" next_periodic_launch: Option<String>,
+        /// If a mistake is fatal, how many running allocations would be stopped at once. Only Drover has this.
+        "StoppedInVain" stopped_in_vain: u64 = empty,
         "Warnings" warnings: String,
     }
 }
@@ -52,8 +56,13 @@ const FORCES_DESTROY: &str = "forces destroy";
 const FORCES_IN_PLACE: &str = "forces in-place update";
 const FORCES_REPLACEMENT: &str = "forces create/destroy update";
 
-/// Annotates a diff with the scheduler's planned updates.
-pub fn annotate(diff: &mut JobDiff, updates: &BTreeMap<String, DesiredUpdates>) {
+/// Annotates a diff with the scheduler's planned updates. `replaced` has the groups and the names of the tasks whose
+/// changes replace allocations.
+pub fn annotate(
+    diff: &mut JobDiff,
+    updates: &BTreeMap<String, DesiredUpdates>,
+    replaced: &BTreeSet<(&str, &str)>,
+) {
     for group in diff.task_groups.iter_mut().flatten() {
         group.updates = updates.get(&group.name).map(counts);
         for field in group.fields.iter_mut().flatten().filter(|field| field.name == "Count") {
@@ -66,7 +75,8 @@ pub fn annotate(diff: &mut JobDiff, updates: &BTreeMap<String, DesiredUpdates>) 
             field.annotations = Some(vec![forces.to_owned()]);
         }
         for task in group.tasks.iter_mut().flatten() {
-            task.annotations = forces(&group.kind, task).map(|forces| vec![forces.to_owned()]);
+            task.annotations = forces(&group.kind, task, replaced.contains(&(&group.name, &task.name)))
+                .map(|forces| vec![forces.to_owned()]);
         }
     }
 }
@@ -84,8 +94,8 @@ fn counts(updates: &DesiredUpdates) -> BTreeMap<String, u64> {
     named.into_iter().filter(|(_, count)| *count > 0).map(|(name, count)| (name.to_owned(), count)).inserted()
 }
 
-/// The effect of a task's change on its allocations, derived from the diff.
-fn forces(group: &str, task: &TaskDiff) -> Option<&'static str> {
+/// The effect of a task's change on its allocations.
+fn forces(group: &str, task: &TaskDiff, is_replaced: bool) -> Option<&'static str> {
     if task.kind == NONE {
         return None;
     }
@@ -95,11 +105,5 @@ fn forces(group: &str, task: &TaskDiff) -> Option<&'static str> {
     if group == DELETED {
         return Some(FORCES_DESTROY);
     }
-    let fields = task.fields.iter().flatten().any(|field| field.name != "KillTimeout");
-    let objects = task.objects.iter().flatten().any(|object| match object.name.as_str() {
-        "Constraint" | "Scaling" | "Service" => false,
-        "RestartPolicy" => object.fields.iter().flatten().any(|field| field.name == "RenderTemplates"),
-        _ => true,
-    });
-    Some(if fields || objects { FORCES_REPLACEMENT } else { FORCES_IN_PLACE })
+    Some(if is_replaced || task.kind == ADDED { FORCES_REPLACEMENT } else { FORCES_IN_PLACE })
 }

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use driver_options::{ConfigError, ConfigReader};
 use model::mesh::{PROXY, PROXY_SOCKET};
 use serde_json::Value;
 use supervisor::wire::Launch;
 
-use super::config_reader::{ConfigError, ConfigReader};
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig};
 

@@ -3,9 +3,8 @@
 use std::ffi::CString;
 use std::ops::RangeInclusive;
 
+use driver_options::{ConfigError, ConfigReader};
 use nix::unistd::{Uid, User, getgrouplist};
-
-use super::config_reader::{ConfigError, ConfigReader};
 
 /// The client options `user.denylist` and `user.checked_drivers`.
 #[derive(Debug, Clone)]

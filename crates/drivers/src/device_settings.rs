@@ -5,8 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use config::Plugin;
-
-use crate::config_reader::{ConfigError, ConfigReader};
+use driver_options::{ConfigError, ConfigReader};
 
 /// The names of Nomad's plugin. The second is from the time when it was built in.
 const NVIDIA_NAMES: [&str; 2] = ["nomad-device-nvidia", "nvidia-gpu"];

@@ -1,6 +1,8 @@
 //! The DNS settings that a driver gives a task, and the `resolv.conf` that holds them.
 
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
+
+use driver_options::docker::values::is_dns_server;
 
 use crate::{TaskConfig, TaskNetwork};
 
@@ -28,7 +30,7 @@ pub(crate) enum InvalidDns {
 impl Dns {
     /// Checks that `resolv.conf` can hold the settings.
     pub(crate) fn check(&self) -> Result<(), InvalidDns> {
-        if let Some(server) = self.servers.iter().find(|server| !is_address(server)) {
+        if let Some(server) = self.servers.iter().find(|server| !is_dns_server(server)) {
             return Err(InvalidDns::Server(server.clone()));
         }
         let mut words = self.searches.iter().chain(&self.options);
@@ -89,16 +91,6 @@ impl Dns {
             text.push_str(&format!("options {}\n", self.options.join(" ")));
         }
         text
-    }
-}
-
-/// An IPv6 address may name its interface, as in `fe80::1%eth0`.
-fn is_address(text: &str) -> bool {
-    match text.split_once('%') {
-        Some((address, zone)) => {
-            address.parse::<Ipv6Addr>().is_ok() && !zone.is_empty() && !zone.contains(char::is_whitespace)
-        }
-        None => text.parse::<IpAddr>().is_ok(),
     }
 }
 

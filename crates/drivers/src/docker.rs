@@ -36,7 +36,6 @@ mod pull_errors;
 mod registry_auth;
 mod removal;
 mod seccomp;
-mod task_options;
 mod usage;
 mod without_effect;
 
@@ -47,13 +46,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bollard::models::ContainerInspectResponse;
+use driver_options::ConfigError;
+pub(crate) use driver_options::docker::NAME;
+use driver_options::docker::Options;
 use futures::future::BoxFuture;
 use futures::{FutureExt, TryFutureExt};
 use model::node::DriverInfo;
 use model::{AllocId, NodeId};
 use serde_json::Value;
 
-use super::config_reader::ConfigError;
 use super::{
     Abilities, Driver, ExecCommand, HandleError, Progress, Recovered, ResourceUsage, Root, StartFailure,
     TaskConfig, TaskHandle, report,
@@ -67,9 +68,7 @@ use image_pull::{Images, PullTimeouts};
 use log_driver::LineEnds;
 use plugin_config::Settings;
 use removal::Removal;
-use task_options::Options;
 
-pub(crate) const NAME: &str = "docker";
 /// Grace period when all containers of the node are stopped.
 const END_TIMEOUT_SECONDS: i32 = 2;
 
@@ -152,7 +151,11 @@ impl Docker {
     }
 
     fn options(&self, config: &BTreeMap<String, Value>, alloc: AllocId) -> Result<Options, ConfigError> {
-        read_options(self.settings.is_podman, config, alloc)
+        if self.settings.is_podman {
+            driver_options::podman::read(config, alloc)
+        } else {
+            driver_options::docker::read(config)
+        }
     }
 
     fn options_of(&self, task: &TaskConfig) -> Result<Options, StartFailure> {
@@ -182,7 +185,7 @@ impl Docker {
         for warning in without_effect::warnings(task, &options).unwrap_or_default() {
             report(progress, &warning);
         }
-        let task_options::Pull { forced, archive, soft_fail, timeout_ns, login } = &options.pull;
+        let driver_options::docker::Pull { forced, archive, soft_fail, timeout_ns, login } = &options.pull;
         self.collection.need(&options.image).await;
         let before = image_pull::find(&self.engine, &options.image).await.map_err(failed)?;
         let present = before.is_some();
@@ -227,7 +230,7 @@ impl Docker {
 
 impl Driver for Docker {
     fn name(&self) -> &'static str {
-        if self.settings.is_podman { podman::NAME } else { NAME }
+        if self.settings.is_podman { driver_options::podman::NAME } else { NAME }
     }
 
     fn fingerprint(&self, now_ns: i64) -> BoxFuture<'_, DriverInfo> {
@@ -242,7 +245,7 @@ impl Driver for Docker {
     }
 
     fn abilities(&self) -> Abilities {
-        Abilities { root: Root::Image, mounts: true }
+        Abilities { root: Root::Image, mounts: driver_options::mounts_volumes(NAME) }
     }
 
     fn takes_short_names(&self, task: &TaskConfig) -> bool {
@@ -343,12 +346,4 @@ impl Docker {
         });
         futures::future::try_join_all(ended).await.map(drop).map_err(|error| explain(&error))
     }
-}
-
-pub(crate) fn read_options(
-    is_podman: bool,
-    config: &BTreeMap<String, Value>,
-    alloc: AllocId,
-) -> Result<Options, ConfigError> {
-    if is_podman { podman::task_options::read(config, alloc) } else { task_options::read(config) }
 }

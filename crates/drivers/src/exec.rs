@@ -7,99 +7,67 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use driver_options::ConfigError;
+use driver_options::capabilities::DEFAULT_CAPABILITIES;
+use driver_options::exec::{Isolation, NAME, read};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use model::node::DriverInfo;
 use serde_json::Value;
 use supervisor::wire::{Launch, OwnRoot, RootSpec};
 
-use super::capabilities::{CapabilityRequest, DEFAULT_CAPABILITIES};
-use super::config_reader::{ConfigError, ConfigReader};
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig, healthy_info};
 use plugin_config::Settings;
 
-const NAME: &str = "exec";
-/// Options of every driver that isolates its tasks like this one.
-pub(super) const ISOLATION: &[&str] = &["pid_mode", "ipc_mode", "cap_add", "cap_drop", "work_dir"];
-const OPTIONS: &[&str] = &["command", "args"];
 /// Holds overlay work directories, in the task's control directory.
 const SCRATCH: &str = "root";
 
 /// Runs commands in isolation.
 pub struct Exec(pub Arc<Settings>);
 
-/// The job's isolation options.
-pub(super) struct Isolation {
-    own_pids: Option<bool>,
-    own_ipc: Option<bool>,
-    capabilities: CapabilityRequest,
-    work_dir: String,
-}
-
-/// True for a private namespace, false for the host's.
-fn mode(reader: &ConfigReader, option: &str) -> Result<Option<bool>, ConfigError> {
-    match reader.text(option)?.as_str() {
-        "" => Ok(None),
-        "private" => Ok(Some(true)),
-        "host" => Ok(Some(false)),
-        other => Err(reader.invalid(option, format!("must be \"private\" or \"host\", got {other:?}"))),
+/// Builds the launch specification, except for the command, which the caller sets.
+pub(super) fn launch(
+    isolation: &Isolation,
+    task: &TaskConfig,
+    settings: &Settings,
+) -> Result<Launch, StartFailure> {
+    let granted = isolation.capabilities.granted(DEFAULT_CAPABILITIES, &settings.allow_caps);
+    let bidirectional = task.mounts.iter().find(|mount| mount.propagation == "bidirectional");
+    if let Some(mount) = bidirectional.filter(|_| !task.is_csi_plugin) {
+        let why = format!("volume at {}: bidirectional propagation is not supported", mount.target);
+        return Err(StartFailure::fatal(why));
     }
-}
-
-impl Isolation {
-    pub(super) fn read(reader: &ConfigReader) -> Result<Self, ConfigError> {
-        Ok(Isolation {
-            own_pids: mode(reader, "pid_mode")?,
-            own_ipc: mode(reader, "ipc_mode")?,
-            capabilities: CapabilityRequest::read(reader)?,
-            work_dir: reader.text("work_dir")?,
-        })
+    // In the machine's process namespace, a task reaches the files of other tasks through `/proc`.
+    let is_own = |option: &str, asked: Option<bool>, by_default: bool| match asked {
+        Some(false) if by_default && !settings.allow_host_namespaces => Err(StartFailure::fatal(format!(
+            "{option} = \"host\" needs allow_host_namespaces = true in the node's plugin block of this driver"
+        ))),
+        asked => Ok(asked.unwrap_or(by_default)),
+    };
+    if let Some(needed) = task.devices.for_runtime.iter().find(|edit| !edit.is_for_images_only()) {
+        return Err(StartFailure::fatal(format!("outside of a container, the task's devices lack {needed}")));
     }
-
-    /// Builds the launch specification, except for the command, which the caller sets.
-    pub(super) fn launch(&self, task: &TaskConfig, settings: &Settings) -> Result<Launch, StartFailure> {
-        let granted = self.capabilities.granted(DEFAULT_CAPABILITIES, &settings.allow_caps);
-        let bidirectional = task.mounts.iter().find(|mount| mount.propagation == "bidirectional");
-        if let Some(mount) = bidirectional.filter(|_| !task.is_csi_plugin) {
-            let why = format!("volume at {}: bidirectional propagation is not supported", mount.target);
-            return Err(StartFailure::fatal(why));
-        }
-        // In the machine's process namespace, a task reaches the files of other tasks through `/proc`.
-        let is_own = |option: &str, asked: Option<bool>, by_default: bool| match asked {
-            Some(false) if by_default && !settings.allow_host_namespaces => {
-                Err(StartFailure::fatal(format!(
-                    "{option} = \"host\" needs allow_host_namespaces = true in the node's plugin block of this driver"
-                )))
-            }
-            asked => Ok(asked.unwrap_or(by_default)),
-        };
-        if let Some(needed) = task.devices.for_runtime.iter().find(|edit| !edit.is_for_images_only()) {
-            return Err(StartFailure::fatal(format!(
-                "outside of a container, the task's devices lack {needed}"
-            )));
-        }
-        let root = OwnRoot {
-            task_dir: task.dirs.task.clone(),
-            shared: task.dirs.shared.clone(),
-            scratch: task.dirs.control.join(SCRATCH),
-            fill: settings.fill.clone(),
-            hidden: settings.hidden.clone(),
-            mounts: task.devices.mounts.iter().chain(&task.mounts).cloned().collect(),
-            devices: task.devices.nodes.clone(),
-            own_pids: is_own("pid_mode", self.own_pids, settings.own_pids)?,
-            own_ipc: is_own("ipc_mode", self.own_ipc, settings.own_ipc)?,
-            capabilities: plugin_config::bits(&granted.map_err(StartFailure::fatal)?),
-        };
-        Ok(Launch {
-            env: task.env.clone(),
-            work_dir: PathBuf::from("/").join(&self.work_dir),
-            user: task.user.clone(),
-            gids: task.devices.gids.clone(),
-            root: RootSpec::Own(Box::new(root)),
-            ..Launch::default()
-        })
-    }
+    let root = OwnRoot {
+        task_dir: task.dirs.task.clone(),
+        shared: task.dirs.shared.clone(),
+        scratch: task.dirs.control.join(SCRATCH),
+        fill: settings.fill.clone(),
+        hidden: settings.hidden.clone(),
+        mounts: task.devices.mounts.iter().chain(&task.mounts).cloned().collect(),
+        devices: task.devices.nodes.clone(),
+        own_pids: is_own("pid_mode", isolation.own_pids, settings.own_pids)?,
+        own_ipc: is_own("ipc_mode", isolation.own_ipc, settings.own_ipc)?,
+        capabilities: plugin_config::bits(&granted.map_err(StartFailure::fatal)?),
+    };
+    Ok(Launch {
+        env: task.env.clone(),
+        work_dir: PathBuf::from("/").join(&isolation.work_dir),
+        user: task.user.clone(),
+        gids: task.devices.gids.clone(),
+        root: RootSpec::Own(Box::new(root)),
+        ..Launch::default()
+    })
 }
 
 /// Says whether tasks can be isolated on this machine.
@@ -120,16 +88,6 @@ pub(super) fn info(name: &str, now_ns: i64) -> DriverInfo {
     }
 }
 
-pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<(Launch, Isolation), ConfigError> {
-    let reader = ConfigReader::open(NAME, config, &[OPTIONS, ISOLATION].concat(), &[])?;
-    let program = Launch {
-        command: reader.required_text("command")?,
-        args: reader.texts("args")?,
-        ..Launch::default()
-    };
-    Ok((program, Isolation::read(&reader)?))
-}
-
 impl Program for Exec {
     fn name(&self) -> &'static str {
         NAME
@@ -140,7 +98,7 @@ impl Program for Exec {
     }
 
     fn abilities(&self) -> Abilities {
-        Abilities { root: Root::Own, mounts: true }
+        Abilities { root: Root::Own, mounts: driver_options::mounts_volumes(NAME) }
     }
 
     fn admit(&self, user: &str) -> Result<(), String> {
@@ -152,9 +110,8 @@ impl Program for Exec {
     }
 
     fn plan(&self, task: &TaskConfig) -> Result<Plan, StartFailure> {
-        let (program, isolation) =
-            read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
-        let surroundings = isolation.launch(task, &self.0)?;
+        let program = read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
+        let surroundings = launch(&program.isolation, task, &self.0)?;
         let launch = Launch { command: program.command, args: program.args, ..surroundings };
         Ok(Plan { launch, ..Plan::default() })
     }

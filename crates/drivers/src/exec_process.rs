@@ -160,7 +160,7 @@ impl Inlet for Terminal {
 
 pub fn spawn(spec: ExecSpec) -> Result<ExecProcess, String> {
     let start = |spec: &ExecSpec| {
-        if spec.streams == Streams::Terminal { with_terminal(spec) } else { with_pipes(spec) }
+        if matches!(spec.streams, Streams::Terminal) { with_terminal(spec) } else { with_pipes(spec) }
     };
     let started = match spec.processes_of {
         None => start(&spec),
@@ -199,8 +199,14 @@ fn group(child: &Child) -> Option<Pid> {
 fn with_pipes(spec: &ExecSpec) -> Result<ExecProcess, String> {
     let mut command = Command::new(&spec.program);
     command.args(&spec.args).env_clear().envs(spec.env.clone());
-    let stream = if spec.streams == Streams::None { Stdio::null } else { Stdio::piped };
-    command.stdin(stream()).stdout(stream()).stderr(stream());
+    match &spec.streams {
+        Streams::Detached(file) => {
+            let output =
+                || file.as_ref().and_then(|file| file.try_clone().ok()).map_or_else(Stdio::null, Stdio::from);
+            command.stdin(Stdio::null()).stdout(output()).stderr(output())
+        }
+        _ => command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()),
+    };
     command.process_group(0).kill_on_drop(true);
     let mut child = command.spawn().map_err(|error| reason(&error))?;
     let (stdout, stderr) = (or_empty(child.stdout.take()), or_empty(child.stderr.take()));

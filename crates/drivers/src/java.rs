@@ -3,45 +3,24 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use driver_options::ConfigError;
+use driver_options::java::{NAME, read};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use model::node::DriverInfo;
 use serde_json::Value;
 use supervisor::wire::Launch;
 
-use super::config_reader::{ConfigError, ConfigReader};
 use super::exec::plugin_config::Settings;
-use super::exec::{ISOLATION, Isolation, info};
+use super::exec::{info, launch};
 use super::installed::InstalledProgram;
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig};
-
-const NAME: &str = "java";
-const OPTIONS: &[&str] = &["class", "class_path", "jar_path", "jvm_options", "args"];
 
 /// Runs Java programs.
 pub(crate) struct Java {
     settings: Arc<Settings>,
     installed: InstalledProgram,
-}
-
-pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<(Vec<String>, Isolation), ConfigError> {
-    let reader = ConfigReader::open(NAME, config, &[OPTIONS, ISOLATION].concat(), &[])?;
-    let mut args = reader.texts("jvm_options")?;
-    let (jar, class, class_path) =
-        (reader.text("jar_path")?, reader.text("class")?, reader.text("class_path")?);
-    if !class_path.is_empty() {
-        args.extend(["-cp".to_owned(), class_path]);
-    }
-    if !jar.is_empty() {
-        args.extend(["-jar".to_owned(), jar]);
-    } else if !class.is_empty() {
-        args.push(class);
-    } else {
-        return Err(reader.invalid("jar_path", "jar_path or class must be specified"));
-    }
-    args.extend(reader.texts("args")?);
-    Ok((args, Isolation::read(&reader)?))
 }
 
 /// Parses the three lines of `java -version` into attributes.
@@ -70,7 +49,7 @@ impl Program for Java {
     }
 
     fn abilities(&self) -> Abilities {
-        Abilities { root: Root::Own, mounts: true }
+        Abilities { root: Root::Own, mounts: driver_options::mounts_volumes(NAME) }
     }
 
     fn admit(&self, user: &str) -> Result<(), String> {
@@ -83,7 +62,7 @@ impl Program for Java {
 
     fn plan(&self, task: &TaskConfig) -> Result<Plan, StartFailure> {
         let (args, isolation) = read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
-        let surroundings = isolation.launch(task, &self.settings)?;
+        let surroundings = launch(&isolation, task, &self.settings)?;
         // The job's `PATH` may lack the runtime that the node has found.
         let fallback = super::installed::find(NAME).and_then(|path| std::path::absolute(path).ok());
         let launch = Launch { command: "java".to_owned(), args, fallback, ..surroundings };

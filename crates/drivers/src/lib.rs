@@ -9,11 +9,9 @@
 #[macro_use]
 mod log_macros;
 
-mod capabilities;
 mod clock;
 pub mod closed_ports;
 pub mod cni;
-mod config_reader;
 mod connect_proxy;
 pub mod denied_users;
 mod device_edits;
@@ -32,11 +30,9 @@ pub mod network;
 mod offered;
 #[cfg(test)]
 mod option_walk;
-mod port_map;
 pub mod qemu;
 pub mod raw_exec;
 pub mod supervised;
-mod unsupported_option;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -53,14 +49,13 @@ use serde_json::Value;
 use tokio::sync::mpsc;
 use workdir::TaskDirs;
 
-pub use config_reader::ConfigError;
 pub use device_edits::{DeviceEdits, RuntimeEdit};
 pub use dns::{Dns, machine_resolvers};
+pub use driver_options::ConfigError;
 pub use hosts_file::{HostsFile, ShortName};
 pub use offered::{DriverSettings, Drivers, JavaOptions, NodeFacts, QemuOptions};
 pub use supervisor::wire::DeviceNode;
 pub use supervisor::{ExitResult, Mount};
-pub use unsupported_option::unsupported_option;
 
 use crate::exec_process::ExecProcess;
 
@@ -261,12 +256,12 @@ pub struct ExecCommand {
 }
 
 /// What a command's input and output are.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub enum Streams {
     Pipes,
     Terminal,
-    /// It has no input, and its output is discarded. So it can go on writing after the agent has ended.
-    None,
+    /// It has no input, and its output goes to this file or nowhere. So it can go on after the agent has ended.
+    Detached(Option<Arc<std::fs::File>>),
 }
 
 /// Resource usage as reported by a driver.

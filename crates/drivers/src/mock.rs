@@ -7,6 +7,8 @@ use std::io::Write;
 use std::sync::Arc;
 use std::time::Duration;
 
+use driver_options::ConfigError;
+use driver_options::mock::{MockConfig, NAME, read};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use model::node::DriverInfo;
@@ -14,65 +16,10 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 use tokio::sync::watch;
 
-use super::config_reader::{ConfigError, ConfigReader};
 use super::{Driver, ExitResult, HandleError, Recovered, StartFailure, TaskConfig, TaskHandle, healthy_info};
 use crate::clock;
 
-const NAME: &str = "mock_driver";
-const OPTIONS: &[&str] = &[
-    "run_for",
-    "start_error",
-    "start_error_recoverable",
-    "start_block_for",
-    "exit_code",
-    "exit_signal",
-    "exit_err_msg",
-    "signal_error",
-    "kill_after",
-    "stdout_string",
-    "stdout_repeat",
-    "stdout_repeat_duration",
-];
-/// Limit on repetitions of `stdout_string`, which bounds the log file.
-const REPEAT_MAX: i64 = 10_000;
-
 pub(crate) struct MockDriver;
-
-#[derive(Debug, Clone, Default)]
-struct MockConfig {
-    run_for_ns: i64,
-    start_error: String,
-    start_error_recoverable: bool,
-    start_block_for_ns: i64,
-    exit: ExitResult,
-    signal_error: String,
-    kill_after_ns: i64,
-    stdout_string: String,
-    stdout_repeat: i64,
-    stdout_repeat_duration_ns: i64,
-}
-
-fn read(config: &BTreeMap<String, Value>) -> Result<MockConfig, ConfigError> {
-    let reader = ConfigReader::open(NAME, config, OPTIONS, &[])?;
-    Ok(MockConfig {
-        run_for_ns: reader.duration_ns("run_for")?,
-        start_error: reader.text("start_error")?,
-        start_error_recoverable: reader.flag("start_error_recoverable")?,
-        start_block_for_ns: reader.duration_ns("start_block_for")?,
-        exit: ExitResult {
-            exit_code: reader.number("exit_code")?,
-            signal: reader.number("exit_signal")?,
-            oom_killed: false,
-            output_lost: false,
-            message: reader.text("exit_err_msg")?,
-        },
-        signal_error: reader.text("signal_error")?,
-        kill_after_ns: reader.duration_ns("kill_after")?,
-        stdout_string: reader.text("stdout_string")?,
-        stdout_repeat: reader.number("stdout_repeat")?.clamp(0, REPEAT_MAX),
-        stdout_repeat_duration_ns: reader.duration_ns("stdout_repeat_duration")?,
-    })
-}
 
 impl Driver for MockDriver {
     fn name(&self) -> &'static str {
@@ -158,7 +105,9 @@ impl MockHandle {
         runtime::task::spawn(async move {
             tokio::time::sleep(rest).await;
             if let Some(handle) = running.upgrade() {
-                handle.end(handle.config.exit.clone());
+                let MockConfig { exit_code, exit_signal: signal, exit_message: message, .. } =
+                    handle.config.clone();
+                handle.end(ExitResult { exit_code, signal, message, ..ExitResult::default() });
             }
         });
         handle

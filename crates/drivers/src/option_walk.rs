@@ -1,37 +1,82 @@
 //! Checks that every option which a driver accepts is in force, or is warned about by name, and that the
-//! reference lists just those options.
+//! reference lists just those options. What a node refuses of a broken option must be named without a node.
 //!
 //! The lists of options are those that the drivers hand to `ConfigReader`, so a new option fails a test here until it
 //! has a case.
 
-use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use driver_options::ConfigError;
 use model::resources::AllocatedPort;
 use serde_json::{Value, json};
 
 use crate::supervised::Program;
 use crate::{TaskConfig, exec, java, qemu, raw_exec};
 
-thread_local! {
-    static ACCEPTED: RefCell<BTreeSet<String>> = RefCell::default();
+/// The paths of a driver's options, such as `mount.type`. The error about an unknown option lists those of its block.
+fn accepted(driver: &str, base: &Value, block: &str) -> Vec<String> {
+    let mut config = base.clone();
+    if block.starts_with("mount") {
+        config[block.split('.').next().unwrap()] = json!({"target": "/t"});
+    }
+    put(&mut config, &format!("{block}?"), json!(1));
+    let errors = driver_options::check(driver, &serde_json::from_value(config).unwrap()).errors;
+    let Some(ConfigError::Unknown { known, .. }) = errors.first() else { return Vec::new() };
+    known
+        .iter()
+        .flat_map(|name| {
+            accepted(driver, base, &format!("{block}{name}.")).into_iter().chain([format!("{block}{name}")])
+        })
+        .collect()
 }
 
-/// Records the options of a block such as `docker: mount`, as paths such as `mount.type`.
-pub(crate) fn note(at: &str, known: &[&str]) {
-    let blocks: String = at.split(": ").skip(1).map(|block| format!("{block}.")).collect();
-    ACCEPTED
-        .with_borrow_mut(|accepted| accepted.extend(known.iter().map(|option| format!("{blocks}{option}"))));
+fn put(config: &mut Value, path: &str, value: Value) {
+    let place = path.split('.').fold(config, |block, name| {
+        if !block.is_object() {
+            *block = json!({});
+        }
+        &mut block[name]
+    });
+    *place = value;
 }
 
-/// Reads options that are not a task's.
-pub(crate) fn unnoted<T>(read: impl FnOnce() -> T) -> T {
-    let before = ACCEPTED.take();
-    let result = read();
-    ACCEPTED.set(before);
-    result
+/// Misspells the option and each block around it, and gives them values of every type. `of` describes what a node does.
+fn break_option(driver: &str, config: &Value, path: &str, of: &dyn Fn(&Value) -> String) {
+    let named = |config: &Value| {
+        let errors = driver_options::check(driver, &serde_json::from_value(config.clone()).unwrap()).errors;
+        Vec::from_iter(errors.iter().map(ToString::to_string)).join("\n")
+    };
+    assert_eq!(named(config), "", "a node takes {config}");
+    for path in path.match_indices('.').map(|(dot, _)| &path[..dot]).chain([path]) {
+        let (name, mut wrong) = (path.rsplit('.').next().unwrap(), config.clone());
+        let misspelled = format!("{}{}{name}", &path[..path.len() - name.len()], &name[..1]);
+        put(&mut wrong, &misspelled, json!("a"));
+        assert!(of(&wrong).contains("unknown option"), "{wrong}");
+        assert!(named(&wrong).contains(&format!("did you mean {name:?}")), "{wrong}: {}", named(&wrong));
+        for value in
+            json!(["", "a b", 7, true, ["a"], [["a"]], {"a": "b"}, {"a": []}, [{"a": 1}]]).as_array().unwrap()
+        {
+            let mut wrong = config.clone();
+            put(&mut wrong, path, value.clone());
+            let (on_node, ahead) = (of(&wrong), named(&wrong));
+            let is_refused = !on_node.starts_with('{') && !on_node.starts_with("Ok(");
+            if is_refused && !ABOUT_NODE_OR_GROUP.iter().any(|words| on_node.contains(words)) {
+                assert!(ahead.contains(name), "only a node refuses {wrong}: {on_node}");
+            }
+            assert!(
+                is_refused || ahead.is_empty() || NOT_ALWAYS_READ.contains(&name),
+                "a node takes {wrong}: {ahead}"
+            );
+        }
+    }
 }
+
+/// Words of refusals that need more than the options. The crate `mistakes` knows a group's ports.
+const ABOUT_NODE_OR_GROUP: [&str; 5] =
+    ["not allow", "does not use the socket", "check network block", "has no port \\", "not in the allowed"];
+/// The engine refuses a wrong host in a container's own network, and a container in its group's has no MAC address.
+const NOT_ALWAYS_READ: [&str; 2] = ["extra_hosts", "mac_address"];
 
 /// An option's path, a value other than its default, a text that the value puts into the description of the task, and
 /// the other options that it needs.
@@ -49,7 +94,6 @@ pub(crate) fn cases(table: &str) -> Vec<Case> {
 
 /// `describe` returns all that a task with this configuration gets, or the error. `base` has the required options.
 pub(crate) fn walk(driver: &str, base: &Value, cases: &[Case], describe: impl Fn(&TaskConfig) -> String) {
-    ACCEPTED.take();
     let of = |config: &Value| {
         let port = AllocatedPort { label: "http".into(), value: 20_001, ..AllocatedPort::default() };
         let config = serde_json::from_value(config.clone()).unwrap();
@@ -62,7 +106,8 @@ pub(crate) fn walk(driver: &str, base: &Value, cases: &[Case], describe: impl Fn
         let mut config = base.clone();
         config.as_object_mut().unwrap().extend(others.as_object().unwrap().clone());
         let without = of(&config);
-        *path.split('.').fold(&mut config, |block, name| &mut block[name]) = value.clone();
+        put(&mut config, path, value.clone());
+        break_option(driver, &config, path, &of);
         let with = of(&config);
         assert!(with.contains(text), "{path} = {value} does not give {text}: {with}");
         assert!(!without.contains(text), "{text} is there without {path}: {without}");
@@ -70,7 +115,7 @@ pub(crate) fn walk(driver: &str, base: &Value, cases: &[Case], describe: impl Fn
     let tried = |option: &String| {
         cases.iter().any(|(path, ..)| path == option || path.starts_with(&format!("{option}.")))
     };
-    let (known, untried): (Vec<_>, Vec<_>) = ACCEPTED.take().into_iter().partition(tried);
+    let (known, untried): (Vec<_>, Vec<_>) = accepted(driver, base, "").into_iter().partition(tried);
     assert!(!known.is_empty() && untried.is_empty(), "no case shows that these are in force: {untried:?}");
     let is_block = |option: &str| known.iter().any(|other| other.starts_with(&format!("{option}.")));
     // The reference says in one sentence that `mounts` is the older name of `mount`.
@@ -121,6 +166,17 @@ cgroup_v2_override | "mine" | /mine""#;
 #[test]
 fn every_option_of_exec_is_in_force() {
     walk_program(&exec::Exec(Arc::new(open_isolation())), &json!({"command": "x"}), &[COMMAND, ISOLATION]);
+}
+
+#[test]
+fn a_broken_option_of_the_mock_driver_is_named() {
+    let on_node = |config: &Value| {
+        crate::Driver::validate(&crate::mock::MockDriver, &serde_json::from_value(config.clone()).unwrap())
+            .map_or_else(|error| error.to_string(), |()| "Ok()".to_owned())
+    };
+    let options = accepted("mock_driver", &json!({}), "");
+    assert!(!options.is_empty());
+    options.iter().for_each(|option| break_option("mock_driver", &json!({}), option, &on_node));
 }
 
 #[test]

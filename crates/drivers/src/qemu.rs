@@ -5,39 +5,23 @@ pub mod plugin_config;
 use std::collections::BTreeMap;
 use std::path::{Component, Path};
 
+use driver_options::ConfigError;
+use driver_options::port_map;
+use driver_options::qemu::{ARM_EMULATOR, Config, EMULATOR, EMULATORS, NAME, check_memory, read};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use model::node::DriverInfo;
 use serde_json::Value;
 use supervisor::wire::Launch;
 
-use super::config_reader::{ConfigError, ConfigReader};
 use super::installed::{InstalledProgram, find};
 use super::supervised::{Plan, Program};
-use super::{Abilities, Root, StartFailure, TaskConfig, healthy_info, port_map};
+use super::{Abilities, Root, StartFailure, TaskConfig, healthy_info};
 use plugin_config::Settings;
 
-const NAME: &str = "qemu";
-const EMULATOR: &str = "qemu-system-x86_64";
-const ARM_EMULATOR: &str = "qemu-system-aarch64";
 /// The emulators of which a node needs one. An ARM node seldom has that for x86-64.
 const OFFERED_WITH: &[&str] =
     if cfg!(target_arch = "aarch64") { &[ARM_EMULATOR, EMULATOR] } else { &[EMULATOR] };
-/// The prefix of every emulator's name, so that this driver cannot replace `raw_exec` for arbitrary programs.
-const EMULATORS: &str = "qemu-system-";
-const OPTIONS: &[&str] = &[
-    "image_path",
-    "drive_interface",
-    "accelerator",
-    "graceful_shutdown",
-    "guest_agent",
-    "port_map",
-    "args",
-    "emulator",
-    "machine_type",
-];
-/// Allowed memory of a virtual machine.
-const MEMORY_MB: std::ops::RangeInclusive<i64> = 128..=4_000_000;
 /// Sockets in the task directory for the QEMU monitor and the guest agent.
 const MONITOR: &str = "qemu-monitor.sock";
 const GUEST_AGENT: &str = "qga.sock";
@@ -48,100 +32,52 @@ pub struct Qemu {
     installed: InstalledProgram,
 }
 
-pub(crate) struct Config {
-    emulator: String,
-    machine_type: String,
-    image: String,
-    interface: String,
-    accelerator: String,
-    graceful_shutdown: bool,
-    guest_agent: bool,
-    ports: port_map::PortMap,
-    args: Vec<String>,
+/// The emulator's arguments.
+fn line(config: &Config, task: &TaskConfig) -> Result<Vec<String>, String> {
+    let memory = task.resources.memory_mb;
+    check_memory(memory)?;
+    let name = Path::new(&config.image).file_name().unwrap_or_default().to_string_lossy().into_owned();
+    // Commas separate drive options, so a comma in the name is doubled.
+    let drive = format!("file={},if={}", config.image.replace(',', ",,"), config.interface);
+    let mut line = vec![
+        "-machine".to_owned(),
+        format!("type={},accel={}", config.machine_type, config.accelerator),
+        "-name".to_owned(),
+        name.replace(',', ",,"),
+        "-m".to_owned(),
+        format!("{memory}M"),
+        "-drive".to_owned(),
+        drive,
+        "-nographic".to_owned(),
+    ];
+    let mut add = |parts: &[&str]| line.extend(parts.iter().map(|part| (*part).to_owned()));
+    if config.graceful_shutdown {
+        add(&["-monitor", &format!("unix:{MONITOR},server=on,wait=off")]);
+    }
+    if config.guest_agent {
+        add(&["-chardev", &format!("socket,path={GUEST_AGENT},server=on,wait=off,id=qga0")]);
+        add(&["-device", "virtio-serial"]);
+        add(&["-device", "virtserialport,chardev=qga0,name=org.qemu.guest_agent.0"]);
+    }
+    if !config.ports.is_empty() {
+        add(&["-netdev", &format!("user,id=user.0{}", forwards(config, task)?)]);
+        add(&["-device", "virtio-net,netdev=user.0"]);
+    }
+    line.extend(config.args.iter().cloned());
+    Ok(line)
 }
 
-pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigError> {
-    let reader = ConfigReader::open(NAME, config, OPTIONS, &[])?;
-    let or = |option: &str, usual: &str| -> Result<String, ConfigError> {
-        Ok(Some(reader.text(option)?).filter(|text| !text.is_empty()).unwrap_or_else(|| usual.to_owned()))
-    };
-    let emulator = or("emulator", EMULATOR)?;
-    if emulator.contains('/') {
-        return Err(reader.invalid("emulator", format!("{emulator:?} is not an emulator such as {EMULATOR}")));
+/// Port forwarding rules from the allocation into the guest.
+fn forwards(config: &Config, task: &TaskConfig) -> Result<String, String> {
+    let mut forwards = String::new();
+    for (label, inside) in &config.ports {
+        let port = task.ports.iter().find(|port| port.label == *label);
+        let port = port.ok_or_else(|| format!("port_map: the group's network has no port {label:?}"))?;
+        for protocol in ["udp", "tcp"] {
+            forwards.push_str(&format!(",hostfwd={protocol}::{}-:{inside}", port.value));
+        }
     }
-    let emulator = format!("{EMULATORS}{}", emulator.strip_prefix(EMULATORS).unwrap_or(&emulator));
-    // ARM's emulator knows no PC, and its general machine has no IDE.
-    let is_arm = emulator == ARM_EMULATOR;
-    let machine_type = or("machine_type", if is_arm { "virt" } else { "pc" })?;
-    let interface = or("drive_interface", if machine_type == "virt" { "virtio" } else { "ide" })?;
-    // A comma would begin a further option, which `args_allowlist` does not see.
-    if machine_type.contains(',') {
-        return Err(reader.invalid("machine_type", format!("{machine_type:?} is not a machine such as q35")));
-    }
-    Ok(Config {
-        emulator,
-        machine_type,
-        image: reader.required_text("image_path")?,
-        interface,
-        accelerator: or("accelerator", "tcg")?,
-        graceful_shutdown: reader.flag("graceful_shutdown")?,
-        guest_agent: reader.flag("guest_agent")?,
-        ports: port_map::read(&reader)?,
-        args: reader.texts("args")?,
-    })
-}
-
-impl Config {
-    /// The emulator's arguments.
-    fn line(&self, task: &TaskConfig) -> Result<Vec<String>, String> {
-        let memory = task.resources.memory_mb;
-        if !MEMORY_MB.contains(&memory) {
-            let (least, most) = (MEMORY_MB.start(), MEMORY_MB.end());
-            return Err(format!("a virtual machine needs {least} to {most} MB of memory, not {memory}"));
-        }
-        let name = Path::new(&self.image).file_name().unwrap_or_default().to_string_lossy().into_owned();
-        // Commas separate drive options, so a comma in the name is doubled.
-        let drive = format!("file={},if={}", self.image.replace(',', ",,"), self.interface);
-        let mut line = vec![
-            "-machine".to_owned(),
-            format!("type={},accel={}", self.machine_type, self.accelerator),
-            "-name".to_owned(),
-            name.replace(',', ",,"),
-            "-m".to_owned(),
-            format!("{memory}M"),
-            "-drive".to_owned(),
-            drive,
-            "-nographic".to_owned(),
-        ];
-        let mut add = |parts: &[&str]| line.extend(parts.iter().map(|part| (*part).to_owned()));
-        if self.graceful_shutdown {
-            add(&["-monitor", &format!("unix:{MONITOR},server=on,wait=off")]);
-        }
-        if self.guest_agent {
-            add(&["-chardev", &format!("socket,path={GUEST_AGENT},server=on,wait=off,id=qga0")]);
-            add(&["-device", "virtio-serial"]);
-            add(&["-device", "virtserialport,chardev=qga0,name=org.qemu.guest_agent.0"]);
-        }
-        if !self.ports.is_empty() {
-            add(&["-netdev", &format!("user,id=user.0{}", self.forwards(task)?)]);
-            add(&["-device", "virtio-net,netdev=user.0"]);
-        }
-        line.extend(self.args.iter().cloned());
-        Ok(line)
-    }
-
-    /// Port forwarding rules from the allocation into the guest.
-    fn forwards(&self, task: &TaskConfig) -> Result<String, String> {
-        let mut forwards = String::new();
-        for (label, inside) in &self.ports {
-            let port = task.ports.iter().find(|port| port.label == *label);
-            let port = port.ok_or_else(|| format!("port_map: the group's network has no port {label:?}"))?;
-            for protocol in ["udp", "tcp"] {
-                forwards.push_str(&format!(",hostfwd={protocol}::{}-:{inside}", port.value));
-            }
-        }
-        Ok(forwards)
-    }
+    Ok(forwards)
 }
 
 impl Qemu {
@@ -177,7 +113,7 @@ impl Program for Qemu {
     }
 
     fn abilities(&self) -> Abilities {
-        Abilities { root: Root::Host, mounts: false }
+        Abilities { root: Root::Host, mounts: driver_options::mounts_volumes(NAME) }
     }
 
     fn admit(&self, _user: &str) -> Result<(), String> {
@@ -200,7 +136,7 @@ impl Program for Qemu {
             let why = format!("image_path {:?} is not in the allowed paths", config.image);
             return Err(StartFailure::fatal(why));
         }
-        let args = config.line(task).map_err(StartFailure::fatal)?;
+        let args = line(&config, task).map_err(StartFailure::fatal)?;
         // Use an absolute path, so that a file in the task directory cannot shadow the emulator.
         let emulator = find(&config.emulator).unwrap_or_else(|| Path::new("/usr/bin").join(&config.emulator));
         let launch = Launch {

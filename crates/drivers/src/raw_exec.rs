@@ -5,67 +5,34 @@ pub mod plugin_config;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use driver_options::ConfigError;
+use driver_options::raw_exec::{Config, NAME, read};
 use serde_json::Value;
 use sorting::Inserted;
 use supervisor::cgroups::Cgroups;
 use supervisor::wire::Launch;
 
-use super::config_reader::{ConfigError, ConfigReader};
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig};
 use plugin_config::Settings;
 
-const NAME: &str = "raw_exec";
-const OPTIONS: &[&str] = &[
-    "command",
-    "args",
-    "work_dir",
-    "denied_envvars",
-    "oom_score_adj",
-    "no_cgroups",
-    "cgroup_v1_override",
-    "cgroup_v2_override",
-];
 /// Where control groups are mounted.
 const GROUPS: &str = "/sys/fs/cgroup";
 
 pub struct RawExec(pub Settings);
 
-pub(crate) struct Config {
-    command: String,
-    args: Vec<String>,
-    work_dir: String,
-    /// Patterns of variables that the task does not get.
-    denied_envvars: Vec<String>,
-    oom_score_adj: i64,
-    /// Overrides the task's own cgroups; empty means none at all.
-    groups: Option<Cgroups>,
-}
-
-pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigError> {
-    let reader = ConfigReader::open(NAME, config, OPTIONS, &[])?;
-    Ok(Config {
-        command: reader.required_text("command")?,
-        args: reader.texts("args")?,
-        work_dir: reader.text("work_dir")?,
-        denied_envvars: reader.texts("denied_envvars")?,
-        oom_score_adj: reader.number("oom_score_adj")?,
-        groups: groups(&reader)?,
-    })
-}
-
 /// Reads the job's cgroup overrides for the host's cgroup version (per controller on v1).
 #[expect(clippy::disallowed_methods, reason = "the path is in /sys")]
-fn groups(reader: &ConfigReader) -> Result<Option<Cgroups>, ConfigError> {
+fn groups(config: &Config) -> Option<Cgroups> {
     let below = |mount: &str, path: &str| Path::new(GROUPS).join(mount).join(path.trim_start_matches('/'));
-    let named = reader.map("cgroup_v1_override")?;
+    let named = &config.cgroup_v1_override;
     let mut dirs: Vec<PathBuf> = named.iter().map(|(controller, path)| below(controller, path)).collect();
-    let path = reader.text("cgroup_v2_override")?;
+    let path = &config.cgroup_v2_override;
     if !path.is_empty() {
         let hybrid = Path::new(GROUPS).join("unified").is_dir();
-        dirs.push(below(if hybrid { "unified" } else { "" }, &path));
+        dirs.push(below(if hybrid { "unified" } else { "" }, path));
     }
-    Ok((reader.flag("no_cgroups")? || !dirs.is_empty()).then_some(Cgroups(dirs)))
+    (config.no_cgroups || !dirs.is_empty()).then_some(Cgroups(dirs))
 }
 
 /// Removes denied variables, given as names or as patterns that begin or end with `*`.
@@ -87,7 +54,7 @@ impl Program for RawExec {
     }
 
     fn abilities(&self) -> Abilities {
-        Abilities { root: Root::Host, mounts: false }
+        Abilities { root: Root::Host, mounts: driver_options::mounts_volumes(NAME) }
     }
 
     fn admit(&self, user: &str) -> Result<(), String> {
@@ -103,6 +70,7 @@ impl Program for RawExec {
 
     fn plan(&self, task: &TaskConfig) -> Result<Plan, StartFailure> {
         let config = read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
+        let foreign_groups = groups(&config).or_else(|| self.0.no_cgroups.then(Cgroups::default));
         let work_dir = match config.work_dir.as_str() {
             "" => task.dirs.task.clone(),
             dir => PathBuf::from(dir),
@@ -115,7 +83,6 @@ impl Program for RawExec {
             user: task.user.clone(),
             ..Launch::default()
         };
-        let foreign_groups = config.groups.or_else(|| self.0.no_cgroups.then(Cgroups::default));
         let launch = Launch { oom_score_adj: config.oom_score_adj, ..launch };
         Ok(Plan { launch, foreign_groups, ..Plan::default() })
     }
@@ -148,7 +115,7 @@ mod tests {
 
     #[test]
     fn control_groups_are_the_tasks_own_unless_the_job_says_otherwise() {
-        let groups = |config: Value| read(&serde_json::from_value(config).unwrap()).unwrap().groups;
+        let groups = |config: Value| groups(&read(&serde_json::from_value(config).unwrap()).unwrap());
         assert_eq!(groups(json!({"command": "x"})), None);
         assert_eq!(groups(json!({"command": "x", "no_cgroups": true})), Some(Cgroups::default()));
         let named = groups(json!({"command": "x", "cgroup_v1_override": [{"pids": "a/b"}]}));

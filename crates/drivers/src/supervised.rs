@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use driver_options::ConfigError;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use model::node::DriverInfo;
@@ -20,7 +21,6 @@ use serde_json::Value;
 use supervisor::cgroups::{Cgroups, Limits};
 use supervisor::wire::{Launch, LogSpec, RootSpec, Spec};
 
-use super::config_reader::ConfigError;
 use super::{
     Abilities, Dns, Driver, ExecCommand, HandleError, Progress, Recovered, Root, StartFailure, TaskConfig,
     TaskHandle, TaskNetwork, healthy_info, report,

@@ -6,6 +6,8 @@ use strsim::osa_distance;
 /// letters is one edit, and case does not count. The first of equally close names wins.
 pub fn closest<'a>(typed: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let (typed, edits_max) = (typed.to_lowercase(), typed.chars().count() / 3);
-    let distances = names.into_iter().map(|name| (osa_distance(&typed, &name.to_lowercase()), name));
+    let length = typed.chars().count();
+    let candidates = names.into_iter().filter(|name| name.chars().count().abs_diff(length) <= edits_max);
+    let distances = candidates.map(|name| (osa_distance(&typed, &name.to_lowercase()), name));
     distances.filter(|(edits, _)| *edits <= edits_max).min_by_key(|(edits, _)| *edits).map(|(_, name)| name)
 }

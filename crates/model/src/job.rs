@@ -20,6 +20,7 @@ mod index_conflict;
 mod keyword;
 pub mod limits;
 mod mesh;
+pub mod mistake;
 pub mod multiregion;
 pub mod network;
 mod origin;

@@ -163,6 +163,14 @@ const fn variadic(
 }
 
 impl Function {
+    /// The error for a call with so many arguments, if there is one.
+    pub(crate) fn wrong_count(&self, count: usize) -> Option<String> {
+        let (name, want, least) =
+            (self.name, self.fixed.len(), if self.more.is_some() { "at least " } else { "" });
+        (count < want || (count > want && self.more.is_none()))
+            .then(|| format!("wrong number of args for {name}: want {least}{want} got {count}"))
+    }
+
     /// The type of the parameter at this position.
     pub(crate) fn kind(&self, at: usize) -> Kind {
         self.fixed.get(at).copied().or(self.more).unwrap_or(Kind::Any)

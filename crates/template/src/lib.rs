@@ -6,6 +6,8 @@
 //! Parsing and one render share a budget of bytes and steps; see `docs/internals/templates.md`.
 
 mod buffer;
+mod calls;
+pub mod env_file;
 mod format;
 mod function;
 mod limits;
@@ -23,6 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use gotext::budget::{self, Amount};
 use thiserror::Error;
 
+pub use calls::Call;
 use function::RenderContext;
 pub use function::extra_file::ExtraFile;
 pub use message::shown as redacted;
@@ -52,6 +55,17 @@ pub enum TemplateError {
         at: String,
         problem: String,
     },
+}
+
+impl TemplateError {
+    /// The function that was probably meant, if the error is about an unknown one.
+    pub fn similar_function(&self) -> Option<&'static str> {
+        let TemplateError::Syntax { problem, .. } = self else { return None };
+        let name = problem.strip_prefix("function \"")?.strip_suffix("\" not defined")?;
+        let mut known = function::FUNCTIONS.keys().copied();
+        gotext::spelling::closest(name, known.clone())
+            .or_else(|| known.find(|known| known.strip_prefix("sprig_") == Some(name)))
+    }
 }
 
 /// A template, ready to be rendered.
@@ -201,6 +215,14 @@ pub fn render(template: &str, data: &serde_json::Value, name: &str) -> Result<St
     let template = Template::read(template, ("{{", "}}"), &function::is_builtin)?;
     let text = template.run(Value::from_answer(data, name), false, &mut context(None, "", ""))?;
     Ok(String::from_utf8_lossy(&text).into_owned())
+}
+
+/// The parts of `path@namespace.region`, of which the last two may be empty. `None` for a text of another form.
+pub fn split_variable_name(written: &str) -> Option<(&str, &str, &str)> {
+    let (path, place) = written.split_once('@').unwrap_or((written, ""));
+    let (namespace, region) = place.split_once('.').unwrap_or((place, ""));
+    (!path.contains(char::is_whitespace) && !place.contains('@'))
+        .then(|| (path.trim_matches('/'), namespace, region))
 }
 
 fn delimiters<'a>(left: &'a str, right: &'a str) -> (&'a str, &'a str) {

@@ -4,12 +4,14 @@
 //! itself are in `model::job::validate` and are called from here. Sentinel policies come last; see `policies`.
 
 pub(crate) mod agent_keys;
+mod review;
 pub(crate) mod services;
 pub(crate) mod stopping;
 
 use acl::{Capability, Right, Scope};
 use api::jobs::RegisterRequest;
 use gotext::budget::{self, Amount};
+use model::job::mistake::{Mistake, texts};
 use model::job::submission::human_size;
 use model::job::validate::Faults;
 use model::job::warnings::warnings_text;
@@ -36,6 +38,7 @@ pub(super) struct Registration {
     pub(super) submission: Option<Box<JobSubmission>>,
     pub(super) eval_priority: i64,
     pub(super) warnings: String,
+    pub(super) mistakes: Vec<Mistake>,
 }
 
 impl Jobs<'_> {
@@ -59,6 +62,7 @@ impl Jobs<'_> {
         if job.dispatched {
             return Err(ApiError::Refused("job can't be submitted with 'Dispatched' set".into()));
         }
+        let dropped = job.dropped_keys();
         let body_namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
         let mut job = self.canonicalize(caller, job, namespace.or(body_namespace))?;
         if job.kind == JobType::System && job.task_groups.iter().any(|group| group.scaling.is_some()) {
@@ -85,7 +89,9 @@ impl Jobs<'_> {
             .await?;
         let (submission, too_large) =
             limit_submission(request.submission, self.app.options.limits.source_max);
-        let mut warnings = [own_warnings, failed].concat();
+        let mistakes = self.mistakes(caller, &job, dropped);
+        let mut warnings =
+            [texts(&mistakes), own_warnings, failed, self.retry_warning(caller, &job)].concat();
         warnings.extend(too_large);
         warnings.extend(self.dependency_warnings(caller, &job));
         warnings.extend(self.keeps_the_broken(&job));
@@ -94,7 +100,14 @@ impl Jobs<'_> {
             warnings.extend(self.region_warnings(&job));
         }
         let eval_priority = if request.eval_priority == 0 { job.priority } else { request.eval_priority };
-        Ok(Registration { job, based_on, submission, eval_priority, warnings: warnings_text(&warnings) })
+        Ok(Registration {
+            job,
+            based_on,
+            submission,
+            eval_priority,
+            warnings: warnings_text(&warnings),
+            mistakes,
+        })
     }
 
     /// What the request takes over from the job's current version.
@@ -200,7 +213,7 @@ impl Jobs<'_> {
         caller: &Caller,
         job: Option<api::job::Job>,
         namespace: Option<&str>,
-    ) -> Result<(Faults, Vec<String>), ApiError> {
+    ) -> Result<(Faults, Vec<String>, Vec<Mistake>), ApiError> {
         let job = require_job(job)?;
         let asked = namespace_or_default(namespace).to_owned();
         if job.namespace.as_deref() == Some("") {
@@ -209,10 +222,10 @@ impl Jobs<'_> {
         }
         caller.require(Right::In(job.namespace.as_deref().unwrap_or(&asked), &[Capability::ReadJob]))?;
         let region_is_empty = job.region.as_deref() == Some("");
-        let named = job.namespace.is_some();
+        let (named, dropped) = (job.namespace.is_some(), job.dropped_keys());
         let mut job = match self.app.options.limits.with_priority(job).into_model() {
             Ok(job) => job,
-            Err(faults) => return Ok((faults, Vec::new())),
+            Err(faults) => return Ok((faults, Vec::new(), Vec::new())),
         };
         if !named {
             job.namespace = asked;
@@ -226,9 +239,11 @@ impl Jobs<'_> {
         }
         let lines = self.faults(caller, &job);
         // The patterns of an invalid job may take any time to compile.
-        let warnings =
-            if lines.is_empty() { self.warnings(&job) } else { job.warnings(self.oversubscribes()) };
-        Ok((Faults::from_lines(lines), warnings))
+        if !lines.is_empty() {
+            return Ok((Faults::from_lines(lines), job.warnings(self.oversubscribes()), Vec::new()));
+        }
+        let mistakes = self.mistakes(caller, &job, dropped);
+        Ok((Faults::default(), [texts(&mistakes), self.warnings(&job)].concat(), mistakes))
     }
 
     /// Fills in defaults, scaled counts, and a multiregion job's values for this region. `namespace` overrides the
@@ -298,9 +313,6 @@ impl Jobs<'_> {
         lines.extend(services::faults(job));
         let stored = if is_user { self.app.state().job(&job.key()).cloned() } else { None };
         lines.extend(job.missing_braces(stored.as_deref()));
-        if stored.is_none() {
-            lines.extend(crate::job_ids::fault(&job.id));
-        }
         // The cycle shows other jobs. `apply` refuses it for every caller.
         if caller.may_read(&[Source::Jobs(job.namespace.clone())]) {
             lines.extend(self.app.state().dependency_cycle(job));
@@ -332,6 +344,7 @@ impl Jobs<'_> {
         let mut warnings = job.warnings(self.oversubscribes());
         warnings.extend(former_version_warning(job, runtime::COMPAT_VERSION));
         warnings.extend(api::ingress::warnings(job));
+        warnings.extend(crate::job_ids::warning(&job.id));
         warnings.extend(services::warnings(job, self.app.mesh().is_consuls()));
         warnings.extend(stopping::cut_timeouts(&self.app.state(), job));
         warnings

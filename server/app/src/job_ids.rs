@@ -24,10 +24,11 @@ pub const JOB_ROUTES: [&str; 20] = [
     "versions",
 ];
 
-/// Why a new job cannot have this id.
-pub(crate) fn fault(id: &str) -> Option<String> {
+pub(crate) fn warning(id: &str) -> Option<String> {
     if id.split('/').any(|part| matches!(part, "." | "..")) {
-        return Some(format!("Job ID {id:?} has a part \".\" or \"..\", which clients remove from a path"));
+        return Some(format!(
+            "Job ID {id:?} has a part \".\" or \"..\", which many clients remove from a path"
+        ));
     }
     let takes = |route: &&&str| {
         let before = id.strip_suffix(**route).and_then(|rest| rest.strip_suffix('/'));
@@ -35,6 +36,6 @@ pub(crate) fn fault(id: &str) -> Option<String> {
     };
     let route = JOB_ROUTES.iter().find(takes)?;
     Some(format!(
-        "Job ID {id:?} ends with \"/{route}\", which the API takes for a route; choose another last part"
+        "Job ID {id:?} ends with \"/{route}\", which the API takes for a route unless a client escapes the slash"
     ))
 }

@@ -24,6 +24,8 @@ pub struct JobWriteResult {
     pub eval_id: EvalId,
     pub job_modify_index: u64,
     pub warnings: String,
+    #[serde(default)]
+    pub mistakes: Vec<model::job::mistake::Mistake>,
 }
 
 impl JobWriteResult {
@@ -47,7 +49,7 @@ impl Jobs<'_> {
             let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
             let may_repeat = enforce_index.is_none() && !self.preserved_by(&request).is_nothing();
             let again = may_repeat.then(|| request.clone());
-            let Registration { job, based_on, submission, eval_priority, warnings } =
+            let Registration { job, based_on, submission, eval_priority, warnings, mistakes } =
                 self.admit_registration(caller, request, path_id, namespace).await?;
             self.app.require_level_for(&job).await?;
             let key = job.key();
@@ -71,7 +73,12 @@ impl Jobs<'_> {
                 )
             );
             match again.filter(|_| has_changed) {
-                None => return written(committed.index, committed.outcome, warnings),
+                None => {
+                    return Ok(JobWriteResult {
+                        mistakes,
+                        ..written(committed.index, committed.outcome, warnings)?
+                    });
+                }
                 Some(again) if tries_left > 1 => (request, tries_left) = (again, tries_left - 1),
                 Some(_) => {
                     return Err(ApiError::Refused(format!(
@@ -109,6 +116,7 @@ impl Jobs<'_> {
                 eval_id: EvalId::NIL,
                 job_modify_index: 0,
                 warnings: String::new(),
+                mistakes: Vec::new(),
             });
         }
         let written = written(committed.index, committed.outcome, String::new())?;
@@ -139,7 +147,7 @@ impl Jobs<'_> {
 pub(super) fn written(index: u64, outcome: Outcome, warnings: String) -> Result<JobWriteResult, ApiError> {
     match outcome {
         Outcome::Job { job_modify_index, eval_id, .. } => {
-            Ok(JobWriteResult { index, eval_id, job_modify_index, warnings })
+            Ok(JobWriteResult { index, eval_id, job_modify_index, warnings, mistakes: Vec::new() })
         }
         Outcome::Refused(refusal) => Err(refusal.into()),
         other => Err(ApiError::Internal(format!("unexpected outcome of a job write: {other:?}"))),

@@ -6,8 +6,10 @@ use std::time::{Duration, Instant};
 use acl::Capability;
 use api::evaluations::Annotations;
 use api::plan::{PlanRequest, PlanResponse, annotate};
+use model::job::mistake::{Mistake, texts};
 use model::job::warnings::warnings_text;
 use model::{Allocation, Evaluation, Job, Trigger};
+use scheduler::reconcile::in_place_update::replaced_tasks;
 use scheduler::{Context, Decision, process};
 use sorting::Inserted;
 use state::State;
@@ -66,14 +68,20 @@ impl Jobs<'_> {
         request: PlanRequest,
         namespace: Option<&str>,
     ) -> Result<(PlanResponse, Option<Held>), ApiError> {
-        let mut job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
+        let asked = require_job(request.job)?;
+        let dropped = asked.dropped_keys();
+        let mut job = self.admit_dry_run(caller, asked, namespace)?;
         job.forced_ns = self.forced_time(&job, request.force);
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
         crate::admission::services::may_take_names(self.app, caller, &job)?;
         let failed = self.app.policies().judge_plan(caller, &job, request.policy_override).await?;
+        let mistakes = self.mistakes(caller, &job, dropped);
         let warnings = [
+            texts(&mistakes),
             self.warnings(&job),
             failed,
+            self.retry_warning(caller, &job),
+            self.keeps_the_broken(&job),
             self.dependency_warnings(caller, &job),
             self.app.mesh().upstream_warnings(caller, &job),
             self.region_warnings(&job),
@@ -88,8 +96,10 @@ impl Jobs<'_> {
         let size = groups * GROUP_BYTES + allocs_of(&job, state.nodes().count()) * PLACEMENT_BYTES;
         let memory =
             (size > SMALL).then(|| self.app.answer_memory.reserve(&caller.team(), size)).transpose()?;
-        turn.run(move || Ok((plan(state, &caller, &job, eval, &context, request.diff, warnings)?, memory)))
-            .await
+        turn.run(move || {
+            Ok((plan(state, &caller, &job, eval, &context, request.diff, (warnings, mistakes))?, memory))
+        })
+        .await
     }
 }
 
@@ -101,7 +111,7 @@ fn plan(
     eval: Evaluation,
     context: &Context,
     with_diff: bool,
-    mut warnings: Vec<String>,
+    (mut warnings, mistakes): (Vec<String>, Vec<Mistake>),
 ) -> Result<PlanResponse, ApiError> {
     let (existing, now_ns) = (state.job(&job.key()).cloned(), context.now_ns);
     let next_launch = next_launch(&state, job, now_ns);
@@ -121,7 +131,7 @@ fn plan(
     let updates = decision.eval.plan_annotations.clone().unwrap_or_default();
     let mut diff = with_diff.then(|| api::diff::job(existing.as_deref(), job));
     if let Some(diff) = &mut diff {
-        annotate(diff, &updates);
+        annotate(diff, &updates, &existing.iter().flat_map(|old| replaced(old, job)).inserted());
     }
     let failed = Some(&decision.eval.failed_tg_allocs).filter(|failed| !failed.is_empty());
     let index = existing.map_or(0, |job| job.job_modify_index);
@@ -132,7 +142,12 @@ fn plan(
         .collect();
     let hidden_preemptions = (victims - preempted.len()) as u64;
     let preempted_allocs = Some(preempted).filter(|allocs| !allocs.is_empty());
+    let stopped = decision.plan.stops.iter().filter_map(|stop| state.alloc(stop.alloc_id));
+    let running = stopped.filter(|alloc| alloc.client_status == model::ClientStatus::Running);
+    let will_fail = !job.stop && mistakes.iter().any(|mistake| mistake.is_fatal);
     Ok(PlanResponse {
+        stopped_in_vain: if will_fail { running.count() as u64 } else { 0 },
+        mistakes,
         annotations: Some(Annotations { hidden_preemptions, preempted_allocs, ..(&updates).into() }),
         created_evals: decision.blocked.as_ref().map(|blocked| vec![blocked.into()]),
         diff,
@@ -147,5 +162,13 @@ fn plan(
         left_regions: Vec::new(),
         next_periodic_launch: next_launch,
         warnings: warnings_text(&warnings),
+    })
+}
+
+/// The group and the name of each task whose change replaces allocations.
+fn replaced<'a>(old: &'a Job, new: &'a Job) -> impl Iterator<Item = (&'a str, &'a str)> {
+    let pairs = old.task_groups.iter().filter_map(|before| Some((before, new.group(&before.name)?)));
+    pairs.flat_map(|(before, after)| {
+        replaced_tasks(old, before, new, after).map(|task| (before.name.as_str(), task.name.as_str()))
     })
 }

@@ -76,6 +76,7 @@ impl Jobs<'_> {
         drop(job);
         let written = self.operate_job(self.scaling_operation(scaling)).await?;
         Ok(JobWriteResult {
+            mistakes: Vec::new(),
             warnings: warnings_text(&[warnings, self.hold_warnings(caller, &key)].concat()),
             ..written
         })

@@ -24,6 +24,7 @@ pub(crate) fn play(input: &str, meter: &mut Meter) -> Played {
     let (faults, of_consul) = meter.stage("validate", || (job.validate(), job.needs_consul()));
     meter.stage("warn", || job.warnings(false));
     faults.map_err(|faults| faults.to_string()).and(refuse(of_consul))?;
+    meter.stage("review", || (mistakes::review(&job).mistakes, asked.dropped_keys()));
     if !state::State::default().has_node_pool(&job.node_pool) {
         return Err("nonexistent node pool".to_owned());
     }

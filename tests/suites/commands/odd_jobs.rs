@@ -44,12 +44,14 @@ fn a_preserved_count_is_brought_within_the_new_limits() {
 }
 
 #[test]
-fn an_id_that_a_path_cannot_address_is_refused() {
+fn an_id_that_a_path_cannot_address_gets_a_warning_and_can_be_stopped() {
     let agent = Agent::with_node(&["-dev"], "");
     for id in ["billing/summary", "a/periodic/force", "a/versions/b/tag", "..", "a/./b"] {
         agent.file("job.json", &job(id, "batch", "true", ""));
-        let refusal = agent.run(&["job", "run", "-detach", "-json", "job.json"]).failed(1);
-        assert!(refusal.contains(&format!("Job ID {id:?}")), "{refusal}");
+        let said = agent.run(&["job", "run", "-detach", "-json", "job.json"]).ok();
+        assert!(said.contains(&format!("Job ID {id:?}")), "{said}");
+        agent.run(&["job", "stop", "-detach", "-purge", id]).ok();
+        assert_eq!(agent.get("/v1/jobs"), json!([]), "{id}");
     }
     agent.submit(&job("summary/tag", "batch", "true", ""));
 }

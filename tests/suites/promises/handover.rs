@@ -36,6 +36,7 @@ async fn a_task_hands_over_once_before_each_signal() {
     site.cluster.spawn(1).unwrap();
     site.until("db", "its end", |seen| seen.count("complete") == 1).await;
     assert_eq!(site.words("steps"), ["client1", "done", "signal"]);
+    site.prints(&format!("alloc fs {id} alloc/logs/t.pre_stop.log"), 0, "heard").await;
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use crate::flags;
 use transport::ClientTls;
 
 /// Used when neither `-address` nor `NOMAD_ADDR` is set.
-const DEFAULT_ADDRESS: &str = "http://127.0.0.1:4646";
+pub(crate) const DEFAULT_ADDRESS: &str = "http://127.0.0.1:4646";
 
 flags! {
     #[derive(Debug, Clone, Default, PartialEq, Eq)]

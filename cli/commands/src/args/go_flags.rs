@@ -64,7 +64,11 @@ pub(super) fn split(found: &Found<'_>) -> Result<Line, Refusal> {
                 return Err(Refusal::help(help::text(found), 0));
             }
             let mut refusal = refuse(format!("flag provided but not defined: -{name}"));
-            refusal.stderr.extend(suggest::flag(found.command, name).map(|question| question + "\n"));
+            refusal.stderr.extend(
+                suggest::foreign_flag(found.command, name)
+                    .or_else(|| suggest::flag(found.command, name))
+                    .map(|question| question + "\n"),
+            );
             return Err(refusal);
         };
         let value = if flag.is_switch() {

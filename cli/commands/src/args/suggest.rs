@@ -8,8 +8,40 @@ use strsim::osa_distance;
 /// More commands than this are no help as a suggestion.
 const COMMANDS_MAX: usize = 3;
 
+/// The words of other tools, and the subcommand of `job` that does the same.
+const HABITS: [(&[&str], &str); 6] = [
+    (&["apply", "create", "deploy", "submit", "up", "update"], "run"),
+    (&["describe", "get", "ps"], "status"),
+    (&["rollback", "undo"], "revert"),
+    (&["delete", "destroy", "down", "kill", "remove", "rm"], "stop"),
+    (&["diff"], "plan"),
+    (&["lint"], "validate"),
+];
+
 /// The question for a word that names no command of `group`; `None` if nothing resembles it.
 pub(super) fn command(root: &Command, group: &Found<'_>, word: &str) -> Option<String> {
+    let habit = HABITS.iter().find(|(words, _)| words.contains(&word));
+    match (group.path.as_slice(), habit, word) {
+        ([] | ["job"], Some((_, name)), _) | (["deployment"], Some((_, name @ "revert")), _) => {
+            return Some(format!("Did you mean \"{PROGRAM} job {name}\"?"));
+        }
+        ([], _, "secret" | "secrets") | (["var"], _, "set" | "add" | "create") => {
+            return Some(format!("Did you mean \"{PROGRAM} var put\"?"));
+        }
+        (["var"], Some((_, "stop")), _) => return Some(format!("Did you mean \"{PROGRAM} var purge\"?")),
+        ([] | ["job"], _, "build" | "image" | "images" | "pull" | "push") => {
+            return Some("Use docker for images. A node pulls those that its tasks name.".to_owned());
+        }
+        ([], _, "compose" | "stack") => {
+            return Some(format!(
+                "Did you mean \"{PROGRAM} job run\", with a file from \"{PROGRAM} job init\"?"
+            ));
+        }
+        ([], _, "ls" | "list") => return Some(format!("Did you mean \"{PROGRAM} job status\"?")),
+        ([], _, "stats") => return Some(format!("Did you mean \"{PROGRAM} top\"?")),
+        ([] | ["alloc"], _, "cp") => return Some(format!("Did you mean \"{PROGRAM} alloc fs\"?")),
+        _ => {}
+    }
     let names = group.subcommand_names();
     let names = || names.iter().map(String::as_str);
     let in_group = |name: &str| vec![format!("{} {name}", group.full_name())];
@@ -35,6 +67,37 @@ pub(super) fn flag(command: &Command, name: &str) -> Option<String> {
     let names: Vec<String> = help::flags(command.flags).iter().map(|flag| flag.name()).collect();
     let meant = closest(name, names.iter().map(String::as_str))?;
     Some(format!("Did you mean -{meant}?"))
+}
+
+/// What stands for a flag of Docker's or of kubectl's.
+pub(super) fn foreign_flag(command: &Command, name: &str) -> Option<String> {
+    let has = |wanted: &str| help::flags(command.flags).iter().any(|flag| flag.name() == wanted);
+    let same = [
+        ("d", "detach"),
+        ("follow", "f"),
+        ("n", "namespace"),
+        ("y", "yes"),
+        ("rm", "purge"),
+        ("H", "address"),
+        ("o", "json"),
+        ("format", "t"),
+    ];
+    if let Some((_, meant)) = same.iter().find(|(given, meant)| *given == name && has(meant)) {
+        return Some(format!("Did you mean -{meant}?"));
+    }
+    let advice = match name {
+        "a" | "all" if command.name == "status" => "The list has the stopped jobs too, without a flag.",
+        _ if !has("var-file") => return None,
+        "f" | "file" => "Give the job file without a flag.",
+        "e" | "env" | "env-file" => {
+            "A task's environment is in its env block. -var and -var-file set the file's variables."
+        }
+        "p" | "v" | "name" | "rm" | "it" | "restart" | "network" | "scale" | "build" => {
+            "A container's settings are in the job file. \"drover job init\" writes an example."
+        }
+        _ => return None,
+    };
+    Some(advice.to_owned())
 }
 
 /// The full names of all commands below `command` that are called `word`.

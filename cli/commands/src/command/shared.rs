@@ -1,6 +1,7 @@
 //! Code that commands of several groups use: decoding responses, `-json` and `-t` output, usage errors.
 
 pub(super) mod alloc_target;
+pub(super) mod connection_advice;
 pub(super) mod exec;
 pub(super) mod hint;
 pub mod job_file;

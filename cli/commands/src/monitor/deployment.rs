@@ -14,8 +14,6 @@ use std::time::Duration;
 const PAUSE: Duration = Duration::from_millis(500);
 /// The servers are asked for failing tasks at every so many polls, because the answer costs them more than the rest.
 const POLLS_PER_EXPLANATION: usize = 4;
-/// Number of failing allocations to show at once.
-const FAILURES_MAX: usize = 3;
 const SPINNER: [&str; 10] = ["⠋", "⠙", "⠹", "⠸", "⠼", "⠴", "⠦", "⠧", "⠇", "⠏"];
 
 /// Number of polls for the rollback deployment.
@@ -60,7 +58,7 @@ async fn until_ended(
     verbose: bool,
 ) -> Result<Deployment, Failure> {
     let mut screen = Screen::new(console);
-    let mut polls = 0;
+    let (mut polls, mut troubles) = (0, super::troubles::Troubles::default());
     loop {
         let failed = |e: &_| Failure::because("Error fetching deployment", e);
         let path = format!("/v1/deployment/{id}");
@@ -92,10 +90,7 @@ async fn until_ended(
         );
         polls += 1;
         if deployment.status == DeploymentStatus::Failed || (!ended && polls % POLLS_PER_EXPLANATION == 0) {
-            let own = client.in_namespace(&deployment.namespace);
-            let failures = reasons::failures(&own, &deployment.job_id, deployment.job_version).await;
-            let lines = failures.iter().take(FAILURES_MAX).map(|one| view::explain::failure(one, verbose));
-            screen.report(lines.collect(), now_ns);
+            screen.report(&troubles.news(client, &deployment, verbose).await, now_ns);
         }
         screen.show(&deployment, &block, ended, now_ns);
         if ended {
@@ -109,8 +104,6 @@ async fn until_ended(
 struct Screen {
     console: Console,
     shown: String,
-    /// The lines on failing tasks that were reported last.
-    failures: Vec<String>,
     /// Height of the previous frame in lines.
     height: usize,
     turn: usize,
@@ -118,13 +111,12 @@ struct Screen {
 
 impl Screen {
     fn new(console: Console) -> Screen {
-        Screen { console, shown: String::new(), failures: Vec::new(), height: 0, turn: 0 }
+        Screen { console, shown: String::new(), height: 0, turn: 0 }
     }
 
-    /// Prints the lines that are new. On a terminal they take the frame's place, and the next frame follows them.
-    fn report(&mut self, failures: Vec<String>, now_ns: i64) {
-        let before = std::mem::replace(&mut self.failures, failures);
-        for line in self.failures.iter().filter(|line| !before.contains(line)) {
+    /// On a terminal the lines take the frame's place, and the next frame follows them.
+    fn report(&mut self, lines: &[String], now_ns: i64) {
+        for line in lines.iter().flat_map(|text| text.lines()) {
             let erase = erase(std::mem::take(&mut self.height));
             self.console.raw_line(erase + &output::monitor_line(now_ns, false, line));
         }

@@ -6,7 +6,6 @@ use serde_json::Value;
 use super::verdict::{Finding, Verdict};
 use super::{AT_ONCE, failed, string};
 use crate::cluster::Cluster;
-use crate::obstacles::DRIVERS;
 use commands::http::path_segment;
 
 /// Returns each node that could be read.
@@ -59,7 +58,8 @@ fn findings(node: &Value) -> Vec<Finding> {
         found.push(Finding::differs(text.to_owned()));
     }
     let drivers = node["Drivers"].as_object().into_iter().flatten();
-    let foreign = drivers.filter(|(name, one)| one["Detected"] == true && !DRIVERS.contains(&name.as_str()));
+    let foreign = drivers
+        .filter(|(name, one)| one["Detected"] == true && !driver_options::DRIVERS.contains(&name.as_str()));
     // Each job that uses such a driver is an obstacle of its own.
     found.extend(foreign.map(|(name, _)| {
         Finding::differs(format!("Drover has no driver {name:?} and loads no plugins; no new job can use it"))

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use mistakes::references::named;
 use sorting::SliceOrder;
 
-use crate::task::interpolate::{Variables, named};
+use crate::task::interpolate::Variables;
 
 /// A value that still needs interpolation, and the variables that will hold it.
 pub(super) struct Waiting<'a> {

@@ -10,13 +10,13 @@ use crate::clock::now_ns;
 use crate::task::interpolate::{Budget, OverBudget};
 use crate::task::scope::Scope;
 use crate::task::services::{Up, active_services};
-use crate::task::{event, schedule, unsupported_blocks};
+use crate::task::{event, schedule};
 
 /// Validates the task and returns its driver.
 pub(super) fn driver(preparation: &Preparation) -> Result<Arc<dyn Driver>, HookFailure> {
     let task = &preparation.site.task;
     let refuse = |why: &str| HookFailure::permanent(event::failed_validation(now_ns(), why));
-    if let Some(why) = unsupported_blocks::refusal(task).or_else(|| schedule::refusal(task)) {
+    if let Some(why) = mistakes::secrets::refusal(task).or_else(|| schedule::refusal(task)) {
         return Err(refuse(&why));
     }
     let driver = preparation.context.drivers.get(&task.driver);

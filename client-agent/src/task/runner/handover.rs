@@ -1,17 +1,23 @@
 //! Runs a task's `pre_stop` command, between its delays and its kill signal.
 
+use std::fs::File;
 use std::mem::ManuallyDrop;
+use std::sync::Arc;
 use std::time::Duration;
 
-use drivers::{ExecCommand, Streams, TaskHandle};
+use drivers::{ExecCommand, Streams, TaskConfig, TaskHandle};
 use model::{EventKind, go_duration};
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::{RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
 use crate::task::event;
 use crate::task::interpolate::Budget;
 use crate::task::scope::Scope;
+
+/// How much of the output of one run stays.
+const OUTPUT_BYTES_MAX: u64 = 1 << 20;
+const DISK_PATIENCE: Duration = Duration::from_secs(1);
 
 /// A command under way. It returns how it has ended, in words.
 pub(crate) type Handover = tokio::task::JoinHandle<String>;
@@ -43,9 +49,13 @@ impl TaskRunner {
                     .command(&inputs.node, &block.command, &block.args);
                 let late = format!("was killed after {}", go_duration::format(limit_ns));
                 runtime::task::spawn(async move {
+                    let name = format!("{}.pre_stop.log", task.task);
+                    let output =
+                        timeout(DISK_PATIENCE, open_output(&task, name.clone())).await.ok().flatten();
+                    let streams = Streams::Detached(output.clone());
                     let start = async {
                         driver
-                            .exec(task, ExecCommand { command: command?, streams: Streams::None })
+                            .exec(task, ExecCommand { command: command?, streams })
                             .await
                             .map_err(|error| error.0)
                     };
@@ -57,7 +67,12 @@ impl TaskRunner {
                     };
                     let ended = timeout_at(until, process.child.wait()).await;
                     drop(ManuallyDrop::into_inner(process));
-                    ended.map_or(late, |code| format!("has ended with exit code {code}"))
+                    let how = ended.map_or(late, |code| format!("has ended with exit code {code}"));
+                    if close_output(output).await {
+                        format!("{how}; its output is in alloc/logs/{name}")
+                    } else {
+                        how
+                    }
                 })
             }
         };
@@ -77,4 +92,24 @@ impl TaskRunner {
         self.end_process(handle).await;
         Ok(())
     }
+}
+
+/// Empties the file of the last run. The output is not in an event, because the servers would store it.
+async fn open_output(task: &TaskConfig, name: String) -> Option<Arc<File>> {
+    let alloc = (!task.log_config.disabled).then(|| task.dirs.alloc.clone())?;
+    let open = move || {
+        let file = alloc.open_fixed("alloc/logs")?.append(name)?;
+        file.set_len(0).map(|()| Arc::new(file))
+    };
+    runtime::task::spawn_blocking(open).await.ok()?.ok()
+}
+
+/// Returns true if the command has written anything. A disk that hangs does not hold up the task's signal.
+async fn close_output(output: Option<Arc<File>>) -> bool {
+    let cut = runtime::task::spawn_blocking(move || {
+        let (length, file) = (output.as_ref()?.metadata().ok()?.len(), output?);
+        let _ = file.set_len(length.min(OUTPUT_BYTES_MAX));
+        Some(length > 0)
+    });
+    matches!(timeout(DISK_PATIENCE, cut).await, Ok(Ok(Some(true))))
 }

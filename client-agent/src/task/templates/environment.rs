@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use model::job::Template;
+use template::env_file;
 
-use super::env_file;
 use super::site::Site;
 
 /// Linux gives a new process no more than this by default.

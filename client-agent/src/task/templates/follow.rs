@@ -357,6 +357,7 @@ impl Templates {
                 .map_err(|why| Fault::Permanent(format!("Template failed: {why}")))?;
             // Render again at once if another task has already fetched the missing data.
             if outcome.missing.is_empty() || self.subscription.told().len() <= known {
+                self.subscription.name_denied(&mut outcome.missing, &self.site.region);
                 self.missing.insert(at, outcome.missing.clone());
                 return Ok(outcome);
             }

@@ -153,9 +153,7 @@ pub(crate) enum Fault {
 
 /// The template's text, and its name in messages.
 fn text(template: &Template, site: &Site, tree: &Dir) -> Result<(String, String), String> {
-    if !template.source_path.is_empty() && !template.embedded_tmpl.is_empty() {
-        return Err("template: cannot specify both 'source' and 'contents'".to_owned());
-    }
+    mistakes::templates::has_one_text(template)?;
     if template.source_path.is_empty() {
         return Ok(("(dynamic)".to_owned(), template.embedded_tmpl.clone()));
     }

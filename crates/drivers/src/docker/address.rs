@@ -1,8 +1,8 @@
 //! The address of a running container, for its services and checks. Pure.
 
 use bollard::models::ContainerInspectResponse;
+use driver_options::docker::Options;
 
-use super::task_options::Options;
 use crate::TaskAddress;
 
 /// `None` for a container on the machine's network or in that of another container.
@@ -37,7 +37,7 @@ mod tests {
                 "NetworkSettings": {"Networks": {name: {"IPAddress": v4, "GlobalIPv6Address": v6}}},
             });
             let config = json!({"image": "box", "advertise_ipv6_address": advertise_ipv6});
-            let options = super::super::task_options::read(&serde_json::from_value(config).unwrap()).unwrap();
+            let options = driver_options::docker::read(&serde_json::from_value(config).unwrap()).unwrap();
             of(&serde_json::from_value(found).unwrap(), &options).map(|found| (found.ip, found.advertise))
         };
         assert_eq!(address("default", "192.0.2.2", "fd00::2", false), Some(("192.0.2.2".into(), false)));

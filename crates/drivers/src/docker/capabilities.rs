@@ -1,9 +1,10 @@
 //! Computes a container's capabilities from Docker's defaults, `allow_caps`, `cap_add` and `cap_drop`.
 
+use driver_options::ConfigReader;
+use driver_options::capabilities::{CapabilityRequest, DEFAULT_CAPABILITIES};
+
 use super::create_request::{ContainerError, refused};
 use super::plugin_config::Settings;
-use crate::capabilities::{CapabilityRequest, DEFAULT_CAPABILITIES};
-use crate::config_reader::ConfigReader;
 
 /// The capability lists sent to the engine.
 pub(super) struct Capabilities {

@@ -7,19 +7,18 @@ use bollard::models::{
     ContainerCreateBody, DeviceMapping, HealthConfig, HostConfig, HostConfigCgroupnsModeEnum,
     ResourcesUlimits, RestartPolicy, RestartPolicyNameEnum,
 };
+use driver_options::docker::Options;
+use driver_options::port_map;
+use driver_options::{ConfigError, ConfigReader};
 
 use super::plugin_config::Settings;
-use super::task_options::Options;
 use super::{capabilities, labels, log_driver, mounts, names, ports, seccomp};
-use crate::config_reader::{ConfigError, ConfigReader};
 use crate::dns::InvalidDns;
-use crate::{TaskConfig, TaskNetwork, port_map};
+use crate::{TaskConfig, TaskNetwork};
 
 const MIB: i64 = 1 << 20;
 /// The least and the most CPU shares that the kernel takes.
 const SHARES: (i64, i64) = (2, 262_144);
-/// Period of the hard limit for CPU, µs.
-const CPU_PERIOD_US: i64 = 100_000;
 
 /// A user-facing error in a container's configuration.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -59,7 +58,7 @@ pub(super) fn describe(
     Ok(ContainerCreateBody {
         image: Some(image.to_owned()),
         cmd: some(cmd),
-        entrypoint: entrypoint(options)?,
+        entrypoint: some(options.entrypoint()?),
         env: Some(env.iter().map(|(name, value)| format!("{name}={value}")).collect()),
         user: some(task.user.clone()),
         working_dir: some(reader.text("work_dir")?),
@@ -76,14 +75,6 @@ pub(super) fn describe(
         networking_config: ports::addresses(task, reader)?,
         ..ContainerCreateBody::default()
     })
-}
-
-/// Accepts a single string too, as the engine does.
-fn entrypoint(options: &Options) -> Result<Option<Vec<String>>, ConfigError> {
-    match options.reader.texts("entrypoint") {
-        Ok(words) => Ok(some(words)),
-        Err(_) => Ok(some(options.reader.text("entrypoint")?).map(|word| vec![word])),
-    }
 }
 
 fn host_config(
@@ -109,7 +100,7 @@ fn host_config(
     let own = |texts: Vec<String>| some(texts).filter(|_| !names::joins(task, reader));
     let security = seccomp::resolve_all(reader.texts("security_opt")?, &task.dirs)?;
     let mut host = HostConfig {
-        binds: Some(mounts::binds(task, reader, settings)?),
+        binds: Some(mounts::binds(task, options, settings)?),
         mounts: some(mounts::mounts(task, options, settings)?),
         port_bindings: Some(port_bindings),
         network_mode: Some(network_mode(task, reader)?),
@@ -134,7 +125,7 @@ fn host_config(
         oom_score_adj: some(reader.number("oom_score_adj")?).or(some(settings.oom_score_adj)),
         storage_opt: some(reader.map("storage_opt")?.into_iter().collect()),
         sysctls: some(reader.map("sysctl")?.into_iter().collect()),
-        ulimits: some(ulimits(options)?),
+        ulimits: some(options.ulimits()?.into_iter().map(ulimit).collect()),
         devices: some(options.devices.iter().map(device).collect()),
         volume_driver: some(reader.text("volume_driver")?),
         log_config: Some(log_driver::of_task(task, options, settings)),
@@ -222,11 +213,7 @@ fn limits(
     let cores = supervisor::cores::list(&task.cores);
     host.cpuset_cpus = some(if asked.is_empty() { cores } else { asked });
     if reader.flag("cpu_hard_limit")? && node_mhz > 0 {
-        let period = match reader.number("cpu_cfs_period")? {
-            0 => CPU_PERIOD_US,
-            period if (1_000..=1_000_000).contains(&period) => period,
-            _ => return refused("invalid value for cpu_cfs_period"),
-        };
+        let period = options.cpu_period_us()?;
         let all = std::thread::available_parallelism().map_or(1, |count| count.get() as i64);
         host.cpu_period = Some(period);
         // The kernel's minimum quota is one millisecond.
@@ -236,7 +223,7 @@ fn limits(
     Ok(())
 }
 
-fn device(device: &super::task_options::Device) -> DeviceMapping {
+fn device(device: &driver_options::docker::Device) -> DeviceMapping {
     DeviceMapping {
         path_on_host: Some(device.host_path.clone()),
         path_in_container: Some(device.container_path.clone()),
@@ -244,18 +231,8 @@ fn device(device: &super::task_options::Device) -> DeviceMapping {
     }
 }
 
-/// `soft:hard`, or one number for both.
-fn ulimits(options: &Options) -> Result<Vec<ResourcesUlimits>, ContainerError> {
-    let limit = |(name, text): (String, String)| {
-        let (soft, hard) = text.split_once(':').unwrap_or((&text, &text));
-        let number = |part: &str| {
-            let number = part.trim().parse::<i64>();
-            number.map_err(|_| ContainerError::Refused(format!("Malformed ulimit {name}: {text:?}")))
-        };
-        let (soft, hard) = (number(soft)?, number(hard)?);
-        Ok(ResourcesUlimits { name: Some(name), soft: Some(soft), hard: Some(hard) })
-    };
-    options.reader.map("ulimit")?.into_iter().map(limit).collect()
+fn ulimit((name, soft, hard): (String, i64, i64)) -> ResourcesUlimits {
+    ResourcesUlimits { name: Some(name), soft: Some(soft), hard: Some(hard) }
 }
 
 #[cfg(test)]
@@ -266,14 +243,14 @@ mod tests {
 
     fn host(option: &str, value: Value, settings: &Settings) -> Result<HostConfig, String> {
         let config = [("image".to_owned(), json!("box")), (option.to_owned(), value)].into();
-        let options = super::super::task_options::read(&config).unwrap();
+        let options = driver_options::docker::read(&config).unwrap();
         let body = describe(&TaskConfig::default(), &options, settings, "box", 0);
         body.map(|body| body.host_config.unwrap()).map_err(|error| error.to_string())
     }
 
     #[test]
     fn cpu_shares_stay_within_what_the_kernel_takes() {
-        let options = super::super::task_options::read(&[("image".to_owned(), json!("box"))].into()).unwrap();
+        let options = driver_options::docker::read(&[("image".to_owned(), json!("box"))].into()).unwrap();
         for (mhz, node_mhz, shares) in [(1, 4_000, 2), (500, 4_000, 500), (300_000, 600_000, 131_072)] {
             let mut task = TaskConfig::default();
             task.resources.cpu_shares = mhz;

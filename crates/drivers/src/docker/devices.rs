@@ -8,11 +8,11 @@ use std::fs;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Component, Path};
 
+use driver_options::docker::Device;
 use nix::sys::stat::{major, minor};
 
 use super::create_request::{ContainerError, refused};
 use super::plugin_config::Settings;
-use super::task_options::Device;
 
 /// The kernel's classes of character devices that pass commands to a disk, a processor or the memory.
 const RAW_CLASSES: [&str; 9] =

@@ -43,7 +43,8 @@ pub(super) async fn start(
 ) -> Result<ExecProcess, HandleError> {
     let failed = |error: bollard::errors::Error| HandleError(explain(&error));
     let client = engine.long_poll_client().map_err(failed)?;
-    let (tty, is_heard) = (exec.streams == Streams::Terminal, exec.streams != Streams::None);
+    let (tty, is_heard) =
+        (matches!(exec.streams, Streams::Terminal), !matches!(exec.streams, Streams::Detached(_)));
     let options = CreateExecOptions {
         attach_stdin: Some(is_heard),
         attach_stdout: Some(true),
@@ -61,11 +62,10 @@ pub(super) async fn start(
     };
     let (stdout_end, stdout) = duplex(BUFFER_BYTES);
     let (stderr_end, stderr) = duplex(BUFFER_BYTES);
-    let carrying = runtime::task::spawn(carry(
-        output.filter(move |piece| std::future::ready(is_heard || piece.is_err())).boxed(),
-        stdout_end,
-        stderr_end,
-    ));
+    let carrying = match exec.streams {
+        Streams::Detached(file) => runtime::task::spawn(keep(output, file)),
+        _ => runtime::task::spawn(carry(output, stdout_end, stderr_end)),
+    };
     let inlet =
         Input { client: client.clone(), id: id.clone(), tty, line: InputLine::default(), to: Some(input) };
     let child = Command { client, id, carrying: AbortOnDropHandle::new(carrying) };
@@ -77,13 +77,19 @@ pub(super) async fn start(
     })
 }
 
-async fn carry(
-    mut output: std::pin::Pin<
-        Box<dyn futures::Stream<Item = Result<LogOutput, bollard::errors::Error>> + Send>,
-    >,
-    mut stdout: DuplexStream,
-    mut stderr: DuplexStream,
-) {
+type Output = futures::stream::BoxStream<'static, Result<LogOutput, bollard::errors::Error>>;
+
+/// It reads on when the disk is full, because the end of the output stands for the end of the command.
+async fn keep(mut output: Output, file: Option<std::sync::Arc<std::fs::File>>) {
+    while let Some(Ok(piece)) = output.next().await {
+        if let Some(mut file) = file.clone() {
+            let _ =
+                runtime::task::spawn_blocking(move || io::Write::write_all(&mut file, piece.as_ref())).await;
+        }
+    }
+}
+
+async fn carry(mut output: Output, mut stdout: DuplexStream, mut stderr: DuplexStream) {
     while let Some(Ok(piece)) = output.next().await {
         let written = match &piece {
             LogOutput::StdErr { message } => stderr.write_all(message).await,

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bollard::auth::DockerCredentials;
 use bollard::query_parameters::CreateImageOptions;
+use driver_options::docker::Login;
 use futures::StreamExt;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
@@ -14,7 +15,6 @@ use tokio::sync::OnceCell;
 use super::create_request::some;
 use super::engine::{Engine, explain, status, with_retry};
 use super::pull_errors::advised;
-use super::task_options::Login;
 use crate::TaskConfig;
 
 type Outcome = Result<(), String>;

@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 
+use driver_options::ConfigReader;
+
 use super::create_request::ContainerError;
 use super::plugin_config::Settings;
 use crate::TaskConfig;
-use crate::config_reader::ConfigReader;
 
 /// Label with the allocation's id, as Nomad has it.
 pub(super) const ALLOC_ID: &str = "com.hashicorp.nomad.alloc_id";

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use bollard::models::{ContainerCreateBody, ContainerInspectResponse, SystemInfo};
 use bollard::query_parameters::{CreateContainerOptions, StartContainerOptions};
+use driver_options::docker::Options;
 
 use super::create_request::{ContainerError, describe, refused};
 use super::engine::{explain, status, with_retry};
 use super::handle::{Container, log_spec};
 use super::labels::START;
-use super::task_options::Options;
 use super::{
     Docker, address, assigned_devices, container_name, devices, image_pull, log_copy, mac_address, mounts,
     names, pinned_mounts, podman,
@@ -74,7 +74,12 @@ impl Docker {
     ) -> Result<ContainerCreateBody, ContainerError> {
         devices::admit(&options.devices, &self.settings)?;
         let mut gateway = String::new();
-        if options.reader.texts("extra_hosts")?.iter().any(|host| host.ends_with(names::HOST_GATEWAY)) {
+        if options
+            .reader
+            .texts("extra_hosts")?
+            .iter()
+            .any(|host| host.ends_with(driver_options::docker::values::HOST_GATEWAY))
+        {
             let (subnet, named) = self.bridge_range(&BridgeNetwork::default()).await.unwrap_or_default();
             gateway = network::gateway(&subnet, &named).map(|net| net.addr().to_string()).unwrap_or_default();
         }

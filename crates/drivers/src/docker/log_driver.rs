@@ -1,10 +1,10 @@
 //! The engine's log driver for a container. Its files hold the output while no agent runs. Pure.
 
 use bollard::models::HostConfigLogConfig;
+use driver_options::docker::Options;
 
 use super::handle::log_spec;
 use super::plugin_config::Settings;
-use super::task_options::Options;
 use crate::TaskConfig;
 
 /// The least size of the engine's files, MB, so that a burst does not overtake the agent.
@@ -62,7 +62,7 @@ mod tests {
     fn size(max_files: i64, disabled: bool, logging: Value) -> String {
         let log_config = LogConfig { max_files, max_file_size_mb: 10, disabled, stays_on_node: false };
         let config = [("image".to_owned(), json!("box")), ("logging".to_owned(), logging)].into();
-        let options = super::super::task_options::read(&config).unwrap();
+        let options = driver_options::docker::read(&config).unwrap();
         let task = TaskConfig { log_config, ..TaskConfig::default() };
         of_task(&task, &options, &Settings::default()).config.unwrap()["max-size"].clone()
     }

@@ -3,21 +3,21 @@
 use std::path::Path;
 
 use bollard::models::{
-    HostConfig, Mount, MountBindOptions, MountBindOptionsPropagationEnum, MountTmpfsOptions, MountType,
-    MountVolumeOptions, MountVolumeOptionsDriverConfig,
+    HostConfig, Mount, MountBindOptions, MountTmpfsOptions, MountType, MountVolumeOptions,
+    MountVolumeOptionsDriverConfig,
 };
+use driver_options::docker::values::{self, Volume};
+use driver_options::docker::{MountBlock, Options};
 use workdir::flatten;
 
-use super::create_request::{ContainerError, refused};
+use super::create_request::{ContainerError, refused, some};
 use super::plugin_config::Settings;
-use super::task_options::{MountBlock, Options};
 use crate::TaskConfig;
-use crate::config_reader::ConfigReader;
 
 /// Directories as `source:target[:options]`.
 pub(super) fn binds(
     task: &TaskConfig,
-    reader: &ConfigReader,
+    options: &Options,
     settings: &Settings,
 ) -> Result<Vec<String>, ContainerError> {
     let own = [(&task.dirs.shared, "/alloc"), (&task.dirs.local, "/local"), (&task.dirs.secrets, "/secrets")];
@@ -28,13 +28,8 @@ pub(super) fn binds(
     };
     let own = own.map(|(source, target)| marked(format!("{}:{target}", source.display()), ':'));
     let mut binds = own.to_vec();
-    let named = !reader.text("volume_driver")?.is_empty();
-    for volume in reader.texts("volumes")? {
-        let mut parts = volume.splitn(3, ':');
-        let (Some(source), Some(target)) = (parts.next(), parts.next()) else {
-            return refused(format!("invalid docker volume: {volume:?}"));
-        };
-        let mode = parts.next().unwrap_or("");
+    let named = !options.reader.text("volume_driver")?.is_empty();
+    for Volume { source, target, mode } in &options.volumes()? {
         let source =
             if named { allowed_name(source, settings)? } else { path_on_machine(task, source, settings)? };
         let bind = format!("{source}:{target}");
@@ -108,18 +103,10 @@ pub(super) fn of_machine(mount: &crate::Mount) -> Result<Mount, ContainerError> 
 }
 
 fn bind_options(propagation: &str) -> Result<MountBindOptions, ContainerError> {
-    let propagation = match propagation {
-        // Leave the default to the engine, which needs another mode for paths in its own data directory.
-        "" => return Ok(MountBindOptions::default()),
-        "private" => MountBindOptionsPropagationEnum::PRIVATE,
-        "rprivate" => MountBindOptionsPropagationEnum::RPRIVATE,
-        "host-to-task" | "rslave" => MountBindOptionsPropagationEnum::RSLAVE,
-        "bidirectional" | "rshared" => MountBindOptionsPropagationEnum::RSHARED,
-        "slave" => MountBindOptionsPropagationEnum::SLAVE,
-        "shared" => MountBindOptionsPropagationEnum::SHARED,
-        other => return refused(format!("unknown propagation mode {other:?}")),
-    };
-    Ok(MountBindOptions { propagation: Some(propagation), ..MountBindOptions::default() })
+    // Without a mode the engine chooses, because it needs another one for paths in its own data directory.
+    let mode = some(values::propagation(propagation).map_err(ContainerError::Refused)?);
+    let propagation = mode.map(str::parse).transpose().map_err(ContainerError::Refused)?;
+    Ok(MountBindOptions { propagation, ..MountBindOptions::default() })
 }
 
 fn block_mount(task: &TaskConfig, block: &MountBlock, settings: &Settings) -> Result<Mount, ContainerError> {

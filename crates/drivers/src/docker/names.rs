@@ -1,15 +1,11 @@
 //! A container's resolvers and host names. The engine refuses to set them for a container in another's network, so that
 //! one gets files of its own. Pure.
 
-use std::net::IpAddr;
+use driver_options::docker::Options;
+use driver_options::{ConfigError, ConfigReader};
 
-use super::task_options::Options;
-use crate::config_reader::{ConfigError, ConfigReader};
 use crate::name_files::NameFile;
 use crate::{Dns, SharedNetwork, TaskConfig, TaskNetwork, hosts_file};
-
-/// In `extra_hosts`, this stands for the machine's address on the engine's default bridge.
-pub(super) const HOST_GATEWAY: &str = "host-gateway";
 
 /// The group's network, unless the task has a `network_mode` of its own.
 pub(super) fn shared<'a>(task: &'a TaskConfig, reader: &ConfigReader) -> Option<&'a SharedNetwork> {
@@ -57,7 +53,7 @@ pub(super) fn extra_hosts(task: &TaskConfig, reader: &ConfigReader) -> Result<Ve
     Ok(hosts)
 }
 
-/// The files of a container that [`joins`] a network. `gateway` is the address of [`HOST_GATEWAY`].
+/// The files of a container that [`joins`] a network. `gateway` is the address of `host-gateway`.
 pub(super) fn files(
     task: &TaskConfig,
     options: &Options,
@@ -73,35 +69,11 @@ pub(super) fn files(
     if dns != task.dns || (options.podman.is_some() && shared(task, reader).is_some()) {
         files.push(NameFile::resolv_conf(&dns, true));
     }
-    let extra = reader.texts("extra_hosts")?.into_iter().map(|text| {
-        let wrong = || reader.invalid("extra_hosts", format!("{text:?} is not of the form name:address"));
-        host(&text, gateway).ok_or_else(wrong)
-    });
-    let extra: Vec<_> = extra.collect::<Result<_, _>>()?;
+    let extra = options.extra_hosts(gateway)?;
     match shared(task, reader) {
         Some(network) => files.push(NameFile::hosts(network, &extra).with_short_names(task)),
         None if !extra.is_empty() => files.push(NameFile::hosts(&SharedNetwork::default(), &extra)),
         None => {}
     }
     Ok(files)
-}
-
-fn host(text: &str, gateway: &str) -> Option<(String, IpAddr)> {
-    let (name, address) = text.split_once([':', '=']).filter(|(name, _)| !name.is_empty())?;
-    let address = if address == HOST_GATEWAY { gateway } else { address.trim_matches(['[', ']']) };
-    Some((name.to_owned(), address.parse().ok()?))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn extra_hosts_come_in_several_forms() {
-        let address = |text| host(text, "192.0.2.1").map(|(name, address)| format!("{name} {address}"));
-        assert_eq!(address("db:::1").unwrap(), "db ::1");
-        assert_eq!(address("db=[fd00::1]").unwrap(), "db fd00::1");
-        assert_eq!(address("machine:host-gateway").unwrap(), "machine 192.0.2.1");
-        assert_eq!((address("db"), address("db:other"), address(":192.0.2.2")), (None, None, None));
-    }
 }

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::create_request::{ContainerError, describe};
 use super::plugin_config::Settings;
-use super::{names, task_options, without_effect};
+use super::{names, without_effect};
 use crate::option_walk::{Case, cases, walk};
 use crate::{SharedNetwork, TaskConfig, TaskNetwork};
 
@@ -115,7 +115,7 @@ ports | ["http"] | "ports" has no effect | {"network_mode": "own"}"#;
 /// The request to the engine, the files, the warnings, and what the driver acts on itself.
 fn description(task: &TaskConfig) -> Result<String, ContainerError> {
     let settings = Settings { allow_privileged: true, volumes: true, ..Settings::default() };
-    let options = task_options::read(&task.config)?;
+    let options = driver_options::docker::read(&task.config)?;
     let request = serde_json::to_string(&describe(task, &options, &settings, &options.image, 1000)?).unwrap();
     let (files, warnings) = (names::files(task, &options, "")?, without_effect::warnings(task, &options)?);
     let own = format!("advertise_ipv6 {} name_attempts {}", options.advertise_ipv6, options.name_attempts);

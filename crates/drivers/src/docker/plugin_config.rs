@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use driver_options::capabilities::{allowed, usual};
+use driver_options::{ConfigError, ConfigReader};
 use serde_json::Value;
-
-use crate::capabilities::{allowed, usual};
-use crate::config_reader::{ConfigError, ConfigReader};
 
 const KEYS: &[&str] = &[
     "enabled",

@@ -1,44 +1,27 @@
 //! The `podman` driver: the `docker` driver's code, against the API with which Podman imitates Docker.
 //!
-//! Jobs and agents have the keys of Nomad's plugin nomad-driver-podman. The modules below translate them to Docker's,
+//! Jobs and agents have the keys of Nomad's plugin nomad-driver-podman. `driver_options` and `plugin_config` translate them to Docker's,
 //! and this file changes the request where Podman can do more or needs something else.
 
 pub(super) mod machine;
+#[cfg(test)]
+mod option_walk;
 mod plugin_config;
-pub(super) mod task_options;
 
 use std::collections::BTreeMap;
 
 use bollard::models::{ContainerCreateBody, DeviceRequest, SystemInfo};
+use driver_options::docker::Options;
+use driver_options::podman::{Extras, NAME};
 use sorting::Inserted;
 
 use super::create_request::{ContainerError, refused, some};
 use super::names;
 use super::plugin_config::Settings;
-use super::task_options::Options;
 use crate::TaskConfig;
 
-pub(super) const NAME: &str = "podman";
 /// Podman reads CDI files, but does not say where. These are its defaults.
 const SPEC_DIRS: [&str; 2] = ["/etc/cdi", "/var/run/cdi"];
-
-/// What a Podman task can ask for and a Docker task cannot.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Extras {
-    hostname: String,
-    /// Mount options by path.
-    tmpfs: BTreeMap<String, String>,
-    /// Such as `nvidia.com/gpu=all`.
-    cdi_devices: Vec<String>,
-    /// Bytes; `memory_swap` is -1 for no limit.
-    memory_reservation: Option<i64>,
-    memory_swap: Option<i64>,
-    memory_swappiness: Option<i64>,
-    /// The name of the socket that the job asks for; empty for any.
-    socket: String,
-    /// For the task's events.
-    pub(super) warnings: Vec<String>,
-}
 
 /// Turns the request for a Docker engine into that for Podman.
 pub(super) fn adjust(

@@ -3,13 +3,13 @@
 use std::collections::{BTreeSet, HashMap};
 
 use bollard::models::{EndpointIpamConfig, EndpointSettings, NetworkingConfig, PortBinding};
+use driver_options::docker::Options;
+use driver_options::{ConfigError, ConfigReader};
 use model::resources::AllocatedPort;
 use sorting::Inserted;
 
 use super::create_request::{ContainerError, refused, some};
 use super::names;
-use super::task_options::Options;
-use crate::config_reader::{ConfigError, ConfigReader};
 use crate::{TaskConfig, TaskNetwork};
 
 /// Host ports by container port (`80/tcp`).
@@ -97,7 +97,7 @@ mod tests {
         let ports = vec![port("http", 20_001, 8080), own_ports[0].clone()];
         let task = TaskConfig { ports, own_ports, ..TaskConfig::default() };
         config["image"] = json!("box");
-        let options = super::super::task_options::read(&serde_json::from_value(config).unwrap()).unwrap();
+        let options = driver_options::docker::read(&serde_json::from_value(config).unwrap()).unwrap();
         let published = publish(&task, &options).map_err(|error| error.to_string())?;
         let mut keys: Vec<String> = published.0.into_keys().collect();
         keys.sort();

@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use driver_options::docker::Login;
 use serde::Deserialize;
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 
 use super::plugin_config::Settings;
-use super::task_options::Login;
 
 /// The key of the default registry in credential files.
 const DOCKER_HUB: &str = "https://index.docker.io/v1/";

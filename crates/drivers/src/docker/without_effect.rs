@@ -1,8 +1,9 @@
 //! Names the options that a task sets where they can have no effect. The task runs, and gets an event for each. Pure.
 
+use driver_options::ConfigError;
+use driver_options::docker::Options;
+
 use super::names;
-use super::task_options::Options;
-use crate::config_reader::ConfigError;
 use crate::{TaskConfig, TaskNetwork};
 
 pub(super) fn warnings(task: &TaskConfig, options: &Options) -> Result<Vec<String>, ConfigError> {

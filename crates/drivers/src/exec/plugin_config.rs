@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use caps::Capability;
+use driver_options::capabilities::{allowed, usual};
+use driver_options::{ConfigError, ConfigReader};
 use serde_json::Value;
 use sorting::Inserted;
 use supervisor::launch::{DEFAULT_USER, ISOLATED_GID};
 
-use crate::capabilities::{allowed, usual};
-use crate::config_reader::{ConfigError, ConfigReader};
 use crate::denied_users::DeniedIds;
 
 const KEYS: &[&str] = &[
@@ -67,8 +67,8 @@ impl Settings {
         let reader = ConfigReader::open(&format!("plugin {driver:?}"), config, KEYS, &[])?;
         let (allow_caps, denied_ids) = (allowed(&reader)?, DeniedIds::read(&reader)?);
         let mut settings = Settings { allow_caps, denied_ids, ..Settings::default() };
-        settings.own_pids = super::mode(&reader, "default_pid_mode")?.unwrap_or(true);
-        settings.own_ipc = super::mode(&reader, "default_ipc_mode")?.unwrap_or(true);
+        settings.own_pids = driver_options::exec::mode(&reader, "default_pid_mode")?.unwrap_or(true);
+        settings.own_ipc = driver_options::exec::mode(&reader, "default_ipc_mode")?.unwrap_or(true);
         settings.allow_host_namespaces = reader.flag("allow_host_namespaces")?;
         // Accepted but ignored: the launcher falls back by itself when `pivot_root` fails.
         reader.flag("no_pivot_root")?;

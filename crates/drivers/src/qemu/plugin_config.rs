@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use driver_options::{ConfigError, ConfigReader};
 use serde_json::Value;
-
-use crate::config_reader::{ConfigError, ConfigReader};
 
 const KEYS: &[&str] = &["image_paths", "args_allowlist", "emulators_allowlist"];
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use driver_options::{ConfigError, ConfigReader};
 use serde_json::Value;
 
-use crate::config_reader::{ConfigError, ConfigReader};
 use crate::denied_users::DeniedIds;
 
 const KEYS: &[&str] = &["enabled", "no_cgroups", "denied_envvars", "denied_host_uids", "denied_host_gids"];

@@ -122,7 +122,8 @@ impl TaskGroup {
     /// Warns about shutdown delays: services should be deregistered some time before their tasks stop.
     fn delay_warnings(&self, warnings: &mut Vec<String>) {
         let name = &self.name;
-        if self.shutdown_delay_ns.is_some() {
+        // A protected single instance has no other one to which its callers could turn meanwhile.
+        if self.shutdown_delay_ns.is_some() || (self.protected && self.count == 1) {
             return;
         }
         // Connect sidecars and gateways handle their own delay.

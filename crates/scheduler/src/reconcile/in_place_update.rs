@@ -34,15 +34,21 @@ pub fn destructive(old_job: &Job, old: &TaskGroup, new_job: &Job, new: &TaskGrou
         || old.max_run_duration != new.max_run_duration
         || old.consul != new.consul
         || meshed(&old.services) != meshed(&new.services)
-        || tasks_changed(old_job, old, new_job, new)
+        || replaced_tasks(old_job, old, new_job, new).next().is_some()
 }
 
-fn tasks_changed(old_job: &Job, old: &TaskGroup, new_job: &Job, new: &TaskGroup) -> bool {
+/// The old tasks that are gone, or that cannot be changed while they run.
+pub fn replaced_tasks<'a>(
+    old_job: &'a Job,
+    old: &'a TaskGroup,
+    new_job: &'a Job,
+    new: &'a TaskGroup,
+) -> impl Iterator<Item = &'a Task> {
     let tasks: BTreeMap<_, _> = new.tasks.iter().map(|task| (&task.name, task)).inserted();
     let (before, after) = (inherited_meta(old_job, old), inherited_meta(new_job, new));
     let differing: Vec<&String> =
         before.keys().chain(after.keys()).copied().filter(|key| before.get(key) != after.get(key)).collect();
-    old.tasks.iter().any(|task| {
+    old.tasks.iter().filter(move |task| {
         let Some(other) = tasks.get(&task.name) else { return true };
         let mut keys = differing.iter().copied().chain(task.meta.keys()).chain(other.meta.keys());
         task_changed(task, other)

@@ -64,14 +64,11 @@ pub(super) struct Name {
 
 impl Name {
     fn read(written: &str, function: &str, context: &RenderContext<'_>) -> Result<Self, String> {
-        let (path, place) = written.split_once('@').unwrap_or((written, ""));
-        let (namespace, region) = place.split_once('.').unwrap_or((place, ""));
-        if path.contains(char::is_whitespace) || place.contains('@') {
-            return Err(format!("{function}: invalid format: {}", gotext::quote(written)));
-        }
+        let (path, namespace, region) = crate::split_variable_name(written)
+            .ok_or_else(|| format!("{function}: invalid format: {}", gotext::quote(written)))?;
         context.own_region(region)?;
         let namespace = if namespace.is_empty() { context.namespace } else { namespace };
-        Ok(Self { namespace: namespace.to_owned(), path: path.trim_matches('/').to_owned() })
+        Ok(Self { namespace: namespace.to_owned(), path: path.to_owned() })
     }
 }
 

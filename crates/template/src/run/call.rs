@@ -21,9 +21,8 @@ impl<'t> Run<'t, '_> {
             return self.fail(format!("{} is not a defined function", gotext::quote(name)));
         };
         let count = words.len() + usize::from(piped.is_some());
-        let (want, least) = (function.fixed.len(), if function.more.is_some() { "at least " } else { "" });
-        if count < want || (count > want && function.more.is_none()) {
-            return self.fail(format!("wrong number of args for {name}: want {least}{want} got {count}"));
+        if let Some(problem) = function.wrong_count(count) {
+            return self.fail(problem);
         }
         if matches!(name, "and" | "or") {
             return self.decide(name == "or", dot, words, piped);

@@ -61,9 +61,12 @@ impl Access<'_> {
 
     /// What a task's workload identity allows.
     pub fn rights_of_task(self, state: &State, alloc: &Allocation, task: &str) -> Rights {
-        let workload = workload(alloc, task);
+        self.rights_of_workload(state, workload(alloc, task))
+    }
+
+    pub(crate) fn rights_of_workload(self, state: &State, workload: Arc<Workload>) -> Rights {
         let policies =
-            state.acl().policies_of_task(&workload.namespace, &workload.job, &workload.group, task);
+            state.acl().policies_of_task(&workload.namespace, &workload.job, &workload.group, &workload.task);
         self.app.callers.rights(state, &policies).with_workload(workload)
     }
 

@@ -129,6 +129,7 @@ pub(crate) fn register_response(written: &JobWriteResult) -> RegisterResponse {
         eval_create_index: if written.eval_id.is_nil() { 0 } else { written.index },
         job_modify_index: written.job_modify_index,
         warnings: written.warnings.clone(),
+        mistakes: written.mistakes.clone(),
         index: written.index,
         ..RegisterResponse::default()
     }

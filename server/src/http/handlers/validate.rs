@@ -11,10 +11,12 @@ use app::message::{Request, Response};
 
 pub(crate) async fn job(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: JobValidateRequest = api::json::from_slice(&request.body)?;
-    let (faults, warnings) = app.jobs().validate_job(&request.caller, body.job, request.namespace())?;
+    let (faults, warnings, mistakes) =
+        app.jobs().validate_job(&request.caller, body.job, request.namespace())?;
     let answer = JobValidateResponse {
         driver_config_validated: true,
         error: if faults.is_empty() { String::new() } else { faults.to_string() },
+        mistakes,
         validation_errors: (!faults.is_empty()).then(|| faults.lines().to_vec()),
         warnings: warnings_text(&warnings),
     };

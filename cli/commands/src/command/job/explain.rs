@@ -5,10 +5,13 @@ use crate::command::shared::{decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
+use crate::hints::{self, About};
 use crate::http::path_segment;
-use crate::{find, view};
+use crate::{find, reasons, view};
 use api::explain::JobExplanation;
 use serde_json::Value;
+use sorting::Inserted;
+use std::collections::BTreeSet;
 
 flags! {
     #[derive(Debug)]
@@ -43,5 +46,22 @@ async fn run(args: &JobExplain, console: Console) -> Result<u8, Failure> {
     }
     let explanation: JobExplanation = decode(error_prefix, &answer)?;
     console.line(view::explain::job(&explanation, args.verbose));
+    let present = explanation.groups.iter().flat_map(|group| group.failures.first());
+    let earlier = explanation.failed_deployment.iter().flat_map(|failed| failed.failures.first());
+    let crashes = present
+        .chain(earlier)
+        .take(reasons::FAILURES_MAX)
+        .map(|failure| reasons::last_errors(&client, failure));
+    let mut texts = futures::future::join_all(crashes).await;
+    texts.dedup();
+    texts.iter().flatten().for_each(|text| console.line(format!("\n{text}")));
+    let causes = explanation
+        .groups
+        .iter()
+        .map(|group| &group.summary)
+        .chain(&explanation.waits)
+        .chain(texts.iter().flatten());
+    let hints: BTreeSet<_> = causes.flat_map(|cause| hints::to(cause, About::Allocation)).inserted();
+    hints.iter().for_each(|hint| console.line(format!("\n{hint}")));
     Ok(0)
 }

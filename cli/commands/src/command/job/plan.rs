@@ -37,6 +37,8 @@ flags! {
         /// Format the plan with a Go template
         t: Option<String> = value("template"),
         source: Source,
+        /// Fail if the job has a warning, with the status 255
+        strict: bool,
         /// Path of the job file; `-` is standard input.
         path: String = argument(),
     }
@@ -54,7 +56,7 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
     let raw = raw(&Format { json: args.json_output, t: args.t.clone() })?;
-    let job = job_file::read(&args.path, &args.source)?;
+    let (job, _, warnings) = job_file::read(&args.path, &args.source)?;
     let client = job_client(&args.general, &job)?;
     let regions = multiregion::regions(&job);
     if regions.is_empty() {
@@ -62,9 +64,10 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
         if let Some(raw) = &raw {
             print_raw(console, raw, &answer)?;
         } else {
-            print_plan(console, args, &job, &answer);
+            print_plan(console, args, &job, &warnings, &answer);
             print_index(console, args, answer.job_modify_index);
         }
+        warnings.check(args.strict, !answer.warnings.is_empty())?;
         return Ok(u8::from(changes(&answer, &job)));
     }
     let mut answers = Vec::new();
@@ -75,14 +78,17 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
     // What the job leaves depends on the region that `job run` would address.
     let left = plan(&client, args, &job, "Error during plan").await?.left_regions.clone();
     let status = u8::from(answers.iter().any(|answer| changes(answer, &job)) || !left.is_empty());
+    let status = warnings
+        .check(args.strict, answers.iter().any(|answer| !answer.warnings.is_empty()))
+        .map(|()| status);
     if let Some(raw) = &raw {
         let by_region: BTreeMap<_, _> = regions.iter().zip(&answers).inserted();
-        return print_raw(console, raw, &by_region).map(|_| status);
+        return print_raw(console, raw, &by_region).and(status);
     }
     // Each region has an index of its own, so there is none to print.
     for (region, answer) in regions.iter().zip(&answers) {
         console.line(console.heading(&format!("Region: {region:?}")));
-        print_plan(console, args, &job, answer);
+        print_plan(console, args, &job, &warnings, answer);
     }
     for region in &left {
         let text = format!(
@@ -90,7 +96,7 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
         );
         console.line(console.paint().sentence(Color::Yellow, &text));
     }
-    Ok(status)
+    status
 }
 
 /// `failed` begins the error's message.
@@ -107,7 +113,13 @@ async fn plan(
     client.put(&path, &[], &body).await.map(|(answer, _)| answer).map_err(|e| Failure::because(failed, &e))
 }
 
-fn print_plan(console: Console, args: &JobPlan, job: &Value, answer: &PlanResponse) {
+fn print_plan(
+    console: Console,
+    args: &JobPlan,
+    job: &Value,
+    warnings: &job_file::Warnings,
+    answer: &PlanResponse,
+) {
     let system = job_file::field(job, "Type").is_some_and(|kind| JobType::from(kind).runs_on_every_node());
     let paint = console.paint();
     if let Some(diff) = answer.diff.as_ref().filter(|_| args.diff.unwrap_or(true)) {
@@ -115,7 +127,10 @@ fn print_plan(console: Console, args: &JobPlan, job: &Value, answer: &PlanRespon
     }
     console.line(format!("{}\n{}\n", console.heading("Scheduler dry-run:"), dry_run(answer, system, paint)));
     if !answer.warnings.is_empty() {
-        let text = format!("Job Warnings:\n{}", crate::output::listed(&answer.warnings));
+        let text = format!(
+            "Job Warnings:\n{}",
+            crate::output::listed(&warnings.located(&answer.warnings, &answer.mistakes))
+        );
         console.line(format!("{}\n", paint.sentence(Color::Yellow, &text)));
     }
 }

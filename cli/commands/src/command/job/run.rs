@@ -8,13 +8,15 @@ use crate::command::shared::{
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion, Hint};
 use crate::flags;
-use crate::http::{ApiClient, HttpError};
+use crate::http::{ApiClient, HttpError, Whole, path_segment};
 use crate::{monitor, view};
 use api::job::Job;
 use api::jobs::RegisterResponse;
+use api::plan::PlanResponse;
 use model::job::{IndexConflict, JobSubmission};
 use model::{ErrorCode, JobType};
 use serde_json::{Value, json};
+use std::io::IsTerminal;
 
 flags! {
     #[derive(Debug)]
@@ -31,6 +33,8 @@ flags! {
         /// Make a new version that replaces all allocations, or runs a batch job again, even if the job is unchanged
         force: bool,
         source: Source,
+        /// Fail if the job has a warning, and submit nothing
+        strict: bool,
         /// Print the job as JSON instead of submitting it
         output: bool,
         /// Keep the counts of an existing job
@@ -45,6 +49,8 @@ flags! {
         _consul_namespace: Option<String> = value("namespace"),
         /// Display full identifiers
         verbose: bool,
+        /// Do not ask at a terminal before a version that cannot start stops running allocations
+        yes: bool,
         /// Path of the job file; `-` is standard input.
         path: String = argument(),
     }
@@ -68,7 +74,7 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
     if args.source.json && !(args.source.var.is_empty() && args.source.var_file.is_empty()) {
         return Err(Failure::new("Invalid job options: cannot use variables with JSON files."));
     }
-    let (job, submission) = job_file::read_with_source(&args.path, &args.source)?;
+    let (job, submission, warnings) = job_file::read(&args.path, &args.source)?;
     if args.output {
         if submission.format == "hcl2" {
             return print_raw(console, &Raw::Json, &json!({ "Job": job }));
@@ -92,12 +98,13 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         .filter(|job| job.parameterized_job.is_none())
         .and_then(|job| view::job::next_launch(&job, now_ns()));
     let body = request(args, &job, &submission)?;
+    look_ahead(&client, console, args, &job, &warnings).await?;
     let query = args.attach.then_some(attach::CHECK_RIGHTS);
     let (answer, _) = client
         .put::<_, RegisterResponse>("/v1/jobs", query.as_slice(), &body)
         .await
         .map_err(|error| submit_error(&error))?;
-    if let Some(warnings) = job_warnings(&answer.warnings) {
+    if let Some(warnings) = job_warnings(&warnings.located(&answer.warnings, &answer.mistakes)) {
         if args.attach { console.error(warnings) } else { console.line(warnings) }
     }
     if args.attach {
@@ -113,6 +120,50 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         return Ok(0);
     }
     monitor::evaluation(&client, console, &answer.eval_id, args.verbose).await
+}
+
+/// Plans the job in each of its regions, for `-strict` and for a person at a terminal.
+async fn look_ahead(
+    client: &ApiClient,
+    console: Console,
+    args: &JobRun,
+    job: &Value,
+    warnings: &job_file::Warnings,
+) -> Result<(), Failure> {
+    let may_ask = !args.yes && console.terminal() && std::io::stdin().is_terminal();
+    if !may_ask && !args.strict {
+        return Ok(());
+    }
+    let path = format!("/v1/job/{}/plan", path_segment(job_file::field(job, "ID").unwrap_or_default()));
+    let body = json!({ "Force": args.force, "Job": job, "PolicyOverride": args.policy_override });
+    let regions = Vec::from_iter(multiregion::regions(job).iter().map(|region| client.in_region(region)));
+    for client in regions.iter().chain(regions.is_empty().then_some(client)) {
+        let plan = match client.put::<_, Whole<PlanResponse>>(&path, &[], &body).await {
+            Ok((plan, _)) => plan,
+            Err(error) if args.strict => {
+                return Err(Failure::because("Error planning the job for -strict", &error));
+            }
+            // The registration reports an invalid job, and may be allowed where a plan is not.
+            Err(_) => continue,
+        };
+        let (verdict, count) = (warnings.check(args.strict, !plan.warnings.is_empty()), plan.stopped_in_vain);
+        if verdict.is_ok() && count == 0 {
+            continue;
+        }
+        job_warnings(&warnings.located(&plan.warnings, &plan.mistakes))
+            .iter()
+            .for_each(|text| console.line(text));
+        verdict?;
+        let question = format!(
+            "This version cannot start, and would stop {count} running allocation{}. Submit it anyway?",
+            if count == 1 { "" } else { "s" }
+        );
+        return console
+            .confirm(&question, "Cancelling job run")?
+            .then_some(())
+            .ok_or_else(|| Failure::new("Job not updated"));
+    }
+    Ok(())
 }
 
 fn check_attach(args: &JobRun, job: &Value) -> Result<(), Refusal> {

@@ -10,6 +10,7 @@ use crate::flags;
 use crate::http::HttpError;
 use crate::output::Color;
 use api::validate::JobValidateResponse;
+use model::job::mistake::texts;
 use model::job::validate::Faults;
 use model::job::warnings::warnings_text;
 use serde_json::{Value, json};
@@ -21,6 +22,8 @@ flags! {
     struct JobValidate {
         general: General,
         source: Source,
+        /// Fail if the job has a warning
+        strict: bool,
         /// Path of the job file; `-` is standard input.
         path: String = argument(),
     }
@@ -29,7 +32,7 @@ flags! {
 pub(super) fn command() -> Command {
     Command::new("validate", "Check a job file", run)
         .usage("[options] <path>")
-        .note("The name of a driver and its options are checked only when a node starts the task.")
+        .note("What a node would refuse, such as a wrong option of a driver, is a warning. Use -strict in a pipeline.")
         .example("web.nomad.hcl")
         .arity(Arity::one("<path>"))
         .alias("validate")
@@ -37,7 +40,7 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
-    let job = job_file::read(&args.path, &args.source)?;
+    let (job, _, warnings) = job_file::read(&args.path, &args.source)?;
     let client = job_client(&args.general, &job)?;
     let asked = client.put::<_, Value>("/v1/validate/job", &[], &json!({ "Job": job })).await;
     let answer: JobValidateResponse = match asked {
@@ -46,7 +49,7 @@ async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
         Err(error) => return Err(Failure::because(ERROR_PREFIX, &error)),
     };
     let paint = console.paint();
-    if !answer.driver_config_validated {
+    if !answer.driver_config_validated && answer.mistakes.is_empty() {
         let text =
             "Driver configuration not validated since connection to Drover agent couldn't be established.";
         console.line(format!("{}\n", paint.sentence(Color::Yellow, text)));
@@ -58,17 +61,26 @@ async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
         )));
     }
     if !answer.warnings.is_empty() {
-        let text = format!("Job Warnings:\n{}", crate::output::listed(&answer.warnings));
+        let text = format!(
+            "Job Warnings:\n{}",
+            crate::output::listed(&warnings.located(&answer.warnings, &answer.mistakes))
+        );
         console.line(format!("{}\n", paint.sentence(Color::Yellow, &text)));
     }
+    warnings.check(args.strict, !answer.warnings.is_empty())?;
     console.line(paint.sentence(Color::Green, "Job validation successful"));
+    if answer.mistakes.iter().any(|mistake| mistake.is_fatal) {
+        console.error(
+            "The servers would accept this job, but it would not run. Fix the tasks that cannot start.",
+        );
+    }
     Ok(0)
 }
 
 /// Validates without a cluster. Cannot check that the namespace and node pool exist.
 fn validate_locally(job: &Value, namespace: &str) -> Result<JobValidateResponse, Failure> {
     let job: api::job::Job = decode(ERROR_PREFIX, job)?;
-    let named = job.namespace.is_some();
+    let (named, mut mistakes) = (job.namespace.is_some(), job.dropped_keys());
     let (faults, warnings) = match job.into_model() {
         Ok(mut job) => {
             if !named && !namespace.is_empty() {
@@ -79,7 +91,11 @@ fn validate_locally(job: &Value, namespace: &str) -> Result<JobValidateResponse,
             }
             let lines =
                 [job.validate().err().unwrap_or_default().lines(), &job.missing_braces(None)].concat();
-            let warnings = [job.warnings(false), api::ingress::warnings(&job)].concat();
+            if lines.is_empty() {
+                job.use_own_proxies(None);
+                mistakes = [mistakes::review(&job).mistakes, mistakes].concat();
+            }
+            let warnings = [texts(&mistakes), job.warnings(false), api::ingress::warnings(&job)].concat();
             ((!lines.is_empty()).then(|| Faults::from_lines(lines)), warnings)
         }
         Err(faults) => (Some(faults), Vec::new()),
@@ -87,6 +103,7 @@ fn validate_locally(job: &Value, namespace: &str) -> Result<JobValidateResponse,
     Ok(JobValidateResponse {
         error: faults.as_ref().map(ToString::to_string).unwrap_or_default(),
         warnings: warnings_text(&warnings),
+        mistakes,
         ..JobValidateResponse::default()
     })
 }

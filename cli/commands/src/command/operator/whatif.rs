@@ -43,7 +43,12 @@ async fn run(args: &OperatorWhatIf, console: Console) -> Result<u8, Failure> {
     if args.count.is_some() && args.like.is_none() {
         return Err(Failure::new("-count needs -like: the node to copy"));
     }
-    let mut job = args.job.as_ref().map(|path| job_file::read(path, &Source::default())).transpose()?;
+    let mut job = args
+        .job
+        .as_ref()
+        .map(|path| job_file::read(path, &Source::default()))
+        .transpose()?
+        .map(|(job, ..)| job);
     let nodes = [args.drain.clone(), args.lost_node.clone(), args.like.clone()];
     if job.is_none() && nodes.iter().all(Option::is_none) {
         return Err(Failure::new("Nothing to simulate: give -drain, -lost-node, -like or -job"));

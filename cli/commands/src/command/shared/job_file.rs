@@ -3,23 +3,22 @@
 //! Input is API JSON if `-json` is given or it starts with a brace, unless it has the shape of HCL's JSON syntax.
 //! Everything else is HCL. The server applies defaults and validates, so the job is passed on as written.
 
+mod advice;
 mod hcl;
+mod warnings;
+
+pub(crate) use warnings::Warnings;
 
 use crate::args::Source;
 use crate::console::{Console, Failure};
-use api::job::Job;
 use jobspec::Submitted;
 use model::job::JobSubmission;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::io::Read;
 use std::path::Path;
 
 /// Maximum file size in bytes.
 const SIZE_LIMIT: u64 = 16 * 1024 * 1024;
-
-pub(crate) fn read(path: &str, source: &Source) -> Result<Value, Failure> {
-    Ok(read_with_source(path, source)?.0)
-}
 
 /// Parses a job file that a command has made.
 pub(crate) fn of_text(text: &str, name: &str) -> Result<Value, Failure> {
@@ -32,14 +31,13 @@ pub(crate) fn read_again(path: &str, source: &Source) -> Result<Value, Failure> 
 }
 
 /// Reads the job and its submission: the source and variables that the servers keep for `job inspect -hcl`.
-pub(crate) fn read_with_source(path: &str, source: &Source) -> Result<(Value, JobSubmission), Failure> {
+pub(crate) fn read(path: &str, source: &Source) -> Result<(Value, JobSubmission, Warnings), Failure> {
     let text = load(path)?;
     let (job, given) = parse(&text, path, source)?;
-    let format = if is_hcl(&text, source) {
-        "hcl2"
+    let (format, warnings) = if is_hcl(&text, source) {
+        ("hcl2", Warnings::of_hcl(path, &text))
     } else {
-        warn_of_unknown_keys(&job);
-        "json"
+        ("json", Warnings::of_json(path, &job))
     };
     let submission = JobSubmission {
         format: format.to_owned(),
@@ -48,19 +46,7 @@ pub(crate) fn read_with_source(path: &str, source: &Source) -> Result<(Value, Jo
         variables: given.file,
         ..JobSubmission::default()
     };
-    Ok((job, submission))
-}
-
-/// Names the keys of a job in JSON that are set and have no effect. They are not refused, because such files are mostly
-/// the output of other programs and releases.
-fn warn_of_unknown_keys(job: &Value) {
-    let unset = [json!(""), json!(0), json!(false), json!([]), json!({})];
-    // The servers report a job that cannot be decoded.
-    for (key, value) in api::json::unknown_keys::<Job>(job).unwrap_or_default() {
-        if !unset.contains(&value) {
-            Console::plain().error(format!("Warning: Drover does not know the key {key:?}, and ignores it"));
-        }
-    }
+    Ok((job, submission, warnings))
 }
 
 fn load(path: &str) -> Result<String, Failure> {
@@ -222,7 +208,7 @@ mod tests {
 
     #[test]
     fn a_missing_file_is_reported_as_in_nomad() {
-        let message = read("missing.nomad.hcl", &Source::default()).unwrap_err().message;
+        let message = read("missing.nomad.hcl", &Source::default()).err().unwrap().message;
         assert!(
             message.starts_with(
                 "Error getting job struct: Error getting jobfile from \"missing.nomad.hcl\": source path error: stat /"

@@ -20,7 +20,7 @@ use crate::task::role::TaskRole;
 use crate::task::scope::Scope;
 use crate::task::services::{Up, active_services};
 use crate::task::templates::{Site, observed};
-use crate::task::{identities, kept, resolv_conf, secret_blocks, unsupported_blocks, unused_keys};
+use crate::task::{identities, kept, resolv_conf, secret_blocks};
 
 const SECOND_NS: i64 = 1_000_000_000;
 
@@ -29,8 +29,8 @@ pub(super) fn add(outcome: &mut Outcome, alloc: &Arc<Allocation>, node: &Node, s
     let inputs = ConfigInputs::of(node.clone());
     let place = Site::of(&site, Scope::whole(&inputs, &site, Root::Image, &budget), &inputs.node);
     let task = &site.task;
-    outcome.refusal.extend(unsupported_blocks::refusal(task));
-    outcome.warnings.extend(unused_keys::messages(&site));
+    outcome.refusal.extend(mistakes::secrets::refusal(task));
+    outcome.warnings.extend(site.unused_keys());
     let request =
         |artifact| format!("{:?}", artifacts::request(&site, &place, artifact, 0, Default::default()));
     let query = |block| secret_blocks::query(block, &place.variables(&budget)).embedded_tmpl;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use config::Plugin;
+use driver_options::capabilities::allowed;
+use driver_options::podman::log_settings;
+use driver_options::{ConfigError, ConfigReader};
 
 use super::super::plugin_config::Settings;
-use super::task_options::log_settings;
-use crate::capabilities::allowed;
-use crate::config_reader::{ConfigError, ConfigReader};
 
 pub(super) const PLUGIN_NAMES: [&str; 2] = ["nomad-driver-podman", "podman"];
 const KEYS: &[&str] = &[

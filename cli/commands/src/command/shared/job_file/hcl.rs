@@ -27,7 +27,7 @@ pub(super) fn parse(text: &str, name: &str, source: &Source) -> Result<(Value, S
     };
     jobspec::parse(name, text, &options)
         .and_then(|job| Ok((job, jobspec::submitted(name, text, &options)?)))
-        .map_err(|diagnostics| diagnostics.to_string())
+        .map_err(|diagnostics| format!("{diagnostics}{}", super::advice::lines(name, text, &diagnostics)))
 }
 
 fn given(source: &Source) -> Result<Vec<Given>, String> {

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use sorting::Inserted;
 
-use super::config_reader::{ConfigError, ConfigReader};
+use crate::{ConfigError, ConfigReader};
 
 /// The default capabilities of isolated tasks, and the default of `allow_caps`.
-pub(crate) const DEFAULT_CAPABILITIES: &[&str] = &[
+pub const DEFAULT_CAPABILITIES: &[&str] = &[
     "audit_write",
     "chown",
     "dac_override",
@@ -24,7 +24,7 @@ pub(crate) const DEFAULT_CAPABILITIES: &[&str] = &[
 ];
 
 /// Reads `allow_caps`, or returns the defaults.
-pub(crate) fn allowed(reader: &ConfigReader) -> Result<Vec<String>, ConfigError> {
+pub fn allowed(reader: &ConfigReader) -> Result<Vec<String>, ConfigError> {
     match reader.has("allow_caps") {
         true => Ok(reader.texts("allow_caps")?.iter().map(|name| plain(name)).collect()),
         false => Ok(usual()),
@@ -32,19 +32,19 @@ pub(crate) fn allowed(reader: &ConfigReader) -> Result<Vec<String>, ConfigError>
 }
 
 /// The default capabilities as owned strings.
-pub(crate) fn usual() -> Vec<String> {
+pub fn usual() -> Vec<String> {
     DEFAULT_CAPABILITIES.iter().map(|name| (*name).to_owned()).collect()
 }
 
 /// A job's added and dropped capabilities, with normalized names.
-pub(crate) struct CapabilityRequest {
+pub struct CapabilityRequest {
     added: BTreeSet<String>,
     dropped: BTreeSet<String>,
 }
 
 impl CapabilityRequest {
     /// Reads `cap_add` and `cap_drop`.
-    pub(crate) fn read(reader: &ConfigReader) -> Result<Self, ConfigError> {
+    pub fn read(reader: &ConfigReader) -> Result<Self, ConfigError> {
         let names = |option: &str| -> Result<BTreeSet<String>, ConfigError> {
             Ok(reader.texts(option)?.iter().map(|name| plain(name)).inserted())
         };
@@ -52,7 +52,7 @@ impl CapabilityRequest {
     }
 
     /// The task's effective capabilities. The error lists those that are not allowed.
-    pub(crate) fn granted(&self, usual: &[&str], allowed: &[String]) -> Result<BTreeSet<String>, String> {
+    pub fn granted(&self, usual: &[&str], allowed: &[String]) -> Result<BTreeSet<String>, String> {
         let allows = |name: &str| allowed.iter().any(|allowed| allowed == "all" || allowed == name);
         let denied: Vec<&str> = self.added.iter().filter(|name| !allows(name)).map(String::as_str).collect();
         if !denied.is_empty() {

@@ -1,9 +1,12 @@
 //! Every option of a Podman task reaches the request, and a wrong one is named.
 
-use super::super::super::create_request::{ContainerError, describe};
-use super::super::super::plugin_config::Settings;
+use driver_options::podman::read;
+use serde_json::{Value, json};
+
 use super::*;
 use crate::TaskConfig;
+use crate::docker::create_request::{ContainerError, describe};
+use crate::docker::plugin_config::Settings;
 use crate::option_walk::{cases, walk};
 
 const CASES: &str = r#"
@@ -63,11 +66,9 @@ fn description(task: &TaskConfig, plugin: Value) -> String {
     let plugin = config::Plugin { config: serde_json::from_value(plugin).unwrap(), args: Vec::new() };
     let described = || -> Result<String, ContainerError> {
         let options = read(&task.config, task.owner.alloc_id)?;
-        let settings =
-            crate::option_walk::unnoted(|| Settings::of_podman(&[(NAME.to_owned(), plugin)].into()))?
-                .unwrap();
+        let settings = Settings::of_podman(&[(NAME.to_owned(), plugin)].into())?.unwrap();
         let mut body = describe(task, &options, &settings, &options.image, 1000)?;
-        super::super::adjust(&mut body, task, &options, &settings)?;
+        super::adjust(&mut body, task, &options, &settings)?;
         let warnings = &options.podman.as_ref().unwrap().warnings;
         Ok(format!("{} {:?} {warnings:?}", serde_json::to_string(&body).unwrap(), options.pull))
     };
@@ -110,7 +111,7 @@ fn wrong_and_forbidden_options_are_named() {
 
 #[test]
 fn a_podman_that_ignores_cdi_names_is_refused() {
-    let takes = |version| super::super::check_takes_cdi_names(version).is_ok();
+    let takes = |version| super::check_takes_cdi_names(version).is_ok();
     assert_eq!(
         ["4.9.3", "5.3.2", "5.4.0", "5.10.1", "6.0.0-dev"].map(takes),
         [false, false, true, true, true]

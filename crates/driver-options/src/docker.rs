@@ -1,12 +1,15 @@
 //! Parses a docker task's `config` block, which has Nomad's options.
 
+pub mod values;
+
 use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::config_reader::{ConfigError, ConfigReader};
 use crate::port_map::{self, PortMap};
+use crate::{ConfigError, ConfigReader};
 
+pub const NAME: &str = "docker";
 /// How often a start removes a container that has its name, unless the job says otherwise.
 const NAME_ATTEMPTS: i64 = 5;
 
@@ -73,93 +76,85 @@ const OPTIONS: &[&str] = &[
 
 /// Registry credentials.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Login {
-    pub(super) username: String,
-    pub(super) password: String,
-    pub(super) email: String,
-    pub(super) server: String,
+pub struct Login {
+    pub username: String,
+    pub password: String,
+    pub email: String,
+    pub server: String,
     /// Stands for name and password at registries that log in with OAuth.
-    pub(super) identity_token: String,
+    pub identity_token: String,
 }
 
 /// How the engine gets the image.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Pull {
-    pub(super) forced: bool,
+pub struct Pull {
+    pub forced: bool,
     /// An archive in the task's `local` directory; empty for a download.
-    pub(super) archive: String,
+    pub archive: String,
     /// Download without credentials if those of the agent cannot be read.
-    pub(super) soft_fail: bool,
+    pub soft_fail: bool,
     /// 0 for the operator's limit.
-    pub(super) timeout_ns: i64,
-    pub(super) login: Option<Login>,
+    pub timeout_ns: i64,
+    pub login: Option<Login>,
 }
 
 /// A `mount` block.
 #[derive(Debug, Clone, Default)]
-pub(super) struct MountBlock {
+pub struct MountBlock {
     /// `bind`, `volume` or `tmpfs`.
-    pub(super) kind: String,
-    pub(super) source: String,
-    pub(super) target: String,
-    pub(super) read_only: bool,
-    pub(super) propagation: String,
-    pub(super) no_copy: bool,
-    pub(super) labels: BTreeMap<String, String>,
-    pub(super) driver: String,
-    pub(super) driver_options: BTreeMap<String, String>,
-    pub(super) tmpfs_bytes: i64,
-    pub(super) tmpfs_mode: i64,
+    pub kind: String,
+    pub source: String,
+    pub target: String,
+    pub read_only: bool,
+    pub propagation: String,
+    pub no_copy: bool,
+    pub labels: BTreeMap<String, String>,
+    pub driver: String,
+    pub driver_options: BTreeMap<String, String>,
+    pub tmpfs_bytes: i64,
+    pub tmpfs_mode: i64,
     /// Options that are set and belong to another kind.
-    pub(super) unused: Vec<&'static str>,
+    pub unused: Vec<&'static str>,
 }
 
 /// A device of the machine.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Device {
-    pub(super) host_path: String,
-    pub(super) container_path: String,
-    pub(super) permissions: String,
+pub struct Device {
+    pub host_path: String,
+    pub container_path: String,
+    pub permissions: String,
 }
 
 /// A `logging` block.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Logging {
-    pub(super) driver: String,
-    pub(super) options: BTreeMap<String, String>,
+pub struct Logging {
+    pub driver: String,
+    pub options: BTreeMap<String, String>,
 }
 
 /// The whole `config` block. Options that are passed through unchanged stay in `reader`.
-pub(crate) struct Options {
-    pub(super) reader: ConfigReader,
-    pub(super) image: String,
-    pub(super) pull: Pull,
-    pub(super) port_map: PortMap,
-    pub(super) advertise_ipv6: bool,
+pub struct Options {
+    pub reader: ConfigReader,
+    pub image: String,
+    pub pull: Pull,
+    pub port_map: PortMap,
+    pub advertise_ipv6: bool,
     /// Attempts to create a container while another one has its name.
-    pub(super) name_attempts: i64,
-    pub(super) mounts: Vec<MountBlock>,
-    pub(super) devices: Vec<Device>,
-    pub(super) logging: Option<Logging>,
-    pub(super) healthchecks_off: bool,
+    pub name_attempts: i64,
+    pub mounts: Vec<MountBlock>,
+    pub devices: Vec<Device>,
+    pub logging: Option<Logging>,
+    pub healthchecks_off: bool,
     /// `None` for a Docker task.
-    pub(super) podman: Option<super::podman::Extras>,
+    pub podman: Option<super::podman::Extras>,
 }
 
 /// Parses and validates the whole configuration.
-pub(super) fn read(config: &BTreeMap<String, Value>) -> Result<Options, ConfigError> {
-    parse(ConfigReader::open("docker", config, OPTIONS, &[])?)
+pub fn read(config: &BTreeMap<String, Value>) -> Result<Options, ConfigError> {
+    parse(ConfigReader::open(NAME, config, OPTIONS, &[])?)
 }
 
-/// The same for another driver's options, which it has translated to Docker's.
-pub(super) fn read_translated(driver: &str, config: BTreeMap<String, Value>) -> Result<Options, ConfigError> {
-    let read = || parse(ConfigReader::unchecked(driver, config));
-    #[cfg(test)]
-    let read = || crate::option_walk::unnoted(read);
-    read()
-}
-
-fn parse(reader: ConfigReader) -> Result<Options, ConfigError> {
+pub(crate) fn parse(reader: ConfigReader) -> Result<Options, ConfigError> {
     check_types(&reader)?;
     let healthchecks = reader.block("healthchecks", &["disable"])?;
     Ok(Options {

@@ -1,4 +1,4 @@
-//! Rendered files that become variables of the task's environment. Pure.
+//! Rendered files that become variables of the task's environment.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 /// # Errors
 ///
 /// Nomad's message for the first invalid line, numbered from 1.
-pub(super) fn read(text: &str) -> Result<BTreeMap<String, String>, String> {
+pub fn read(text: &str) -> Result<BTreeMap<String, String>, String> {
     let mut variables = BTreeMap::new();
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     for (at, line) in text.lines().flat_map(|line| line.split('\r')).enumerate() {

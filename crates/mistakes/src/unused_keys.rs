@@ -1,23 +1,58 @@
-//! Names the keys of a job file that are accepted and do nothing for a task. Pure.
-//!
-//! They are reported in a task event and not in the job's warnings, because those are the same as Nomad's.
+//! Names the keys of a job that are stored and do nothing for a task. A node also tells them in task events.
 
-use drivers::TaskNetwork;
 use model::job::{ChangeMode, NetworkAsk, ServiceProvider, UpdateStrategy, WorkloadIdentity};
 use model::{JobType, Task, TaskGroup};
 
-use super::config::TaskSite;
+use crate::TaskReview;
 
 /// Whether a key is set, its name, and why it does nothing.
 type Key = (bool, &'static str, &'static str);
 
-/// One message for each such key of the task and of its group.
-pub(crate) fn messages(site: &TaskSite) -> Vec<String> {
-    let Some(group) = site.alloc.group() else { return Vec::new() };
+/// What only a node knows about a group's network.
+#[derive(Clone, Copy, Default)]
+pub struct Network {
+    pub is_made_by_engine: bool,
+    pub lacks_port_mapping: bool,
+}
+
+/// Each such key of the task and of its group, with its message.
+pub fn messages(
+    kind: &JobType,
+    group: &TaskGroup,
+    task: &Task,
+    network: Network,
+) -> impl Iterator<Item = (&'static str, String)> + use<> {
     let keys =
-        [of_task(&site.task), of_consul(group, &site.task), of_networks(group, site), of_job(group, site)];
-    let set = keys.into_iter().flatten().filter(|(set, ..)| *set);
-    set.map(|(_, key, why)| format!("{key} has no effect: {why}")).collect()
+        [of_task(task), of_consul(group, task), of_networks(group, task, network), of_job(kind, group)];
+    keys.into_iter()
+        .flatten()
+        .filter(|(set, ..)| *set)
+        .map(|(_, key, why)| (key, format!("{key} has no effect: {why}")))
+}
+
+impl TaskReview<'_, '_> {
+    /// The group's keys are told with its first task.
+    pub(crate) fn unused_keys(&mut self, is_first: bool) {
+        let group = if is_first {
+            self.group
+        } else {
+            &TaskGroup {
+                networks: Vec::from_iter(
+                    self.group
+                        .networks
+                        .first()
+                        .map(|first| NetworkAsk { mode: first.mode.clone(), ..NetworkAsk::default() }),
+                ),
+                ..TaskGroup::default()
+            }
+        };
+        // The servers' configuration may have given a service its identity.
+        for (key, message) in messages(&self.job.kind, group, self.task, Network::default())
+            .filter(|(key, _)| !key.starts_with("service.identity."))
+        {
+            self.warn(&Vec::from_iter(key.split('.')), || message);
+        }
+    }
 }
 
 fn of_task(task: &Task) -> Vec<Key> {
@@ -81,13 +116,14 @@ fn of_consul(group: &TaskGroup, task: &Task) -> Vec<Key> {
     ]
 }
 
-fn of_networks(group: &TaskGroup, site: &TaskSite) -> Vec<Key> {
+fn of_networks(group: &TaskGroup, task: &Task, network: Network) -> Vec<Key> {
     let is_own = |ask: &NetworkAsk| !matches!(ask.mode.as_str(), "" | "host");
     let has_args = |ask: &NetworkAsk| ask.cni.as_ref().is_some_and(|cni| !cni.args.is_empty());
-    let by_engine = matches!(&site.network.task, TaskNetwork::Shared(shared) if !shared.container.is_empty());
-    let by_plugins = |ask: &NetworkAsk| ask.mode.starts_with("cni/") || (ask.mode == "bridge" && !by_engine);
+    let by_plugins = |ask: &NetworkAsk| {
+        ask.mode.starts_with("cni/") || (ask.mode == "bridge" && !network.is_made_by_engine)
+    };
     let first = group.networks.first();
-    let others = || group.networks.iter().skip(1).chain(&site.task.resources.networks);
+    let others = || group.networks.iter().skip(1).chain(&task.resources.networks);
     let other_mode = |ask: &NetworkAsk| is_own(ask) && first.is_none_or(|first| first.mode != ask.mode);
     let unnamed = first.is_some_and(|ask| !ask.hostname.is_empty() && !is_own(ask));
     let unread = first.is_some_and(|ask| has_args(ask) && !by_plugins(ask));
@@ -97,7 +133,7 @@ fn of_networks(group: &TaskGroup, site: &TaskSite) -> Vec<Key> {
         !ask.reserved_ports.is_empty()
             || ask.dynamic_ports.iter().any(|port| port.to != 0 || ask.mode == "none")
     };
-    let unmapped = site.network.lacks_port_mapping && first.is_some_and(expects_mapping);
+    let unmapped = network.lacks_port_mapping && first.is_some_and(expects_mapping);
     let no_mapping = match first.is_some_and(by_plugins) {
         true => {
             "no plugin of the CNI network has the capability portMappings, so the node's port leads nowhere"
@@ -121,9 +157,9 @@ fn of_networks(group: &TaskGroup, site: &TaskSite) -> Vec<Key> {
 }
 
 /// Nomad reads `stagger` only for system jobs.
-fn of_job(group: &TaskGroup, site: &TaskSite) -> Vec<Key> {
+fn of_job(kind: &JobType, group: &TaskGroup) -> Vec<Key> {
     let default_ns = UpdateStrategy::default_group().stagger_ns;
     let staggered = group.update.as_ref().is_some_and(|update| update.stagger_ns != default_ns);
-    let set = staggered && site.alloc.job.kind == JobType::System;
+    let set = staggered && *kind == JobType::System;
     vec![(set, "update.stagger", "min_healthy_time sets the pace of an update")]
 }

@@ -5,24 +5,21 @@
 
 use std::collections::BTreeMap;
 
+use gotext::spelling::closest;
 use model::go_duration;
 use serde_json::{Map, Value};
 use sorting::Inserted;
-use strsim::levenshtein;
-
-/// Maximum edit distance for suggesting an option.
-const TYPOS_MAX: usize = 3;
 
 /// An invalid driver configuration. In each variant, `at` names the driver and the enclosing blocks.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
     /// The driver has no such option.
-    #[error("{at}: unknown option {option:?}{}", suggestion(.meant))]
+    #[error("{at}: unknown option {option:?}{}", suggestion(.option, .known))]
     Unknown {
         at: String,
         option: String,
-        /// A similar option to suggest.
-        meant: Option<String>,
+        /// The options that the block has.
+        known: Vec<String>,
     },
     /// Nomad has the option, but Drover does not support it.
     #[error("{at}: option {option:?} is not supported")]
@@ -37,8 +34,46 @@ pub enum ConfigError {
     Invalid { at: String, option: String, why: String },
 }
 
-fn suggestion(meant: &Option<String>) -> String {
-    meant.as_ref().map(|meant| format!("; did you mean {meant:?}?")).unwrap_or_default()
+impl ConfigError {
+    fn unknown(at: &str, option: String, known: &[&str]) -> Self {
+        ConfigError::Unknown {
+            at: at.to_owned(),
+            option,
+            known: known.iter().map(|name| (*name).to_owned()).collect(),
+        }
+    }
+
+    /// The enclosing blocks, and then the option.
+    pub fn path(&self) -> Vec<&str> {
+        let (Self::Unknown { at, option, .. }
+        | Self::NotBuilt { at, option }
+        | Self::Missing { at, option }
+        | Self::Type { at, option, .. }
+        | Self::Invalid { at, option, .. }) = self;
+        at.split(": ").skip(1).chain([option.as_str()]).collect()
+    }
+}
+
+/// Docker and Podman have different words for some options, which are too far apart to pass for a misspelling.
+const SYNONYMS: [&[&str]; 6] = [
+    &["work_dir", "working_dir", "workdir"],
+    &["command", "cmd"],
+    &["args", "arguments"],
+    &["dns_servers", "dns"],
+    &["readonly_rootfs", "read_only"],
+    &["target", "destination"],
+];
+
+/// The known option that an unknown one probably stands for.
+pub(crate) fn meant<'a>(option: &str, known: &'a [String]) -> Option<&'a str> {
+    let mut known = known.iter().map(String::as_str);
+    let are_synonyms =
+        |name: &&str| SYNONYMS.iter().any(|words| words.contains(&option) && words.contains(name));
+    closest(option, known.clone()).or_else(|| known.find(are_synonyms))
+}
+
+fn suggestion(option: &str, known: &[String]) -> String {
+    meant(option, known).map(|meant| format!("; did you mean {meant:?}?")).unwrap_or_default()
 }
 
 /// One configuration, or one block of it, read option by option.
@@ -56,17 +91,11 @@ impl ConfigReader {
         known: &[&str],
         not_built: &[&str],
     ) -> Result<Self, ConfigError> {
-        #[cfg(test)]
-        crate::option_walk::note(at, known);
-        for option in config.keys() {
-            let (at, option) = (at.to_owned(), option.clone());
-            if not_built.contains(&option.as_str()) {
-                return Err(ConfigError::NotBuilt { at, option });
-            }
-            if !known.contains(&option.as_str()) {
-                let meant = nearest(&option, known);
-                return Err(ConfigError::Unknown { at, option, meant });
-            }
+        if let Some(option) = config.keys().find(|option| !known.contains(&option.as_str())).cloned() {
+            return Err(match not_built.contains(&option.as_str()) {
+                true => ConfigError::NotBuilt { at: at.to_owned(), option },
+                false => ConfigError::unknown(at, option, known),
+            });
         }
         Ok(ConfigReader { at: at.to_owned(), config: config.clone() })
     }
@@ -80,10 +109,7 @@ impl ConfigReader {
     pub fn lenient(at: &str, config: &BTreeMap<String, Value>, known: &[&str]) -> (Self, Vec<ConfigError>) {
         let (config, others): (BTreeMap<_, _>, BTreeMap<_, _>) =
             config.clone().into_iter().partition(|(option, _)| known.contains(&option.as_str()));
-        let unknown = others.into_keys().map(|option| {
-            let meant = nearest(&option, known);
-            ConfigError::Unknown { at: at.to_owned(), option, meant }
-        });
+        let unknown = others.into_keys().map(|option| ConfigError::unknown(at, option, known));
         (ConfigReader { at: at.to_owned(), config }, unknown.collect())
     }
 
@@ -226,13 +252,6 @@ fn scalar(value: &Value) -> Option<String> {
         Value::Bool(flag) => Some(flag.to_string()),
         _ => None,
     }
-}
-
-/// The known option closest to a misspelled one.
-fn nearest(option: &str, known: &[&str]) -> Option<String> {
-    let distance = |known: &&&str| levenshtein(option, known);
-    let best = known.iter().min_by_key(distance)?;
-    (levenshtein(option, best) <= TYPOS_MAX.min(option.len() / 2)).then(|| (*best).to_owned())
 }
 
 #[cfg(test)]

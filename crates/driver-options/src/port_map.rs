@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::config_reader::{ConfigError, ConfigReader};
+use crate::{ConfigError, ConfigReader};
 
 /// The ports inside the task, by label.
-pub(crate) type PortMap = BTreeMap<String, i64>;
+pub type PortMap = BTreeMap<String, i64>;
 
-pub(crate) fn read(reader: &ConfigReader) -> Result<PortMap, ConfigError> {
+pub fn read(reader: &ConfigReader) -> Result<PortMap, ConfigError> {
     let port = |(label, text): (String, String)| match text.parse::<u16>() {
         Ok(port) => Ok((label, i64::from(port))),
         Err(_) => Err(reader.invalid("port_map", format!("{label:?} has no port number: {text:?}"))),
@@ -16,7 +16,7 @@ pub(crate) fn read(reader: &ConfigReader) -> Result<PortMap, ConfigError> {
 }
 
 /// The environment in which `NOMAD_PORT_<label>` is the port inside the task.
-pub(crate) fn environment(env: &BTreeMap<String, String>, ports: &PortMap) -> BTreeMap<String, String> {
+pub fn environment(env: &BTreeMap<String, String>, ports: &PortMap) -> BTreeMap<String, String> {
     let mut env = env.clone();
     for (label, port) in ports {
         let label = label.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.', "_");

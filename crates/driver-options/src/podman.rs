@@ -1,18 +1,15 @@
 //! Translates a Podman task's `config` block into that of a Docker task, and keeps what Docker has no key for. Pure.
 
-#[cfg(test)]
-mod tests;
-
 use std::collections::BTreeMap;
 
 use model::AllocId;
 use serde_json::{Value, json};
 use sorting::Inserted;
 
-use super::super::task_options::{self, Options};
-use super::{Extras, NAME};
-use crate::config_reader::{ConfigError, ConfigReader};
+use crate::docker::Options;
+use crate::{ConfigError, ConfigReader};
 
+pub const NAME: &str = "podman";
 /// Options that mean the same for Docker.
 const SAME: &[&str] = &[
     "args",
@@ -64,11 +61,26 @@ const TRANSLATED: &[&str] = &[
 ];
 const NOT_BUILT: &[&str] = &["arch", "init_path", "os", "static_ips", "variant"];
 
+/// What a Podman task can ask for and a Docker task cannot.
+#[derive(Debug, Clone, Default)]
+pub struct Extras {
+    pub hostname: String,
+    /// Mount options by path.
+    pub tmpfs: BTreeMap<String, String>,
+    /// Such as `nvidia.com/gpu=all`.
+    pub cdi_devices: Vec<String>,
+    /// Bytes; `memory_swap` is -1 for no limit.
+    pub memory_reservation: Option<i64>,
+    pub memory_swap: Option<i64>,
+    pub memory_swappiness: Option<i64>,
+    /// The name of the socket that the job asks for; empty for any.
+    pub socket: String,
+    /// For the task's events.
+    pub warnings: Vec<String>,
+}
+
 /// Parses and validates the configuration of a task of this allocation.
-pub(in crate::docker) fn read(
-    config: &BTreeMap<String, Value>,
-    alloc: AllocId,
-) -> Result<Options, ConfigError> {
+pub fn read(config: &BTreeMap<String, Value>, alloc: AllocId) -> Result<Options, ConfigError> {
     let known = [SAME, &RENAMED.map(|(key, _)| key), TRANSLATED].concat();
     let reader = ConfigReader::open(NAME, config, &known, NOT_BUILT)?;
     let mut docker = config.clone();
@@ -100,7 +112,7 @@ pub(in crate::docker) fn read(
         extras.warnings.extend(warning.map(|why| format!("Option {why}")));
         put("logging", json!({"type": driver, "config": options}));
     }
-    Ok(Options { podman: Some(extras), ..task_options::read_translated(NAME, docker)? })
+    Ok(Options { podman: Some(extras), ..crate::docker::parse(ConfigReader::unchecked(NAME, docker))? })
 }
 
 fn extras(reader: &ConfigReader) -> Result<Extras, ConfigError> {
@@ -173,7 +185,7 @@ fn size(reader: &ConfigReader, option: &str) -> Result<Option<i64>, ConfigError>
 /// The log driver, its options, and what of them has no effect.
 type LogSettings = (String, BTreeMap<String, String>, Option<&'static str>);
 
-pub(super) fn log_settings(logging: &ConfigReader) -> Result<LogSettings, ConfigError> {
+pub fn log_settings(logging: &ConfigReader) -> Result<LogSettings, ConfigError> {
     let (driver, mut options) = (log_driver(logging)?, logging.map("options")?);
     // Podman would refuse to start the container.
     let has_unused_tag = driver != "journald" && options.remove("tag").is_some();

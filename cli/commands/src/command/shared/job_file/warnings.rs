@@ -1,0 +1,73 @@
+//! Prints the warnings that only a job's file shows, and gives those of the servers their file and line.
+
+use api::job::Job;
+use jobspec::Places;
+use model::job::mistake::{MISTAKES_MAX, Mistake};
+use serde_json::{Value, json};
+
+use crate::console::{Console, Failure};
+
+pub(crate) struct Warnings {
+    file: String,
+    places: Option<Places>,
+    has_printed: bool,
+}
+
+impl Warnings {
+    pub(super) fn of_hcl(path: &str, text: &str) -> Warnings {
+        let mut own = Warnings::of(path, Places::of(text));
+        // Reading the file has told of this.
+        own.has_printed = jobspec::saved::heredoc_line_with_return(text).is_some();
+        for (line, sentence) in
+            own.places.as_ref().map(Places::dropped_keys).unwrap_or_default().iter().take(MISTAKES_MAX)
+        {
+            own.print(&format!("{}:{line}: {sentence}", own.file));
+        }
+        own
+    }
+
+    /// Unknown keys are not refused, because such files are mostly the output of other programs and releases.
+    pub(super) fn of_json(path: &str, job: &Value) -> Warnings {
+        let (mut own, unset) =
+            (Warnings::of(path, None), [json!(""), json!(0), json!(false), json!([]), json!({})]);
+        // The servers report a job that cannot be decoded.
+        for (key, value) in api::json::unknown_keys::<Job>(job).unwrap_or_default() {
+            if !unset.contains(&value) {
+                own.print(&format!("Drover does not know the key {key:?}, and ignores it"));
+            }
+        }
+        own
+    }
+
+    fn of(path: &str, places: Option<Places>) -> Warnings {
+        Warnings { file: if path == "-" { "stdin" } else { path }.to_owned(), places, has_printed: false }
+    }
+
+    fn print(&mut self, text: &str) {
+        self.has_printed = true;
+        Console::plain().error(format!("Warning: {text}"));
+    }
+
+    /// The servers' warnings, in which each mistake begins with its place.
+    pub(crate) fn located(&self, warnings: &str, mistakes: &[Mistake]) -> String {
+        mistakes.iter().fold(warnings.to_owned(), |warnings, Mistake { place, text, .. }| {
+            let line =
+                self.places.as_ref().and_then(|places| places.line(place)).map(|line| format!(":{line}"));
+            warnings.replacen(
+                &format!("\n* {text}"),
+                &format!("\n* {}{}: {text}", self.file, line.unwrap_or_default()),
+                1,
+            )
+        })
+    }
+
+    /// # Errors
+    /// `-strict` is given, and the file or the servers have a warning.
+    pub(crate) fn check(&self, is_strict: bool, servers_warn: bool) -> Result<(), Failure> {
+        if is_strict && (self.has_printed || servers_warn) {
+            Err(Failure::new("The job has warnings, and -strict allows none"))
+        } else {
+            Ok(())
+        }
+    }
+}

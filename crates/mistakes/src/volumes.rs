@@ -1,0 +1,61 @@
+//! Warns of a container's volume that is written as in Compose, and is in fact a directory of the allocation.
+
+use std::collections::BTreeSet;
+
+use driver_options::docker::Options;
+use driver_options::docker::values::Volume;
+use model::TaskGroup;
+use model::job::mistake::Owner;
+use sorting::Inserted;
+
+use crate::{Review, TaskReview, UPLOAD};
+
+/// A job that names one of these knows that it is the allocation's.
+pub(crate) const OWN: [&str; 6] = ["..", "alloc", "local", "private", "secrets", "tmp"];
+
+impl TaskReview<'_, '_> {
+    pub(crate) fn bare_volumes(&mut self, options: &Options) {
+        let (task, volumes) = (self.task, options.volumes().unwrap_or_default());
+        if volumes.is_empty() || options.reader.is_set("volume_driver") {
+            return;
+        }
+        let of_artifacts = task.artifacts.iter().filter_map(|artifact| artifact.relative_dest.as_ref());
+        let filled: BTreeSet<_> = task
+            .templates
+            .iter()
+            .map(|template| &template.dest_path)
+            .chain(of_artifacts)
+            .map(|path| first_part(path))
+            .inserted();
+        for Volume { source, target, .. } in &volumes {
+            let first = first_part(source);
+            // An artifact that is unpacked into the task's own directory may fill any path.
+            let is_meant = source.starts_with(['/', '$'])
+                || OWN.contains(&first)
+                || filled.contains(first)
+                || filled.contains("");
+            if !is_meant {
+                let other = if source.contains(['.', '~']) {
+                    format!("Nothing is uploaded; {UPLOAD}")
+                } else {
+                    "For data that may be lost, write a path below local/".to_owned()
+                };
+                self.warn(&["config", "volumes"], || format!(
+                    "the volume {source:?} is a new, empty directory of each allocation, so the data in {target} is lost at \
+                     the next update. To keep it, give the group a volume block with type = \"host\", and the task a \
+                     volume_mount. {other}"
+));
+            }
+        }
+    }
+}
+
+pub(crate) fn sources(group: &TaskGroup, review: &mut Review<'_>) {
+    for (name, volume) in group.volumes.iter().filter(|(_, volume)| volume.source.starts_with(['/', '.'])) {
+        review.add(Owner { group: &group.name, task: None }, false, &[&format!("volume:{name}"), "source"], || format!("source is the name of a node's volume, and not a path such as {:?}; `drover volume create` makes one", volume.source));
+    }
+}
+
+pub(crate) fn first_part(path: &str) -> &str {
+    path.split('/').find(|part| !matches!(*part, "" | ".")).unwrap_or_default()
+}

@@ -1,0 +1,49 @@
+//! What is wrong with a job that the servers accept. The crate `mistakes` finds these.
+
+use crate::wire::wire;
+
+/// The most mistakes that a job is told, of the fatal ones and of the others.
+pub const MISTAKES_MAX: usize = 20;
+
+wire! {
+    /// A warning about one place of a job.
+    Mistake as "JobMistake" {
+        /// True if every node would refuse the task.
+        "Fatal" is_fatal: bool,
+        /// The blocks and the key in a job file, such as `group:web`, `task:app`, `template:2`, `data:7`. After the colon
+        /// comes a block's label, or its number among those of its type, or a line of a key's text. Numbers begin at 1.
+        "Place" place: Vec<String>,
+        /// The entry in `Warnings`.
+        "Text" text: String,
+    }
+}
+
+/// A group, or one of its tasks.
+#[derive(Clone, Copy)]
+pub struct Owner<'a> {
+    pub group: &'a str,
+    pub task: Option<&'a str>,
+}
+
+impl Owner<'_> {
+    /// `steps` lead from the owner's block to the key. The problem may quote a long text of the job, and is cut.
+    pub fn mistake(self, is_fatal: bool, steps: &[&str], problem: &str) -> Mistake {
+        let group = self.group;
+        let who = self
+            .task
+            .map_or_else(|| format!("Group {group:?}"), |task| format!("Task {task:?} of group {group:?}"));
+        let mut place = vec![format!("group:{group}")];
+        place.extend(self.task.map(|task| format!("task:{task}")));
+        place.extend(steps.iter().map(|step| format!("{step:.200}")));
+        Mistake {
+            is_fatal,
+            place,
+            text: format!("{who}{}: {problem:.800}", if is_fatal { " cannot start" } else { "" }),
+        }
+    }
+}
+
+/// The entries for `Warnings`.
+pub fn texts(mistakes: &[Mistake]) -> Vec<String> {
+    mistakes.iter().map(|mistake| mistake.text.clone()).collect()
+}
