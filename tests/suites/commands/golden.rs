@@ -101,5 +101,5 @@ fn job_wait_output() {
 
 #[test]
 fn job_logs_output() {
-    compare("job-logs", 0, &["job", "logs", "-task", "server", "web"]);
+    compare("job-logs", 0, &["job", "logs", "-stdout", "-task", "server", "web"]);
 }
