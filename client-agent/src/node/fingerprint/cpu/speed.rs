@@ -11,8 +11,11 @@ pub(super) fn of_core(core: &Path) -> Option<i64> {
         let text = fs::read_to_string(core.join(name)).ok()?;
         positive(text.trim().parse::<i64>().ok()? / per_mhz)
     };
-    // The base speed comes first, because the cores cannot all keep their highest one.
+    let driver = fs::read_to_string(core.join("cpufreq/scaling_driver")).unwrap_or_default();
+    // The base speed comes first, because the cores cannot all keep their highest one. ACPI's counts only with ACPI's
+    // driver, so that a machine offers as much as it does under Nomad.
     number("cpufreq/base_frequency", 1000)
+        .or_else(|| nominal(core).filter(|_| driver.trim() == "acpi-cpufreq"))
         .or_else(|| number("cpufreq/cpuinfo_max_freq", 1000))
         .or_else(|| of_device_tree(&fs::read(core.join("of_node/clock-frequency")).ok()?))
 }
@@ -56,6 +59,9 @@ mod tests {
         for (name, bytes, mhz) in [
             ("of_node/clock-frequency", &1_200_000_000_u32.to_be_bytes()[..], 1200),
             ("cpufreq/cpuinfo_max_freq", b"4800000\n", 4800),
+            ("acpi_cppc/nominal_freq", b"3000\n", 4800),
+            ("cpufreq/scaling_driver", b"amd-pstate-epp\n", 4800),
+            ("cpufreq/scaling_driver", b"acpi-cpufreq\n", 3000),
             ("cpufreq/base_frequency", b"2100000\n", 2100),
         ] {
             let file = core.path().join(name);
