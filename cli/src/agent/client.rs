@@ -291,11 +291,11 @@ fn cni(client: &Client) -> CniSettings {
 /// Reads the client options `user.denylist` and `user.checked_drivers`. Even an empty list replaces the default.
 fn users(options: &BTreeMap<String, String>) -> UserRules {
     let usual = UserRules::default();
-    let [denied, checked] =
-        ["user.denylist", "user.checked_drivers"].map(|name| options.get(name).map(|list| names(list)));
+    let list = |name: &str| options.get(name).map(|list| names(list));
     UserRules {
-        denied: denied.unwrap_or(usual.denied),
-        checked_drivers: checked.unwrap_or(usual.checked_drivers),
+        // The second key is the older name, which Nomad still reads.
+        denied: list("user.denylist").or_else(|| list("user.blacklist")).unwrap_or(usual.denied),
+        checked_drivers: list("user.checked_drivers").unwrap_or(usual.checked_drivers),
     }
 }
 
@@ -410,5 +410,15 @@ mod tests {
         let options = &mut config.client.options;
         options.insert("driver.mock_driver.enable".to_owned(), "1".to_owned());
         assert!(mock_enabled(&config));
+    }
+
+    #[test]
+    fn the_older_name_of_the_user_denylist_counts_unless_the_newer_is_set() {
+        let mut config = Config::default();
+        for (option, user) in [("user.blacklist", "daemon"), ("user.denylist", "backup")] {
+            config.client.options.insert(option.to_owned(), format!("root, {user}"));
+            assert_eq!(users(&config.client.options).denied, ["root", user]);
+            assert_eq!(config.warnings(), [""; 0]);
+        }
     }
 }

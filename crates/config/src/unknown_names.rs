@@ -12,7 +12,7 @@ const OPTIONS: [&str; 8] = [
     "user.checked_drivers",
     "user.denylist",
 ];
-const OLDER_NAMES: [&str; 3] = ["driver.blacklist", "driver.whitelist", "env.blacklist"];
+const OLDER_NAMES: [&str; 4] = ["driver.blacklist", "driver.whitelist", "env.blacklist", "user.blacklist"];
 const PLUGINS: [&str; 9] = [
     "cdi",
     "docker",
