@@ -44,6 +44,9 @@ async fn unused_images_are_removed() {
     };
     let id = server.place(&run(&fetched, "600")).await;
     server.until(id, ClientStatus::Running).await;
+    let alias = format!("{registry}/drover-alias:2");
+    let under_alias = server.place(&run(&alias, "0.1")).await;
+    server.until(under_alias, ClientStatus::Complete).await;
     let brief = server.place(&run(&own, "0")).await;
     server.until(brief, ClientStatus::Failed).await;
     first.shutdown().await;
@@ -55,7 +58,7 @@ async fn unused_images_are_removed() {
     assert!(there(&fetched), "the first task still runs");
     server.stop(id);
     server.until(id, ClientStatus::Complete).await;
-    eventually("the image is removed", || (!there(&fetched)).then_some(())).await;
+    eventually("both names are removed", || (!there(&fetched) && !there(&alias)).then_some(())).await;
     assert!(there(&own), "this agent has not downloaded it");
     docker(&["image", "rm", &own]);
     second.shutdown().await;

@@ -10,25 +10,27 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use bollard::errors::Error;
+use bollard::models::ImageInspect;
 use bollard::query_parameters::{ListContainersOptions, RemoveImageOptions};
 use parking_lot::Mutex;
 use sorting::Inserted;
 use workdir::{Dir, Owner};
 
 use super::engine::{Engine, explain, status};
-use super::{image_pull, nanos};
+use super::nanos;
 use crate::clock::now_ns;
 
-/// A file in the state directory that maps image ids to names.
+/// A file in the state directory that maps image ids to names. Blanks separate the names, so that releases which know
+/// only one can still read it.
 const FILE: &str = "docker-images.json";
 /// Bounds of the collection interval.
 const PAUSE: std::ops::RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(60);
 
 /// An image that was downloaded for a task.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Downloaded {
-    /// The name used in the job.
-    name: String,
+    /// The names under which jobs have pulled it.
+    names: Vec<String>,
     /// When a task was last known to need it, ns since 1970.
     needed_at_ns: i64,
 }
@@ -49,7 +51,9 @@ impl ImageGc {
             .and_then(|bytes| serde_json::from_slice(&bytes).ok())
             .unwrap_or_default();
         let needed_at_ns = now_ns();
-        let images = names.into_iter().map(|(id, name)| (id, Downloaded { name, needed_at_ns }));
+        let images = names.into_iter().map(|(id, names)| {
+            (id, Downloaded { names: names.split(' ').map(str::to_owned).collect(), needed_at_ns })
+        });
         ImageGc {
             state_dir: state_dir.to_owned(),
             images: Mutex::new(images.inserted()),
@@ -63,7 +67,7 @@ impl ImageGc {
         self.images
             .lock()
             .values_mut()
-            .filter(|image| image.name == name)
+            .filter(|image| image.names.iter().any(|known| known == name))
             .for_each(|image| image.needed_at_ns = now);
         drop(self.removing.lock().await);
     }
@@ -75,8 +79,12 @@ impl ImageGc {
 
     /// Records a pulled image.
     pub(super) fn add(&self, id: String, name: &str) {
-        let image = Downloaded { name: name.to_owned(), needed_at_ns: now_ns() };
-        if self.images.lock().insert(id, image).is_none() {
+        let mut images = self.images.lock();
+        let image = images.entry(id).or_default();
+        image.needed_at_ns = now_ns();
+        if !image.names.iter().any(|known| known == name) {
+            image.names.push(name.to_owned());
+            drop(images);
             self.keep();
         }
     }
@@ -84,7 +92,8 @@ impl ImageGc {
     fn keep(&self) {
         // The lock is held to the end, so that an older list cannot replace a newer one.
         let images = self.images.lock();
-        let names: BTreeMap<&String, &String> = images.iter().map(|(id, image)| (id, &image.name)).inserted();
+        let names: BTreeMap<&String, String> =
+            images.iter().map(|(id, image)| (id, image.names.join(" "))).inserted();
         let written = Dir::open_trusted(&self.state_dir)
             .and_then(|dir| dir.write(FILE, &serde_json::to_vec(&names)?, Owner::agent(0o644)));
         if let Err(error) = written {
@@ -125,36 +134,74 @@ impl ImageGc {
             let _held = self.removing.lock().await;
             // A task may have requested the image meanwhile.
             let unchanged = |image: &&Downloaded| now.saturating_sub(image.needed_at_ns) >= delay_ns;
-            let Some(name) = self.images.lock().get(&id).filter(unchanged).map(|image| image.name.clone())
+            let Some(names) = self.images.lock().get(&id).filter(unchanged).map(|image| image.names.clone())
             else {
                 continue;
             };
-            if remove(engine, &id, &name).await? {
-                tracing::info!(image = name, id, "removed unused image");
-                self.images.lock().remove(&id);
-                self.keep();
+            if remove(engine, &id, &names).await? {
+                let image = names.join(" ");
+                match inspect(engine, &id).await? {
+                    None => tracing::info!(image, id, "removed unused image"),
+                    Some(_) => {
+                        tracing::info!(image, id, "an unused image stays, because it has another name")
+                    }
+                }
+                self.forget(&id, &names);
             }
         }
         Ok(())
     }
+
+    /// A name that a task has pulled during the removal stays in the list.
+    fn forget(&self, id: &str, names: &[String]) {
+        self.images.lock().retain(|known, image| {
+            image.names.retain(|name| known != id || !names.contains(name));
+            !image.names.is_empty()
+        });
+        self.keep();
+    }
 }
 
-/// Removes an image by the name under which it was pulled. An image that has been tagged otherwise stays and is no
+/// Removes an image by the names under which it was pulled. An image that has been tagged otherwise stays and is no
 /// longer tracked. Returns false if a container uses it.
-async fn remove(engine: &Engine, id: &str, name: &str) -> Result<bool, Error> {
-    let client = engine.client()?;
-    let named = image_pull::find(engine, name).await.ok().flatten().is_some_and(|found| found == id);
-    let target = if named { name } else { id };
-    if !named {
-        match client.inspect_image(id).await {
-            Ok(found) if found.repo_tags.as_ref().is_some_and(|tags| !tags.is_empty()) => return Ok(true),
-            Err(error) if status(&error) == Some(404) => return Ok(true),
-            found => drop(found?),
+async fn remove(engine: &Engine, id: &str, names: &[String]) -> Result<bool, Error> {
+    let mut current = Vec::new();
+    for name in names {
+        if inspect(engine, name).await?.is_some_and(|found| found.id.as_deref() == Some(id)) {
+            current.push(name.clone());
         }
     }
-    match client.remove_image(target, None::<RemoveImageOptions>, None).await {
-        Err(error) if status(&error) == Some(409) => Ok(false),
-        Err(error) if status(&error) != Some(404) => Err(error),
+    if !remove_each(engine, &current).await? {
+        return Ok(false);
+    }
+    if current.len() == names.len() {
+        return Ok(true);
+    }
+    // A tag that has moved to a newer image leaves a digest behind, and the engine removes no id that has several.
+    match inspect(engine, id).await? {
+        Some(found) if found.repo_tags.as_ref().is_none_or(Vec::is_empty) => {
+            let mut rest = found.repo_digests.unwrap_or_default();
+            rest.push(id.to_owned());
+            remove_each(engine, &rest).await
+        }
         _ => Ok(true),
+    }
+}
+
+async fn remove_each(engine: &Engine, names: &[String]) -> Result<bool, Error> {
+    for name in names {
+        match engine.client()?.remove_image(name, None::<RemoveImageOptions>, None).await {
+            Err(error) if status(&error) == Some(409) => return Ok(false),
+            Err(error) if status(&error) != Some(404) => return Err(error),
+            _ => {}
+        }
+    }
+    Ok(true)
+}
+
+async fn inspect(engine: &Engine, name: &str) -> Result<Option<ImageInspect>, Error> {
+    match engine.client()?.inspect_image(name).await {
+        Err(error) if status(&error) == Some(404) => Ok(None),
+        found => found.map(Some),
     }
 }
