@@ -4,6 +4,7 @@
 //! removed once its exit is stored. With other settings it is the `podman` driver.
 
 mod address;
+mod allowed_modes;
 mod assigned_devices;
 mod bridge;
 mod capabilities;

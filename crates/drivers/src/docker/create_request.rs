@@ -11,6 +11,7 @@ use driver_options::docker::Options;
 use driver_options::port_map;
 use driver_options::{ConfigError, ConfigReader};
 
+use super::allowed_modes::AllowedModes;
 use super::plugin_config::Settings;
 use super::{capabilities, labels, log_driver, mounts, names, ports, seccomp};
 use crate::dns::InvalidDns;
@@ -139,7 +140,7 @@ fn host_config(
     Ok(host)
 }
 
-/// Refuses the namespaces of the machine and of other allocations, unless the operator allows privileged containers.
+/// Refuses the namespaces of the machine and of other allocations, unless the operator allows them.
 fn admit_namespaces(
     task: &TaskConfig,
     reader: &ConfigReader,
@@ -151,9 +152,12 @@ fn admit_namespaces(
         // The machine's network is open to `exec` tasks too, and many jobs need it.
         let foreign = (mode == "host" && option != "network_mode")
             || (mode.starts_with("container:") && !mode.ends_with(&own));
-        if foreign && !settings.allow_privileged {
+        if foreign && !settings.allow_privileged && !settings.allowed_modes.allows(option, &mode) {
+            let list = AllowedModes::list_for(option).filter(|_| !settings.is_podman);
+            let or_entry =
+                list.map(|list| format!(", or an entry in its allowed_modes.{list}")).unwrap_or_default();
             return refused(format!(
-                "{option} = {mode:?} needs allow_privileged = true in the node's plugin \"docker\" block"
+                "{option} = {mode:?} needs allow_privileged = true in the node's plugin \"docker\" block{or_entry}"
             ));
         }
     }
@@ -277,6 +281,37 @@ mod tests {
         assert_eq!(host("pid_mode", json!(sibling), &strict).unwrap().pid_mode, Some(sibling));
         assert!(host("ipc_mode", json!("shareable"), &strict).is_ok());
         assert!(host("network_mode", json!("host"), &strict).is_ok());
+    }
+
+    #[test]
+    fn allowed_modes_open_only_what_they_name() {
+        let read = |modes: Value| Settings::read(&[("allowed_modes".to_owned(), modes)].into());
+        let asked = [
+            ("pid_mode", "host"),
+            ("pid_mode", "container:web-1"),
+            ("ipc_mode", "host"),
+            ("ipc_mode", "container:web-1"),
+            ("ipc_mode", "container:db-1"),
+            ("uts_mode", "host"),
+            ("userns_mode", "host"),
+            ("cgroupns", "host"),
+            ("network_mode", "container:web-1"),
+        ];
+        for (modes, expected) in [
+            (json!([{"pid": ["host"]}]), &asked[..1]),
+            (json!({"pid": ["container"], "ipc": ["", "sharable"]}), &asked[1..2]),
+            (json!({"ipc": ["host", "container:web-*"]}), &asked[2..4]),
+            (json!({"ipc": ["container*"], "uts": ["*"], "userns": ["host"]}), &asked[3..7]),
+        ] {
+            let settings = read(modes).unwrap();
+            let allowed =
+                asked.into_iter().filter(|(option, mode)| host(option, json!(mode), &settings).is_ok());
+            assert_eq!(Vec::from_iter(allowed), expected);
+            assert!(host("privileged", json!(true), &settings).is_err());
+        }
+        for wrong in [json!({"pid": ["hots"]}), json!({"uts": ["container:a"]}), json!({"net": ["host"]})] {
+            assert!(read(wrong).unwrap_err().to_string().contains("allowed_modes"));
+        }
     }
 
     #[test]

@@ -6,12 +6,15 @@ use driver_options::capabilities::{allowed, usual};
 use driver_options::{ConfigError, ConfigReader};
 use serde_json::Value;
 
+use super::allowed_modes::AllowedModes;
+
 const KEYS: &[&str] = &[
     "enabled",
     "endpoint",
     "allow_privileged",
     "allow_caps",
     "allow_runtimes",
+    "allowed_modes",
     "auth",
     "extra_labels",
     "gc",
@@ -42,6 +45,7 @@ pub struct Settings {
     pub(super) socket_name: String,
     pub(super) dns_servers: Vec<String>,
     pub(super) allow_privileged: bool,
+    pub(super) allowed_modes: AllowedModes,
     /// Lower case, without `cap_`; `all` allows every one.
     pub(super) allow_caps: Vec<String>,
     pub(super) allow_runtimes: Vec<String>,
@@ -87,6 +91,7 @@ impl Default for Settings {
             socket_name: String::new(),
             dns_servers: Vec::new(),
             allow_privileged: false,
+            allowed_modes: AllowedModes::default(),
             allow_caps: usual(),
             allow_runtimes: vec!["runc".to_owned(), "nvidia".to_owned()],
             nvidia_runtime: "nvidia".to_owned(),
@@ -147,6 +152,7 @@ impl Settings {
         }
         settings.warn_about(&reader, "", &WITHOUT_EFFECT);
         settings.allow_privileged = reader.flag("allow_privileged")?;
+        settings.allowed_modes = AllowedModes::read(&reader)?;
         settings.allow_caps = allowed(&reader)?;
         if reader.has("allow_runtimes") {
             settings.allow_runtimes = reader.texts("allow_runtimes")?;
