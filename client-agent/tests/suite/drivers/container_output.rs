@@ -49,14 +49,21 @@ async fn the_local_log_driver_leaves_long_lines_whole() {
     // The engine splits a line after 16,384 bytes. The last line has a stamp of its own, which must stay.
     let (lengths, own) = ([1, 40_000, 16_384, 16_383, 20_000], "a 2999-01-01T00:00:00.000000000Z b");
     let script = lengths.map(|length| format!("head -c {length} /dev/zero | tr '\\0' a; echo; ")).concat();
+    // One of these characters lies across the split.
+    let wide = "€".repeat(6000);
     let mut ids = Vec::new();
     for (tty, end) in [(true, "\r\n"), (false, "\n")] {
-        let mut task = task(&format!("{script} echo {own}; printf end"), json!({"type": "local"}));
+        let mut task =
+            task(&format!("{script} echo {wide}; echo {own}; printf end"), json!({"type": "local"}));
         task.config.insert("tty".into(), json!(tty));
         let id = DOCKER.place(&server, &format!("local-{tty}"), task).await;
         server.until(id, ClientStatus::Complete).await;
         let (said, lines) = (output(&home, id, "stdout"), lengths.map(|length| "a".repeat(length)).join(end));
-        assert!(said == format!("{lines}{end}{own}{end}end"), "{tty}: {:?}", said.replace("aaaa", ""));
+        assert!(
+            said == format!("{lines}{end}{wide}{end}{own}{end}end"),
+            "{tty}: {:?}",
+            said.replace("aaaa", "")
+        );
         ids.push(id);
     }
     Remains::of(&home, &ids).until_idle().await;
