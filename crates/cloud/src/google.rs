@@ -2,6 +2,7 @@
 
 mod bucket;
 mod instances;
+mod key_file;
 mod token;
 
 pub use bucket::Bucket;

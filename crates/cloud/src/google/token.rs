@@ -1,18 +1,15 @@
 //! Gets a token of a service account: from a file with its key, or else from the machine's metadata service.
 
-use std::fs::File;
-use std::io::Read;
 use std::time::{Duration, Instant};
 
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
-use serde::Deserialize;
 use serde_json::json;
 
+use super::key_file::{AccountKey, InvalidKey};
 use crate::http::{Call, FORM, form};
 use crate::{CloudError, endpoint, variable};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
-const KEY_FILE_MAX: u64 = 64 << 10;
 const TOKEN_URL: &str = "https://oauth2.googleapis.com/token";
 /// How long Google may take the signed request for a token.
 const ASSERTION_SECONDS: i64 = 600;
@@ -22,14 +19,6 @@ const ASSERTION_SECONDS: i64 = 600;
 pub enum Scope {
     ReadInstances,
     ReadObjects,
-}
-
-#[derive(Deserialize)]
-struct AccountKey {
-    client_email: String,
-    private_key: String,
-    private_key_id: Option<String>,
-    token_uri: Option<String>,
 }
 
 /// Tries `key_file`, the file in `GOOGLE_APPLICATION_CREDENTIALS` and the `metadata` service, whichever is named first.
@@ -52,22 +41,17 @@ pub fn token(
 }
 
 /// The metadata service that Google's own tools would ask.
-pub(super) fn metadata_of_machine() -> String {
+pub(crate) fn metadata_of_machine() -> String {
     format!("http://{}", variable("GCE_METADATA_HOST").as_deref().unwrap_or("169.254.169.254"))
 }
 
-pub(super) fn ask_metadata(address: &str, path: &str) -> Result<String, CloudError> {
+pub(crate) fn ask_metadata(address: &str, path: &str) -> Result<String, CloudError> {
     let call = Call::to_metadata("GET", address, &format!("computeMetadata/v1/{path}"))?;
     call.with("metadata-flavor", "Google").send(())
 }
 
 fn from_key(path: &str, scope: Scope) -> Result<String, CloudError> {
-    let mut text = Vec::new();
-    let read = File::open(path).and_then(|file| file.take(KEY_FILE_MAX).read_to_end(&mut text));
-    read.map_err(|error| CloudError::Setting(error.to_string()))?;
-    // The decoders' messages could quote the key.
-    let wrong = || CloudError::Setting("the file is not the JSON key of a service account".to_owned());
-    let key: AccountKey = serde_json::from_slice(&text).map_err(|_| wrong())?;
+    let key = AccountKey::read(path)?;
     let address = key.token_uri.as_deref().unwrap_or(TOKEN_URL);
     let scope = match scope {
         Scope::ReadInstances => "https://www.googleapis.com/auth/compute.readonly",
@@ -80,10 +64,11 @@ fn from_key(path: &str, scope: Scope) -> Result<String, CloudError> {
     let header = Header { kid: key.private_key_id.clone(), ..Header::new(Algorithm::RS256) };
     let assertion = EncodingKey::from_rsa_pem(key.private_key.as_bytes())
         .and_then(|private| jsonwebtoken::encode(&header, &claims, &private))
-        .map_err(|_| wrong())?;
+        .map_err(|_| InvalidKey::PrivateKey)?;
     let body =
         form(&[("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"), ("assertion", &assertion)]);
-    let call = Call::new("POST", endpoint(address).map_err(|_| wrong())?, Instant::now() + TIMEOUT);
+    let url = endpoint(address).map_err(InvalidKey::TokenUri)?;
+    let call = Call::new("POST", url, Instant::now() + TIMEOUT);
     token_in(&call.with("content-type", FORM).send(body)?)
 }
 

@@ -93,7 +93,7 @@ pub(super) async fn find(
 async fn from_file(path: &str, registry: &str) -> Result<Option<Login>, String> {
     let text = tokio::fs::read_to_string(path).await;
     let text = text.map_err(|error| format!("cannot read the passwords in {path}: {error}"))?;
-    let file: ConfigFile = serde_json::from_str(&text)
+    let file: ConfigFile = serde_json::from_str(text.trim_start_matches('\u{feff}'))
         .map_err(|error| format!("cannot read the passwords in {path}: {error}"))?;
     if let Some((_, helper)) = file.helpers.iter().find(|(name, _)| key(name) == registry)
         && let Some(login) = from_helper(helper, registry).await?
@@ -173,6 +173,8 @@ mod tests {
         let found = find("r.example/a/box:1", None, &settings).await.unwrap().unwrap();
         assert_eq!((found.username.as_str(), found.password.as_str()), ("user", "sec:ret"));
         assert_eq!(find("box:1", None, &settings).await.unwrap(), None);
+        std::fs::write(&path, format!("\u{feff}{}", std::fs::read_to_string(&path).unwrap())).unwrap();
+        assert_eq!(find("r.example/a/box:1", None, &settings).await.unwrap(), Some(found));
         std::fs::write(&path, "{").unwrap();
         assert!(find("box:1", None, &settings).await.unwrap_err().contains("config.json"));
     }

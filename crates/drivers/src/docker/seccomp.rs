@@ -71,6 +71,7 @@ fn in_allocation(path: &Path, dirs: &TaskDirs) -> Option<PathBuf> {
 }
 
 fn profile(bytes: &[u8]) -> Option<Value> {
+    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
     let profile: Value = serde_json::from_slice(bytes).ok()?;
     profile.get("defaultAction")?.as_str()?.starts_with("SCMP_ACT_").then_some(profile)
 }
@@ -111,5 +112,10 @@ mod tests {
             let error = of(path).unwrap_err().to_string();
             assert!(error.ends_with("without symbolic links") && !error.contains("hidden"), "{error}");
         }
+    }
+
+    #[test]
+    fn a_profile_may_have_a_byte_order_mark() {
+        assert_eq!(profile(format!("\u{feff}{PROFILE}").as_bytes()).unwrap().to_string(), PROFILE);
     }
 }
