@@ -19,8 +19,8 @@ pub struct LookUp {
     pub source: Source,
     /// The port of the addresses that are found, if the entry names one.
     pub port: Option<u16>,
-    /// Keys that its provider does not know.
-    pub ignored: Vec<String>,
+    /// Sentences about the keys and values that its provider does not know.
+    pub warnings: Vec<String>,
     shown: String,
 }
 
@@ -62,11 +62,14 @@ impl LookUp {
             return LookUp::of_program(line);
         }
         let mut words = Words::read(entry)?;
-        let source = providers::source(&mut words)?;
+        let mut warnings = Vec::new();
+        let source = providers::source(&mut words, &mut warnings)?;
         let port = words.parsed("port", |text| {
             text.parse().ok().filter(|port: &u16| *port != 0).ok_or("must be 1 to 65535")
         })?;
-        Ok(LookUp { source, port, ignored: words.unread(), shown: words.shown() })
+        let ignored = |name| format!("the provider has no key {name}, so it has no effect");
+        warnings.extend(words.unread().into_iter().map(ignored));
+        Ok(LookUp { source, port, warnings, shown: words.shown() })
     }
 
     /// Any entry of a list of servers, as a log or the API may show it.
@@ -84,7 +87,7 @@ impl LookUp {
         let arguments: Vec<String> = words.collect();
         let shown =
             if arguments.is_empty() { format!("{EXEC}{path}") } else { format!("{EXEC}{path} {HIDDEN}") };
-        Ok(LookUp { source: Source::Program { path, arguments }, port: None, ignored: Vec::new(), shown })
+        Ok(LookUp { source: Source::Program { path, arguments }, port: None, warnings: Vec::new(), shown })
     }
 }
 

@@ -89,10 +89,9 @@ impl Config {
         for (key, join) in
             [("server.server_join", &self.server.join()), ("client.server_join", &self.client.server_join)]
         {
-            let ignored =
-                join.entries().filter_map(|entry| LookUp::parse(entry).ok()).flat_map(|one| one.ignored);
+            let look_ups = join.entries().filter_map(|entry| LookUp::parse(entry).ok());
             warnings.extend(
-                ignored.map(|name| format!("{key}: the provider has no key {name}, so it has no effect")),
+                look_ups.flat_map(|look_up| look_up.warnings).map(|warning| format!("{key}: {warning}")),
             );
         }
         warnings.extend(super::unknown_names::warnings(self));

@@ -7,16 +7,16 @@ use crate::{aws, endpoint, google};
 
 const COMPUTE_ADDRESS: &str = "https://compute.googleapis.com";
 
-pub(super) fn source(words: &mut Words) -> Result<Source, InvalidLookUp> {
+pub(super) fn source(words: &mut Words, warnings: &mut Vec<String>) -> Result<Source, InvalidLookUp> {
     match words.text("provider").as_deref() {
-        Some("aws") => of_aws(words).map(Source::Aws),
+        Some("aws") => of_aws(words, warnings).map(Source::Aws),
         Some("gce") => of_google(words).map(Source::Google),
         Some(other) => Err(unsupported("provider", other)),
         None => Err(InvalidLookUp::Missing("provider=aws, provider=gce or exec=, unless it is an address")),
     }
 }
 
-fn of_aws(words: &mut Words) -> Result<aws::Instances, InvalidLookUp> {
+fn of_aws(words: &mut Words, warnings: &mut Vec<String>) -> Result<aws::Instances, InvalidLookUp> {
     if let Some(service) = words.text("service").filter(|service| service != "ec2") {
         return Err(unsupported("service", &service));
     }
@@ -28,12 +28,17 @@ fn of_aws(words: &mut Words) -> Result<aws::Instances, InvalidLookUp> {
     if keys.id.is_empty() != keys.secret.is_empty() {
         return Err(InvalidLookUp::Missing("both access_key_id and secret_access_key, or neither"));
     }
-    let kind = words.parsed("addr_type", |text| match text {
-        "private_v4" => Ok(AddressKind::PrivateV4),
-        "public_v4" => Ok(AddressKind::PublicV4),
-        "public_v6" => Ok(AddressKind::PublicV6),
-        _ => Err("must be private_v4, public_v4 or public_v6"),
-    })?;
+    let kind = match words.text("addr_type").as_deref() {
+        None | Some("private_v4") => AddressKind::PrivateV4,
+        Some("public_v4") => AddressKind::PublicV4,
+        Some("public_v6") => AddressKind::PublicV6,
+        // Nomad starts with such an entry, so a configuration that is in use may have one.
+        Some(_) => {
+            let warning = "addr_type is none of private_v4, public_v4 and public_v6, so private_v4 is used";
+            warnings.push(warning.to_owned());
+            AddressKind::PrivateV4
+        }
+    };
     let region = words.parsed("region", |text| {
         is_region(text).then(|| text.to_owned()).ok_or("must be a name such as eu-west-1")
     })?;
@@ -41,7 +46,7 @@ fn of_aws(words: &mut Words) -> Result<aws::Instances, InvalidLookUp> {
         tag_key: words.text("tag_key").ok_or(InvalidLookUp::Missing("tag_key"))?,
         tag_value: words.written("tag_value").ok_or(InvalidLookUp::Missing("tag_value"))?,
         region: region.unwrap_or_default(),
-        kind: kind.unwrap_or(AddressKind::PrivateV4),
+        kind,
         endpoint: words.parsed("endpoint", endpoint)?,
         keys,
     })

@@ -1,6 +1,7 @@
 //! Entries are read as Nomad's are written, and neither their errors nor their shown forms hold a secret.
 
 use super::{LookUp, Source};
+use crate::aws::AddressKind;
 
 #[test]
 fn values_may_be_quoted_empty_or_set_apart() {
@@ -8,7 +9,15 @@ fn values_may_be_quoted_empty_or_set_apart() {
     let look_up = LookUp::parse(entry).unwrap();
     let Source::Aws(search) = &look_up.source else { panic!("{look_up}") };
     assert_eq!([&search.region, &search.tag_key, &search.tag_value], ["", "a \"b\" c", "x=y"]);
-    assert_eq!((look_up.port, look_up.ignored), (Some(5647), vec!["colour".to_owned()]));
+    assert_eq!(look_up.port, Some(5647));
+    assert_eq!(look_up.warnings, ["the provider has no key colour, so it has no effect"]);
+}
+
+#[test]
+fn an_unknown_kind_of_address_is_the_private_one_with_a_warning() {
+    let look_up = LookUp::parse("provider=aws tag_key=a tag_value=b addr_type=private").unwrap();
+    assert!(matches!(&look_up.source, Source::Aws(search) if search.kind == AddressKind::PrivateV4));
+    assert!(look_up.warnings.concat().ends_with("so private_v4 is used"));
 }
 
 #[test]
@@ -42,7 +51,6 @@ fn an_error_names_the_key_and_no_secret() {
         ("provider=aws session_token=\"SECRET", "word 2 of an entry"),
         ("provider=aws region=a region=b", "region is given twice"),
         ("provider=aws region=a/b", "region must be"),
-        ("provider=aws addr_type=private", "addr_type must be"),
         ("provider=gce tag_value=a endpoint=https://a:SECRET@b", "endpoint must be"),
         ("provider=gce tag_value=a port=0", "port must be"),
         ("provider=gce tag_value=a zone_pattern=(", "zone_pattern is not a regular expression"),
