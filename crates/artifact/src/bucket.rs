@@ -43,8 +43,34 @@ pub(crate) fn download(
                 _ => Ok(Fetched::Tree(tree)),
             }
         }
+        // SeaweedFS answers for a folder as for an empty object, and some tools mark a folder with such an object.
+        Ok(()) if version.is_empty() && is_empty_file(&file) && is_folder(request, store, key)? => {
+            if request.mode == Mode::File {
+                return Err(FetchError::new(format!("{key:?} is a folder, and the mode is \"file\"")));
+            }
+            save_all(request, store, &format!("{key}/"), &tree).map(|_| Fetched::Tree(tree))
+        }
         saved => saved.map(|()| Fetched::File(file)),
     }
+}
+
+fn is_empty_file(path: &Path) -> bool {
+    fs::symlink_metadata(path).is_ok_and(|found| found.is_file() && found.len() == 0)
+}
+
+/// False also if the store gives this caller no list, because an empty object must not need the right to list.
+fn is_folder(request: &Request, store: &dyn Store, key: &str) -> Result<bool, FetchError> {
+    match list(request, store, &format!("{key}/"), "") {
+        Err(FetchError::Status(400..=405 | 501)) => Ok(false),
+        answer => Ok(store.page(&answer?).is_ok_and(|page| page != Page::default())),
+    }
+}
+
+/// The text of one page of a list.
+fn list(request: &Request, store: &dyn Store, prefix: &str, next: &str) -> Result<String, FetchError> {
+    let path = request.scratch.join("list");
+    store.save(store.list_url(prefix, next), &path, PAGE_MAX)?;
+    Ok(fs::read_to_string(&path)?)
 }
 
 /// Saves the objects beneath a prefix in the new directory `tree`, and returns their number.
@@ -53,9 +79,7 @@ fn save_all(request: &Request, store: &dyn Store, prefix: &str, tree: &Path) -> 
     let most = request.limits.unpacked_files;
     let (mut next, mut files, mut bytes) = (String::new(), 0, 0);
     for _ in 0..=most {
-        let path = request.scratch.join("list");
-        store.save(store.list_url(prefix, &next), &path, PAGE_MAX)?;
-        let page = store.page(&fs::read_to_string(&path)?)?;
+        let page = store.page(&list(request, store, prefix, &next)?)?;
         for key in page.items {
             let name = key.strip_prefix(prefix).unwrap_or(&key);
             if name.is_empty() || name.ends_with('/') {
@@ -66,6 +90,11 @@ fn save_all(request: &Request, store: &dyn Store, prefix: &str, tree: &Path) -> 
                 return Err(FetchError::new(format!("there are more than {most} objects ({FILES_KEY})")));
             }
             let target = staging::entry(tree, Path::new(name))?;
+            // An empty object that marks a folder is listed before what the folder holds.
+            let mut folders = target.ancestors().skip(1).take_while(|folder| *folder != tree);
+            if let Some(mark) = folders.find(|folder| is_empty_file(folder)) {
+                fs::remove_file(mark)?;
+            }
             staging::make_parents(&target)?;
             store.save(store.object_url(&key, ""), &target, request.limits.download_bytes)?;
             bytes += fs::metadata(&target)?.len();

@@ -45,6 +45,29 @@ fn a_prefix_needs_no_slash() {
 }
 
 #[test]
+fn an_empty_object_is_a_folder_if_others_are_below_it() {
+    let bucket = Server::start(|target| match target.split_once("prefix=") {
+        Some((_, "dir%2F")) => list(&["dir/sub", "dir/sub/deep/a"], ""),
+        Some((_, "unlisted%2F")) => ("403 Forbidden".to_owned(), Vec::new()),
+        Some((_, "unknown%2F")) => ("503 Slow Down".to_owned(), Vec::new()),
+        Some(_) => list(&[], ""),
+        None => ok(if target.ends_with("/a") { "text" } else { "" }),
+    });
+    let node = Node::new();
+    let order = |key: &str| node.order(format!("s3::{}/b/{key}", bucket.url), "t/local");
+    for (key, file, text) in
+        [("dir", "sub/deep/a", "text"), ("empty", "empty", ""), ("unlisted", "unlisted", "")]
+    {
+        fetch(&order(key)).unwrap();
+        assert_eq!(node.read(&format!("t/local/{file}")), text);
+    }
+    assert_fails(fetch(&order("unknown")), "503");
+    let mut as_file = order("dir");
+    as_file.request.mode = artifact::Mode::File;
+    assert_fails(fetch(&as_file), "is a folder");
+}
+
+#[test]
 fn a_list_cannot_go_on_for_ever() {
     let (node, bucket) = (Node::new(), bucket());
     let mut order = node.order(format!("s3::{}/b/endless/", bucket.url), "t/local");
