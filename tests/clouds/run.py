@@ -2,7 +2,7 @@
 """A cluster forms through moto by tags alone, follows a replaced server, fetches from Cloud Storage, and is restored.
 
 Usage: tests/clouds/run.py DROVER, as root and with the packages of requirements.txt. The script runs itself again in a
-network that has only loopback, so nothing can reach a real cloud.
+network that has only loopback, so nothing can reach a real cloud. Then it runs seaweed.py.
 """
 
 import os
@@ -153,7 +153,9 @@ def main() -> int:
             return 0
         with tempfile.TemporaryDirectory(prefix="clouds-") as scratch:
             env = {"PATH": os.environ["PATH"], "TMPDIR": scratch, "HOME": scratch, "AWS_EC2_METADATA_DISABLED": "true"}
-            return subprocess.run([*wrapper, sys.executable, "-B", "-u", *sys.argv], env=env).returncode
+            status = subprocess.run([*wrapper, sys.executable, "-B", "-u", *sys.argv], env=env).returncode
+        seaweed = Path(__file__).with_name("seaweed.py")
+        return status or subprocess.run([sys.executable, "-B", seaweed, sys.argv[1]]).returncode
 
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     site = Site(Path(sys.argv[1]).resolve(), Path(tempfile.gettempdir()))

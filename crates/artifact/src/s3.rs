@@ -35,7 +35,7 @@ pub(crate) fn download(
              client.artifact.set_environment_variables",
         ));
     }
-    let ObjectLocation { endpoint, bucket, region, key } = ObjectLocation::of(source)?;
+    let ObjectLocation { endpoint, bucket, in_host, region, key } = ObjectLocation::of(source)?;
     let of_job = Keys {
         id: source.option("aws_access_key_id").to_owned(),
         secret: source.option("aws_access_key_secret").to_owned(),
@@ -47,7 +47,7 @@ pub(crate) fn download(
     request.limits.http_ms = request.limits.s3_ms.unwrap_or(request.limits.http_ms);
     // S3 refuses a request that proves its sender in two ways.
     request.headers.retain(|name, _| !is_signed || !name.eq_ignore_ascii_case("authorization"));
-    let store = S3 { bucket: Bucket::new(endpoint.as_ref(), &bucket, &region, keys)?, request };
+    let store = S3 { bucket: Bucket::new(endpoint.as_ref(), &bucket, in_host, &region, keys)?, request };
     match bucket::download(&store.request, &store, &key, source.option("version")) {
         Err(error @ FetchError::Status(FORBIDDEN)) if !is_signed => Err(FetchError::new(format!(
             "{error} (the request had no keys; client.artifact.instance_metadata_url allows those of the machine's role)"

@@ -13,7 +13,7 @@ pub use keys::Keys;
 pub use metadata::Metadata;
 use url::Url;
 
-use crate::CloudError;
+use crate::{CloudError, variable};
 
 /// The region of a store outside AWS, and of an address that names none.
 pub const REGION_DEFAULT: &str = "us-east-1";
@@ -21,6 +21,24 @@ pub const REGION_DEFAULT: &str = "us-east-1";
 /// Whether a text can be a region's name. It becomes a part of a host's name.
 pub fn is_region(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_')
+}
+
+/// The region of a store outside AWS: the one that is `given`, or else the environment's, or else the default.
+pub fn region_of_store(given: &str) -> Result<String, CloudError> {
+    Ok(named_region(given)?.unwrap_or_else(|| REGION_DEFAULT.to_owned()))
+}
+
+/// The region that is `given`, or else the one in the variables of AWS's own tools.
+fn named_region(given: &str) -> Result<Option<String>, CloudError> {
+    if !given.is_empty() {
+        return Ok(Some(given.to_owned()));
+    }
+    match ["AWS_REGION", "AWS_DEFAULT_REGION"].into_iter().find_map(|name| Some((name, variable(name)?))) {
+        Some((name, region)) if !is_region(&region) => {
+            Err(CloudError::Setting(format!("{name} must be a name such as eu-west-1")))
+        }
+        found => Ok(found.map(|(_, region)| region)),
+    }
 }
 
 /// The `endpoint` that is given, or else AWS's own for this service.

@@ -8,6 +8,8 @@ pub enum CloudError {
     Status { status: u16, code: Option<String> },
     #[error("{0}")]
     Connection(String),
+    #[error("cannot read the file: {0}")]
+    File(std::io::Error),
     #[error("the answer is not {0}")]
     Unreadable(&'static str),
     #[error("the answer has more than {0} pages")]

@@ -1,6 +1,7 @@
 //! The `server.snapshot_schedule` block.
 
 use super::{ValidateError, duration};
+use cloud::aws::{Bucket, REGION_DEFAULT};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -30,10 +31,12 @@ pub struct BackupBucket {
     pub bucket: String,
     /// The folder of the backups in the bucket, such as `drover/east`.
     pub prefix: String,
-    /// The bucket's region. Default: the machine's, or `us-east-1` with an `endpoint`.
+    /// The bucket's region. Default: `AWS_REGION`, else the machine's, or `us-east-1` with an `endpoint`.
     pub region: String,
     /// The URL of a store that is not AWS's.
     pub endpoint: String,
+    /// Send requests to `BUCKET.HOST` instead of `HOST/BUCKET`, as some stores demand.
+    pub bucket_in_host: bool,
     /// The id of a key. Default: that of the environment or of the machine's role.
     #[serde(skip_serializing)]
     pub access_key_id: String,
@@ -81,9 +84,11 @@ impl SnapshotSchedule {
 
 impl BackupBucket {
     /// Whether a key is wrong, the key, and what is wrong with it.
-    fn checks(&self) -> [(bool, &'static str, &'static str); 5] {
+    fn checks(&self) -> [(bool, &'static str, &'static str); 6] {
         let is_name = self.bucket.starts_with(|c: char| c.is_ascii_alphanumeric())
             && self.bucket.chars().all(|c| c.is_ascii_alphanumeric() || ".-_".contains(c));
+        let endpoint = cloud::endpoint(&self.endpoint).ok();
+        let in_host = || Bucket::new(endpoint.as_ref(), &self.bucket, true, REGION_DEFAULT, None);
         [
             (
                 !is_name,
@@ -101,9 +106,14 @@ impl BackupBucket {
                 "must be a name such as eu-west-1",
             ),
             (
-                !self.endpoint.is_empty() && cloud::endpoint(&self.endpoint).is_err(),
+                !self.endpoint.is_empty() && endpoint.is_none(),
                 "server.snapshot_schedule.s3.endpoint",
                 "must be an http or https URL without a user or a query",
+            ),
+            (
+                self.bucket_in_host && in_host().is_err(),
+                "server.snapshot_schedule.s3.bucket_in_host",
+                "needs a bucket in lower case, and an endpoint that is no IP address",
             ),
             (
                 self.access_key_id.is_empty() != self.secret_access_key.is_empty(),

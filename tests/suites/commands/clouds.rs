@@ -29,8 +29,14 @@ fn isolated(test: impl FnOnce() + Send + 'static) {
 
 /// Starts an agent at `127.0.0.HOST` with the usual RPC port, on a machine whose metadata service is the stand-in.
 fn start(cloud: &StandIn, host: u8, data: &Path, config: &str) -> Agent {
+    start_with("", cloud, host, data, config)
+}
+
+/// Like `start`, with further variables as `NAME=VALUE` between blanks.
+fn start_with(variables: &str, cloud: &StandIn, host: u8, data: &Path, config: &str) -> Agent {
     let environment = format!(
         "env -u AWS_ACCESS_KEY_ID -u AWS_EC2_METADATA_DISABLED -u GOOGLE_APPLICATION_CREDENTIALS \
+         -u AWS_REGION -u AWS_DEFAULT_REGION -u NO_PROXY -u no_proxy {variables} \
          AWS_EC2_METADATA_SERVICE_ENDPOINT=http://{0} GCE_METADATA_HOST={0}",
         cloud.address
     );
@@ -39,7 +45,7 @@ fn start(cloud: &StandIn, host: u8, data: &Path, config: &str) -> Agent {
         "name = {name:?}\ndata_dir = {data:?}\nbind_addr = \"127.0.0.{host}\"\nports {{ rpc = 4647 }}\n\
          advertise {{ http = \"127.0.0.{host}\"  rpc = \"127.0.0.{host}\"  serf = \"127.0.0.{host}\" }}\n"
     );
-    Agent::start_under(&environment.split(' ').collect::<Vec<_>>(), &[], &(own + config))
+    Agent::start_under(&environment.split_whitespace().collect::<Vec<_>>(), &[], &(own + config))
 }
 
 /// Every secret of these tests has this word.

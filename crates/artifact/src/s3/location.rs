@@ -1,6 +1,6 @@
 //! Reads the bucket, the key and the region from an S3 source.
 
-use cloud::aws::REGION_DEFAULT;
+use cloud::aws::{REGION_DEFAULT, region_of_store};
 use percent_encoding::percent_decode_str;
 use url::Url;
 
@@ -12,6 +12,8 @@ pub(super) struct ObjectLocation {
     /// `None` at AWS.
     pub(super) endpoint: Option<Url>,
     pub(super) bucket: String,
+    /// Requests name the bucket in their host, and not in their path.
+    pub(super) in_host: bool,
     pub(super) region: String,
     pub(super) key: String,
 }
@@ -25,25 +27,38 @@ impl ObjectLocation {
         let labels: Vec<&str> = host.split('.').collect();
         let inner = labels.iter().position(|label| *label == "s3" || label.starts_with("s3-"));
         let amazon = host.ends_with(".amazonaws.com");
+        let in_host = match source.option("bucket_in_host") {
+            "true" | "1" => true,
+            "false" | "0" | "" => false,
+            _ => return Err(FetchError::new("the option bucket_in_host must be true or false")),
+        };
+        let mut endpoint = source.url.clone();
+        endpoint.set_path("");
         let (name, key) = match inner.filter(|at| amazon && *at > 0) {
             Some(at) => (labels[..at].join("."), path),
+            None if in_host && !amazon => {
+                let no_bucket = || wrong("must be s3::https://BUCKET.HOST/KEY with bucket_in_host");
+                let (name, store) =
+                    source.url.domain().and_then(|host| host.split_once('.')).ok_or_else(no_bucket)?;
+                endpoint.set_host(Some(store)).map_err(|_| no_bucket())?;
+                (name.to_owned(), path)
+            }
             None => {
                 let (name, key) = path.split_once('/').ok_or_else(|| wrong("names no object"))?;
                 (name.to_owned(), key)
             }
         };
         let region = match source.option("region") {
-            "" => region_of(&labels).filter(|_| amazon).unwrap_or(REGION_DEFAULT).to_owned(),
-            region => region.to_owned(),
+            "" if amazon => region_of(&labels).unwrap_or(REGION_DEFAULT).to_owned(),
+            region => region_of_store(region)?,
         };
-        let mut endpoint = source.url.clone();
-        endpoint.set_path("");
         if !amazon && !matches!(endpoint.scheme(), "http" | "https") {
             return Err(wrong("needs the scheme http or https, as in s3::https://HOST/BUCKET/KEY"));
         }
         Ok(ObjectLocation {
             endpoint: (!amazon).then_some(endpoint),
             bucket: name,
+            in_host,
             region,
             key: percent_decode_str(key).decode_utf8_lossy().into_owned(),
         })
@@ -73,7 +88,8 @@ mod tests {
             format!("{} {} {}", found.region, found.bucket, found.key)
         };
         assert_eq!(read("b.s3-eu-west-1.amazonaws.com/a b"), "eu-west-1 b a b");
-        assert_eq!(read("s3::https://s3.corp.test/b/k"), "us-east-1 b k");
+        assert_eq!(read("s3::https://s3.corp.test/b/k"), format!("{} b k", region_of_store("").unwrap()));
         assert_eq!(read("s3::https://s3.corp.test/b/k?region=north"), "north b k");
+        assert_eq!(read("s3::https://b.corp.test/a/k?region=north&bucket_in_host=true"), "north b a/k");
     }
 }

@@ -1,9 +1,12 @@
 //! A bucket of S3: the addresses of its objects and lists, and the requests that change it.
 
 use std::fs::File;
+use std::io::{self, Seek};
 use std::time::{Duration, Instant};
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use jiff::Timestamp;
+use md5::{Digest, Md5};
 use percent_encoding::percent_decode_str;
 use url::Url;
 
@@ -15,7 +18,7 @@ use crate::{CloudError, Page, pages, xml};
 const TIMEOUT: Duration = Duration::from_secs(60);
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(3600);
 
-/// A bucket with the keys for it. Its name is in the path of each request, because every store takes that form.
+/// A bucket with the keys for it.
 pub struct Bucket {
     url: Url,
     region: String,
@@ -23,14 +26,22 @@ pub struct Bucket {
 }
 
 impl Bucket {
-    /// Without an `endpoint` the bucket is at AWS, and without `keys` no request is signed.
+    /// Without an `endpoint` the bucket is at AWS, and without `keys` no request is signed. The name is in the path
+    /// of each request, unless it is `in_host`.
     pub fn new(
         endpoint: Option<&Url>,
         name: &str,
+        in_host: bool,
         region: &str,
         keys: Option<Keys>,
     ) -> Result<Self, CloudError> {
-        let url = below(&super::address(endpoint, "s3", region)?, &escaped(name), &[]);
+        let store = super::address(endpoint, "s3", region)?;
+        let wrong =
+            || CloudError::Setting(format!("the bucket {name:?} cannot be a part of the host of {store}"));
+        let url = match in_host {
+            true => with_subdomain(&store, name).ok_or_else(wrong)?,
+            false => below(&store, &escaped(name), &[]),
+        };
         Ok(Bucket { url, region: region.to_owned(), keys })
     }
 
@@ -48,7 +59,7 @@ impl Bucket {
 
     /// The headers that sign a `GET` of one of those addresses.
     pub fn reading_headers(&self, url: &Url) -> Vec<(&'static str, String)> {
-        self.headers("GET", url, &sha256(""))
+        self.headers("GET", url, &sha256(""), "")
     }
 
     /// Reads a page of a list.
@@ -76,34 +87,55 @@ impl Bucket {
 
     /// All keys that begin with `prefix`.
     pub fn list(&self, prefix: &str) -> Result<Vec<String>, CloudError> {
-        let (deadline, empty) = (Instant::now() + TIMEOUT, sha256(""));
-        pages::all(&|next| {
-            Bucket::page(&self.call("GET", self.list_url(prefix, next), &empty, deadline).send(())?)
-        })
+        let deadline = Instant::now() + TIMEOUT;
+        pages::all(&|next| Bucket::page(&self.call("GET", self.list_url(prefix, next), deadline).send(())?))
     }
 
     /// Stores a file, which must be at its beginning. The object appears only if all of it has arrived unchanged.
     pub fn put(&self, key: &str, file: &File, file_sha256: &[u8]) -> Result<(), CloudError> {
-        let deadline = Instant::now() + UPLOAD_TIMEOUT;
-        self.call("PUT", self.object_url(key, ""), file_sha256, deadline).send(file).map(drop)
+        // Object Lock demands a checksum beside the signature's hash, and more stores know this one than AWS's newer ones.
+        let file_md5 = md5_of(file).map_err(CloudError::File)?;
+        let mut call = Call::new("PUT", self.object_url(key, ""), Instant::now() + UPLOAD_TIMEOUT);
+        call.headers = self.headers("PUT", &call.url, file_sha256, &file_md5);
+        call.send(file).map(drop)
     }
 
     pub fn delete(&self, key: &str) -> Result<(), CloudError> {
-        self.call("DELETE", self.object_url(key, ""), &sha256(""), Instant::now() + TIMEOUT)
-            .send(())
-            .map(drop)
+        self.call("DELETE", self.object_url(key, ""), Instant::now() + TIMEOUT).send(()).map(drop)
     }
 
-    fn call(&self, method: &'static str, url: Url, body_sha256: &[u8], deadline: Instant) -> Call {
+    /// A request without a body.
+    fn call(&self, method: &'static str, url: Url, deadline: Instant) -> Call {
         let mut call = Call::new(method, url, deadline);
-        call.headers = self.headers(method, &call.url, body_sha256);
+        call.headers = self.headers(method, &call.url, &sha256(""), "");
         call
     }
 
-    fn headers(&self, method: &str, url: &Url, body_sha256: &[u8]) -> Vec<(&'static str, String)> {
-        let signed = Signed { service: "s3", region: &self.region, method, url, body_sha256 };
+    fn headers(
+        &self,
+        method: &str,
+        url: &Url,
+        body_sha256: &[u8],
+        body_md5: &str,
+    ) -> Vec<(&'static str, String)> {
+        let signed = Signed { service: "s3", region: &self.region, method, url, body_sha256, body_md5 };
         self.keys.as_ref().map(|keys| signed.headers(keys, Timestamp::now())).unwrap_or_default()
     }
+}
+
+/// Returns nothing for an IP address, and for a name that a URL would change into that of another bucket.
+fn with_subdomain(store: &Url, name: &str) -> Option<Url> {
+    let (mut url, host) = (store.clone(), format!("{name}.{}", store.domain()?));
+    url.set_host(Some(&host)).ok()?;
+    (url.domain() == Some(&host)).then_some(url)
+}
+
+/// Leaves the file at its beginning.
+fn md5_of(mut file: &File) -> io::Result<String> {
+    let mut hash = Md5::new();
+    io::copy(&mut file, &mut hash)?;
+    file.rewind()?;
+    Ok(BASE64_STANDARD.encode(hash.finalize()))
 }
 
 #[cfg(test)]
@@ -118,5 +150,20 @@ mod tests {
         let last = page(&format!("{keys}<EncodingType>url</EncodingType><IsTruncated>false</IsTruncated>"));
         assert_eq!(last.unwrap(), Page { items: vec!["a +".into()], next: String::new() });
         assert!(page("<IsTruncated>true</IsTruncated>").is_err() && Bucket::page("<html/>").is_err());
+    }
+
+    #[test]
+    fn a_bucket_can_be_in_the_name_of_the_host() {
+        let object = |store: Option<&str>, name| {
+            let store = store.map(|text| text.parse().unwrap());
+            let bucket = Bucket::new(store.as_ref(), name, true, "north-1", None).ok()?;
+            Some(bucket.object_url("a/k", "").to_string())
+        };
+        assert_eq!(object(None, "b").unwrap(), "https://b.s3.north-1.amazonaws.com/a/k");
+        assert_eq!(object(Some("http://s3.test:9000"), "b.c").unwrap(), "http://b.c.s3.test:9000/a/k");
+        assert_eq!(object(Some("http://127.0.0.1"), "b"), None);
+        for name in ["B", "other.test/", "other.test:1"] {
+            assert_eq!(object(None, name), None, "{name}");
+        }
     }
 }

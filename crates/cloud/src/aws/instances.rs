@@ -42,6 +42,7 @@ impl Instances {
                 method: "POST",
                 url: &url,
                 body_sha256: &sha256(&body),
+                body_md5: "",
             };
             let mut call = Call::new("POST", url.clone(), deadline);
             call.headers = signed.headers(&keys, Timestamp::now());

@@ -27,17 +27,17 @@ struct Identity {
 
 impl Metadata {
     /// The service that AWS's own tools would ask, unless their variable turns it off.
-    pub(super) fn of_machine() -> Option<Metadata> {
+    pub(crate) fn of_machine() -> Option<Metadata> {
         let is_off =
             variable("AWS_EC2_METADATA_DISABLED").is_some_and(|set| set.eq_ignore_ascii_case("true"));
         let address = variable("AWS_EC2_METADATA_SERVICE_ENDPOINT").unwrap_or_else(|| ADDRESS.to_owned());
         (!is_off).then_some(Metadata(address))
     }
 
-    /// The region that is `given`, or else the machine's.
+    /// The region that is `given`, or else the environment's, or else the machine's.
     pub fn region_unless(given: &str) -> Result<String, CloudError> {
-        if !given.is_empty() {
-            return Ok(given.to_owned());
+        if let Some(region) = super::named_region(given)? {
+            return Ok(region);
         }
         let off = || CloudError::Setting("region is not set, and AWS_EC2_METADATA_DISABLED is".to_owned());
         let service = Metadata::of_machine().ok_or_else(off)?;
@@ -68,12 +68,12 @@ impl Metadata {
         }
     }
 
-    fn session(&self) -> Result<String, CloudError> {
+    pub(crate) fn session(&self) -> Result<String, CloudError> {
         let call = Call::to_metadata("PUT", &self.0, "latest/api/token")?;
         call.with("x-aws-ec2-metadata-token-ttl-seconds", "60").send("")
     }
 
-    fn get(&self, session: &str, path: &str) -> Result<String, CloudError> {
+    pub(crate) fn get(&self, session: &str, path: &str) -> Result<String, CloudError> {
         Call::to_metadata("GET", &self.0, path)?.with("x-aws-ec2-metadata-token", session.trim()).send(())
     }
 }

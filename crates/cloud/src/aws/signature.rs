@@ -18,6 +18,8 @@ pub(super) struct Signed<'a> {
     pub(super) url: &'a Url,
     /// The service refuses a body that has another hash.
     pub(super) body_sha256: &'a [u8],
+    /// In Base64. Empty for a request without the header `Content-MD5`.
+    pub(super) body_md5: &'a str,
 }
 
 impl Signed<'_> {
@@ -26,6 +28,7 @@ impl Signed<'_> {
         let (day, time) = (now.strftime("%Y%m%d").to_string(), now.strftime("%Y%m%dT%H%M%SZ").to_string());
         // They are in the order of their names.
         let mut headers = vec![
+            ("content-md5", self.body_md5.to_owned()),
             ("host", self.url[Position::BeforeHost..Position::AfterPort].to_owned()),
             ("x-amz-content-sha256", hex::encode(self.body_sha256)),
             ("x-amz-date", time.clone()),
@@ -46,7 +49,8 @@ impl Signed<'_> {
         let proof =
             format!("{ALGORITHM} Credential={id}/{scope}, SignedHeaders={names}, Signature={signature}");
         // The client sends the host by itself, and another one after a redirect.
-        headers[0] = ("authorization", proof);
+        headers.retain(|(name, _)| *name != "host");
+        headers.insert(0, ("authorization", proof));
         headers
     }
 
@@ -100,7 +104,8 @@ mod tests {
         ] {
             let keys = Keys { id: "ID".into(), secret: "secret/key".into(), session_token: token.into() };
             let (url, hash) = (url.parse().unwrap(), sha256(body));
-            let signed = Signed { service, region: "eu-west-1", method, url: &url, body_sha256: &hash };
+            let signed =
+                Signed { service, region: "eu-west-1", method, url: &url, body_sha256: &hash, body_md5: "" };
             let headers = signed.headers(&keys, "2027-01-15T08:00:00Z".parse().unwrap());
             assert_eq!(headers[0].1.split_once("Signature=").unwrap().1, expected, "{url}");
         }

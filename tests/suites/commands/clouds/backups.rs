@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 
 use super::stand_in::{Answer, Asked, StandIn};
-use super::{SECRET, assert_shows_no_secret, isolated, start};
+use super::{SECRET, assert_shows_no_secret, isolated, start, start_with};
 use crate::commands::agent::{Done, drover, eventually};
 
 type Objects = BTreeMap<String, Vec<u8>>;
@@ -23,6 +23,8 @@ fn s3(asked: &Asked, objects: &mut Objects) -> Answer {
     }
     let key = asked.target.strip_prefix("/vault/").unwrap();
     match asked.method.as_str() {
+        // AWS demands a checksum for a bucket with Object Lock.
+        "PUT" if !asked.head.contains("content-md5: ") => return (400, String::new()),
         "PUT" => drop(objects.insert(key.to_owned(), asked.body.clone())),
         "DELETE" => drop(objects.remove(key)),
         _ => {
@@ -82,12 +84,42 @@ fn backups_outlast_a_refusal_and_only_the_clusters_newest_stay_in_the_bucket() {
 }
 
 #[test]
+fn the_region_is_the_configurations_or_else_the_environments() {
+    isolated(|| {
+        for (variables, given, region) in [
+            ("AWS_REGION=south-2 AWS_DEFAULT_REGION=west-3", "", "south-2"),
+            ("AWS_DEFAULT_REGION=west-3", "", "west-3"),
+            ("AWS_REGION=south-2", "east-4", "east-4"),
+        ] {
+            let (cloud, data) = (StandIn::start(|_| (403, String::new())), tempfile::tempdir().unwrap());
+            let config = format!(
+                r#"server {{
+                  enabled = true  bootstrap_expect = 1
+                  snapshot_schedule {{ s3 {{ bucket = "b"  region = "{given}"  endpoint = "http://{0}" }} }}
+                  retry_join = ["provider=aws tag_key=a tag_value=b endpoint=http://{0} region={given}"]
+                }}"#,
+                cloud.address
+            );
+            let _server = start_with(variables, &cloud, 2, &data.path().join("a"), &config);
+            for service in ["s3", "ec2"] {
+                let scope = format!("/{service}/aws4_request");
+                let asked = eventually(service, || {
+                    cloud.asked.lock().iter().find(|asked| asked.head.contains(&scope)).cloned()
+                });
+                assert!(asked.head.contains(&format!("/{region}{scope}")), "{}", asked.head);
+            }
+        }
+    });
+}
+
+#[test]
 fn a_wrong_bucket_is_refused_by_its_key() {
     let dir = tempfile::tempdir().unwrap();
     for (lines, part) in [
         ("", "path must name a directory, unless"),
         ("path = \"s3://b/c\"", "path is a URL"),
         ("path = \"/b\"  s3 { bucket = \"b\" }", "path cannot be set beside"),
+        ("s3 { bucket = \"b\"  endpoint = \"127.0.0.1\"  bucket_in_host = true }", "s3.bucket_in_host needs"),
         ("s3 { bucket = \"b/c\" }", "s3.bucket must be"),
         ("s3 { bucket = \"b\"  prefix = \"../c\" }", "s3.prefix must not"),
         ("s3 { bucket = \"b\"  region = \"a.b\" }", "s3.region must be"),

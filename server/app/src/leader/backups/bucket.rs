@@ -2,7 +2,7 @@
 
 use std::{fmt, io};
 
-use cloud::aws::{self, Keys, Metadata, REGION_DEFAULT};
+use cloud::aws::{self, Keys, Metadata};
 use config::SnapshotSchedule;
 use raft::SavedSnapshot;
 
@@ -11,6 +11,7 @@ use super::{Names, Place};
 
 pub(super) struct Bucket {
     name: String,
+    is_in_host: bool,
     /// Empty, or with a final slash.
     folder: String,
     region: String,
@@ -24,11 +25,11 @@ impl Bucket {
     pub(super) fn of(schedule: &SnapshotSchedule, names: &Names) -> Option<Bucket> {
         let s3 = schedule.s3.clone()?;
         let folder = s3.prefix.trim_matches('/');
-        let is_elsewhere = s3.region.is_empty() && !s3.endpoint.is_empty();
         Some(Bucket {
             name: s3.bucket,
+            is_in_host: s3.bucket_in_host,
             folder: if folder.is_empty() { String::new() } else { format!("{folder}/") },
-            region: if is_elsewhere { REGION_DEFAULT.to_owned() } else { s3.region },
+            region: s3.region,
             endpoint: s3.endpoint,
             keys: Keys { id: s3.access_key_id, secret: s3.secret_access_key, ..Keys::default() },
             names: names.clone(),
@@ -39,9 +40,14 @@ impl Bucket {
     fn open(&self) -> io::Result<aws::Bucket> {
         let endpoint = Some(self.endpoint.as_str()).filter(|text| !text.is_empty()).map(cloud::endpoint);
         let endpoint = endpoint.transpose().map_err(io::Error::other)?;
-        let region = Metadata::region_unless(&self.region).map_err(io::Error::other)?;
+        let region = match endpoint {
+            Some(_) => aws::region_of_store(&self.region),
+            None => Metadata::region_unless(&self.region),
+        };
+        let region = region.map_err(io::Error::other)?;
         let keys = self.keys.or_the_agents().map_err(io::Error::other)?;
-        aws::Bucket::new(endpoint.as_ref(), &self.name, &region, Some(keys)).map_err(io::Error::other)
+        aws::Bucket::new(endpoint.as_ref(), &self.name, self.is_in_host, &region, Some(keys))
+            .map_err(io::Error::other)
     }
 
     fn list(&self, bucket: &aws::Bucket) -> io::Result<Vec<String>> {
