@@ -92,6 +92,8 @@ pub struct Options {
     pub begins_ineligible: bool,
     /// Read the processor's speed from the firmware's tables if the kernel names none.
     pub asks_firmware: bool,
+    /// The cloud that is asked for the node's attributes.
+    pub cloud: Option<config::NodeCloud>,
     pub task_rlimits: supervisor::Rlimits,
     /// Named networks that ports can be opened on.
     pub host_networks: BTreeMap<String, HostNetwork>,
@@ -249,6 +251,7 @@ impl Default for Options {
             max_allocs: 0,
             begins_ineligible: false,
             asks_firmware: true,
+            cloud: None,
             task_rlimits: Default::default(),
             host_networks: BTreeMap::new(),
             log_sinks: BTreeMap::new(),

@@ -57,6 +57,7 @@ pub(super) fn options(
         max_allocs: client.node_max_allocs,
         begins_ineligible: client.default_ineligible,
         asks_firmware: !client.cpu_disable_dmidecode,
+        cloud: client.cloud.clone(),
         task_rlimits: rlimits(client)?,
         host_networks,
         log_sinks: client.log_sink.clone(),

@@ -28,7 +28,7 @@ use crate::node::access::Access;
 use crate::node::consul_in_use;
 use crate::node::csi::Csi;
 use crate::node::devices::DeviceFinder;
-use crate::node::fingerprint;
+use crate::node::fingerprint::{self, platform::Platform};
 use crate::node::firmware::{Firmware, uuid_of_machine};
 use crate::node::identity::{Identity, first_id};
 use crate::node::live::{DynamicMeta, LiveNode};
@@ -72,6 +72,7 @@ pub(super) async fn begin(
     // Before any task starts again, and before the servers hear of the node.
     let mut devices = DeviceFinder::new(options.devices.clone());
     devices.update(&node).await;
+    let silent_cloud = Platform::ask_first(&options, &node).await;
     tracing::info!(node = %node.id(), name = node.now().name, allocs = restored.allocs.len(), "starting client agent");
 
     let directory =
@@ -85,7 +86,7 @@ pub(super) async fn begin(
 
     let tracker = TaskTracker::new();
     discovery::start(&allocs, options.dns, &tracker).await;
-    spawn_watchers(&options, &allocs, &responder, &tracker);
+    spawn_watchers(&options, &allocs, &responder, silent_cloud, &tracker);
     let watching = vital("devices", devices.watch(Arc::clone(&allocs.tasks.node)));
     tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());
     if let Some(shipper) = allocs.shipper.clone() {
@@ -287,6 +288,7 @@ fn spawn_watchers(
     options: &Options,
     allocs: &Arc<AllocContext>,
     responder: &Arc<Responder>,
+    silent_cloud: Option<Platform>,
     tracker: &TaskTracker,
 ) {
     let until_end =
@@ -309,6 +311,9 @@ fn spawn_watchers(
             let docker = docker.clone();
             async move { docker.collect_images().await }
         }));
+    }
+    if let Some(platform) = silent_cloud {
+        until_end(restarting("cloud-attributes", move || platform.clone().keep_asking()));
     }
     until_end(restarting("driver-health", move || {
         fingerprint::driver::watch(drivers.clone(), Arc::clone(&node))

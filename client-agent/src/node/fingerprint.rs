@@ -13,6 +13,7 @@ pub(crate) mod driver;
 mod kernel;
 pub(crate) mod memory;
 mod network;
+pub(crate) mod platform;
 pub(crate) mod storage;
 
 use std::collections::BTreeMap;

@@ -9,6 +9,7 @@ pub use bucket::Bucket;
 pub use instances::Instances;
 use serde_json::Value;
 pub use token::{Scope, token};
+pub(crate) use token::{ask_metadata, metadata_of_machine};
 
 use crate::CloudError;
 

@@ -3,7 +3,7 @@
 //! The keys are Nomad's. Keys of features that do not exist here have no field:
 //! `unsupported.rs` takes them out of the file first, with an error or a warning.
 
-use super::{artifact::Artifacts, duration, join::ServerJoin, template::Template};
+use super::{NodeCloud, artifact::Artifacts, duration, join::ServerJoin, template::Template};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -37,6 +37,9 @@ pub struct Client {
     pub intro_token: String,
     /// Texts that constraints can ask for as `${meta.key}`.
     pub meta: BTreeMap<String, String>,
+    /// The cloud that the agent asks for [the node's attributes](clouds.md#attributes-of-nodes).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cloud: Option<NodeCloud>,
     /// Lists with commas: `driver.allowlist` and `driver.denylist` say which drivers the node offers, `env.denylist` which
     /// of the agent's variables tasks do not get, and `user.denylist` as whom the `user.checked_drivers` run nothing.
     pub options: BTreeMap<String, String>,
@@ -155,6 +158,7 @@ impl Default for Client {
             node_pool: "default".to_owned(),
             intro_token: String::new(),
             meta: BTreeMap::new(),
+            cloud: None,
             options: BTreeMap::new(),
             network_interface: String::new(),
             preferred_address_family: String::new(),

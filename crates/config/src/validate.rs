@@ -62,6 +62,9 @@ impl Config {
         }
         self.limits.validate(&mut faults);
         self.client.log_sink.iter().for_each(|(name, sink)| sink.validate(name, &mut faults));
+        if let Some(cloud) = &self.client.cloud {
+            cloud.validate(&mut faults);
+        }
         self.telemetry.validate(&mut faults);
         self.server.client_introduction.validate(&mut faults);
         self.server.autoscaling.validate(&mut faults);

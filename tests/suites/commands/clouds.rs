@@ -1,8 +1,10 @@
-//! Agents ask stand-ins for AWS and Google Cloud. Each test has a network with only loopback, so no mistake can reach a
+//! Agents ask stand-ins for the clouds. Each test has a network with only loopback, so no mistake can reach a
 //! real cloud.
 
+mod attributes;
 mod backups;
 mod joining;
+mod proxies;
 mod stand_in;
 
 use std::path::Path;

@@ -43,7 +43,7 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
     ),
     dropped(
         &["client.fingerprint"],
-        "the block tunes requests to a cloud's metadata service, and a node's attributes come from the machine alone",
+        "the agent asks only the cloud that client.cloud names, and tries until that answers",
     ),
     dropped(
         &["client.gc_volumes_on_node_gc"],

@@ -26,8 +26,12 @@ pub(super) struct StandIn {
 }
 
 impl StandIn {
-    pub(super) fn start(mut answer: impl FnMut(&Asked) -> Answer + Send + 'static) -> StandIn {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    pub(super) fn start(answer: impl FnMut(&Asked) -> Answer + Send + 'static) -> StandIn {
+        StandIn::at("127.0.0.1", answer)
+    }
+
+    pub(super) fn at(ip: &str, mut answer: impl FnMut(&Asked) -> Answer + Send + 'static) -> StandIn {
+        let listener = TcpListener::bind((ip, 0)).unwrap();
         let stand_in = StandIn { address: listener.local_addr().unwrap(), asked: Arc::default() };
         let all = stand_in.asked.clone();
         std::thread::spawn(move || {
