@@ -12,6 +12,7 @@ use client_agent::{
 use config::{Client, Config, END_TASKS_WITH_AGENT, Plugin, Reserved};
 use model::node::{HostNetwork, HostVolume, ReservedResources};
 use runtime::COMPAT_VERSION;
+use runtime::network::NO_MATCH;
 use sorting::Inserted;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -250,7 +251,8 @@ pub(crate) fn client_errors(config: &Config) -> Vec<String> {
         ];
         faults.extend(refusals.iter().flatten().map(ToString::to_string));
         faults.extend(cores(client).1);
-        faults.extend(networks(client).1);
+        // The configuration may be for another machine.
+        faults.extend(networks(client).1.into_iter().filter(|fault| !fault.ends_with(NO_MATCH)));
     }
     faults
 }

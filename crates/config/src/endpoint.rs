@@ -15,12 +15,33 @@ pub enum EndpointError {
     /// A template cannot be read or selects nothing.
     #[error("{key}: {value}: {reason}")]
     Template { key: &'static str, value: String, reason: String },
+    /// A template selects more than its key takes.
+    #[error("{key}: {value}: one address is needed, and several match: {found}")]
+    Several { key: &'static str, value: String, found: String },
     /// Not an IP address, nor a name that resolves.
     #[error("{key}: {value:?} is not an address: {reason}")]
     Unresolved { key: &'static str, value: String, reason: String },
     /// Listening everywhere, and no address to tell others.
     #[error("no address to advertise was found; set advertise or bind_addr")]
     NothingToAdvertise,
+}
+
+impl EndpointError {
+    /// True if the same setting may work on a machine with other interfaces or another resolver.
+    pub fn depends_on_machine(&self) -> bool {
+        match self {
+            EndpointError::Template { reason, .. } => reason == network::NO_MATCH,
+            EndpointError::Unresolved { value, .. } => is_host_name(value),
+            EndpointError::Several { .. } | EndpointError::NothingToAdvertise => true,
+        }
+    }
+}
+
+/// False for a mistyped IP address, whose last part begins with a digit.
+fn is_host_name(text: &str) -> bool {
+    let last = text.trim_end_matches('.').rsplit('.').next().unwrap_or_default();
+    last.starts_with(|c: char| c.is_ascii_alphabetic())
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || ".-_".contains(c))
 }
 
 impl Config {
@@ -73,6 +94,35 @@ impl Config {
     pub fn render_consul_address(&mut self) -> Result<(), EndpointError> {
         self.consul.address = single("consul.address", &self.consul.address)?;
         Ok(())
+    }
+
+    /// Tries each address by itself, because [`Config::faults`] does not look past a listener that this machine cannot
+    /// have, nor at the templates that the agent renders elsewhere.
+    pub fn address_faults(&self) -> Vec<EndpointError> {
+        let Config { advertise, client, .. } = self;
+        let told = |key, word: &str| advertised(key, word, Some(Ipv4Addr::LOCALHOST.into()), 0);
+        let mut tried =
+            vec![told("advertise.http", &advertise.http), single("consul.address", &self.consul.address)];
+        if self.server.enabled {
+            tried.extend([told("advertise.rpc", &advertise.rpc), told("advertise.serf", &advertise.serf)]);
+        }
+        for (key, entries) in [
+            ("server.server_join", self.server.join().addresses()),
+            ("client.server_join", client.server_join.addresses()),
+            ("client.servers", client.servers.clone()),
+        ] {
+            // An error must not show the secrets of a look-up.
+            let addresses = entries.iter().filter(|entry| !cloud::LookUp::is_one(entry));
+            tried.extend(addresses.map(|address| rendered(key, address)));
+        }
+        if client.enabled {
+            tried.push(rendered("client.network_interface", &client.network_interface));
+            for network in client.host_network.values() {
+                tried.push(rendered("client.host_network.cidr", &network.cidr));
+                tried.push(rendered("client.host_network.interface", &network.interface));
+            }
+        }
+        tried.into_iter().filter_map(Result::err).collect()
     }
 
     pub(crate) fn endpoint_faults(&self) -> Vec<EndpointError> {
@@ -158,8 +208,7 @@ fn rendered(key: &'static str, text: &str) -> Result<String, EndpointError> {
 fn single(key: &'static str, text: &str) -> Result<String, EndpointError> {
     let found = rendered(key, text)?;
     if found != text && found.contains(' ') {
-        let reason = format!("one address is needed, and several match: {found}");
-        return Err(EndpointError::Template { key, value: text.to_owned(), reason });
+        return Err(EndpointError::Several { key, value: text.to_owned(), found });
     }
     Ok(found)
 }

@@ -8,7 +8,7 @@ mod select;
 mod template;
 
 pub use route::default_device;
-pub use template::render;
+pub use template::{NO_MATCH, render};
 
 use ipnet::IpNet;
 use nix::net::if_::InterfaceFlags;

@@ -6,6 +6,7 @@ mod backups;
 mod joining;
 mod proxies;
 mod stand_in;
+mod validation;
 
 use std::path::Path;
 use std::process::Command;

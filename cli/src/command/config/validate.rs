@@ -4,8 +4,8 @@ use commands::command::shared::job_file;
 use commands::console::{Console, Failure};
 use commands::definition::{Command, Completion};
 use commands::flags;
-use config::ConfigError;
-use config::ValidateError::{NoDataDir, NoRole};
+use config::ValidateError::{self, Endpoint, NoDataDir, NoRole};
+use config::{Config, ConfigError};
 use std::path::{Path, PathBuf};
 
 flags! {
@@ -37,7 +37,7 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
     if faults.is_empty() {
         faults.extend(errors.iter().map(ToString::to_string));
     }
-    let mut invalid = loaded.config.faults();
+    let (only_here, mut invalid) = faults_here_and_anywhere(&loaded.config);
     if !faults.is_empty() {
         // Settings that appear to be missing may be in a file that failed to load.
         invalid.retain(|fault| !matches!(fault, NoRole | NoDataDir));
@@ -45,7 +45,9 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
     faults.extend(invalid.iter().map(ToString::to_string));
     faults.extend(loaded.tolerated);
     faults.extend(loaded.newly_refused);
-    faults.extend(crate::agent::client_errors(&loaded.config));
+    let mut of_client = crate::agent::client_errors(&loaded.config);
+    of_client.retain(|fault| !faults.contains(fault));
+    faults.extend(of_client);
     if let ([only], 1) = (invalid.as_slice(), faults.len()) {
         return Err(Failure::new(only.to_string()));
     }
@@ -56,10 +58,23 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
     // Only a warning, because the certificates are often not on the machine that validates.
     let tls = crate::agent::tls::load(&loaded.config, &transport::Transport::default());
     let tls = tls.unwrap_or_else(|error| vec![format!("an agent would not start here: {error}")]);
-    let warnings = loaded.warnings.iter().cloned().chain(loaded.config.warnings()).chain(tls);
+    let only_here = only_here.iter().map(|fault| format!("this would not work on this machine: {fault}"));
+    let warnings =
+        loaded.warnings.iter().cloned().chain(loaded.config.warnings()).chain(tls).chain(only_here);
     warnings.for_each(|warning| console.error(format!("WARNING: {warning}")));
     console.line("Configuration is valid!");
     Ok(0)
+}
+
+/// Only the second kind makes a configuration invalid, because a pipeline validates the files of other machines.
+fn faults_here_and_anywhere(config: &Config) -> (Vec<ValidateError>, Vec<ValidateError>) {
+    let mut faults = config.faults();
+    for fault in config.address_faults().into_iter().map(Endpoint) {
+        if !faults.contains(&fault) {
+            faults.push(fault);
+        }
+    }
+    faults.into_iter().partition(|fault| matches!(fault, Endpoint(why) if why.depends_on_machine()))
 }
 
 /// Fails with the list of errors unless it is empty.

@@ -5,6 +5,9 @@
 
 use super::{Address, pipeline};
 
+/// The error of a template that can be read, and may select something on another machine.
+pub const NO_MATCH: &str = "no address of this machine matches";
+
 /// The text with every `{{ … }}` replaced by what it selects of this machine's addresses.
 ///
 /// # Errors
@@ -28,7 +31,7 @@ fn render_with(mut rest: &str, all: &[Address]) -> Result<String, String> {
     // A list may have other addresses beside a template that selects none.
     match out.trim() {
         text if !selected && (text.is_empty() || text.starts_with(':') || text.starts_with("[]")) => {
-            Err("no address of this machine matches".to_owned())
+            Err(NO_MATCH.to_owned())
         }
         text => Ok(text.to_owned()),
     }
