@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 import estate
-from machine import Machine, Scheduler, isolate, machine
+from machine import CONFIGURATION, Machine, Scheduler, isolate, machine
 from rig.agent import Agent
 from rig.wait import eventually
 
@@ -73,6 +73,14 @@ plugin "docker" { config { tls { cert = "/a" } } }
 server { upgrade_version = "1.0.0" }
 ui { content_security_policy { img_src = ["'none'"] } }
 """
+TLS = """tls {
+  rpc       = true
+  http      = %(http)s
+  ca_file   = "%(dir)s/ca.pem"
+  cert_file = "%(dir)s/own.pem"
+  key_file  = "%(dir)s/own.key"
+}
+"""
 
 
 def check(site: Machine, nomad: Scheduler, token: str, status: int) -> str:
@@ -96,8 +104,31 @@ def start_second(site: Machine) -> Agent:
     return site.programs.enter_context(Agent(words, "http://127.0.0.1:4656", site.dir / "two.log"))
 
 
+def check_certificates(site: Machine) -> None:
+    """Servers of their own, with TLS on the RPC port alone or on both."""
+    kinds = [("P-256", "-sha256", 0), ("P-521", "-sha256", 2), ("P-256", "-sha512", 2), ("P-521", "-sha256", 1)]
+    for number, (curve, digest, status) in enumerate(kinds):
+        own, port, has_https = site.dir / f"tls{number}", 4700 + 10 * number, status == 1
+        own.mkdir()
+        new = f"openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:{curve} {digest}"
+        signed = "-CA ca.pem -CAkey ca.key -addext basicConstraints=CA:false -addext subjectAltName=IP:127.0.0.1"
+        for name, more in (("ca", ""), ("own", signed)):
+            words = f"{new} -subj /CN={name} -keyout {name}.key -out {name}.pem {more}".split()
+            subprocess.run(words, cwd=own, check=True, capture_output=True)
+        text = CONFIGURATION % {"dir": own, "client": "false"}
+        text = text.replace("acl { enabled = true }", f"ports {{ http = {port} rpc = {port + 1} serf = {port + 2} }}")
+        text += TLS % {"dir": own, "http": str(has_https).lower()}
+        site.start(own.name, os.environ["NOMAD_BIN"], "agent", f"-config={site.file(f'{own.name}.hcl', text)}")
+        eventually("a leader", lambda own=own: "leadership acquired" in own.with_suffix(".log").read_text())
+        words = [site.drover, "import", "-check", f"-from=http{'s' * has_https}://127.0.0.1:{port}"]
+        done = subprocess.run(words, env={"DROVER_FROM_CACERT": f"{own}/ca.pem"}, capture_output=True, text=True)
+        told = done.stdout + done.stderr
+        assert (done.returncode, "Drover refuses certificates" in told) == (status, status > 0), told
+    print("the check named the certificates that Drover refuses")
+
+
 def main() -> None:
-    isolate("the check of a Nomad")
+    isolate("the check of a Nomad", "openssl")
     with machine(sys.argv[1]) as site:
         nomad = site.start_nomad()
         nomad.call("/v1/namespace/team", {"Name": "team"})
@@ -129,6 +160,7 @@ def main() -> None:
         second.process.kill()
         assert_named(check(site, nomad, nomad.token, 2), "Not read", 'agent "two"', "drover config validate")
         print(f"the check named all {len(REFUSED) + 1} jobs, the agent's keys, and what it could not read")
+        check_certificates(site)
 
 
 if __name__ == "__main__":

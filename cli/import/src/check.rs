@@ -1,14 +1,18 @@
-//! `import -check`: what in a running Nomad would not work on Drover. It only reads, and needs no Drover.
+//! `import -check`: what in a running Nomad would not work on Drover, and what depends on Nomad itself. It only reads,
+//! and needs no Drover.
 //!
 //! Agents and jobs are judged by the code that would load and run them, so a feature that is added leaves the report
 //! without a change here.
 
 mod agents;
+mod certificates;
 mod defaults;
+mod dependents;
 mod jobs;
 mod nodes;
 mod settings;
 mod shown;
+mod stored;
 mod verdict;
 
 use commands::console::Console;
@@ -17,6 +21,7 @@ use serde_json::Value;
 
 use super::cluster::Cluster;
 use super::{Error, SOURCE_PREFIX, connect};
+pub(crate) use certificates::REFUSED as REFUSED_CERTIFICATES;
 use verdict::{Finding, Verdict};
 
 /// Requests to the servers at a time. Nomad allows an address 100 connections by default.
@@ -43,25 +48,18 @@ pub(crate) async fn run(
     console.error("==> Reading the nodes");
     let nodes = nodes::read(nomad, &mut verdict).await;
     console.error("==> Reading the agents' configurations");
-    agents::check(nomad, &nodes, client_errors, &mut verdict).await;
+    let ports = agents::check(nomad, &nodes, client_errors, &mut verdict).await;
     console.error("==> Reading the jobs");
-    jobs::check(nomad, &mut verdict).await;
-    verdict.add("cluster", "", backups(nomad).await);
+    jobs::check(nomad, &ports, &mut verdict).await;
+    console.error("==> Reading the variables and auth methods");
+    stored::variables(nomad, &ports, &mut verdict).await;
+    stored::auth_methods(nomad, &ports, &mut verdict).await;
     if regions.len() > 1 {
         let all = regions.join(", ");
         let text = format!("this check covers one of the regions {all}; run it with an address in each");
         verdict.add("cluster", "", [Finding::differs(text)]);
     }
     Ok(verdict)
-}
-
-/// Nomad's snapshots hold the keys of its variables, so its users do not expect to need one.
-async fn backups(nomad: &Cluster) -> Option<Finding> {
-    let listed = nomad.list::<Value>("/v1/vars", &[("namespace", "*"), ("per_page", "1")]).await;
-    let has_no_variables = listed.is_ok_and(|variables| variables.is_empty());
-    let text = "a backup of Drover restores variables on new servers only with a key, which Nomad's command and \
-                scripts for its API do not send; set server.snapshot_key_file on every server, and keep a copy of that key";
-    (!has_no_variables).then(|| Finding::differs(text.to_owned()))
 }
 
 /// A string of an answer; empty if it is missing.

@@ -32,7 +32,7 @@ flags! {
         forth: bool = named("move"),
         /// Start the jobs on Nomad, one after the other, and stop them on Drover
         back: bool,
-        /// With -move or -back: stop each job before it starts in the other cluster, whatever it uses
+        /// With -move or -back: stop each job on all machines before it starts in the other cluster, whatever it uses
         stop_first: bool,
         /// With -move or -back: start the jobs although they fail soft-mandatory Sentinel policies
         policy_override: bool,
@@ -104,6 +104,11 @@ fn failure(verb: &str, error: &Error) -> Failure {
             format!(
                 "\nNomad's TLS settings come from {SOURCE_PREFIX}CACERT and its like, not from the options."
             )
+        }
+        Error::Request { cluster: "Nomad", error, .. }
+            if ["tls: ", "cannot be used with"].iter().any(|sign| error.to_string().contains(sign)) =>
+        {
+            format!("\n{}. If Nomad has such certificates, replace them first.", check::REFUSED_CERTIFICATES)
         }
         _ => String::new(),
     };

@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use serde_json::Value;
+use sorting::Inserted;
 
+use super::dependents::Ports;
 use super::verdict::{Finding, Verdict};
-use super::{ClientErrors, failed, nodes, settings, string};
+use super::{ClientErrors, certificates, failed, nodes, settings, string};
 use crate::cluster::Cluster;
 use crate::{Error, connect};
 use commands::args::Connection;
@@ -31,17 +33,28 @@ struct Listed {
     is_up: bool,
 }
 
-pub(super) async fn check(nomad: &Cluster, nodes: &[Value], errors: ClientErrors, verdict: &mut Verdict) {
+/// Returns the ports of the agents' API.
+pub(super) async fn check(
+    nomad: &Cluster,
+    nodes: &[Value],
+    errors: ClientErrors,
+    verdict: &mut Verdict,
+) -> Ports {
     let both = async {
         Ok::<(Value, Value), Error>((nomad.get(SELF, &[]).await?, nomad.get("/v1/agent/members", &[]).await?))
     };
     let (first, members) = match both.await {
         Ok(both) => both,
-        Err(error) => return verdict.add("the agents' configurations", "", [failed(&error)]),
+        Err(error) => {
+            verdict.add("the agents' configurations", "", [failed(&error)]);
+            return Ports::from([config::Config::default().ports.http.into()]);
+        }
     };
     let asked = nomad.client.connection();
     let region = if asked.region.is_empty() { string(&first["config"]["Region"]) } else { &asked.region };
     let all = Vec::from_iter(nodes.iter().map(client).chain(servers(&members, &first, region)));
+    let mut ports: Ports =
+        all.iter().filter_map(|one| one.address.rsplit(':').next()?.parse().ok()).inserted();
     let first = &first;
     let reads = all.iter().map(|one| async move { (one, read(asked, region, first, one).await) });
     let (mut reads, mut judged) = (futures::stream::iter(reads).buffered(AT_ONCE), Vec::new());
@@ -53,6 +66,10 @@ pub(super) async fn check(nomad: &Cluster, nodes: &[Value], errors: ClientErrors
             Ok(own) => {
                 verdict.count("agent");
                 verdict.add("agent", &name, settings::findings(&own["config"], errors));
+                let is_verified =
+                    !asked.tls.skip_verify && (own != *first || asked.address.starts_with("https://"));
+                verdict.add("agent", &name, certificates::finding(&own["config"], is_verified));
+                ports.extend(own["config"]["Ports"]["HTTP"].as_u64());
                 if own["config"]["Server"]["Enabled"] == true {
                     verdict.add("agent", &name, of_server(&own));
                     judged.push(string(&own["member"]["Name"]).to_owned());
@@ -61,6 +78,7 @@ pub(super) async fn check(nomad: &Cluster, nodes: &[Value], errors: ClientErrors
             Err(why) => verdict.add("agent", &name, [Finding::unread(why)]),
         }
     }
+    ports
 }
 
 /// Nomad does not list the port of a server's API, so it is taken to be that of the agent which was asked `first`.
@@ -121,6 +139,9 @@ async fn read(asked: &Connection, region: &str, first: &Value, one: &Listed) -> 
     match answer {
         Ok(own) if is_meant(&own) => Ok(own),
         Ok(_) => Err(format!("another agent answers at {}; {BY_HAND}", one.address)),
+        Err(error) if error.to_string().contains("tls: ") => {
+            Err(format!("{error}; {}; {BY_HAND}", certificates::REFUSED))
+        }
         Err(error) => Err(format!("{error}; {BY_HAND}")),
     }
 }

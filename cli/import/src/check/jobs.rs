@@ -8,13 +8,14 @@ use futures::StreamExt;
 use model::job::Template;
 use model::{ClientStatus, Task, TaskGroup};
 
+use super::dependents::{self, Ports};
 use super::verdict::{Finding, Verdict};
 use super::{AT_ONCE, failed};
 use crate::cluster::{Cluster, decode};
 use crate::error::one_line;
 use crate::{Error, Name, contents, job, keys, obstacles};
 
-pub(super) async fn check(nomad: &Cluster, verdict: &mut Verdict) {
+pub(super) async fn check(nomad: &Cluster, ports: &Ports, verdict: &mut Verdict) {
     let listed: Vec<JobStub> = match nomad.list("/v1/jobs", &[("namespace", "*")]).await {
         Ok(listed) => listed,
         Err(error) => return verdict.add("the list of jobs", "", [failed(&error)]),
@@ -22,7 +23,7 @@ pub(super) async fn check(nomad: &Cluster, verdict: &mut Verdict) {
     let moving = listed.iter().filter(|stub| job::left_out(&job::outline(stub)).is_none());
     let reads = moving.map(|stub| async move {
         let name = Name { namespace: stub.namespace.clone(), key: stub.id.clone() };
-        (name.to_string(), findings(nomad, &name).await)
+        (name.to_string(), findings(nomad, &name, ports).await)
     });
     let mut reads = futures::stream::iter(reads).buffered(AT_ONCE);
     while let Some((name, found)) = reads.next().await {
@@ -33,12 +34,13 @@ pub(super) async fn check(nomad: &Cluster, verdict: &mut Verdict) {
     }
 }
 
-async fn findings(nomad: &Cluster, name: &Name) -> Result<Vec<Finding>, Error> {
+async fn findings(nomad: &Cluster, name: &Name, ports: &Ports) -> Result<Vec<Finding>, Error> {
     let shown: Whole<Job> = nomad.get(&name.job_path(""), &name.query()).await?;
     let job: Job = decode(&job::for_drover(shown.json(), false))?;
     let notes = keys::of_nomad(&shown).into_iter().chain(obstacles::cautions(&job).map(str::to_owned));
     let mut found = Vec::from_iter(notes.map(Finding::differs));
     found.extend(obstacles::of_tasks(&job).into_iter().chain(contents::of_job(&job)).map(Finding::stops));
+    found.extend(dependents::of_job(shown.json(), ports));
     let refused = |fault: &String| Finding::stops(obstacles::advised(&one_line(fault), false));
     let job = match job.into_model() {
         Ok(job) => job,
@@ -60,7 +62,10 @@ async fn findings(nomad: &Cluster, name: &Name) -> Result<Vec<Finding>, Error> {
             }));
             for template in task.templates.iter().filter(|template| !template.source_path.is_empty()) {
                 found.extend(match source(nomad, name, group, task, template).await {
-                    Ok(text) => contents::of_template(task, template, &text).into_iter().map(Finding::stops).collect(),
+                    Ok(text) => {
+                        let refused = contents::of_template(task, template, &text).into_iter().map(Finding::stops);
+                        refused.chain(dependents::of_text(&text, ports)).collect()
+                    }
                     Err(why) => vec![Finding::unread(format!(
                         "task {:?}: the template {:?} is a file, and {why}; look in it for functions that Drover refuses",
                         task.name, template.source_path

@@ -35,15 +35,29 @@ pub(super) fn findings(shown: &Value, client_errors: ClientErrors) -> Vec<Findin
         faults.map(|fault| Finding::stops(advised(fault, "change that in Drover's copy of the files"))),
     );
     found.extend(config.warnings().into_iter().chain(warnings).map(Finding::differs));
-    for (peer, keys) in [("Consul", &["service_identity", "task_identity"][..]), ("Vault", &["enabled"])] {
-        if keys.iter().any(|key| !file[peer.to_lowercase()][key].is_null()) {
-            let text = format!(
-                "Drover signs identities with keys of its own; let {peer} trust them too, by `drover setup` with -auth-method"
-            );
-            found.push(Finding::differs(text));
-        }
-    }
+    found.extend(trusting(&file).map(Finding::differs));
     found
+}
+
+/// Those who trust Nomad's keys, by the agent's settings.
+fn trusting(file: &Value) -> impl Iterator<Item = String> {
+    let has_logins = ["service_identity", "task_identity"].iter().any(|key| !file["consul"][key].is_null());
+    let advice = |peer: &str, keys: &str| {
+        format!(
+            "let {peer} trust them too, by `drover setup {}` with -auth-method and Drover's address in -jwks-url, and \
+             name that auth method in {keys}",
+            peer.to_lowercase()
+        )
+    };
+    let all = [
+        has_logins.then(|| advice("Consul", "consul.service_auth_method and consul.task_auth_method")),
+        (file["vault"]["enabled"] == true).then(|| advice("Vault", "vault.jwt_auth_backend_path")),
+        file["server"]["oidc_issuer"].is_string().then(|| {
+            "the address in server.oidc_issuer must serve them before a job moves that relies on it"
+                .to_owned()
+        }),
+    ];
+    all.into_iter().flatten().map(|advice| format!("Drover signs identities with keys of its own; {advice}"))
 }
 
 /// The setting's value in a form that Drover loads. Nomad shows a duration as a number of nanoseconds.

@@ -93,6 +93,60 @@ fn a_cluster_with_variables_is_told_that_backups_need_a_key() {
 }
 
 #[test]
+fn what_depends_on_nomad_is_named() {
+    let mut nomad = Nomad::new();
+    let task = |field: &str| format!("/TaskGroups/0/Tasks/0/{field}");
+    nomad.job("port", &task("Templates"), templates("http://a:hidden@{{ env `ip` }}:4646/v1"));
+    nomad.job("router", &task("Config"), json!({"command": "traefik", "args": ["--providers.nomad=true"]}));
+    nomad.job(
+        "backup",
+        &task("Config"),
+        json!({"command": "/bin/nomad", "args": ["operator", "snapshot", "save"]}),
+    );
+    nomad.job("cloud", &task("Identities"), json!([{"Name": "aws", "Audience": ["sts"]}]));
+    nomad.job("plain", &task("Env"), json!({"A": "${NOMAD_ADDR_http} :14646 0a-4646-0b"}));
+    nomad.set("/v1/vars", json!([{"Path": "api"}]));
+    nomad.set("/v1/var/api", json!({"Items": {"address": "hidden:4646"}}));
+    nomad.set("/v1/acl/auth-methods", json!([{"Name": "sso"}]));
+    nomad.set("/v1/acl/auth-method/sso", json!({"Config": {"AllowedRedirectURIs": ["https://a:4646/ui"]}}));
+    let report = nomad.check().ok();
+    assert_lines(
+        &report,
+        &[
+            "* job \"port\": it names Nomad's port 4646",
+            "* job \"router\": it seems to call Nomad's API",
+            "* job \"backup\": it seems to run Nomad's command",
+            "* job \"backup\": it seems to save backups",
+            "* job \"cloud\": it has an identity for \"sts\"",
+            "* variable \"api\": it names Nomad's port 4646",
+            "* auth method \"sso\": AllowedRedirectURIs names Nomad's port 4646",
+        ],
+    );
+    assert!(!report.contains("hidden") && !report.contains("plain"), "{report}");
+    nomad.set("/v1/acl/auth-method/sso", json!({"Config": {"SigningAlgs": ["ES512"]}}));
+    assert_eq!(nomad.check().exit(), Some(2));
+}
+
+#[test]
+fn a_certificate_is_judged_as_an_agent_would_or_counts_as_not_read() {
+    let (mut nomad, dir) = (Nomad::new(), tempfile::tempdir().unwrap());
+    let [ca, cert, key] = ["ca", "cert", "key"].map(|name| dir.path().join(name));
+    nomad.0.get_mut("/v1/agent/self").unwrap()["config"]["TLSConfig"] =
+        json!({"EnableRPC": true, "CAFile": ca, "CertFile": cert, "KeyFile": key});
+    assert_lines(
+        &nomad.check().text(),
+        &["Not read:", "* agent \"one\": its certificate cannot be read from here"],
+    );
+    let [own, other] = ["a", "b"].map(|name| rcgen::generate_simple_self_signed([name.to_owned()]).unwrap());
+    std::fs::write(cert, own.cert.pem()).unwrap();
+    std::fs::write(key, own.signing_key.serialize_pem()).unwrap();
+    std::fs::write(&ca, other.cert.pem()).unwrap();
+    assert_lines(&nomad.check().text(), &["Would not work:", "* agent \"one\": tls.cert_file is not valid"]);
+    std::fs::write(&ca, own.cert.pem()).unwrap();
+    nomad.check().ok();
+}
+
+#[test]
 fn each_obstacle_is_named_with_what_to_do() {
     let mut nomad = Nomad::new();
     let config = &mut nomad.0.get_mut("/v1/agent/self").unwrap()["config"];
