@@ -10,7 +10,7 @@ from pathlib import Path
 
 import estate
 from beside import IMAGE, printed, start_engine
-from machine import Machine, Scheduler, isolate, machine
+from machine import Scheduler, isolate, machine
 from rig.wait import eventually
 
 NOBODY = 65534
@@ -28,11 +28,6 @@ DOCKER = """plugin "docker" {
 GROUP = 'network {\nport "db" {}\n}\nupdate { min_healthy_time = "5s" }'
 # The second node comes later, and stands for a machine without the data.
 GROUP += '\naffinity {\nattribute = "${node.unique.name}"\nvalue = "two"\nweight = 100\n}'
-SECOND_NODE = """name = "two"
-data_dir = "%(dir)s/two-%(port)d"
-ports { http = %(port)d }
-client { servers = ["127.0.0.1:%(rpc)d"] }
-"""
 TASK = f'user = "{NOBODY}"\nkill_signal = "SIGINT"\nkill_timeout = "30s"'
 
 
@@ -92,14 +87,6 @@ class Client(threading.Thread):
         assert not lost and self.most_servers == 1, f"{self.most_servers} servers have run at once"
 
 
-def add_node(site: Machine, cluster: Scheduler, binary: str, rpc_port: int) -> None:
-    shared = (site.dir / "nomad.hcl").read_text().replace("server { enabled = true bootstrap_expect = 1 }", "")
-    own = SECOND_NODE % {"dir": site.dir, "port": rpc_port + 10, "rpc": rpc_port}
-    files = [site.file(f"two-{rpc_port}-{at}.hcl", text) for at, text in enumerate([shared, DOCKER, own])]
-    site.start(f"two-{rpc_port}", binary, "agent", *(f"-config={file}" for file in files))
-    cluster.await_ready(nodes=2)
-
-
 def main() -> None:
     isolate("a database's move from Nomad", "busybox", "dockerd")
     prefix = Path(sys.argv[2]).resolve()
@@ -114,8 +101,8 @@ def main() -> None:
         client = Client(prefix, [nomad, drover])
         create = "CREATE TABLE rows (number int)"
         eventually("the table", lambda: [client.sql(port, create) for port in client.ports()])
-        add_node(site, nomad, os.environ["NOMAD_BIN"], 4647)
-        add_node(site, drover, site.drover, 5647)
+        site.add_node(nomad, os.environ["NOMAD_BIN"], 4647, DOCKER)
+        site.add_node(drover, site.drover, 5647, DOCKER)
         client.start()
         client.check("on Nomad")
         site.imports(nomad, drover)

@@ -39,6 +39,11 @@ client {
 consul { address = "127.0.0.1:8500" auto_advertise = false server_auto_join = false client_auto_join = false }
 plugin "raw_exec" { config { enabled = true } }
 """
+SECOND_NODE = """name = "two"
+data_dir = "%(dir)s/two-%(port)d"
+ports { http = %(port)d }
+client { servers = ["127.0.0.1:%(rpc)d"] }
+"""
 
 
 def isolate(test: str, *programs: str) -> None:
@@ -100,8 +105,9 @@ class Machine:
         return self.start_agent("nomad", [os.environ["NOMAD_BIN"], "agent", *files], 4646, client)
 
     def start_drover(self, more: str = "", client: bool = True, **variables: str) -> Scheduler:
-        """With Nomad's configuration and the second file of the manual."""
-        beside = re.findall(r"beside\.hcl <<END\n(.*?)^END$", PAGE, re.S | re.M)[0].replace("$PWD", str(self.dir))
+        """With Nomad's configuration and the ports, bridge and control group that the manual gives Drover."""
+        blocks = [re.findall(rf"^{name} {{$.*?^}}$", PAGE, re.S | re.M)[0] for name in ("ports", "client")]
+        beside = "\n".join([f'data_dir = "{self.dir}/drover"', *blocks])
         files = [self.dir / "nomad.hcl", self.file("beside.hcl", beside), self.file("own.hcl", more)]
         words = [self.drover, "agent", *(f"-config={file}" for file in files)]
         return self.start_agent("drover", words, 5646, client, **variables)
@@ -112,6 +118,14 @@ class Machine:
         agent.bootstrap_acls()
         agent.await_ready(nodes=int(client))
         return agent
+
+    def add_node(self, cluster: Scheduler, binary: str, rpc_port: int, more: str) -> None:
+        """Starts the client agent `two`, which stands for a second machine."""
+        shared = (self.dir / "nomad.hcl").read_text().replace("server { enabled = true bootstrap_expect = 1 }", "")
+        own = SECOND_NODE % {"dir": self.dir, "port": rpc_port + 10, "rpc": rpc_port}
+        files = [self.file(f"two-{rpc_port}-{at}.hcl", text) for at, text in enumerate([shared, more, own])]
+        self.start(f"two-{rpc_port}", binary, "agent", *(f"-config={file}" for file in files))
+        cluster.await_ready(nodes=2)
 
     def imports(self, nomad: Agent, drover: Agent, *words: str, status: int = 0) -> str:
         variables = {"NOMAD_ADDR": drover.address, "NOMAD_TOKEN": drover.token, "DROVER_FROM_TOKEN": nomad.token}

@@ -20,7 +20,7 @@ use super::record::{Entry, Record};
 use super::report::{Outcome, Report};
 use super::stub::Stub;
 use super::write::{Nodes, Write, remark};
-use super::{Clusters, Error, Name, inputs, job, keys, volumes};
+use super::{Clusters, Error, Name, inputs, job, keys, remains, slots, volumes};
 use commands::console::Console;
 use commands::http::Whole;
 
@@ -229,7 +229,10 @@ impl Import<'_> {
         let Clusters { nomad, drover } = self.clusters;
         let trial = obstacles::of_trial(drover, &target.places, name, job).await?;
         let attached = volumes::attached(nomad, name, job).await?;
-        outcome.route = route(job, trial.obstacles.is_empty(), !attached.is_empty());
+        let takes_turns = attached.is_empty()
+            && job::exclusive(job).is_some()
+            && slots::can_take_turns(job, &remains::allocations(nomad, name, job).await?);
+        outcome.route = route(job, trial.obstacles.is_empty(), !attached.is_empty(), takes_turns);
         outcome.notes.extend(job::mixed_versions(nomad, name, job).await?);
         outcome.notes.extend(volumes::other_user(nomad, name, &attached).await?);
         outcome
@@ -260,10 +263,11 @@ fn follow_renamed_roles(
 }
 
 /// How a job would move, for the dry run's table.
-fn route(job: &Job, would_run: bool, is_attached: bool) -> String {
+fn route(job: &Job, would_run: bool, is_attached: bool, takes_turns: bool) -> String {
     match job::stops_first(job).or(is_attached.then_some(volumes::ATTACHED)) {
         _ if !would_run => "it would not run".to_owned(),
         _ if job.stop == Some(true) => "it is stopped".to_owned(),
+        Some(why) if takes_turns => format!("it moves one machine at a time: {why}"),
         Some(why) => format!("it stops on Nomad first: {why}"),
         None => "it starts on Drover first".to_owned(),
     }

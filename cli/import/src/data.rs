@@ -25,6 +25,31 @@ impl JobData {
         }
     }
 
+    /// True if this group has data that only one cluster at a time may use.
+    pub(super) fn is_exclusive(&self, group: &str) -> bool {
+        let mut own = self.groups().filter(|own| own.name == group).flat_map(TaskGroup::data);
+        own.any(|data| exclusive(&data).is_some())
+    }
+
+    /// True if a machine's allocation can change its cluster while the others run. It gets another index by that.
+    pub(super) fn is_separate_on_each_machine(&self) -> bool {
+        let is_separate = |data: Data<'_>| match data.store {
+            Store::HostVolume { request, .. } | Store::CsiVolume { request, .. } if request.per_alloc => {
+                false
+            }
+            Store::HostPath { path: name } | Store::NamedVolume { name, .. }
+                if name.contains("NOMAD_ALLOC_") =>
+            {
+                false
+            }
+            Store::CsiVolume { .. } | Store::NamedVolume { is_remote: true, .. } => {
+                exclusive(&data).is_none()
+            }
+            _ => true,
+        };
+        self.0.is_some() && self.all().all(is_separate)
+    }
+
     /// Names data that both jobs write, and that only one may.
     pub(super) fn contested_by(&self, other: &JobData) -> Option<String> {
         let is_guarded = |data: &Data<'_>| data.is_written && exclusive(data).is_some();

@@ -1,5 +1,7 @@
 //! Starts a job in one cluster and stops it in the other, or leaves it where it was. Both directions use this.
 
+mod in_turns;
+mod machines;
 mod near_data;
 mod one_writer;
 
@@ -93,12 +95,17 @@ impl Handover<'_> {
         Ok(self.running.and_then(|old| job::stops_first(old).or(job::stops_first(&wanted.job)).or(asked)))
     }
 
-    /// `index` is the job's modify index in the new cluster, or 0.
+    /// `present` is the job in the new cluster.
     ///
     /// # Errors
     /// The reason, and where the job runs now.
-    pub(super) async fn run(&self, wanted: &Submission, index: u64) -> Result<(), Error> {
+    pub(super) async fn run(&self, wanted: &Submission, present: Option<&Whole<Job>>) -> Result<(), Error> {
         let stops_first = self.plan(wanted).await.map_err(|error| self.told(error, "Nothing has changed"))?;
+        let slots = self.slots(wanted).await.map_err(|error| self.told(error, "Nothing has changed"))?;
+        if !slots.is_empty() {
+            return self.in_turns(wanted, present, &slots).await;
+        }
+        let index = present.and_then(|job| job.job_modify_index).unwrap_or(0);
         let homes =
             self.homes_in(self.to, wanted).await.map_err(|error| self.told(error, "Nothing has changed"))?;
         // A stop changes the job's scaling policies, so the way back needs the job as it is now.
@@ -116,12 +123,7 @@ impl Handover<'_> {
             Ok(registered) => registered,
             Err(error) => return Err(self.not_registered(error, &wanted.job, before.as_ref()).await),
         };
-        // Which fields a release of Nomad has shows only in what it stores.
-        if self.to.name == "Nomad"
-            && let Ok(stored) = self.to.get(&self.name.job_path(""), &self.name.query()).await
-        {
-            keys::lost(wanted.job.json(), &stored, self.to.name).inspect(|lost| self.say(lost));
-        }
+        self.name_lost_keys(wanted).await;
         let mut result = self.healthy(self.to, &registered, Some(self.interrupt)).await;
         let overlapping = self.running.filter(|_| before.is_none());
         if let (Ok(()), Some(old)) = (&result, overlapping) {
@@ -131,6 +133,15 @@ impl Handover<'_> {
             (Err(error), _) => Err(self.told(error, &self.undo(Some(&wanted.job), before.as_ref()).await)),
             (Ok(()), Some(old)) => self.retire(old).await,
             (Ok(()), None) => Ok(()),
+        }
+    }
+
+    /// Which fields a release of Nomad has shows only in what it stores.
+    async fn name_lost_keys(&self, wanted: &Submission) {
+        if self.to.name == "Nomad"
+            && let Ok(stored) = self.to.get(&self.name.job_path(""), &self.name.query()).await
+        {
+            keys::lost(wanted.job.json(), &stored, self.to.name).inspect(|lost| self.say(lost));
         }
     }
 

@@ -9,12 +9,13 @@ use api::deployments::Deployment;
 use api::evaluations::Evaluation;
 use api::job::{Job, TaskGroup};
 use api::jobs::RegisterResponse;
+use commands::http::Whole;
 use model::wire::Map;
 use model::{ClientStatus, DeploymentStatus, DesiredStatus, EvalStatus, TaskRunState};
 
 use super::checks::{self, Evidence};
 use super::cluster::{Cluster, text};
-use super::{Error, Name, job, obstacles};
+use super::{Error, Name, job, obstacles, partial};
 
 /// The default of `min_healthy_time`.
 const STEADY: Duration = Duration::from_secs(10);
@@ -66,7 +67,7 @@ impl<'a> Health<'a> {
     /// during which the job may run nowhere.
     pub(super) async fn look(&mut self) -> Result<Pending, Error> {
         let (cluster, name, query) = (self.cluster, self.name, self.name.query());
-        let job: Job = cluster.get(&name.job_path(""), &query).await?;
+        let job: Whole<Job> = cluster.get(&name.job_path(""), &query).await?;
         if job.job_modify_index != Some(self.index) {
             return Err(Error::Unfit(format!("it was changed or reverted on {} meanwhile", cluster.name)));
         }
@@ -74,7 +75,11 @@ impl<'a> Health<'a> {
             return Ok(None);
         }
         if !self.eval_id.is_empty() {
-            let eval: Evaluation = cluster.get(&format!("/v1/evaluation/{}", self.eval_id), &query).await?;
+            let mut eval: Evaluation =
+                cluster.get(&format!("/v1/evaluation/{}", self.eval_id), &query).await?;
+            if let Some(failed) = &mut eval.failed_tg_allocs {
+                failed.retain(|group, _| !partial::awaits_its_turn(&job, cluster.name, group));
+            }
             match obstacles::of_plan(&eval.failed_tg_allocs) {
                 _ if eval.status == EvalStatus::Pending => {
                     return Ok(Some("the scheduler has not placed it".to_owned()));

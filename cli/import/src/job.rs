@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::cluster::{Cluster, decode, items, text};
 use super::data::JobData;
-use super::{Error, Name, keys};
+use super::{Error, Name, keys, partial, slots};
 
 /// The version tag that keeps a stopped job from being collected in Drover.
 const TAG: &str = "imported";
@@ -65,7 +65,7 @@ impl Submission {
     }
 }
 
-/// The job without what belongs to the cluster that showed it.
+/// The job without what belongs to the cluster that showed it, or to an unfinished move.
 pub(super) fn portable(job: &Value, stop: bool) -> Value {
     let mut fields = job.as_object().cloned().unwrap_or_default();
     fields.retain(|field, _| !OF_THE_CLUSTER.split(' ').any(|known| known == field));
@@ -83,7 +83,9 @@ pub(super) fn portable(job: &Value, stop: bool) -> Value {
             drop_implied(constraints);
         }
     }
-    Value::Object(fields)
+    let mut job = Value::Object(fields);
+    partial::make_whole(&mut job);
+    job
 }
 
 /// A job of Nomad's as Drover is to get it.
@@ -217,10 +219,7 @@ pub(super) fn volumes(job: &Job) -> impl Iterator<Item = &VolumeRequest> {
 
 /// What the job has that only one cluster at a time can use.
 pub(super) fn exclusive(job: &Job) -> Option<&'static str> {
-    let of_groups = groups(job).iter().flat_map(|group| &group.networks);
-    let mut networks =
-        of_groups.chain(tasks(job).flat_map(|task| &task.resources).flat_map(|has| &has.networks));
-    if networks.any(|network| !network.reserved_ports.is_empty()) {
+    if groups(job).iter().flat_map(slots::static_ports).next().is_some() {
         return Some("a static port");
     }
     JobData::of(job).exclusive()

@@ -100,17 +100,20 @@ impl Moves<'_> {
         if let Some(why) = running.and_then(|job| job::left_out(job)) {
             return Err(Error::Unfit(format!("{why} on {}, so it does not move.", from.name)));
         }
-        let handover = Handover {
-            from,
-            to,
-            name,
-            running,
-            rules: self.rules,
-            console: self.console,
-            interrupt: self.interrupt,
-        };
+        let &Moves { rules, console, interrupt, .. } = self;
+        let handover = Handover { from, to, name, running, rules, console, interrupt };
         let recorded = record.get(Kind::Job, name);
+        let unfinished = handover.unfinished(new)?;
         let (result, is_copy) = match (running, new.filter(|job| job.stop != Some(true))) {
+            _ if self.dry_run && !unfinished.is_empty() => {
+                return Ok(format!("has moved in part, and the rest would start on {}", to.name));
+            }
+            (_, Some(job)) if !unfinished.is_empty() => {
+                let wanted = Submission::of(to, name, job, false).await?;
+                self.check_inputs(&handover, job, record).await?;
+                let moved = handover.in_turns(&wanted, new, &unfinished).await;
+                (moved.map(|()| format!("runs on {}", to.name)), true)
+            }
             (None, Some(_)) => (Ok(format!("already runs on {}", to.name)), false),
             (Some(_), Some(_)) if self.dry_run => {
                 return Ok(format!("runs in both clusters, and would stop on {}", from.name));
@@ -252,13 +255,19 @@ impl Moves<'_> {
         obstacles::cautions(&wanted.job).for_each(|caution| handover.say(caution));
         if self.dry_run {
             let stops_first = handover.plan(wanted).await?;
+            if !handover.slots(wanted).await?.is_empty() {
+                return Ok(format!("would move to {to} one machine at a time (a static port)"));
+            }
             handover.homes_in(handover.to, wanted).await?;
             return Ok(match stops_first {
                 Some(why) => format!("would stop on {from} first ({why}), and then start on {to}"),
                 None => format!("would start on {to}, and then stop on {from}"),
             });
         }
-        handover.run(wanted, present.map_or(0, index)).await?;
+        match handover.unfinished(present)?.as_slice() {
+            [] => handover.run(wanted, present).await?,
+            slots => handover.in_turns(wanted, present, slots).await?,
+        }
         Ok(format!("runs on {to}"))
     }
 

@@ -72,7 +72,7 @@ pub(super) fn is_out_of_reach(alloc: &AllocStub) -> bool {
         && may_run(alloc, Proof::Tasks)
 }
 
-fn may_run(alloc: &AllocStub, proof: Proof) -> bool {
+pub(super) fn may_run(alloc: &AllocStub, proof: Proof) -> bool {
     match alloc.client_status.known() {
         Some(ClientStatus::Complete) => false,
         Some(ClientStatus::Failed | ClientStatus::Lost) if proof == Proof::Status => false,

@@ -5,6 +5,7 @@ mod data;
 mod moves;
 mod objects;
 mod refusals;
+mod turns;
 
 use std::process::Command;
 
