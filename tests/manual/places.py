@@ -133,10 +133,13 @@ def with_dig(page: str, options: Namespace, scratch: Path) -> Place:
         yield place
 
 
+def has_postgres(page: str) -> bool:
+    return require(page, "PostgreSQL", "sh", "-c", 'test -x "$(pg_config --bindir)/postgres"')
+
+
 @contextmanager
 def with_postgres(page: str, options: Namespace, scratch: Path) -> Place:
-    is_installed = require(page, "PostgreSQL", "sh", "-c", 'test -x "$(pg_config --bindir)/postgres"')
-    if not (is_installed and require(page, "root", "test", str(os.geteuid()), "=", "0")):
+    if not (has_postgres(page) and require(page, "root", "test", str(os.geteuid()), "=", "0")):
         yield None
         return
     with empty_directory(page, options, scratch) as place:
@@ -146,12 +149,13 @@ def with_postgres(page: str, options: Namespace, scratch: Path) -> Place:
 @contextmanager
 def beside_nomad(page: str, options: Namespace, scratch: Path) -> Place:
     nomad, need = os.environ.get("NOMAD_BIN", ""), "a Nomad binary, named by NOMAD_BIN"
-    if not (require(page, need, "test", "-n", nomad) and require(page, "root", "test", str(os.geteuid()), "=", "0")):
+    has_programs = all(require(page, need) for need in ("consul-1.8", "traefik", "busybox", "setpriv"))
+    if not (require(page, need, "test", "-n", nomad) and has_programs and has_postgres(page)):
         yield None
         return
-    with empty_directory(page, options, scratch) as place:
+    with machines(page, options, scratch) as place:
         if place:
-            place[0].paste(f'nomad() {{ {shlex.quote(os.path.abspath(nomad))} "$@"; }}', 60)
+            place[0].paste(f"NOMAD_BIN={shlex.quote(os.path.abspath(nomad))}", 60)
         yield place
 
 
