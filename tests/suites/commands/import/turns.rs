@@ -47,7 +47,8 @@ fn a_static_port_moves_one_machine_at_a_time() {
 fn second_node(side: &Side, name: &str, dir: &Path) -> Agent {
     let config = format!(
         "name = \"two\"\ndata_dir = {:?}\nbind_addr = \"127.0.0.1\"\nacl {{ enabled = true }}\n\
-         client {{\nenabled = true\nservers = [{}]\nmeta {{ side = \"{name}\" }}\n}}\n\
+         client {{\nenabled = true\nservers = [{}]\nmeta {{ side = \"{name}\" }}\n\
+         options {{ \"drover.end_tasks_with_agent\" = \"true\" }}\n}}\n\
          plugin \"raw_exec\" {{ config {{ enabled = true }} }}\n",
         dir.join(name),
         side.get("/v1/status/leader")
