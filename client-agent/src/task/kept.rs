@@ -1,8 +1,11 @@
 //! What the agent keeps about a task for its own next start, as JSON in the control directory, which no task reaches.
+//!
+//! Writes run [`in_place`], because a disk that hangs would otherwise take the agent's few async threads.
 
 use std::io;
 use std::time::Duration;
 
+use runtime::blocking::in_place;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use workdir::{Owner, TaskDirs};
@@ -18,10 +21,12 @@ pub(super) fn read<T: DeserializeOwned>(dirs: &TaskDirs, name: &str) -> Option<T
 }
 
 pub(super) fn write(dirs: &TaskDirs, name: &str, value: &impl Serialize) -> io::Result<()> {
-    if name.starts_with(OF_START) {
-        dirs.make_held()?;
-    }
-    dirs.open_control()?.write(name, &serde_json::to_vec(value)?, Owner::agent(0o600)).map(drop)
+    in_place(|| {
+        if name.starts_with(OF_START) {
+            dirs.make_held()?;
+        }
+        dirs.open_control()?.write(name, &serde_json::to_vec(value)?, Owner::agent(0o600)).map(drop)
+    })
 }
 
 /// For a file whose loss costs no more than a restart of the task after one of the agent.
@@ -35,11 +40,11 @@ pub(super) fn write_or_warn(dirs: &TaskDirs, name: &str, value: &impl Serialize)
 pub(super) fn forget(dirs: &TaskDirs, name: &str) {
     let name = name.rsplit('/').next().unwrap_or(name);
     // The file may never have been written.
-    let _ = dirs.open_control().and_then(|control| control.dir(OF_START)?.remove_all(name));
+    let _ = in_place(|| dirs.open_control().and_then(|control| control.dir(OF_START)?.remove_all(name)));
 }
 
 /// Removes the secrets of the task's last start.
 pub(super) fn forget_start(dirs: &TaskDirs) {
     // Most tasks have none, and the rest goes with the allocation's directory.
-    let _ = dirs.forget_held();
+    let _ = in_place(|| dirs.forget_held());
 }

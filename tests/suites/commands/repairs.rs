@@ -117,11 +117,13 @@ fn a_disk_that_hangs_is_reported_and_holds_up_no_stop() {
         return;
     }
     let dirs = "alloc_dir = \"/run/disk/alloc\"\nstate_dir = \"/run/disk/state\"\ndisk_free_mb = 2000";
-    let Some(machine) = Machine::serving(DISK, dirs) else { return };
+    // With one thread for async work, a single write on it stops the agent.
+    let prepare = format!("{DISK}; export TOKIO_WORKER_THREADS=1");
+    let Some(machine) = Machine::serving(&prepare, dirs) else { return };
     let frozen = Frozen(&machine);
     machine.sh("fsfreeze --freeze /run/disk; $drover job stop -detach web").ok();
-    machine.until(ATTENTION, "has not responded for 30 seconds");
-    machine.until_event("web", "\"complete\"");
+    machine.until(&format!("timeout 5 {ATTENTION}"), "has not responded for 30 seconds");
+    machine.until("timeout 5 $drover operator api /v1/job/web/allocations", "\"complete\"");
     drop(frozen);
     machine.submit("next", "", "");
     machine.until(VISIT, "page");
