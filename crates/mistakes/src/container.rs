@@ -35,6 +35,7 @@ impl TaskReview<'_, '_> {
             .map(|volume| &volume.source)
             .chain(options.mounts.iter().map(|mount| &mount.source));
         self.unseen_templates(&sources.map(|source| first_part(source)).inserted());
+        self.hidden_templates();
         self.unset_variables();
     }
 
@@ -53,6 +54,22 @@ impl TaskReview<'_, '_> {
         }
     }
 
+    fn hidden_templates(&mut self) {
+        let mounts: BTreeSet<_> =
+            self.task.volume_mounts.iter().map(|mount| mount.destination.trim_matches('/')).inserted();
+        for (block, number) in self.task.templates.iter().zip(1..).filter(|(block, _)| !block.envvars) {
+            let path = block.dest_path.trim_start_matches('/');
+            let mut folders = path.match_indices('/').map(|(at, _)| &path[..at]);
+            if let Some(folder) =
+                folders.find(|folder| OWN.contains(&first_part(folder)) && mounts.contains(folder))
+            {
+                self.warn(&[&format!("template:{number}"), "destination"], || {
+                    format!("the volume_mount at /{folder} hides {path}; choose a destination outside it")
+                });
+            }
+        }
+    }
+
     /// Compose would take these from the user's shell. In arguments they may be meant for the container's.
     fn unset_variables(&mut self) {
         let task = self.task;
@@ -65,7 +82,9 @@ impl TaskReview<'_, '_> {
         {
             let is_unset = |name: &&str| {
                 name.chars().all(|letter| letter.is_alphanumeric() || letter == '_')
-                    && !OF_NODE.iter().any(|start| name.starts_with(start))
+                    // Among other text, a name in lower case is more likely a placeholder of the program's own.
+&& (!name.contains(char::is_lowercase) || text.len() == name.len() + "${}".len() || steps[0] == "config")
+&& !OF_NODE.iter().any(|start| name.starts_with(start))
                     && (steps == ["env", name] || !task.env.contains_key(*name))
             };
             if let Some(name) = named(text).find(is_unset) {

@@ -59,14 +59,19 @@ impl TaskReview<'_, '_> {
     /// Without an option such as `-c`, no shell reads the arguments.
     fn shell_syntax(&mut self) {
         let config = &self.task.config;
-        let mut args =
+        let args =
             config.get("args").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
         let has_shell = config.contains_key("entrypoint")
             || args.clone().any(|word| word.starts_with('-') && word.ends_with('c'));
         let is_variable =
             |word: &str| word.strip_prefix('$').is_some_and(|name| name.starts_with(char::is_uppercase));
-        if let Some(word) =
-            args.find(|word| !has_shell && (["&&", "|", ">", ">>"].contains(word) || is_variable(word)))
+        // These options usually take a separator.
+        let is_operator = |before: &str, word: &str| {
+            ["&&", "|", ">", ">>"].contains(&word) && !["-F", "-d", "-t"].contains(&before)
+        };
+        let mut pairs = std::iter::once("").chain(args.clone()).zip(args);
+        if let Some((_, word)) =
+            pairs.find(|(before, word)| !has_shell && (is_operator(before, word) || is_variable(word)))
         {
             self.warn(&["config", "args"], || format!("{word:?} stays as it is written, because no shell reads args; write command = \"sh\" and args = [\"-c\", \"THE WHOLE LINE\"]"));
         }
@@ -94,7 +99,12 @@ impl TaskReview<'_, '_> {
             return;
         };
         let may_be_path = program.contains('/') && !rest.starts_with(['-', '/']) && rest.contains('/');
-        if !may_be_path && !program.starts_with(['-', '$']) && !config.contains_key("entrypoint") {
+        let is_rendered = self.task.templates.iter().any(|block| config["command"] == block.dest_path);
+        if !may_be_path
+            && !is_rendered
+            && !program.starts_with(['-', '$'])
+            && !config.contains_key("entrypoint")
+        {
             self.warn(&["config", "command"], || format!("command is not split at its spaces; write command = {program:?}, and put each further word into the list args"));
         }
     }

@@ -3,6 +3,7 @@
 //! A refusal comes from the code that the node runs, which is here, in `driver_options` or in `template`. A value with
 //! `${…}` depends on the node, and is left alone. See `docs/reference/job-warnings.md`.
 
+mod constraints;
 mod container;
 mod driver;
 mod ports;
@@ -62,6 +63,7 @@ pub fn review(job: &Job) -> Review<'_> {
         ports.finish(&mut review);
         volumes::sources(group, &mut review);
     }
+    constraints::bare_attributes(job, &mut review);
     review
 }
 

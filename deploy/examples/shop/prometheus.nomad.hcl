@@ -2,6 +2,8 @@ variable "alertmanager" {}
 
 job "prometheus" {
   group "prometheus" {
+    shutdown_delay = "1s"
+
     ephemeral_disk {
       size    = 2000
       sticky  = true

@@ -37,9 +37,12 @@ fn page(agent: &Agent, path: &str) -> String {
 }
 
 fn at_terminal(agent: &Agent, answer: &str) -> String {
+    typed(agent, "job run -detach web.hcl", answer)
+}
+
+fn typed(agent: &Agent, line: &str, answer: &str) -> String {
     let (mut keyboard, terminal) = pty_process::blocking::open().unwrap();
-    let command =
-        pty_process::blocking::Command::new(tests::bin()).args(["job", "run", "-detach", "web.hcl"]);
+    let command = pty_process::blocking::Command::new(tests::bin()).args(line.split(' '));
     let mut child =
         command.env("NOMAD_ADDR", &agent.address).current_dir(agent.dir.path()).spawn(terminal).unwrap();
     writeln!(keyboard, "{answer}").unwrap();
@@ -213,6 +216,8 @@ fn habits_from_other_tools_get_the_right_word() {
     run(&agent, "job run -detach web.hcl").ok();
     eventually("the hint", || run(&agent, "job explain web").ok().contains("type = \"batch\""));
     says(run(&agent, "job logs web"), 0, "once");
+    says(run(&agent, "job logs -task=x web"), 1, "under that -task");
+    assert!(typed(&agent, "job stop web.hcl", "").contains("Hint: a job's ID"));
     let mut misled = drover(agent.dir.path());
     says(
         Done(

@@ -53,7 +53,13 @@ async fn run(args: &JobLogs, console: Console) -> Result<u8, Failure> {
     let sources = sources(&client, &stub.id, args).await?;
     if sources.is_empty() {
         let only_launches = stub.periodic || stub.parameterized_job;
-        let hint = if only_launches { ": name one of its runs, which `job status` lists" } else { "" };
+        let hint = if only_launches {
+            ": name one of its runs, which `job status` lists"
+        } else if args.task.is_some() || args.group.is_some() {
+            " under that -task or -group: leave the flag out to see the names"
+        } else {
+            ""
+        };
         return Err(Failure::new(format!("No tasks of job {:?} have logs{hint}", stub.id)));
     }
     if sources.len() > TASKS_MAX {

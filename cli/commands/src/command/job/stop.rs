@@ -5,7 +5,7 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::{ApiClient, path_segment};
-use crate::{find, monitor};
+use crate::{find, hints, monitor};
 use api::jobs::DeregisterResponse;
 
 flags! {
@@ -55,6 +55,9 @@ async fn run(args: &JobStop, console: Console) -> Result<u8, Failure> {
             Ok(status) => status,
             Err(failure) => {
                 console.error(&failure.message);
+                hints::to(&failure.message, hints::About::Command)
+                    .iter()
+                    .for_each(|hint| console.error(hint));
                 failure.exit
             }
         };
