@@ -7,7 +7,7 @@ use api::job::Job;
 use model::Task;
 use model::job::{PropagationMode, Template};
 
-/// The beginnings of the attributes that Nomad's nodes may have and Drover's never do.
+/// The beginnings of the attributes that Nomad's nodes may have and Drover's lack by default.
 const ATTRIBUTES: [&str; 6] = [
     "driver.docker.bridge_ip",
     "kernel.landlock",
@@ -24,7 +24,12 @@ pub(super) fn of_job(job: &Job) -> Vec<String> {
     let used = ATTRIBUTES.iter().filter(|start| all.contains(&format!("attr.{start}")));
     let mut found = Vec::from_iter(used.map(|start| {
         let more = if start.ends_with('.') { "*" } else { "" };
-        format!("Drover's nodes have no attribute {start}{more}; set a key in client.meta, and use that")
+        let remedy = if start.ends_with("platform.") {
+            "client.cloud to get the usual ones"
+        } else {
+            "a key in client.meta, and use that"
+        };
+        format!("Drover's nodes have no attribute {start}{more}; set {remedy}")
     }));
     // The servers report a job that is invalid.
     let decoded = job.clone().into_model().ok();

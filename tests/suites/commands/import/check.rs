@@ -183,7 +183,7 @@ fn each_obstacle_is_named_with_what_to_do() {
             "* job \"hg\": task \"t\": artifact: the source cannot be read",
             "* job \"options\": task \"t\": raw_exec: unknown option \"first\"",
             "* job \"options\": task \"t\": raw_exec: unknown option \"second\"",
-            "* job \"cloud\": Drover's nodes have no attribute platform.*; set",
+            "* job \"cloud\": Drover's nodes have no attribute platform.*; set client.cloud",
             "* job \"partition\": group \"g\": consul partition \"p\"",
         ],
     );
