@@ -23,10 +23,15 @@ use require::require_some;
 const OPEN: &str = include_str!("contract/open.txt");
 /// Maximum length of `open.txt`. Lower it when a step is fixed.
 const OPEN_MAX: usize = 12;
-/// The beginnings of the differences in `jobs.read.odd_ids` that are meant. Nomad accepts the id `a/allocations` in
-/// silence, and can then neither read nor stop that job.
-const CORRECTED: [&str; 3] =
-    ["POST /v1/jobs: .Warnings: \"2 warnings", "read a/allocations: : {", "purge a/allocations: status 200"];
+/// The differences that are meant, each with its scenario and its beginning.
+const CORRECTED: [(&str, &str); 4] = [
+    // Nomad accepts the id `a/allocations` in silence, and can then neither read nor stop that job.
+    ("jobs.read.odd_ids", "POST /v1/jobs: .Warnings: \"2 warnings"),
+    ("jobs.read.odd_ids", "read a/allocations: : {"),
+    ("jobs.read.odd_ids", "purge a/allocations: status 200"),
+    // Nomad cannot warn of an unknown driver, because a plugin may bring it.
+    ("run.blocked.driver", "POST /v1/jobs: .Warnings: \"1 warning"),
+];
 /// The scenarios for each kind of agent run in two halves, which these prefixes of their names choose.
 const JOBS: &[&str] = &["acl.", "jobs.", "run."];
 const REST: &[&str] = &["rest."];
@@ -82,7 +87,7 @@ fn replay(agent: &Agent, needs: &str, prefixes: &[&str]) -> Option<Vec<(String, 
 fn check(agent: &Agent, needs: &str, prefixes: &[&str]) {
     let Some(mut different) = replay(agent, needs, prefixes) else { return };
     different.retain(|(scenario, text)| {
-        scenario != "jobs.read.odd_ids" || !CORRECTED.iter().any(|start| text.starts_with(start))
+        !CORRECTED.iter().any(|(name, start)| scenario == name && text.starts_with(start))
     });
     let mut open = open_steps();
     open.retain(|open| open.needs == needs && begins_with(open.scenario, prefixes));

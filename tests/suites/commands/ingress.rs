@@ -127,7 +127,7 @@ fn setup_prints_valid_jobs_and_says_what_is_missing() {
     assert!(agent.get("/v1/namespace/ingress").is_null());
     run(&agent, "namespace apply ingress").ok();
     run(&agent, "var put -namespace ingress allow list=a").ok();
-for flags in ["-print -allow a", "-print -allow a -driver exec -trusted-proxy 10.0.0.0/8"] {
+    for flags in ["-print -allow a", "-print -allow a -driver exec -trusted-proxy 10.0.0.0/8"] {
         let script = set_up(flags).ok();
         for id in ["proxy", "acme"] {
             let (_, rest) = script.split_once(&format!("ingress-{id}.nomad.hcl <<'FILE'\n")).unwrap();

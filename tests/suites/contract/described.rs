@@ -131,8 +131,8 @@ impl Described {
 
     /// Finds a request's operation: the matching path with the most literal segments.
     pub(crate) fn find(&self, recorded: &Exchange) -> Option<(String, String)> {
-        let path = api::query::percent_decode(recorded.target.split('?').next()?, false);
-        let given: Vec<&str> = path.split('/').collect();
+        // An escaped slash is a part of a name.
+        let given: Vec<&str> = recorded.target.split('?').next()?.split('/').collect();
         let fitting = self.templates.iter().filter(|template| fits(template, &given));
         let fixed = |template: &[String]| template.iter().filter(|part| !part.starts_with('{')).count();
         let template = fitting.max_by_key(|template| fixed(template))?.join("/");

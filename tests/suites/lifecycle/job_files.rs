@@ -7,7 +7,9 @@ use super::cluster;
 use super::shell::{command, prints, run};
 
 async fn request(cluster: &Cluster, arguments: &str) -> Value {
-    serde_json::from_str(&run(cluster, &format!("job run -output {arguments}"), 0).await).unwrap()
+    let output = command(cluster, &format!("job run -output {arguments}")).output().await.unwrap();
+    assert!(output.status.success(), "{output:?}");
+    serde_json::from_slice(&output.stdout).unwrap()
 }
 
 #[tokio::test]
