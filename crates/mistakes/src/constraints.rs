@@ -17,7 +17,8 @@ pub(crate) fn bare_attributes(job: &Job, review: &mut Review<'_>) {
                 if ["attr.", "meta.", "node."].iter().any(|start| name.starts_with(start)) {
                     review.add(Owner { group: &group.name, task }, false, &["constraint"], || {
                         format!(
-                            "a constraint compares the plain text {name:?}; write attribute = \"${{{name}}}\""
+                            "a constraint compares the plain text {name:?}; write attribute = \
+                             \"${{{name}}}\""
                         )
                     });
                 }

@@ -20,7 +20,13 @@ impl TaskReview<'_, '_> {
         let volumes = options.volumes().unwrap_or_default();
         for volume in volumes.iter().filter(|volume| is_relative(&volume.target) || volume.mode == "readonly")
         {
-            self.warn(&["config", "volumes"], || format!("the engine will refuse the volume {:?}; write \"SOURCE:/ABSOLUTE/TARGET\", and :ro after it to only read", volume.source));
+            self.warn(&["config", "volumes"], || {
+                format!(
+                    "the engine will refuse the volume {:?}; write \"SOURCE:/ABSOLUTE/TARGET\", and :ro \
+                     after it to only read",
+                    volume.source
+                )
+            });
         }
         if options.podman.is_none() && options.reader.text("work_dir").is_ok_and(|path| is_relative(&path)) {
             self.fatal(&["config", "work_dir"], || "Docker needs an absolute path as work_dir".to_owned());
@@ -49,7 +55,12 @@ impl TaskReview<'_, '_> {
                 && !mounted.contains(first)
                 && !mounted.contains("")
             {
-                self.warn(&[&format!("template:{number}"), "destination"], || format!("the container will not see {path}; write destination = \"local/file\", and volumes = [\"local/file:{path}\"] in config"));
+                self.warn(&[&format!("template:{number}"), "destination"], || {
+                    format!(
+                        "the container will not see {path}; write destination = \"local/file\", and volumes \
+                         = [\"local/file:{path}\"] in config"
+                    )
+                });
             }
         }
     }
@@ -88,7 +99,13 @@ impl TaskReview<'_, '_> {
                     && (steps == ["env", name] || !task.env.contains_key(*name))
             };
             if let Some(name) = named(text).find(is_unset) {
-                self.warn(&steps, || format!("nothing sets ${{{name}}}. Put a plain word in quotes. For a value from your shell, declare variable {name:?} {{}} above the job, write ${{var.{name}}}, and pass -var={name}=VALUE"));
+                self.warn(&steps, || {
+                    format!(
+                        "nothing sets ${{{name}}}. Put a plain word in quotes. For a value from your shell, \
+                         declare variable {name:?} {{}} above the job, write ${{var.{name}}}, and pass \
+                         -var={name}=VALUE"
+                    )
+                });
             }
         }
     }

@@ -73,7 +73,12 @@ impl TaskReview<'_, '_> {
         if let Some((_, word)) =
             pairs.find(|(before, word)| !has_shell && (is_operator(before, word) || is_variable(word)))
         {
-            self.warn(&["config", "args"], || format!("{word:?} stays as it is written, because no shell reads args; write command = \"sh\" and args = [\"-c\", \"THE WHOLE LINE\"]"));
+            self.warn(&["config", "args"], || {
+                format!(
+                    "{word:?} stays as it is written, because no shell reads args; write command = \"sh\" \
+                     and args = [\"-c\", \"THE WHOLE LINE\"]"
+                )
+            });
         }
     }
 
@@ -105,7 +110,12 @@ impl TaskReview<'_, '_> {
             && !program.starts_with(['-', '$'])
             && !config.contains_key("entrypoint")
         {
-            self.warn(&["config", "command"], || format!("command is not split at its spaces; write command = {program:?}, and put each further word into the list args"));
+            self.warn(&["config", "command"], || {
+                format!(
+                    "command is not split at its spaces; write command = {program:?}, and put each further \
+                     word into the list args"
+                )
+            });
         }
     }
 }

@@ -162,10 +162,12 @@ pub fn foreign_word(word: &str) -> Option<&'static str> {
             "each container is a task block, and is named after it"
         }
         "depends_on" => {
-            "write depends_on \"db\" { condition = \"healthy\" } in the group to wait for the job db, or give a task that must come first lifecycle { hook = \"prestart\" }"
+            "write depends_on \"db\" { condition = \"healthy\" } in the group to wait for the job db, or \
+             give a task that must come first lifecycle { hook = \"prestart\" }"
         }
         "networks" | "links" => {
-            "the tasks of a group with network { mode = \"bridge\" } share localhost, and other jobs find them through a service block"
+            "the tasks of a group with network { mode = \"bridge\" } share localhost, and other jobs find \
+             them through a service block"
         }
         "test" => "a check has type = \"http\" and a path, or type = \"script\" with command and args",
         "retries" | "start_period" => {
@@ -183,11 +185,13 @@ pub fn foreign_word(word: &str) -> Option<&'static str> {
         "stdin_open" => "write interactive = true in config",
         "working_dir" | "workdir" => "write work_dir in config",
         "dynamic" => {
-            "config has no dynamic blocks; write a list, as in mount = [for path in var.paths : { target = path }]"
+            "config has no dynamic blocks; write a list, as in mount = [for path in var.paths : { target = \
+             path }]"
         }
         "build" => "Drover builds no images; push one to a registry, and name it in image",
         "expose" | "port" | "ports" | "published" => {
-            "write network { port \"http\" { to = 80 } } in the group, and for a container ports = [\"http\"] in the task's config"
+            "write network { port \"http\" { to = 80 } } in the group, and for a container ports = \
+             [\"http\"] in the task's config"
         }
         _ => return None,
     })

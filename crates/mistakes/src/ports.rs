@@ -67,7 +67,12 @@ impl<'j> GroupPorts<'j> {
         for PortAsk { label, .. } in ports(&self.group.networks).filter(|port| {
             !self.are_passed_on && port.to == 0 && port.value == 0 && self.published.contains(&port.label)
         }) {
-            review.add(owner, false, &["network", &format!("port:{label}")], || format!("the port {label:?} gets a random number, also inside the container; write the container's own port as to = 80, or to = -1 if it listens on $NOMAD_PORT_{label}"));
+            review.add(owner, false, &["network", &format!("port:{label}")], || {
+                format!(
+                    "the port {label:?} gets a random number, also inside the container; write the \
+                     container's own port as to = 80, or to = -1 if it listens on $NOMAD_PORT_{label}"
+                )
+            });
         }
         let inside: BTreeMap<_, _> = ports(&self.group.networks)
             .filter(|port| port.to > 0 && port.to != port.value)
@@ -81,7 +86,13 @@ impl<'j> GroupPorts<'j> {
                 .filter(|_| self.lacks(&service.port_label))
                 .and_then(|to| inside.get(&to))
             {
-                review.add(owner, false, &[&format!("service:{number}"), "port"], || format!("service {:?}: a number is a port of the node, and not of the container; write port = {label:?}", service.name));
+                review.add(owner, false, &[&format!("service:{number}"), "port"], || {
+                    format!(
+                        "service {:?}: a number is a port of the node, and not of the container; write port \
+                         = {label:?}",
+                        service.name
+                    )
+                });
             }
         }
     }
@@ -119,10 +130,12 @@ impl<'j> GroupPorts<'j> {
         let inside = label.rsplit(':').next().and_then(|last| last.split('/').next()?.parse::<u16>().ok());
         let advice = match (inside, suggestion(label, self.labels.iter().copied())) {
             (Some(to), _) => format!(
-                "; write network {{ port \"http\" {{ to = {to} }} }} in the group, and the label \"http\" here"
+                "; write network {{ port \"http\" {{ to = {to} }} }} in the group, and the label \"http\" \
+                 here"
             ),
             _ if self.labels.is_empty() => format!(
-                "; write network {{ port {label:?} {{ to = 80 }} }} in the group, with the container's own port as to"
+                "; write network {{ port {label:?} {{ to = 80 }} }} in the group, with the container's own \
+                 port as to"
             ),
             (_, meant) if meant.is_empty() => {
                 format!("; it has {:?}", Vec::from_iter(self.labels.iter().take(LABELS_SHOWN)))

@@ -31,10 +31,16 @@ impl<'j> TaskReview<'j, '_> {
         let mut keys = BTreeMap::<_, Vec<_>>::new();
         for (name, steps) in places {
             match name.strip_prefix("secret.").and_then(|rest| rest.split_once('.')) {
-Some((block, key)) if blocks.contains(block) => keys.entry(block).or_default().push(key),
-Some((block, _)) => self.warn(&steps, || format!("${{{name}}} stays as it is written, because the task has no secret block {block:?}{}", suggestion(block, blocks.iter().copied()))),
-None => self.port_variable(name, &steps),
-}
+                Some((block, key)) if blocks.contains(block) => keys.entry(block).or_default().push(key),
+                Some((block, _)) => self.warn(&steps, || {
+                    format!(
+                        "${{{name}}} stays as it is written, because the task has no secret block \
+                         {block:?}{}",
+                        suggestion(block, blocks.iter().copied())
+                    )
+                }),
+                None => self.port_variable(name, &steps),
+            }
         }
         keys
     }

@@ -8,9 +8,10 @@ use crate::TaskReview;
 
 /// A plugin runs as the agent's user, and these variables make a loader or an interpreter run other code. A `*` stands
 /// for any rest of a name.
-const RESERVED: &str = "LD_* PATH HOME SHELL ENV IFS CDPATH PS4 BASH* SHELLOPTS ZDOTDIR XDG_* GCONV_PATH GLIBC_* \
-    LOCPATH NLSPATH OPENSSL_* PYTHON* PERL* RUBY* GEM_* BUNDLE_* NODE_OPTIONS NODE_PATH JAVA_* _JAVA_* JDK_* CLASSPATH \
-    LUA_* PHP* DOTNET_* CORECLR_* GIT_* CURL_HOME";
+const RESERVED: &str = "LD_* PATH HOME SHELL ENV IFS CDPATH PS4 BASH* SHELLOPTS ZDOTDIR XDG_* GCONV_PATH \
+                        GLIBC_* LOCPATH NLSPATH OPENSSL_* PYTHON* PERL* RUBY* GEM_* BUNDLE_* NODE_OPTIONS \
+                        NODE_PATH JAVA_* _JAVA_* JDK_* CLASSPATH LUA_* PHP* DOTNET_* CORECLR_* GIT_* \
+                        CURL_HOME";
 
 /// The error for a task with such a block, if it has one.
 pub fn refusal(task: &Task) -> Option<String> {

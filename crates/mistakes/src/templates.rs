@@ -45,17 +45,22 @@ impl TaskReview<'_, '_> {
             return;
         }
         match &Template::for_task(text, left, right) {
-Ok(template) => template.calls().into_iter().for_each(|call| self.call(call, block, step)),
-Err(error @ (TemplateError::Syntax { line, problem } | TemplateError::Execution { line, problem, .. })) => self.fatal(&[step, &format!("data:{line}")], || {
-let advice = match error.similar_function() {
-Some(meant) => format!("; did you mean {meant:?}?"),
-None if problem == "unexpected EOF" => "; an if, with or range lacks its end".to_owned(),
-None if problem.contains("defined") => "; if these braces are for another program, set other ones in left_delimiter and right_delimiter".to_owned(),
-None => String::new(),
-};
-format!("line {line} of the template {name:?}: {problem}{advice}")
-}),
-}
+            Ok(template) => template.calls().into_iter().for_each(|call| self.call(call, block, step)),
+            Err(
+                error @ (TemplateError::Syntax { line, problem }
+                | TemplateError::Execution { line, problem, .. }),
+            ) => self.fatal(&[step, &format!("data:{line}")], || {
+                let advice = match error.similar_function() {
+                    Some(meant) => format!("; did you mean {meant:?}?"),
+                    None if problem == "unexpected EOF" => "; an if, with or range lacks its end".to_owned(),
+                    None if problem.contains("defined") => "; if these braces are for another program, set \
+                                                            other ones in left_delimiter and right_delimiter"
+                        .to_owned(),
+                    None => String::new(),
+                };
+                format!("line {line} of the template {name:?}: {problem}{advice}")
+            }),
+        }
     }
 
     /// To find a line takes time, so it is done only for what is told.

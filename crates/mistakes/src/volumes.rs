@@ -40,11 +40,13 @@ impl TaskReview<'_, '_> {
                 } else {
                     "For data that may be lost, write a path below local/".to_owned()
                 };
-                self.warn(&["config", "volumes"], || format!(
-                    "the volume {source:?} is a new, empty directory of each allocation, so the data in {target} is lost at \
-                     the next update. To keep it, give the group a volume block with type = \"host\", and the task a \
-                     volume_mount. {other}"
-));
+                self.warn(&["config", "volumes"], || {
+                    format!(
+                        "the volume {source:?} is a new, empty directory of each allocation, so the data in \
+                         {target} is lost at the next update. To keep it, give the group a volume block \
+                         with type = \"host\", and the task a volume_mount. {other}"
+                    )
+                });
             }
         }
     }
@@ -52,7 +54,18 @@ impl TaskReview<'_, '_> {
 
 pub(crate) fn sources(group: &TaskGroup, review: &mut Review<'_>) {
     for (name, volume) in group.volumes.iter().filter(|(_, volume)| volume.source.starts_with(['/', '.'])) {
-        review.add(Owner { group: &group.name, task: None }, false, &[&format!("volume:{name}"), "source"], || format!("source is the name of a node's volume, and not a path such as {:?}; `drover volume create` makes one", volume.source));
+        review.add(
+            Owner { group: &group.name, task: None },
+            false,
+            &[&format!("volume:{name}"), "source"],
+            || {
+                format!(
+                    "source is the name of a node's volume, and not a path such as {:?}; `drover volume \
+                     create` makes one",
+                    volume.source
+                )
+            },
+        );
     }
 }
 
