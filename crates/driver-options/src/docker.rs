@@ -183,28 +183,22 @@ pub(crate) fn parse(reader: ConfigReader) -> Result<Options, ConfigError> {
 
 /// Checks the types of the options that are read later.
 fn check_types(reader: &ConfigReader) -> Result<(), ConfigError> {
-    const TEXTS: &[&str] = &[
-        "args",
-        "cap_add",
-        "cap_drop",
-        "dns_options",
-        "dns_search_domains",
-        "dns_servers",
-        "extra_hosts",
-        "group_add",
-        "network_aliases",
-        "ports",
-        "security_opt",
-        "volumes",
-    ];
-    const FLAGS: &[&str] = &["cpu_hard_limit", "init", "interactive", "privileged", "readonly_rootfs", "tty"];
-    const NUMBERS: &[&str] =
-        &["cpu_cfs_period", "memory_hard_limit", "oom_score_adj", "pids_limit", "shm_size"];
-    const MAPS: &[&str] = &["labels", "storage_opt", "sysctl", "ulimit"];
-    TEXTS.iter().try_for_each(|option| reader.texts(option).map(drop))?;
-    FLAGS.iter().try_for_each(|option| reader.flag(option).map(drop))?;
-    NUMBERS.iter().try_for_each(|option| reader.number(option).map(drop))?;
-    MAPS.iter().try_for_each(|option| reader.map(option).map(drop))?;
+    for option in reader.options() {
+        match option {
+            "args" | "cap_add" | "cap_drop" | "dns_options" | "dns_search_domains" | "dns_servers"
+            | "extra_hosts" | "group_add" | "network_aliases" | "ports" | "security_opt" | "volumes" => {
+                reader.texts(option).map(drop)?
+            }
+            "cpu_hard_limit" | "init" | "interactive" | "privileged" | "readonly_rootfs" | "tty" => {
+                reader.flag(option).map(drop)?
+            }
+            "cpu_cfs_period" | "memory_hard_limit" | "oom_score_adj" | "pids_limit" | "shm_size" => {
+                reader.number(option).map(drop)?
+            }
+            "labels" | "storage_opt" | "sysctl" | "ulimit" => reader.map(option).map(drop)?,
+            _ => {}
+        }
+    }
     match reader.text("cgroupns")?.as_str() {
         "" | "host" | "private" => Ok(()),
         other => Err(reader.invalid("cgroupns", format!("{other:?} is neither host nor private"))),

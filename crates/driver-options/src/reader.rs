@@ -126,6 +126,11 @@ impl ConfigReader {
         ConfigError::Invalid { at: self.at.clone(), option: option.to_owned(), why: why.into() }
     }
 
+    /// The options that the block has.
+    pub(crate) fn options(&self) -> impl Iterator<Item = &str> {
+        self.config.keys().map(String::as_str)
+    }
+
     pub fn has(&self, option: &str) -> bool {
         self.get(option).is_some()
     }

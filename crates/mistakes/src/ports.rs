@@ -59,7 +59,7 @@ impl<'j> GroupPorts<'j> {
     }
 
     pub(crate) fn note_text(&mut self, text: &str) {
-        self.are_passed_on |= names_port(text);
+        self.are_passed_on = self.are_passed_on || (!self.labels.is_empty() && names_port(text));
     }
 
     /// Numbers that a container's user takes for its own ports, and that are the node's.
@@ -208,7 +208,10 @@ fn labels_of(service: &Service) -> impl Iterator<Item = (&str, &'static [&'stati
 }
 
 fn names_port(text: &str) -> bool {
-    VARIABLES.iter().any(|start| text.contains(start))
+    text.match_indices('N').any(|(at, _)| {
+        let rest = &text[at..];
+        rest.starts_with("NOMAD_") && VARIABLES.iter().any(|start| rest.starts_with(start))
+    })
 }
 
 fn plain(label: &str) -> String {

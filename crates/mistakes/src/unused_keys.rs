@@ -73,14 +73,21 @@ fn of_task(task: &Task) -> Vec<Key> {
 }
 
 fn of_consul(group: &TaskGroup, task: &Task) -> Vec<Key> {
+    if group.services.is_empty()
+        && task.services.is_empty()
+        && group.consul.is_none()
+        && task.consul.is_none()
+    {
+        return Vec::new();
+    }
     let services = || group.services.iter().chain(&task.services);
     let mut namespaces = group.consul.iter().chain(&task.consul).map(|consul| consul.namespace.as_str());
     let elsewhere = namespaces.any(|namespace| !matches!(namespace, "" | "default"));
     let checks = || services().flat_map(|service| &service.checks);
     let outside =
         services().any(|service| service.identity.is_some() && service.provider == ServiceProvider::Nomad);
-    let any_identity =
-        |has: fn(&WorkloadIdentity) -> bool| services().flat_map(|service| &service.identity).any(has);
+    let identities = Vec::from_iter(services().filter_map(|service| service.identity.as_ref()));
+    let any_identity = |has: fn(&WorkloadIdentity) -> bool| identities.iter().any(|identity| has(identity));
     let unseen = "only the agent uses the identity of a service";
     vec![
         (elsewhere, "consul.namespace", "Consul's namespaces are not supported"),
@@ -117,6 +124,9 @@ fn of_consul(group: &TaskGroup, task: &Task) -> Vec<Key> {
 }
 
 fn of_networks(group: &TaskGroup, task: &Task, network: Network) -> Vec<Key> {
+    if group.networks.is_empty() && task.resources.networks.is_empty() {
+        return Vec::new();
+    }
     let is_own = |ask: &NetworkAsk| !matches!(ask.mode.as_str(), "" | "host");
     let has_args = |ask: &NetworkAsk| ask.cni.as_ref().is_some_and(|cni| !cni.args.is_empty());
     let by_plugins = |ask: &NetworkAsk| {

@@ -54,7 +54,7 @@ impl<'s> Lexer<'s> {
     }
 
     fn skip(&mut self, length: usize) {
-        self.line += self.rest()[..length].matches('\n').count();
+        self.line += self.rest().as_bytes()[..length].iter().filter(|byte| **byte == b'\n').count();
         self.at += length;
     }
 
