@@ -6,6 +6,7 @@ DROVER_PREVIOUS names the binary of the previous release, with which the cases a
 """
 
 import importlib
+import inspect
 import os
 import re
 import shutil
@@ -23,7 +24,7 @@ CASES = {
     name: case
     for file in sorted(Path(__file__).parent.glob("cases_*.py"))
     for name, case in vars(importlib.import_module(file.stem)).items()
-    if getattr(case, "__module__", "") == file.stem and case.__doc__
+    if inspect.isfunction(case) and case.__module__ == file.stem and case.__doc__
 }
 
 
