@@ -92,12 +92,21 @@ fn seconds(cluster: &Cluster) -> anyhow::Result<f64> {
 
 /// Counts the lines on one connection, and answers if that is HTTP.
 fn receive(mut stream: &TcpStream) -> io::Result<()> {
-    let (mut reader, mut length, mut body) = (BufReader::new(stream), None, Vec::new());
+    let mut reader = BufReader::with_capacity(256 << 10, stream);
+    let mut length = None;
     if reader.fill_buf()?.starts_with(b"POST") {
         let head = (&mut reader).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
         length = head.filter_map(|line| line.strip_prefix("content-length: ")?.parse().ok()).last();
     }
-    reader.take(length.unwrap_or(u64::MAX)).read_to_end(&mut body)?;
-    RECEIVED.fetch_add(memchr::memmem::find_iter(&body, END).count(), Relaxed);
+    let mut body = reader.take(length.unwrap_or(u64::MAX));
+    // Lines count as they come, because a syslog connection stays open after the last one.
+    let mut uncounted = Vec::new();
+    while let read @ [_, ..] = body.fill_buf()? {
+        let bytes = read.len();
+        uncounted.extend_from_slice(read);
+        body.consume(bytes);
+        RECEIVED.fetch_add(memchr::memmem::find_iter(&uncounted, END).count(), Relaxed);
+        uncounted.drain(..uncounted.len().saturating_sub(END.len() - 1));
+    }
     length.map_or(Ok(()), |_| stream.write_all(b"HTTP/1.0 200 OK\r\n\r\n"))
 }

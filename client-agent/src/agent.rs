@@ -228,6 +228,12 @@ impl ClientAgent {
         halt::all_tasks(&self.inner.allocs).boxed()
     }
 
+    /// Waits for the log sinks, for `limit` or a few seconds, whichever is longer. This agent ships no later output of
+    /// running tasks, so call [`ClientAgent::shutdown`] next.
+    pub fn finish_shipping(&self, limit: Duration) -> BoxFuture<'_, ()> {
+        self.inner.allocs.finish_shipping(limit).boxed()
+    }
+
     /// Stops the agent. Tasks keep running for the next agent to recover, except in development mode, which kills them
     /// first. Idempotent; every call waits for the shutdown to finish.
     pub async fn shutdown(&self) {
@@ -246,6 +252,10 @@ impl Inner {
         if self.allocations.send(allocations::Message::Shutdown { kill, done }).await.is_ok() {
             // A closed channel also means that the allocation loop has finished.
             let _ = ended.await;
+        }
+        if kill {
+            // No later agent ships what the tasks wrote as they ended.
+            self.allocs.finish_shipping(Duration::ZERO).await;
         }
         self.responder.cancel.cancel();
         self.tracker.close();

@@ -105,6 +105,8 @@ with tempfile.TemporaryDirectory() as home, ExitStack() as stack:
         "plain": common | {"protocol": "syslog", "address": f"tcp://127.0.0.1:{plain}", "ca_file": ""},
         "secure": common | {"protocol": "syslog", "address": f"tls://127.0.0.1:{secure}"},
     }
+    sinks["grpc"]["compression"] = "gzip"
+    sinks["plain"]["framing"] = "newline"
     ports = {"http": api, "rpc": free(), "serf": free()}
     Path("agent.json").write_text(json.dumps({"client": {"log_sink": sinks}, "ports": ports}))
     start(DROVER, "agent", "-dev", "-log-level=error", "-config", "agent.json")

@@ -16,6 +16,7 @@ mod handover;
 mod job_file;
 mod job_restart;
 mod launches;
+mod log_sinks;
 mod machines;
 mod moved_data;
 mod node_bad_days;

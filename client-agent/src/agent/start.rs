@@ -192,8 +192,10 @@ pub(super) fn alloc_context(
     let networks = Networks::new(drivers.docker(), options.bridge_network.clone(), &options.cni);
     let tasks = Arc::new(task_context(options, node, drivers, store, &consul)?);
     let consul = Arc::new(Registrations::new(consul, Arc::clone(&tasks.inputs.consul)));
+    let machine =
+        shipping::Machine { clock_correction: clock::correction_ns, proxy_for: transport::proxy_for };
     let shipper = (!options.log_sinks.is_empty())
-        .then(|| shipping::Shipper::new(&options.log_sinks, &options.state_dir, clock::correction_ns));
+        .then(|| shipping::Shipper::new(&options.log_sinks, &options.state_dir, machine));
     Ok(AllocContext {
         shipper: shipper.transpose().map_err(|error| StartError::Settings(error.to_string()))?,
         networks,

@@ -160,7 +160,7 @@ impl AllocRunner {
             log_alloc!(warn, alloc, %error, "cannot create the allocation directory");
         }
         if !self.record.row().collected {
-            self.context.ship_logs_of(&alloc, &self.root);
+            self.context.ship_logs_of(&alloc, &self.root, &saved);
         }
         let tasks = alloc.group().map(|group| group.tasks.as_slice()).unwrap_or_default();
         for task in tasks.iter().filter(|task| workdir::valid_task_name(&task.name)) {

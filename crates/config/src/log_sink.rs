@@ -17,9 +17,14 @@ pub struct LogSink {
     pub address: String,
     /// Headers of each OTLP request, such as a token.
     pub headers: BTreeMap<String, String>,
+    /// For OTLP `gzip`, or `none`, which is the default.
+    pub compression: String,
+    /// For syslog `newline`, which ends each message with a line feed, or `octet-counting`, which begins it with its length
+    /// and is the default.
+    pub framing: String,
     /// The keys of a task's `meta` that go with each line.
     pub meta_keys: Vec<String>,
-    /// The authority of the sink's certificate. The machine's own if unset.
+    /// The CA of the sink's certificate. The machine's own if unset.
     pub ca_file: String,
     /// A certificate with which the node proves who it is.
     pub cert_file: String,
@@ -63,9 +68,25 @@ impl LogSink {
             Err("syslog has no headers".to_owned())
         } else if protocol == SinkProtocol::Syslog && !self.meta_keys.iter().all(is_label) {
             Err("for syslog, each of meta_keys is at most 27 ASCII characters, without spaces, quotes, = or ]".to_owned())
+        } else if !["", "none", "gzip"].contains(&self.compression.as_str()) {
+            Err(format!("compression must be gzip or none, got {:?}", self.compression))
+        } else if !["", "octet-counting", "newline"].contains(&self.framing.as_str()) {
+            Err(format!("framing must be octet-counting or newline, got {:?}", self.framing))
+        } else if protocol == SinkProtocol::Syslog && self.uses_gzip() {
+            Err("syslog has no compression".to_owned())
+        } else if protocol != SinkProtocol::Syslog && !self.framing.is_empty() {
+            Err("only syslog has a framing".to_owned())
         } else {
             Ok((protocol, has_tls))
         }
+    }
+
+    pub fn uses_gzip(&self) -> bool {
+        self.compression == "gzip"
+    }
+
+    pub fn ends_messages_with_newline(&self) -> bool {
+        self.framing == "newline"
     }
 
     pub(super) fn validate(&self, name: &str, faults: &mut Vec<ValidateError>) {

@@ -1,12 +1,16 @@
-//! The lines of one request, and the labels that say where they are from.
+//! The lines of one request.
 
 use std::sync::Arc;
 
-use crate::read::Position;
+use crate::position::Position;
 use crate::stream::Stream;
 
 /// What a line takes on the wire beside its text, roughly.
 pub(crate) const LINE_BYTES: usize = 64;
+/// Between the times of two lines of a stream. Syslog has no smaller unit.
+pub(crate) const TIME_STEP_NS: i64 = 1_000;
+/// Syslog cuts a long line into pieces of at least this size.
+pub(crate) const PIECE_BYTES_MIN: usize = 256;
 /// A sink that rejects everything is not asked about each line.
 const UNDIVIDED_BYTES: usize = 8 << 10;
 
@@ -14,21 +18,22 @@ const UNDIVIDED_BYTES: usize = 8 << 10;
 pub(crate) struct Part {
     pub(crate) stream: Arc<Stream>,
     pub(crate) lines: Vec<Line>,
-    /// Where the stream goes on once the sink has them. `None` for a part that only tells of a loss.
-    pub(crate) next: Option<Position>,
+    /// Where the stream goes on once the sink has them.
+    pub(crate) next: Position,
 }
 
 pub(crate) struct Line {
-    pub(crate) time_ns: i64,
     pub(crate) text: String,
     pub(crate) mark: Option<Mark>,
+    /// The position after the line, which has its time.
+    pub(crate) end: Position,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mark {
     /// The next record has more of the same line.
     Partial,
-    /// The node has written this line, about that many bytes.
+    /// The node has written this line, about a loss of that many bytes.
     Lost(u64),
 }
 
@@ -41,50 +46,26 @@ impl Mark {
     }
 }
 
-impl Line {
-    pub(crate) fn of_loss(time_ns: i64, bytes: u64, why: &str) -> Line {
-        Line {
-            time_ns,
-            text: format!("drover: up to about {bytes} bytes of output are lost: {why}"),
-            mark: Some(Mark::Lost(bytes)),
-        }
-    }
+pub(crate) fn loss_in_words(bytes: u64, why: &str) -> String {
+    format!("drover: up to about {bytes} bytes of output are lost: {why}")
 }
 
-impl Part {
-    pub(crate) fn size(&self) -> usize {
-        self.lines.iter().map(|line| line.text.len() + LINE_BYTES).sum()
-    }
-
-    /// Under OpenTelemetry's names, where it has some.
-    pub(crate) fn labels(&self, meta_keys: &[String]) -> Vec<(String, String)> {
-        let task = &self.stream.task;
-        let own = [
-            ("service.namespace", &task.namespace),
-            ("service.name", &task.job),
-            ("service.instance.id", &task.alloc.text()),
-            ("host.name", &task.node),
-            ("nomad.node.id", &task.node_id),
-            ("nomad.group", &task.group),
-            ("nomad.task", &task.name),
-        ];
-        let meta = meta_keys.iter().filter_map(|key| Some((format!("meta.{key}"), task.meta.get(key)?)));
-        own.into_iter()
-            .map(|(name, value)| (name.to_owned(), value))
-            .chain(meta)
-            .map(|(name, value)| (name, format!("{value:.256}")))
-            .collect()
-    }
+/// The `why` of [`loss_in_words`].
+pub(crate) fn cause_of_loss(line: &Line) -> &str {
+    line.text.split_once("are lost: ").map_or("", |(_, why)| why)
 }
 
-/// `None` for a request that has only a few lines of one stream.
+pub(crate) fn size_of_lines(lines: &[Line]) -> usize {
+    lines.iter().map(|line| line.text.len() + LINE_BYTES).sum()
+}
+
+/// Returns the later half, or `None` for a request that has only a few lines of one stream.
 pub(crate) fn split_off_half(request: &mut Vec<Part>) -> Option<Vec<Part>> {
     let [only] = &mut request[..] else { return Some(request.split_off(request.len() / 2)) };
-    (only.lines.len() > 1 && only.size() > UNDIVIDED_BYTES).then(|| {
-        vec![Part {
-            lines: only.lines.split_off(only.lines.len() / 2),
-            stream: only.stream.clone(),
-            next: only.next,
-        }]
-    })
+    if only.lines.len() < 2 || size_of_lines(&only.lines) <= UNDIVIDED_BYTES {
+        return None;
+    }
+    let lines = only.lines.split_off(only.lines.len() / 2);
+    let next = std::mem::replace(&mut only.next, only.lines.last()?.end);
+    Some(vec![Part { stream: only.stream.clone(), lines, next }])
 }

@@ -1,105 +1,64 @@
-//! OTLP over HTTP and over gRPC.
+//! OTLP's request and response. The protocol drops a request also for a wrong token or path. Drover keeps the lines,
+//! because an operator can fix those, and drops only what the sink rejects for its content.
 
-mod messages;
-mod reply;
+mod grpc;
+mod http;
 
-use bytes::Bytes;
-use config::SinkProtocol;
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::client::conn::{http1, http2};
-use hyper_util::rt::{TokioExecutor, TokioIo};
-use prost::Message;
+use opentelemetry_proto::tonic::collector::logs::v1::{ExportLogsServiceRequest, ExportLogsServiceResponse};
+use opentelemetry_proto::tonic::common::v1::{AnyValue, KeyValue, any_value};
+use opentelemetry_proto::tonic::logs::v1::{LogRecord, ResourceLogs, ScopeLogs};
+use opentelemetry_proto::tonic::resource::v1::Resource;
 
-use crate::batch::{Line, Mark, Part};
-use crate::sender::{Failure, Reply, Sender};
-use messages::{AnyValue, KeyValue, LogRecord, Request, Resource, ResourceLogs, ScopeLogs};
+pub(crate) use self::grpc::Grpc;
+pub(crate) use self::http::Http;
+use crate::batch::{Line, Part};
+use crate::sender::Reply;
 
-const METHOD: &str = "/opentelemetry.proto.collector.logs.v1.LogsService/Export";
-const ANSWER_BYTES: usize = 1 << 20;
+const RESPONSE_BYTES_MAX: usize = 1 << 20;
 
-pub(crate) enum Connection {
-    Http(http1::SendRequest<Full<Bytes>>),
-    Grpc(http2::SendRequest<Full<Bytes>>),
-}
-
-pub(crate) fn encode(batch: &[Part], meta_keys: &[String]) -> Vec<u8> {
-    let (observed_ns, value) =
-        (runtime::Clock::system().now_ns() as u64, |text| Some(AnyValue { text: Some(text) }));
-    let pair = |(key, text)| KeyValue { key, value: value(text) };
+fn message(request: &[Part], meta_keys: &[String]) -> ExportLogsServiceRequest {
     let resource = |part: &Part| {
-        let record = |line: &Line| {
-            let labels = [("log.iostream", part.stream.kind.name().to_owned())]
-                .into_iter()
-                .chain(line.mark.map(Mark::label));
-            let attributes = labels.map(|(key, text)| pair((key.to_owned(), text))).collect();
-            LogRecord {
-                time_ns: line.time_ns.max(0) as u64,
-                body: value(line.text.clone()),
-                attributes,
-                observed_ns,
-            }
-        };
+        let labels = part.stream.task.labels(meta_keys);
+        let attributes = labels.iter().map(|(key, value)| attribute(key, value)).collect();
+        let log_records = part.lines.iter().map(|line| record(line, part.stream.kind.name())).collect();
         ResourceLogs {
-            resource: Some(Resource { attributes: part.labels(meta_keys).into_iter().map(pair).collect() }),
-            scopes: vec![ScopeLogs { records: part.lines.iter().map(record).collect() }],
+            resource: Some(Resource { attributes, ..Resource::default() }),
+            scope_logs: vec![ScopeLogs { log_records, ..ScopeLogs::default() }],
+            ..ResourceLogs::default()
         }
     };
-    Request { resources: batch.iter().filter(|part| !part.lines.is_empty()).map(resource).collect() }
-        .encode_to_vec()
+    ExportLogsServiceRequest { resource_logs: request.iter().map(resource).collect() }
 }
 
-/// The connection is kept only after a whole answer.
-pub(crate) async fn send(sender: &Sender, body: &Bytes) -> Result<Reply, Failure> {
-    let (kept, address) = (sender.connection.lock().take(), &sender.address);
-    let mut connection = match kept {
-        Some(Connection::Http(open)) if open.is_ready() => Connection::Http(open),
-        Some(Connection::Grpc(open)) if open.is_ready() => Connection::Grpc(open),
-        _ => connect(sender).await?,
-    };
-    let host = address.authority().map_or("", |host| host.as_str());
-    let request = sender
-        .headers
-        .iter()
-        .fold(http::Request::post("/"), |request, (name, value)| request.header(name, value));
-    let answer = match &mut connection {
-        Connection::Http(open) => {
-            let path = address.path_and_query().map(|path| path.as_str()).filter(|path| *path != "/");
-            let request = request.uri(path.unwrap_or("/v1/logs")).header("host", host);
-            open.send_request(
-                request.header("content-type", "application/x-protobuf").body(body.clone().into())?,
-            )
-            .await?
-        }
-        Connection::Grpc(open) => {
-            let framed = [&[0][..], &u32::try_from(body.len())?.to_be_bytes(), body].concat();
-            let request =
-                request.uri(format!("{}://{host}{METHOD}", address.scheme_str().unwrap_or_default()));
-            open.send_request(
-                request
-                    .header("content-type", "application/grpc")
-                    .header("te", "trailers")
-                    .body(framed.into())?,
-            )
-            .await?
-        }
-    };
-    let (mut head, body) = answer.into_parts();
-    let whole = Limited::new(body, ANSWER_BYTES).collect().await?;
-    head.headers.extend(whole.trailers().cloned().unwrap_or_default());
-    *sender.connection.lock() = Some(connection);
-    let judge = if sender.protocol == SinkProtocol::OtlpGrpc { reply::of_grpc } else { reply::of_http };
-    Ok(judge(&head, &whole.to_bytes()))
-}
-
-async fn connect(sender: &Sender) -> Result<Connection, Failure> {
-    if sender.protocol == SinkProtocol::OtlpGrpc {
-        let (open, work) =
-            http2::handshake(TokioExecutor::new(), TokioIo::new(sender.connect([80, 443], b"h2").await?))
-                .await?;
-        runtime::task::spawn(work);
-        return Ok(Connection::Grpc(open));
+fn record(line: &Line, stream: &str) -> LogRecord {
+    let mut attributes = vec![attribute("log.iostream", stream)];
+    if let Some(mark) = line.mark {
+        let (key, value) = mark.label();
+        attributes.push(attribute(key, &value));
     }
-    let (open, work) = http1::handshake(TokioIo::new(sender.connect([80, 443], b"http/1.1").await?)).await?;
-    runtime::task::spawn(work);
-    Ok(Connection::Http(open))
+    let time_ns = line.end.time_ns.max(0).unsigned_abs();
+    LogRecord {
+        time_unix_nano: time_ns,
+        // Loki drops a line that comes twice only if this is the same too.
+        observed_time_unix_nano: time_ns,
+        body: text(&line.text),
+        attributes,
+        ..LogRecord::default()
+    }
+}
+
+fn attribute(key: &str, value: &str) -> KeyValue {
+    KeyValue { key: key.to_owned(), value: text(value), ..KeyValue::default() }
+}
+
+fn text(text: &str) -> Option<AnyValue> {
+    Some(AnyValue { value: Some(any_value::Value::StringValue(text.to_owned())) })
+}
+
+fn reply_to_success(response: ExportLogsServiceResponse) -> Reply {
+    let partial = response.partial_success.filter(|partial| partial.rejected_log_records > 0);
+    partial.map_or(Reply::Taken, |partial| Reply::PartlyRejected {
+        lines: partial.rejected_log_records.unsigned_abs(),
+        why: format!("{:.200}", partial.error_message),
+    })
 }

@@ -1,102 +1,138 @@
-//! Connects to a sink, and repeats a batch until the sink has taken or rejected it.
+//! What the three protocols have in common: a sink's settings, and the outcomes of a request.
 
+use std::error::Error;
+use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use config::{LogSink, SinkProtocol};
-use http::{HeaderMap, HeaderName, Uri};
-use tokio::net::TcpStream;
-use tokio::time::{sleep, timeout};
-use transport::{ClientTls, Io};
+use http::{HeaderMap, HeaderName, HeaderValue, header};
+use tokio::time::timeout;
+use tower::BoxError;
 
 use crate::batch::Part;
-use crate::{otlp, syslog};
+use crate::route::Route;
+use crate::{Machine, otlp, syslog};
 
-const ATTEMPT_LIMIT: Duration = Duration::from_secs(30);
-/// The longest pause that a sink can ask for.
-const PAUSE_MAX: Duration = Duration::from_secs(300);
+pub(crate) const ATTEMPT_LIMIT: Duration = Duration::from_secs(30);
 
-pub(crate) type Failure = Box<dyn std::error::Error + Send + Sync>;
+pub(crate) fn backoff() -> runtime::Backoff {
+    runtime::Backoff::new(Duration::from_millis(250), Duration::from_secs(10))
+}
 
 pub(crate) enum Reply {
     Taken,
-    Rejected(Rejection),
-    /// Why, and the pause that the sink asks for.
-    Later(String, Option<Duration>),
+    /// The lines are under way, and a later receipt confirms them.
+    Written,
+    /// The others are taken, and none may be sent again.
+    PartlyRejected {
+        lines: u64,
+        why: String,
+    },
+    /// The sink does not take this request, because of its size or its content.
+    Rejected {
+        why: String,
+    },
+    /// A limit of the sink is reached, maybe only for some of the streams.
+    Busy {
+        why: String,
+        pause: Duration,
+    },
 }
 
-/// Lines that must not be sent again.
-pub(crate) struct Rejection {
-    /// `u64::MAX` for all.
-    pub(crate) lines: u64,
-    pub(crate) why: String,
+/// A failure of the sink as a whole. All lines that it has not confirmed go again.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SendError {
+    #[error("{}", first_cause(&**.0))]
+    Connection(#[from] BoxError),
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    #[error("no response in {ATTEMPT_LIMIT:?}")]
+    Timeout(#[from] tokio::time::error::Elapsed),
+    #[error("{why}")]
+    Status { why: String, pause: Duration },
+    #[error("it has responded, which a syslog receiver does not do; check the address and TLS")]
+    NotSyslog,
+    #[error("it has closed the connection before the agent did, as a load balancer does without a receiver")]
+    ClosedEarly,
+    #[error("it was slow to close the connection, as a load balancer is that cannot reach its receiver")]
+    ClosedLate,
 }
 
-pub(crate) struct Sender {
+impl SendError {
+    pub(crate) fn asked_pause(&self) -> Duration {
+        if let SendError::Status { pause, .. } = self { *pause } else { Duration::ZERO }
+    }
+}
+
+pub(crate) fn first_cause(error: &dyn Error) -> String {
+    error.source().map_or_else(|| error.to_string(), first_cause)
+}
+
+/// A sink's settings, ready for use.
+pub(crate) struct Target {
+    pub(crate) settings: LogSink,
     pub(crate) protocol: SinkProtocol,
-    pub(crate) address: Uri,
+    pub(crate) route: Route,
+    /// They replace those of the protocol.
     pub(crate) headers: HeaderMap,
-    pub(crate) connection: parking_lot::Mutex<Option<otlp::Connection>>,
-    tls: Option<ClientTls>,
-    meta_keys: Vec<String>,
 }
 
-impl Sender {
-    pub(crate) fn new(settings: &LogSink) -> Result<Sender, Failure> {
-        let ((protocol, has_tls), mut headers) = (settings.checked()?, HeaderMap::new());
+impl Target {
+    pub(crate) fn new(settings: &LogSink, machine: Machine) -> Result<Target, BoxError> {
+        let (protocol, has_tls) = settings.checked()?;
+        let mut headers = HeaderMap::new();
+        headers.insert(
+            header::USER_AGENT,
+            HeaderValue::from_static(concat!("drover/", env!("CARGO_PKG_VERSION"))),
+        );
         for (name, value) in &settings.headers {
             headers.insert(HeaderName::try_from(name)?, value.trim().parse()?);
         }
-        let LogSink { ca_file: ca_cert, cert_file: client_cert, key_file: client_key, meta_keys, .. } =
-            settings.clone();
-        let tls = has_tls.then(|| ClientTls { ca_cert, client_cert, client_key, ..ClientTls::default() });
-        Ok(Sender {
-            protocol,
-            address: settings.address.parse()?,
-            headers,
-            connection: None.into(),
-            tls,
-            meta_keys,
-        })
+        let route = Route::new(settings, protocol, has_tls, machine)?;
+        Ok(Target { settings: settings.clone(), protocol, route, headers })
     }
+}
 
-    pub(crate) async fn deliver(&self, batch: &[Part], on_failure: impl Fn(&str)) -> Option<Rejection> {
-        let is_syslog = self.protocol == SinkProtocol::Syslog;
-        let body = Bytes::from(if is_syslog {
-            syslog::encode(batch, &self.meta_keys)
-        } else {
-            otlp::encode(batch, &self.meta_keys)
-        });
-        let mut pauses = runtime::Backoff::new(Duration::from_millis(250), Duration::from_secs(10));
-        loop {
-            let attempt = async {
-                if is_syslog { syslog::send(self, &body).await } else { otlp::send(self, &body).await }
-            };
-            let reply = timeout(ATTEMPT_LIMIT, attempt)
-                .await
-                .unwrap_or_else(|_| Err(format!("no answer in {ATTEMPT_LIMIT:?}").into()));
-            match reply
-                .unwrap_or_else(|error| Reply::Later(error.source().unwrap_or(&*error).to_string(), None))
-            {
-                Reply::Taken => return None,
-                Reply::Rejected(rejection) => return Some(rejection),
-                Reply::Later(why, asked) => {
-                    on_failure(&why);
-                    sleep(pauses.next_delay().max(asked.unwrap_or_default().min(PAUSE_MAX))).await;
-                }
-            }
+pub(crate) enum Sender {
+    Http(Box<otlp::Http>),
+    Grpc(Box<otlp::Grpc>),
+    Syslog(syslog::Syslog),
+}
+
+impl Sender {
+    pub(crate) fn new(target: &Arc<Target>) -> Sender {
+        let target = Arc::clone(target);
+        match target.protocol {
+            SinkProtocol::OtlpHttp => Sender::Http(Box::new(otlp::Http::new(target))),
+            SinkProtocol::OtlpGrpc => Sender::Grpc(Box::new(otlp::Grpc::new(target))),
+            SinkProtocol::Syslog => Sender::Syslog(syslog::Syslog::new(target)),
         }
     }
 
-    /// `ports` are the usual ones without and with TLS, and `alpn` is empty for none.
-    pub(crate) async fn connect(&self, ports: [u16; 2], alpn: &[u8]) -> Result<Box<dyn Io>, Failure> {
-        let host = self.address.host().unwrap_or_default();
-        let port = self.address.port_u16().unwrap_or(ports[usize::from(self.tls.is_some())]);
-        let tcp = TcpStream::connect(format!("{host}:{port}")).await?;
-        tcp.set_nodelay(true)?;
-        Ok(match &self.tls {
-            Some(tls) => Box::new(tls.connect(tcp, host, alpn).await?),
-            None => Box::new(tcp),
-        })
+    pub(crate) async fn send(&mut self, request: &[Part]) -> Result<Reply, SendError> {
+        let attempt = async {
+            match self {
+                Sender::Http(http) => http.send(request).await,
+                Sender::Grpc(grpc) => grpc.send(request).await,
+                Sender::Syslog(syslog) => syslog.send(request).await,
+            }
+        };
+        timeout(ATTEMPT_LIMIT, attempt).await?
+    }
+
+    /// Never returns while no line awaits a receipt. It is safe to cancel.
+    pub(crate) async fn until_receipt_is_due(&mut self) -> Result<(), SendError> {
+        match self {
+            Sender::Syslog(syslog) => syslog.until_receipt_is_due().await,
+            Sender::Http(_) | Sender::Grpc(_) => std::future::pending().await,
+        }
+    }
+
+    /// Returns true if a receipt was due, and confirms all that was [`Reply::Written`].
+    pub(crate) async fn get_receipt(&mut self) -> Result<bool, SendError> {
+        match self {
+            Sender::Syslog(syslog) => syslog.get_receipt().await,
+            Sender::Http(_) | Sender::Grpc(_) => Ok(false),
+        }
     }
 }

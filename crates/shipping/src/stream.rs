@@ -1,17 +1,16 @@
-//! What is known about one stream of a task: where its files end, and when they were that long.
+//! A task, and its three streams of lines.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::io;
-use std::os::unix::fs::MetadataExt;
 use std::sync::Arc;
 
-use model::AllocId;
+use model::{AllocId, EventKind, TaskRunState, TaskState};
 use parking_lot::Mutex;
 use workdir::{AllocDir, Dir};
 
-/// Beyond this every second one goes, so the times of old lines become less exact in a long outage.
-const TIMES_MAX: usize = 512;
-const EVENTS_MAX: usize = 200;
+use crate::batch::{Mark, loss_in_words};
+use crate::events::{Event, Events};
+use crate::files::Files;
 
 /// A task whose output is shipped.
 pub struct Task {
@@ -19,13 +18,39 @@ pub struct Task {
     pub name: String,
     pub root: AllocDir,
     pub namespace: String,
+    /// The job that a user has registered. Sinks index this, so it must not change with each dispatch.
     pub job: String,
+    /// The id of the dispatch or the periodic launch, if the allocation belongs to one.
+    pub child_job: Option<String>,
     pub group: String,
     pub node: String,
     pub node_id: String,
     pub meta: BTreeMap<String, String>,
     /// The size at which a new file begins, in bytes.
     pub file_bytes: u64,
+    pub keeps_one_file: bool,
+}
+
+impl Task {
+    /// Under OpenTelemetry's names, where it has some.
+    pub(crate) fn labels(&self, meta_keys: &[String]) -> Vec<(String, String)> {
+        let own = [
+            ("service.namespace", &self.namespace),
+            ("service.name", &self.job),
+            ("service.instance.id", &self.alloc.text()),
+            ("host.name", &self.node),
+            ("nomad.node.id", &self.node_id),
+            ("nomad.group", &self.group),
+            ("nomad.task", &self.name),
+        ];
+        let meta = meta_keys.iter().filter_map(|key| Some((format!("meta.{key}"), self.meta.get(key)?)));
+        own.into_iter()
+            .chain(self.child_job.iter().map(|id| ("nomad.job.id", id)))
+            .map(|(name, value)| (name.to_owned(), value))
+            .chain(meta)
+            .map(|(name, value)| (name, format!("{value:.256}")))
+            .collect()
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -43,37 +68,42 @@ impl Kind {
     }
 }
 
-/// The number of a file, and an offset in it.
-pub(crate) type Place = (u64, u64);
-
 pub(crate) struct Stream {
     pub(crate) task: Arc<Task>,
     pub(crate) kind: Kind,
-    /// Its name in a sink's file.
+    /// Its name in a sink's file, which begins with the allocation's id.
     pub(crate) key: String,
+    /// See [`Stream::notice`].
+    pub(crate) is_notice: bool,
     pub(crate) seen: Mutex<Seen>,
 }
 
 #[derive(Default)]
 pub(crate) struct Seen {
-    /// The size of each file, by its number.
-    pub(crate) files: BTreeMap<u64, u64>,
-    /// All before a place was written by that time, in nanoseconds since 1970.
-    pub(crate) times: BTreeMap<Place, i64>,
-    pub(crate) events: VecDeque<(i64, String)>,
-    /// No process writes, so a last line without its end is whole.
-    pub(crate) has_ended: bool,
+    pub(crate) files: Files,
+    pub(crate) events: Events,
+    /// Since then no process writes, so a last line without its end is whole.
+    pub(crate) ended_ns: Option<i64>,
     /// Rises with each change.
     pub(crate) version: u64,
 }
 
 impl Stream {
     pub(crate) fn new(task: Arc<Task>, kind: Kind) -> Stream {
+        let key = format!("{}/{}.{}", task.alloc, task.name, kind.name());
+        Stream { key, task, kind, is_notice: false, seen: Mutex::default() }
+    }
+
+    /// A stream with the labels of this one and a single line, which tells one sink of a loss.
+    pub(crate) fn notice(&self, number: u64, bytes: u64, why: &str) -> Stream {
+        let time_ns = runtime::Clock::system().now_ns();
+        let event = Event { time_ns, text: loss_in_words(bytes, why), mark: Some(Mark::Lost(bytes)) };
         Stream {
-            key: format!("{}/{}.{}", task.alloc, task.name, kind.name()),
-            task,
-            kind,
-            seen: Mutex::default(),
+            task: Arc::clone(&self.task),
+            kind: self.kind,
+            key: format!("{}/notice-{number}", self.key),
+            is_notice: true,
+            seen: Mutex::new(Seen { events: Events::only(event), ..Seen::default() }),
         }
     }
 
@@ -85,48 +115,28 @@ impl Stream {
         format!("{}.{}.{number}", self.task.name, self.kind.name())
     }
 
-    /// Returns whether anything is new. Each event has its time, its kind and its message.
-    pub(crate) fn note(&self, is_running: bool, events: &[(i64, &str, &str)]) -> bool {
-        let mut seen = self.seen.lock();
-        let (newest, before) = (seen.events.back().map_or(0, |(time, _)| *time), seen.version);
-        seen.version += u64::from(std::mem::replace(&mut seen.has_ended, !is_running) == is_running);
-        for (time, kind, message) in
-            events.iter().filter(|(time, ..)| self.kind == Kind::Events && *time > newest)
-        {
-            seen.events.push_back((*time, format!("{kind}: {message:.2000}")));
-            seen.version += 1;
+    /// Returns whether anything is new.
+    pub(crate) fn note(&self, state: &TaskState, correction_ns: i64) -> bool {
+        let last = state.events.last();
+        // A task that starts may write before it counts as running.
+        let has_ended = state.state == TaskRunState::Dead
+            || last.is_some_and(|event| event.kind == EventKind::Restarting);
+        let has_changed = has_ended != self.seen.lock().ended_ns.is_some();
+        if has_changed {
+            // First, or a sink would take the start of the last line for all of it.
+            self.look(correction_ns);
         }
-        let excess = seen.events.len().saturating_sub(EVENTS_MAX);
-        seen.events.drain(..excess);
-        seen.version != before
+        let mut seen = self.seen.lock();
+        seen.ended_ns = has_ended.then(|| last.map_or(0, |event| event.time_ns));
+        let is_new = (self.kind == Kind::Events && seen.events.note(&state.events)) || has_changed;
+        seen.version += u64::from(is_new);
+        is_new
     }
 
     pub(crate) fn look(&self, correction_ns: i64) {
-        let Some(Ok(dir)) = (self.kind != Kind::Events).then(|| self.dir()) else { return };
-        let (mut seen, mut files, start) = (self.seen.lock(), BTreeMap::new(), self.file_name(""));
-        let Ok(names) = dir.names() else { return };
-        for number in
-            names.filter_map(|name| name.to_str()?.strip_prefix(&start)?.parse::<u32>().ok()).map(u64::from)
-        {
-            let Some(found) =
-                dir.entry(self.file_name(number)).ok().filter(|found| found.metadata().is_file())
-            else {
-                continue;
-            };
-            let file = found.metadata();
-            if seen.files.get(&number).is_some_and(|known| *known > file.len()) {
-                seen.times.retain(|place, _| place.0 != number);
-            }
-            let time =
-                file.mtime().saturating_mul(1_000_000_000).saturating_add(file.mtime_nsec() + correction_ns);
-            seen.times.insert((number, file.len()), time);
-            files.insert(number, file.len());
+        let mut seen = self.seen.lock();
+        if self.kind != Kind::Events && seen.files.look(self, correction_ns).unwrap_or(false) {
+            seen.version += 1;
         }
-        seen.version += u64::from(files != seen.files);
-        if seen.times.len() > TIMES_MAX + 2 * files.len() {
-            let mut turns = [false, true].into_iter().cycle();
-            seen.times.retain(|place, _| turns.next() == Some(true) || files.get(&place.0) == Some(&place.1));
-        }
-        seen.files = files;
     }
 }

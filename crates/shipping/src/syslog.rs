@@ -1,67 +1,128 @@
-//! Syslog as in RFC 5424, with the length before each message, so that no text can begin another.
+//! Syslog over TCP has no acknowledgement. But a receiver that has read to the end of a connection closes it at once,
+//! while a load balancer without a receiver closes when it gives up. So the agent keeps each connection for a few
+//! seconds and then ends its own half. Only a close in response to that is a receipt.
+
+mod message;
 
 use std::io::ErrorKind;
+use std::sync::Arc;
+use std::time::Duration;
 
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::time::{Instant, sleep_until, timeout};
+use transport::Io;
 
-use crate::batch::{Mark, Part};
-use crate::sender::{Failure, Reply, Sender};
-use crate::stream::Kind;
+use crate::batch::Part;
+use crate::sender::{ATTEMPT_LIMIT, Reply, SendError, Target};
 
-/// rsyslog takes 8,096 bytes by default. This leaves room for the time and a mark.
-const MESSAGE_BYTES: usize = 7_900;
-/// The number is the one that RFC 5612 sets aside for examples.
-const LABELS_ID: &str = "drover@32473";
+/// HAProxy gives up on a refused connection after 3 s, and idle timeouts begin at 5 s. Since timeouts are whole seconds,
+/// none ends between this and the latest response.
+const USUAL: Timing = Timing { hold: Duration::from_millis(4_200), response: Duration::from_millis(600) };
+/// No load balancer buffers this much for a receiver that it has not reached.
+const BEYOND_BUFFERS: usize = 2 << 20;
+/// Without this limit, the agent's own kernel would buffer more than that.
+const UNSENT_BYTES_MAX: u32 = 128 << 10;
 
-pub(crate) fn encode(batch: &[Part], meta_keys: &[String]) -> Vec<u8> {
-    let mut all = String::new();
-    for part in batch.iter().filter(|part| !part.lines.is_empty()) {
-        let (task, kind) = (&part.stream.task, part.stream.kind);
-        let labels: String = part.labels(meta_keys).iter().map(|(name, value)| label(name, value)).collect();
-        let (stream, [node, job, name]) =
-            (kind.name(), [(&task.node, 255), (&task.job, 48), (&task.name, 128)].map(field));
-        let head =
-            format!("{node} {job} {name} {stream} [{LABELS_ID}{labels}{}", label("log.iostream", stream));
-        // The facility is "user", and the severities are "error" and "info", as Docker has them.
-        let priority = if kind == Kind::Stderr { 11 } else { 14 };
-        for line in &part.lines {
-            let (time, mut rest) =
-                (jiff::Timestamp::from_nanosecond(line.time_ns.into()).unwrap_or_default(), &*line.text);
-            loop {
-                let most = MESSAGE_BYTES.saturating_sub(head.len()).max(1 << 10).min(rest.len());
-                let text;
-                (text, rest) = rest.split_at((0..=most).rfind(|at| rest.is_char_boundary(*at)).unwrap_or(0));
-                let mark = if rest.is_empty() { line.mark } else { Some(Mark::Partial) };
-                let mark = mark.map(Mark::label).map(|(name, value)| label(name, &value)).unwrap_or_default();
-                let message = format!("<{priority}>1 {time:.6} {head}{mark}] {text}");
-                all.extend([&message.len().to_string(), " ", &message]);
-                if rest.is_empty() {
-                    break;
-                }
-            }
+#[derive(Clone, Copy)]
+struct Timing {
+    /// The age at which the agent ends its half of a connection.
+    hold: Duration,
+    /// The time within which a close is the response to that.
+    response: Duration,
+}
+
+pub(crate) struct Syslog {
+    target: Arc<Target>,
+    /// Each failure drops it.
+    open: Option<Connection>,
+    /// For the next connection, if the last one was closed late.
+    slow: Option<Timing>,
+}
+
+struct Connection {
+    io: Box<dyn Io>,
+    opened: Instant,
+    timing: Timing,
+    written: usize,
+}
+
+impl Syslog {
+    pub(crate) fn new(target: Arc<Target>) -> Syslog {
+        Syslog { target, open: None, slow: None }
+    }
+
+    pub(crate) async fn send(&mut self, request: &[Part]) -> Result<Reply, SendError> {
+        let mut connection = match self.open.take() {
+            Some(connection) => connection,
+            None => self.connect().await?,
+        };
+        let messages = message::encode(request, &self.target.settings);
+        connection.io.write_all(&messages).await?;
+        connection.io.flush().await?;
+        connection.written += messages.len();
+        self.open = Some(connection);
+        Ok(Reply::Written)
+    }
+
+    pub(crate) async fn until_receipt_is_due(&mut self) -> Result<(), SendError> {
+        let Some(connection) = &mut self.open else { return std::future::pending().await };
+        connection.stays_open_until(connection.due()).await.inspect_err(|_| self.open = None)
+    }
+
+    pub(crate) async fn get_receipt(&mut self) -> Result<bool, SendError> {
+        let Some(mut connection) = self.open.take_if(|open| open.due() <= Instant::now()) else {
+            return Ok(false);
+        };
+        // The pause lets the runtime learn of a close that the kernel has seen.
+        connection.stays_open_until(Instant::now() + Duration::from_millis(1)).await?;
+        let asked = Instant::now();
+        timeout(ATTEMPT_LIMIT, connection.io.shutdown()).await??;
+        timeout(ATTEMPT_LIMIT, connection.closed()).await??;
+        let took = asked.elapsed();
+        if took <= USUAL.response || connection.written >= BEYOND_BUFFERS {
+            return Ok(true);
+        }
+        if took <= connection.timing.response {
+            self.slow = Some(connection.timing);
+            return Ok(true);
+        }
+        // Either the receiver is slow, or a load balancer has given up. That would also give up on the next
+        // connection, before the agent ends it.
+        let longer = Duration::from_secs(took.as_secs() + 2);
+        self.slow = Some(Timing { hold: connection.timing.hold + longer, response: 2 * took });
+        Err(SendError::ClosedLate)
+    }
+
+    async fn connect(&mut self) -> Result<Connection, SendError> {
+        let tcp = self.target.route.dial().await?;
+        socket2::SockRef::from(&tcp).set_tcp_notsent_lowat(UNSENT_BYTES_MAX).unwrap_or_else(|error| {
+            tracing::debug!(%error, "cannot limit the unsent bytes of a log sink's connection");
+        });
+        let io = self.target.route.secure(tcp, b"").await?;
+        Ok(Connection { io, opened: Instant::now(), timing: self.slow.take().unwrap_or(USUAL), written: 0 })
+    }
+}
+
+impl Connection {
+    fn due(&self) -> Instant {
+        self.opened + self.timing.hold
+    }
+
+    async fn stays_open_until(&mut self, end: Instant) -> Result<(), SendError> {
+        tokio::select! {
+            biased;
+            closed = self.closed() => closed.and(Err(SendError::ClosedEarly)),
+            () = sleep_until(end) => Ok(()),
         }
     }
-    all.into()
-}
 
-/// Syslog has no acknowledgement. But a receiver closes a connection only when it has read to its end, so each batch has one.
-pub(crate) async fn send(sender: &Sender, body: &[u8]) -> Result<Reply, Failure> {
-    let (mut reader, mut writer) = tokio::io::split(sender.connect([514, 6_514], b"").await?);
-    writer.write_all(body).await?;
-    writer.shutdown().await?;
-    match tokio::io::copy(&mut reader, &mut tokio::io::sink()).await {
-        Ok(1..) => {
-            Err("it has answered, which a syslog receiver does not do; check the address and TLS".into())
+    /// Waits until the other end closes the connection without a reset.
+    async fn closed(&mut self) -> Result<(), SendError> {
+        match self.io.read(&mut [0]).await {
+            Ok(1..) => Err(SendError::NotSyslog),
+            // Many receivers close without the last message of TLS.
+            Err(error) if error.kind() != ErrorKind::UnexpectedEof => Err(error.into()),
+            _ => Ok(()),
         }
-        Err(error) if error.kind() != ErrorKind::UnexpectedEof => Err(error.into()),
-        _ => Ok(Reply::Taken),
     }
-}
-
-fn field((text, most): (&String, usize)) -> String {
-    text.chars().take(most).map(|one| if one.is_ascii_graphic() { one } else { '_' }).collect()
-}
-
-fn label(name: &str, value: &str) -> String {
-    format!(" {name}=\"{}\"", value.replace('\\', "\\\\").replace('"', "\\\"").replace(']', "\\]"))
 }

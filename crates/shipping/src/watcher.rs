@@ -21,12 +21,13 @@ pub(crate) struct Watcher {
     kernel: Option<OwnedFd>,
     watches: Mutex<BTreeMap<i32, AllocId>>,
     must_poll: AtomicBool,
+    is_stopped: AtomicBool,
 }
 
 impl Watcher {
     pub(crate) fn new() -> Watcher {
         let kernel = inotify::init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK).ok();
-        Watcher { kernel, watches: Mutex::default(), must_poll: false.into() }
+        Watcher { kernel, watches: Mutex::default(), must_poll: false.into(), is_stopped: false.into() }
     }
 
     pub(crate) fn add(&self, task: &Task) {
@@ -51,6 +52,10 @@ impl Watcher {
         self.watches.lock().retain(|_, of| *of != alloc);
     }
 
+    pub(crate) fn stop(&self) {
+        self.is_stopped.store(true, Relaxed);
+    }
+
     /// `None` if the kernel has lost count, or does not watch all.
     fn changed(&self) -> Option<BTreeSet<AllocId>> {
         let kernel = self.kernel.as_ref().filter(|_| !self.must_poll.load(Relaxed))?;
@@ -68,6 +73,9 @@ impl Watcher {
 pub(crate) async fn run(shipper: Arc<Shipper>) {
     loop {
         sleep(PAUSE).await;
+        if shipper.watcher.is_stopped.load(Relaxed) {
+            return;
+        }
         let streams = match shipper.watcher.changed() {
             Some(allocs) => allocs.into_iter().flat_map(|alloc| shipper.streams_of(alloc)).collect(),
             None => shipper.streams(),

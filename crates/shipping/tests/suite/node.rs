@@ -1,106 +1,168 @@
-//! A node with one task, and a receiver of syslog.
+//! A node with one sink, whose allocations have one task each.
 
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::time::{Duration, SystemTime};
 
+use config::LogSink;
 use eventually::eventually;
-use model::AllocId;
-use parking_lot::Mutex;
-use shipping::{Shipper, Task};
+use model::{AllocId, EventKind, TaskEvent, TaskRunState, TaskState};
+use shipping::{Machine, Shipper, Task};
 use supervisor::log_writer::Rotation;
 use supervisor::wire::LogSpec;
-use tokio::io::AsyncReadExt;
 use tokio::task::JoinHandle;
 use workdir::AllocDir;
 
+pub(crate) const FILE_BYTES: u64 = 2_000;
+/// The node reaches this host through a proxy, which is on loopback and has the same port.
+pub(crate) const BEHIND_PROXY: &str = "logs.invalid";
+pub(crate) const BEHIND_SOCKS: &str = "socks.invalid";
+
+pub(crate) fn sink(protocol: &str, address: &str) -> LogSink {
+    LogSink {
+        protocol: protocol.into(),
+        address: address.into(),
+        meta_keys: vec!["team".into()],
+        ..Default::default()
+    }
+}
+
+pub(crate) fn alloc(number: usize) -> AllocId {
+    format!("00000000-0000-0000-0000-{number:012}").parse().unwrap()
+}
+
 pub(crate) struct Node {
     pub(crate) shipper: Arc<Shipper>,
-    pub(crate) alloc: AllocId,
-    running: JoinHandle<()>,
-    sink: config::LogSink,
-    dir: Arc<tempfile::TempDir>,
+    /// Of each allocation's task.
+    states: Vec<TaskState>,
+    running: Option<JoinHandle<()>>,
+    sink: LogSink,
+    pub(crate) keeps_one_file: bool,
+    dir: tempfile::TempDir,
 }
 
 impl Node {
-    pub(crate) fn start(protocol: &str, address: &str) -> Node {
-        let sink = config::LogSink {
-            protocol: protocol.into(),
-            address: address.into(),
-            meta_keys: vec!["team".into()],
-            ..Default::default()
-        };
-        Node::on(Arc::new(tempfile::tempdir().unwrap()), sink)
+    /// With one allocation, whose files can be written before [`Node::restart`] starts the agent.
+    pub(crate) fn stopped(sink: LogSink) -> Node {
+        let dir = tempfile::tempdir().unwrap();
+        let shipper = Shipper::new(&[].into(), dir.path(), MACHINE).unwrap();
+        let mut node = Node { shipper, states: Vec::new(), running: None, sink, keeps_one_file: false, dir };
+        node.add_alloc();
+        node
     }
 
-    fn on(dir: Arc<tempfile::TempDir>, sink: config::LogSink) -> Node {
-        let (alloc, shipper) =
-            (AllocId::NIL, Shipper::new(&[("one".into(), sink.clone())].into(), dir.path(), || 0).unwrap());
-        let [name, namespace, job, group, node, node_id] =
-            ["task", "default", "job", "group", "node", "id"].map(String::from);
-        let (root, meta) = (AllocDir::of(dir.path(), alloc), [("team".into(), "a\"]b".into())].into());
-        root.make().unwrap();
-        shipper.add(Task {
-            alloc,
-            name,
-            root,
-            namespace,
-            job,
-            group,
-            node,
-            node_id,
-            meta,
-            file_bytes: 2_000,
-        });
-        Node { running: tokio::spawn(shipper.clone().run()), shipper, alloc, sink, dir }
+    pub(crate) async fn start(sink: LogSink) -> Node {
+        let mut node = Node::stopped(sink);
+        node.restart().await;
+        node
     }
 
+    /// As after a crash.
     pub(crate) async fn restart(&mut self) {
-        self.running.abort();
+        self.running.take().inspect(|running| running.abort());
         eventually("the shipper's end", async || Arc::strong_count(&self.shipper) == 1).await;
-        *self = Node::on(self.dir.clone(), self.sink.clone());
+        let sinks = [(self.sink_name(), self.sink.clone())].into();
+        self.shipper = Shipper::new(&sinks, self.dir.path(), MACHINE).unwrap();
+        (0..self.states.len()).for_each(|number| self.announce(number));
+        self.running = Some(tokio::spawn(self.shipper.clone().run()));
     }
 
+    pub(crate) fn add_alloc(&mut self) -> usize {
+        let number = self.states.len();
+        self.states.push(TaskState::default());
+        self.announce(number);
+        number
+    }
+
+    pub(crate) fn logs(&self, number: usize) -> PathBuf {
+        AllocDir::of(self.dir.path(), alloc(number)).task("task").logs
+    }
+
+    /// The first allocation's standard output.
     pub(crate) fn files(&self, max_files: u64, max_bytes: u64) -> Rotation {
-        let dir = AllocDir::of(self.dir.path(), self.alloc).task("task").logs;
-        Rotation::resume(&LogSpec { dir, max_files, max_bytes }, "task.stdout", None)
+        Rotation::resume(&LogSpec { dir: self.logs(0), max_files, max_bytes }, "task.stdout", None)
     }
 
-    pub(crate) async fn end(&self) {
-        self.shipper.note(self.alloc, "task", false, &[]);
-        eventually("all lines", async || self.shipper.has_shipped(self.alloc)).await;
+    pub(crate) fn print(&self, number: usize, text: &str) {
+        let logs = LogSpec { dir: self.logs(number), max_files: 1, max_bytes: u64::MAX / 4 };
+        Rotation::resume(&logs, "task.stdout", None).write(text.as_bytes());
+    }
+
+    pub(crate) fn write_old_file(&self, number: usize, name: &str, text: &str, minutes_ago: u64) {
+        let path = self.logs(number).join(name);
+        std::fs::write(&path, text).unwrap();
+        let time = SystemTime::now() - Duration::from_secs(60 * minutes_ago);
+        std::fs::File::open(path).unwrap().set_modified(time).unwrap();
+    }
+
+    pub(crate) fn add_event(&mut self, text: &str, minutes_ago: i64) {
+        let time_ns = runtime::Clock::system().now_ns() - minutes_ago * 60_000_000_000;
+        self.states[0].push(TaskEvent::new(EventKind::Terminated, time_ns, text.to_owned()));
+        self.shipper.note(alloc(0), "task", &self.states[0]);
+    }
+
+    pub(crate) async fn until_shipped(&self, number: usize) {
+        eventually("all lines", async || self.shipper.has_shipped(alloc(number))).await;
+    }
+
+    /// Ends the tasks, and then the agent in an orderly way.
+    pub(crate) async fn end(&mut self) {
+        for (number, state) in self.states.iter_mut().enumerate() {
+            state.state = TaskRunState::Dead;
+            self.shipper.note(alloc(number), "task", state);
+        }
+        self.shipper.finish(eventually::TIMEOUT).await;
+        let has_all = (0..self.states.len()).all(|number| self.shipper.has_shipped(alloc(number)));
+        assert!(has_all, "lines are left: {:?}", self.trouble());
+    }
+
+    pub(crate) fn trouble(&self) -> String {
+        self.shipper.trouble(Duration::ZERO).unwrap_or_default()
+    }
+
+    pub(crate) async fn until_trouble(&self, words: &str) {
+        eventually(words, async || self.trouble().contains(words).then_some(()).ok_or(self.trouble())).await;
+    }
+
+    pub(crate) fn counted(&self, what: &str) -> u64 {
+        let name = format!("nomad.client.logs.{what}");
+        runtime::Metrics::global().counter(&name, &[("sink", &self.sink_name())]).total()
+    }
+
+    /// The nodes of one process share the metrics.
+    fn sink_name(&self) -> String {
+        self.dir.path().file_name().unwrap().to_string_lossy().into_owned()
+    }
+
+    fn announce(&self, number: usize) {
+        let task = Task {
+            alloc: alloc(number),
+            name: "task".into(),
+            root: AllocDir::of(self.dir.path(), alloc(number)),
+            namespace: "default".into(),
+            job: "job".into(),
+            child_job: None,
+            group: "group".into(),
+            node: "node".into(),
+            node_id: "id".into(),
+            meta: [("team".into(), "a\"]b".into())].into(),
+            file_bytes: FILE_BYTES,
+            keeps_one_file: self.keeps_one_file,
+        };
+        task.root.make().unwrap();
+        self.shipper.add(vec![(task, Some(&self.states[number]))]);
     }
 }
 
-pub(crate) struct Syslog {
-    pub(crate) address: String,
-    /// It then ends in the middle of each batch.
-    pub(crate) is_away: AtomicBool,
-    /// The head and the text of each.
-    pub(crate) messages: Mutex<Vec<(String, String)>>,
-}
+const MACHINE: Machine = Machine {
+    clock_correction: || 0,
+    proxy_for: |url| match url.host_str()? {
+        BEHIND_PROXY => Some(format!("http://user:p%40ss@127.0.0.1:{}", url.port()?)),
+        BEHIND_SOCKS => Some("socks5://127.0.0.1:1".to_owned()),
+        _ => None,
+    },
+};
 
-impl Syslog {
-    pub(crate) async fn start() -> Arc<Syslog> {
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = format!("tcp://{}", listener.local_addr().unwrap());
-        let sink = Arc::new(Syslog { address, is_away: false.into(), messages: Mutex::default() });
-        let own = sink.clone();
-        tokio::spawn(async move {
-            loop {
-                let (mut stream, mut text) = (listener.accept().await.unwrap().0, String::new());
-                let limit = if own.is_away.load(Relaxed) { 10 } else { u64::MAX };
-                let _ = (&mut stream).take(limit).read_to_string(&mut text).await;
-                let mut rest = &*text;
-                while let Some((message, after)) = rest
-                    .split_once(' ')
-                    .and_then(|(length, rest)| rest.split_at_checked(length.parse().unwrap()))
-                {
-                    let (head, text) = message.split_once("\"] ").unwrap();
-                    own.messages.lock().push((head.to_owned(), text.to_owned()));
-                    rest = after;
-                }
-            }
-        });
-        sink
-    }
+pub(crate) fn numbered(lines: std::ops::Range<u64>) -> String {
+    lines.map(|number| format!("line {number}\n")).collect()
 }

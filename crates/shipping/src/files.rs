@@ -1,0 +1,136 @@
+//! What the looks at a stream's log files have shown: where they end, and when they were that long.
+
+use std::collections::BTreeMap;
+use std::fs::{File, Metadata};
+use std::io;
+use std::os::unix::fs::{FileExt, MetadataExt};
+use std::sync::Arc;
+
+use crate::stream::Stream;
+
+/// Beyond this every second one goes, so the times of old lines become less exact in a long outage.
+const TIMES_MAX: usize = 512;
+/// So many bytes at a file's start tell it from another with its name.
+const HEAD_BYTES: usize = 64;
+
+/// The number of a file, and an offset in it.
+pub(crate) type Place = (u64, u64);
+
+#[derive(Default)]
+pub(crate) struct Files {
+    pub(crate) by_number: BTreeMap<u64, LogFile>,
+    /// All before a place was written by that time, in nanoseconds since 1970.
+    times: BTreeMap<Place, i64>,
+}
+
+#[derive(Default)]
+pub(crate) struct LogFile {
+    pub(crate) size: u64,
+    /// The sum of its sizes at the times when someone emptied it.
+    pub(crate) emptied_bytes: u64,
+    modified_ns: i64,
+    head: Vec<u8>,
+    /// With `max_files = 1`, the rotation removes a file right after its last write. This keeps it readable.
+    handle: Option<Arc<File>>,
+}
+
+impl Files {
+    /// Returns whether anything has changed.
+    pub(crate) fn look(&mut self, stream: &Stream, correction_ns: i64) -> io::Result<bool> {
+        let dir = stream.dir()?;
+        let start = stream.file_name("");
+        // The names come before the sizes, so the size of a file with a successor is final.
+        let number_in = |name: &str| name.strip_prefix(&start)?.parse::<u32>().ok().map(u64::from);
+        let mut numbers = Vec::from_iter(dir.names()?.filter_map(|name| number_in(name.to_str()?)));
+        let oldest = numbers.iter().min().copied().unwrap_or(u64::MAX);
+        let rotated = self.by_number.range(..oldest).next_back().filter(|(_, file)| file.handle.is_some());
+        numbers.extend(rotated.map(|(number, _)| *number));
+
+        let mut before = std::mem::take(&mut self.by_number);
+        let mut has_changed = false;
+        for number in numbers {
+            let name = stream.file_name(number);
+            let named = dir.entry(&name).ok().map(|entry| entry.metadata().clone());
+            let held = before.get(&number).and_then(|file| file.handle.clone()).filter(|_| named.is_none());
+            let Some(metadata) = named.or_else(|| held.as_ref()?.metadata().ok()).filter(Metadata::is_file)
+            else {
+                continue;
+            };
+            let mut file = before.remove(&number).unwrap_or_default();
+            let modified_ns =
+                metadata.mtime().saturating_mul(1_000_000_000).saturating_add(metadata.mtime_nsec());
+            if (file.size != metadata.len() || file.modified_ns != modified_ns)
+                && let Some(open) = held.or_else(|| dir.open_file(&name).ok().map(Arc::new))
+                && let Ok(head) = head_of(&open)
+            {
+                let was_emptied = !head.starts_with(&file.head);
+                if was_emptied || metadata.len() < file.size {
+                    self.times.retain(|place, _| place.0 != number);
+                }
+                file = LogFile {
+                    size: metadata.len(),
+                    emptied_bytes: file.emptied_bytes.saturating_add(if was_emptied { file.size } else { 0 }),
+                    modified_ns,
+                    head,
+                    handle: stream.task.keeps_one_file.then_some(open),
+                };
+                self.times.insert((number, file.size), modified_ns.saturating_add(correction_ns));
+                has_changed = true;
+            }
+            self.by_number.insert(number, file);
+        }
+        self.let_go();
+        Ok(has_changed || !before.is_empty())
+    }
+
+    /// When the bytes before a place had been written.
+    pub(crate) fn time_of(&self, place: Place) -> Option<i64> {
+        self.times.range(place..).next().map(|(_, time_ns)| *time_ns)
+    }
+
+    /// Bounds the handles and the times, whatever files a task makes.
+    fn let_go(&mut self) {
+        self.by_number.values_mut().rev().skip(2).for_each(|file| file.handle = None);
+        if self.times.len() > TIMES_MAX + 2 * self.by_number.len() {
+            let mut stays = true;
+            self.times.retain(|(number, offset), _| {
+                stays = !stays;
+                stays || self.by_number.get(number).is_some_and(|file| file.size == *offset)
+            });
+        }
+    }
+}
+
+impl LogFile {
+    /// Fails if the file was emptied or removed since the last look.
+    pub(crate) fn read(&self, stream: &Stream, (number, offset): Place, most: usize) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; self.size.saturating_sub(offset).min(most as u64) as usize];
+        if bytes.is_empty() {
+            return Ok(bytes);
+        }
+        let file = match &self.handle {
+            Some(file) => Arc::clone(file),
+            None => Arc::new(stream.dir()?.open_file(stream.file_name(number))?),
+        };
+        file.read_exact_at(&mut bytes, offset)?;
+        if head_of(&file)?.starts_with(&self.head) { Ok(bytes) } else { Err(io::ErrorKind::NotFound.into()) }
+    }
+
+    /// Of the file's start, as far as that lies before the offset. It is stored, and so must stay the same.
+    pub(crate) fn checksum(&self, offset: u64) -> u64 {
+        let read = &self.head[..offset.min(self.head.len() as u64) as usize];
+        read.iter().fold(0, |sum: u64, byte| sum.wrapping_mul(257).wrapping_add(u64::from(*byte) + 1))
+    }
+
+    /// True if the checksum is the same for all later offsets.
+    pub(crate) fn is_past_head(offset: u64) -> bool {
+        offset >= HEAD_BYTES as u64
+    }
+}
+
+fn head_of(file: &File) -> io::Result<Vec<u8>> {
+    let mut head = vec![0; HEAD_BYTES];
+    let length = file.read_at(&mut head, 0)?;
+    head.truncate(length);
+    Ok(head)
+}
