@@ -38,7 +38,7 @@ pub struct Consul {
     pub cert_file: String,
     /// Its private key.
     pub key_file: String,
-    /// The agent [registers its own addresses](services.md#finding-the-servers), except in development mode.
+    /// The agent [registers its own addresses](services.md#auto-join-through-consul), except in development mode.
     pub auto_advertise: bool,
     /// Their checks use the advertised addresses instead of those that the agent listens on.
     pub checks_use_advertise: bool,
@@ -62,7 +62,7 @@ pub struct Consul {
     pub client_failures_before_critical: u32,
     /// Further tags of both services.
     pub tags: Vec<String>,
-    /// A server without addresses to join [looks for its peers there](services.md#finding-the-servers).
+    /// A server without addresses to join [looks for its peers there](services.md#auto-join-through-consul).
     pub server_auto_join: bool,
     /// So does a client agent without addresses of servers.
     pub client_auto_join: bool,

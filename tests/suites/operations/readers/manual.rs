@@ -1,4 +1,4 @@
-//! Reads the table "What each right shows" of the manual.
+//! Reads the table "What each permission shows" of the manual.
 
 use super::callers::Caller;
 
@@ -18,7 +18,7 @@ pub(super) fn allowances() -> Vec<Allowance> {
     let page =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/access-control.md"))
             .unwrap();
-    let section = page.split("\n## ").find(|section| section.starts_with("What each right shows")).unwrap();
+    let section = page.split("\n## ").find(|part| part.starts_with("What each permission shows")).unwrap();
     let row = |line: &str| {
         let spans = |cell| {
             line.split('|').nth(cell).unwrap().split('`').skip(1).step_by(2).map(str::to_owned).collect()
