@@ -124,7 +124,7 @@ async fn until_end(
         if run.waits_in_vain() {
             readers.finish().await;
             return Err(Failure::new(format!(
-                "Job {id:?} cannot go on because of a job that it depends on. It stays registered, and runs when that is mended; to cancel it, use: drover job stop {}",
+                "Job {id:?} cannot go on because of a job that it depends on. It stays registered, and runs when that is fixed; to cancel it, use: drover job stop {}",
                 visible(id)
             )));
         }

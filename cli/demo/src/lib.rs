@@ -200,7 +200,7 @@ async fn register(overview: &Overview, screen: &mut Screen, exit: bool) -> Resul
     let (name, address) = overview.follower().ok_or_else(|| Failure::new("no follower is available"))?;
     let client = ApiClient::at(&address).map_err(|e| Failure::because("Error initializing client", &e))?;
     let program =
-        std::env::current_exe().map_err(|e| Failure::new(format!("Error finding this program: {e}")))?;
+        std::env::current_exe().map_err(|e| Failure::new(format!("Error finding this binary: {e}")))?;
     // These two wait for the user, so a demo that ends by itself has no use for them.
     let to_explore = [jobs::parameterized(), jobs::unplaced()].into_iter().filter(|_| !exit);
     for job in [jobs::service(&program), jobs::batch()].into_iter().chain(to_explore) {

@@ -49,7 +49,7 @@ pub(crate) enum AgentError {
     )]
     NomadsState { key: &'static str, dir: String, file: PathBuf },
     /// The path of this executable, needed to start supervisors, is unknown.
-    #[error("Error starting agent: the path of this program is not known: {0}")]
+    #[error("Error starting agent: the path of this binary is not known: {0}")]
     OwnPath(std::io::Error),
     #[error("Error starting agent: server setup failed: {0}")]
     Server(server::StartError),

@@ -98,7 +98,7 @@ async fn introduce(mut rounds: Rounds, server: &server::App) {
             }
         }
         if !silent.is_empty() && silent != last_silent {
-            tracing::warn!(servers = silent.join("; "), "cannot join these servers that a look-up has found");
+            tracing::warn!(servers = silent.join("; "), "cannot join these servers that auto-join has found");
         }
         has_met_all = has_leader && !is_empty && silent.is_empty();
         last_silent = silent;

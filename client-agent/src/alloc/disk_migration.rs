@@ -199,7 +199,7 @@ async fn transfer(context: &AllocContext, target: &str, root: &AllocDir) -> Resu
             let _ = root.open_control().and_then(|control| control.remove_all(ARRIVING));
             match error.kind() {
                 io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
-                    Failure::Broken("this node has no room for it".to_owned())
+                    Failure::Broken("this node has no disk space for it".to_owned())
                 }
                 _ if reader.has_broken => Failure::Broken(error.to_string()),
                 _ => Failure::Final(error.to_string()),

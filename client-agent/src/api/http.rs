@@ -107,7 +107,7 @@ pub(crate) async fn answer(
         ["allocation", _, "signal"] | ["fs", ..] | ["stats" | "gc" | "metadata" | "identity"] => {
             HttpAnswer::text(405, "Invalid method")
         }
-        _ => HttpAnswer::text(501, format!("{path} is not built yet")),
+        _ => HttpAnswer::text(501, format!("{path} is not supported")),
     }
 }
 

@@ -59,7 +59,7 @@ pub struct ExtraPath {
 
 /// The text is not an [`ExtraPath`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not a path with rights, such as \"d:rx:/srv/tools\" or \"f:r:/srv/ca.pem\"")]
+#[error("{0:?} is not a path with permissions, such as \"d:rx:/srv/tools\" or \"f:r:/srv/ca.pem\"")]
 pub struct InvalidExtraPath(String);
 
 impl FromStr for ExtraPath {

@@ -40,7 +40,7 @@ pub enum InvalidLookUp {
          takes the addresses that any program prints"
     )]
     Unsupported(String),
-    #[error("word {0} of an entry is not key=value; put a value with blanks in double quotes")]
+    #[error("word {0} of an entry is not key=value; put a value with spaces in double quotes")]
     Word(usize),
     #[error("an entry needs {0}")]
     Missing(&'static str),

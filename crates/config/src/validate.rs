@@ -105,7 +105,7 @@ impl Config {
         let mut range =
             |key, problem: &str| faults.push(ValidateError::Range { key, problem: problem.to_owned() });
         if self.region.is_empty() || self.region.contains(|c: char| c.is_whitespace() || c.is_control()) {
-            range("region", "must be a word without blanks");
+            range("region", "must be a word without spaces");
         }
         if self.datacenter.is_empty() || self.datacenter.contains(['*', '\0']) {
             range("datacenter", "must not be empty, nor contain the '*' or NUL character");

@@ -148,7 +148,7 @@ impl Term {
         if let Following::NotGaining(obstacle) = following
             && is_news
         {
-            tracing::warn!(server = peer.name, "a follower does not gain on the leader: {obstacle}");
+            tracing::warn!(server = peer.name, "a follower's replication lag persists: {obstacle}");
         }
         Follower {
             id,

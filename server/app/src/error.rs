@@ -132,7 +132,7 @@ impl ApiError {
             ApiError::NoRoute => return Response::empty(StatusCode::NOT_FOUND),
             ApiError::MethodNotAllowed => (StatusCode::METHOD_NOT_ALLOWED, "Invalid method".to_owned()),
             ApiError::NotImplemented(what) => {
-                (StatusCode::NOT_IMPLEMENTED, format!("{what} is not built yet"))
+                (StatusCode::NOT_IMPLEMENTED, format!("{what} is not supported"))
             }
             ApiError::Unsupported(why) => (StatusCode::NOT_IMPLEMENTED, why.to_owned()),
             ApiError::Refused(text) | ApiError::Unknown(text) | ApiError::Internal(text) => {

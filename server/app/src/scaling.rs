@@ -103,7 +103,7 @@ impl Jobs<'_> {
         }
         if let Some(why) = self.keeps_the_broken(&scaled).first() {
             return refuse(format!(
-                "{why}; mend what its template reads first, or run the job with that count"
+                "{why}; fix what its template reads first, or run the job with that count"
             ));
         }
         // A new count makes a version that is deployed at once, without the other regions.

@@ -105,7 +105,7 @@ async fn a_migration_that_finds_no_room_is_tried_again() {
     site.run(&web.with(only_on(1))).await;
     await_lines(&site, "sizes", &["6000000"]).await;
     site.run(&web.changed().with(only_on(2))).await;
-    await_log(&site, 2, "no room for it").await;
+    await_log(&site, 2, "no disk space for it").await;
     fs::remove_file(dir.join("filler")).unwrap();
     await_lines(&site, "sizes", &["6000000", "12000000"]).await;
 }

@@ -54,7 +54,7 @@ pub fn run(install: bool, console: Console) -> Result<u8, Failure> {
     let home = std::env::home_dir().filter(|home| home.is_dir());
     let home = home.ok_or_else(|| Failure::new("There is no home directory to install into"))?;
     let program = std::env::current_exe()
-        .map_err(|error| Failure::new(format!("Failed to find the path of this program: {error}")))?;
+        .map_err(|error| Failure::new(format!("Failed to find the path of this binary: {error}")))?;
     for sentence in change(&home, &program.display().to_string(), install)? {
         console.line(sentence);
     }
@@ -101,7 +101,7 @@ fn change(home: &Path, program: &str, install: bool) -> Result<Vec<String>, Fail
             true => {
                 "Nothing to install: found none of ~/.bashrc, ~/.zshrc and ~/.config/fish; create that of your shell"
             }
-            false => "Nothing to uninstall: completion is not installed for the program at this path",
+            false => "Nothing to uninstall: completion is not installed for the binary at this path",
         }));
     }
     Ok(done)

@@ -60,9 +60,9 @@ impl Rounds {
         if self.last.as_ref() != Some(&outcome) {
             let entry = self.look_up.to_string();
             match &outcome {
-                Ok(found) if found.is_empty() => tracing::warn!(entry, "a look-up finds no server; retrying"),
-                Ok(found) => tracing::info!(entry, servers = found.join(" "), "a look-up has found servers"),
-                Err(error) => tracing::warn!(entry, error, "a look-up of servers failed; retrying"),
+                Ok(found) if found.is_empty() => tracing::warn!(entry, "auto-join finds no server; retrying"),
+                Ok(found) => tracing::info!(entry, servers = found.join(" "), "auto-join has found servers"),
+                Err(error) => tracing::warn!(entry, error, "auto-join failed; retrying"),
             }
         }
         self.last.insert(outcome).clone().ok()

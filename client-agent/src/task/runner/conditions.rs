@@ -104,7 +104,7 @@ impl TaskRunner {
 
     async fn await_disk(&mut self) -> Result<bool, RunnerCancelled> {
         let Some(why) = self.disk_trouble() else { return Ok(true) };
-        self.note(event::disk(now_ns(), &format!("{why}; the task starts when that is mended"))).await?;
+        self.note(event::disk(now_ns(), &format!("{why}; the task starts when that is fixed"))).await?;
         let context = Arc::clone(&self.context);
         self.unless_killed(async move {
             context.store.until_flushed().await;

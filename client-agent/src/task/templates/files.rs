@@ -91,7 +91,7 @@ fn mode(written: &str) -> Result<u32, Fault> {
             .ok_or_else(|| failed(&format!("{text:?} is not a valid file mode")))?,
     };
     if mode & workdir::SET_ID_BITS != 0 {
-        let why = "has a setuid or setgid bit, with which the task could take the rights of the file's owner";
+        let why = "has a setuid or setgid bit, with which the task could get its owner's privileges";
         return Err(failed(&format!("the mode {written:?} {why}")));
     }
     Ok(mode)

@@ -21,7 +21,7 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
         "Drover looks for no updates and reports to no vendor",
     ),
     dropped(&["eventlog"], "the event log belongs to Windows, and Drover runs on Linux"),
-    dropped(&["plugin_dir", "client.alloc_mounts_dir"], "external drivers are not built"),
+    dropped(&["plugin_dir", "client.alloc_mounts_dir"], "external drivers are not supported"),
     dropped(&["rpc"], "the block tunes Nomad's own protocol, and Drover's agents speak gRPC"),
     dropped(
         &["autopilot.disable_upgrade_migration", "autopilot.enable_custom_upgrades"],
@@ -31,12 +31,12 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
         &["client.artifact.disable_artifact_inspection"],
         "no link leads the agent out of an allocation's directory, so it inspects nothing afterwards",
     ),
-    shown(&["client.artifact.hg_timeout"], "artifacts from Mercurial are not built"),
+    shown(&["client.artifact.hg_timeout"], "artifacts from Mercurial are not supported"),
     shown(
         &["client.server_join.retry_max", "server.retry_max", "server.server_join.retry_max"],
         "an agent never gives up looking for its servers",
     ),
-    dropped(&["client.bridge_network_subnet_ipv6"], "IPv6 bridges are not built"),
+    dropped(&["client.bridge_network_subnet_ipv6"], "IPv6 bridges are not supported"),
     dropped(
         &["client.client_max_port", "client.client_min_port"],
         "these ports are for plugins on Windows, and the drivers are part of the agent",
@@ -49,7 +49,7 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
         &["client.gc_volumes_on_node_gc"],
         "dynamic host volumes are part of their node's record, and leave and return with it",
     ),
-    dropped(&["client.users"], "dynamic users are not built"),
+    dropped(&["client.users"], "dynamic users are not supported"),
     dropped(
         &["consul.allow_unauthenticated", "vault.allow_unauthenticated"],
         "whoever submits a job shows no token of Consul or Vault, as in Nomad since 1.10",
@@ -62,7 +62,7 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
         &["consul.grpc_address", "consul.grpc_ca_file", "consul.share_ssl"],
         "the mesh reaches Consul through the agent, over HTTP",
     ),
-    dropped(&["consul.namespace"], "Consul's paid features are not built"),
+    dropped(&["consul.namespace"], "Consul's paid features are not supported"),
     dropped(&["consul.server_serf_check_name"], "servers do not gossip, so there is no such check"),
     dropped(
         &["consul.service_identity.env", "consul.service_identity.file"],
@@ -146,7 +146,7 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
             "telemetry.circonus_check_tags",
             "telemetry.circonus_submission_interval",
         ],
-        "Circonus is not built",
+        "Circonus is not supported",
     ),
     dropped(
         &["telemetry.disable_allocation_hook_metrics", "telemetry.disable_rpc_rate_metrics_labels"],

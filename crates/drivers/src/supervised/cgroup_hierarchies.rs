@@ -13,7 +13,7 @@ const CONTROLLERS: &[&str] = &["memory", "cpu", "cpuset"];
 /// v1 `cpuset` files that must be set before a new cgroup accepts processes.
 const CPUSET_FILES: &[&str] = &["cpuset.mems", "cpuset.cpus"];
 
-const NOT_MOUNTED: &str = "no cgroups are mounted, so tasks have no limits on memory and processor time; on Alpine, run \
+const NOT_MOUNTED: &str = "no cgroups are mounted, so tasks have no limits on memory and CPU time; on Alpine, run \
                            `rc-update add cgroups` and `rc-service cgroups start`, and restart the agent";
 const NO_MEMORY_CONTROLLER: &str = "the kernel offers no memory controller for cgroups, so tasks have no limit on their \
                                     memory; add `cgroup_enable=memory` to its command line, which on Raspberry Pi OS is \

@@ -106,7 +106,7 @@ kinds! {
         "Its disk is full or fails.",
         "Free space, or repair the disk.";
     Lagging = "lagging" of [Server] Critical Evident AfterGoodMinute,
-        "The server does not gain on the leader, or large packets between them are lost.",
+        "The server's replication lag persists, or large packets to or from the leader are lost.",
         "Check its disk, and the MTU and speed of its link to the leader.";
     NetworkBroken = "network broken" of [Node] Critical Evident AfterGoodMinute,
         "The tasks' networks lack something that the agent cannot or may not repair.",

@@ -185,7 +185,7 @@ impl<'a> GroupBalance<'a> {
     /// What a move mends, or else the first preference that it betters if it worsens none.
     fn reason<'s>(&'s self, from: &'s Site<'_>, to: &Site<'_>) -> Option<(&'static str, &'s str)> {
         if let Some(rule) = self.broken(from) {
-            return Some(("mends", rule));
+            return Some(("fixes", rule));
         }
         let gains = || {
             let spreads = self.spreads.iter().enumerate();
@@ -194,6 +194,6 @@ impl<'a> GroupBalance<'a> {
             spreads.chain([(to.affinity - from.affinity, "the affinities")])
         };
         let (_, rule) = gains().find(|(gain, _)| *gain > LEAST_GAIN)?;
-        gains().all(|(gain, _)| gain > -LEAST_GAIN).then_some(("betters", rule))
+        gains().all(|(gain, _)| gain > -LEAST_GAIN).then_some(("improves", rule))
     }
 }

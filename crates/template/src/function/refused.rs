@@ -45,7 +45,7 @@ refused! {
     "importedServices": PARTITIONS,
     "partitions": PARTITIONS,
     "peerings": PARTITIONS,
-    "plugin": "Drover starts no program for a template, since it would have the agent's rights",
+    "plugin": "Drover starts no program for a template, since it would have the agent's privileges",
     "spew_sdump": "not supported; spew_sprintf \"%#v\" shows a value",
     "sprig_bcrypt"(1): CHANCE,
     "sprig_encryptAES"(2): CHANCE,

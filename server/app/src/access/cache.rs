@@ -47,7 +47,7 @@ impl Cache {
             tracing::error!(
                 ?names,
                 reason = error.detail,
-                "cannot read a stored policy; its holders have no rights"
+                "cannot read a stored policy; its holders have no permissions"
             );
             Vec::new()
         }));

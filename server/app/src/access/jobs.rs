@@ -67,7 +67,7 @@ impl Caller {
         if self.may_read(&[Source::Jobs(job.namespace.clone())]) {
             allowed
         } else {
-            require(allowed.is_ok(), "the rights to the job's volumes")
+            require(allowed.is_ok(), "the permissions for the job's volumes")
         }
     }
 }

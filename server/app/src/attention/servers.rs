@@ -55,7 +55,7 @@ impl App {
                 }
                 (_, behind) => {
                     let behind = behind.map(|behind| {
-                        format!("Server {name} does not gain on the leader: {}.", behind.obstacle)
+                        format!("Server {name} is not catching up with the leader: {}.", behind.obstacle)
                     });
                     let path =
                         self.leader_beyond_large_probes(id).map(|leader| wrong_mtu(&name, &leader.name));

@@ -49,7 +49,7 @@ impl Mesh<'_> {
         }
         usable()
             .await
-            .ok_or_else(|| ApiError::Internal("this server lacks the key of the mesh's authority".to_owned()))
+            .ok_or_else(|| ApiError::Internal("this server lacks the key of the mesh's CA".to_owned()))
     }
 
     /// Makes a new root, and returns its id. With `distrusts` the former ones end at once.

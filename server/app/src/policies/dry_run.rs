@@ -32,7 +32,7 @@ impl Policies<'_> {
         let require_rights = |shown: &Shown| {
             require(
                 policy.program.as_ref().is_ok_and(|program| caller.may_read(&shown.sources_of(program))),
-                "the rights to read all that the policy looks at",
+                "the permissions to read all that the policy looks at",
             )
         };
         for submission in submissions {

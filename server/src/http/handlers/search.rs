@@ -70,7 +70,7 @@ pub(crate) fn contexts(request: &Request, asked: &str) -> Result<Vec<(&'static s
         chosen.retain(|(context, _)| {
             may_search(&request.caller.rights, context, namespace_or_default(request.namespace()))
         });
-        require(asked == "all" || !chosen.is_empty(), format_args!("the right to read {asked}"))?;
+        require(asked == "all" || !chosen.is_empty(), format_args!("the permission to read {asked}"))?;
         return Ok(chosen);
     }
     let names = CONTEXTS.map(|(context, _)| context).join(" ");

@@ -49,7 +49,7 @@ flags! {
 pub(super) fn command() -> Command {
     Command::new("rebalance", "Move allocations to where their jobs' rules would put them today", run)
         .note(
-            "The command lists the moves that mend a constraint or better a spread or an affinity, asks, and \
+            "The command lists the moves that fix a constraint or improve a spread or an affinity, asks, and \
              makes them at the pace of each group's migrate block. Without -job and a namespace, it covers all \
              namespaces.",
         )

@@ -31,8 +31,10 @@ async fn run(args: &AutopilotHealth, console: Console) -> Result<u8, Failure> {
     } else {
         console.line(view::operator::health(&health));
         for server in health.servers.iter().filter(|server| !server.warning.is_empty()) {
-            console
-                .error(format!("Warning: {} does not gain on the leader: {}.", server.name, server.warning));
+            console.error(format!(
+                "Warning: {} is not catching up with the leader: {}.",
+                server.name, server.warning
+            ));
         }
     }
     Ok(0)
