@@ -16,6 +16,8 @@ use model::job::warnings::warnings_text;
 use serde_json::{Value, json};
 
 const ERROR_PREFIX: &str = "Error validating job";
+const WITHOUT_CLUSTER: &str = "No Drover agent answered, so the job was not checked against a cluster's \
+    settings, nodes and variables.";
 
 flags! {
     #[derive(Debug)]
@@ -49,10 +51,9 @@ async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
         Err(error) => return Err(Failure::because(ERROR_PREFIX, &error)),
     };
     let paint = console.paint();
-    if !answer.driver_config_validated && answer.mistakes.is_empty() {
-        let text =
-            "Driver configuration not validated since connection to Drover agent couldn't be established.";
-        console.line(format!("{}\n", paint.sentence(Color::Yellow, text)));
+    // Every server sets this field.
+    if !answer.driver_config_validated {
+        console.line(format!("{}\n", paint.sentence(Color::Yellow, WITHOUT_CLUSTER)));
     }
     if !answer.error.is_empty() {
         return Err(Failure::new(format!(
