@@ -68,6 +68,14 @@ pub(super) fn job_warnings(warnings: &str) -> Option<String> {
     (!warnings.is_empty()).then(|| format!("Job Warnings:\n{}\n", crate::output::listed(warnings)))
 }
 
+/// Prints [`job_warnings`] as a yellow paragraph.
+pub(super) fn print_job_warnings(console: Console, warnings: &str) {
+    if let Some(text) = job_warnings(warnings) {
+        let paragraph = text.strip_suffix('\n').unwrap_or(&text);
+        console.line(format!("{}\n", console.paint().sentence(crate::output::Color::Yellow, paragraph)));
+    }
+}
+
 /// What the agent that is asked says about itself.
 pub(super) async fn agent_self(client: &ApiClient) -> Result<Whole<AgentSelf>, Failure> {
     let answer = client.get("/v1/agent/self", &[]).await;

@@ -3,7 +3,7 @@
 //! Exit status: 0 for no changes, 1 if allocations would be created or destroyed, 255 for an error.
 
 use crate::args::{Format, General, Source};
-use crate::command::shared::{job_client, job_file, multiregion, now_ns, print_raw, raw};
+use crate::command::shared::{job_client, job_file, multiregion, now_ns, print_job_warnings, print_raw, raw};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
 use crate::flags;
@@ -126,13 +126,7 @@ fn print_plan(
         console.line(format!("{}\n", view::diff::job(diff, args.verbose, paint)));
     }
     console.line(format!("{}\n{}\n", console.heading("Scheduler dry-run:"), dry_run(answer, system, paint)));
-    if !answer.warnings.is_empty() {
-        let text = format!(
-            "Job Warnings:\n{}",
-            crate::output::listed(&warnings.located(&answer.warnings, &answer.mistakes))
-        );
-        console.line(format!("{}\n", paint.sentence(Color::Yellow, &text)));
-    }
+    print_job_warnings(console, &warnings.located(&answer.warnings, &answer.mistakes));
 }
 
 fn print_index(console: Console, args: &JobPlan, index: u64) {

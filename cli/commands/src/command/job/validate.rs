@@ -3,7 +3,7 @@
 //! If no agent responds, the command applies the rules that need no cluster locally.
 
 use crate::args::{General, Source};
-use crate::command::shared::{decode, job_client, job_file};
+use crate::command::shared::{decode, job_client, job_file, print_job_warnings};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
 use crate::flags;
@@ -61,13 +61,7 @@ async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
             crate::output::listed(&answer.error)
         )));
     }
-    if !answer.warnings.is_empty() {
-        let text = format!(
-            "Job Warnings:\n{}",
-            crate::output::listed(&warnings.located(&answer.warnings, &answer.mistakes))
-        );
-        console.line(format!("{}\n", paint.sentence(Color::Yellow, &text)));
-    }
+    print_job_warnings(console, &warnings.located(&answer.warnings, &answer.mistakes));
     warnings.check(args.strict, !answer.warnings.is_empty())?;
     console.line(paint.sentence(Color::Green, "Job validation successful"));
     if answer.mistakes.iter().any(|mistake| mistake.is_fatal) {
