@@ -37,7 +37,7 @@ mod var;
 mod volume;
 
 use crate::args::{Invocation, PROGRAM};
-use crate::console::Console;
+use crate::console::{Console, Failure};
 use crate::definition::Command;
 use crate::hints::{self, About};
 
@@ -114,8 +114,7 @@ pub(crate) async fn run(invocation: &Invocation<'_>) -> u8 {
         }
         Ok(status) => status,
         Err(failure) => {
-            console.error(&failure.message);
-            hints::to(&failure.message, About::Command).iter().for_each(|hint| console.error(hint));
+            print_failure(console, &failure);
             if let Some(hint) =
                 general.and_then(|general| shared::connection_advice::after(&failure, &general))
             {
@@ -124,4 +123,10 @@ pub(crate) async fn run(invocation: &Invocation<'_>) -> u8 {
             invocation.command.error_status.unwrap_or(failure.exit)
         }
     }
+}
+
+/// Prints the message, and the hints that fit it.
+fn print_failure(console: Console, failure: &Failure) {
+    console.error(&failure.message);
+    hints::to(&failure.message, About::Command).iter().for_each(|hint| console.error(hint));
 }

@@ -1,11 +1,12 @@
 //! `job stop`: stop running jobs.
 
 use crate::args::General;
+use crate::command::print_failure;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::{ApiClient, path_segment};
-use crate::{find, hints, monitor};
+use crate::{find, monitor};
 use api::jobs::DeregisterResponse;
 
 flags! {
@@ -54,10 +55,7 @@ async fn run(args: &JobStop, console: Console) -> Result<u8, Failure> {
         let status = match one(&client, console, args, prefix).await {
             Ok(status) => status,
             Err(failure) => {
-                console.error(&failure.message);
-                hints::to(&failure.message, hints::About::Command)
-                    .iter()
-                    .for_each(|hint| console.error(hint));
+                print_failure(console, &failure);
                 failure.exit
             }
         };
