@@ -123,3 +123,18 @@ fn a_validation_without_an_agent_says_what_it_left_out() {
         assert_eq!(printed.contains("arsg"), option == "arsg", "{printed}");
     }
 }
+
+#[test]
+fn merges_at_the_same_time_keep_every_key() {
+    const WRITERS: usize = 12;
+    let agent = Agent::with_node(&["-dev"], "");
+    let merge = |item: &str| agent.run(&["var", "put", "-merge", "-out=none", "shop", item]).ok();
+    assert!(merge("first=1").starts_with("Created variable"));
+    std::thread::scope(|scope| {
+        for writer in 0..WRITERS {
+            scope.spawn(move || assert!(merge(&format!("key{writer}=1")).starts_with("Updated variable")));
+        }
+    });
+    agent.run(&["var", "put", "-merge", "-check-index=1", "shop", "late=1"]).failed(1);
+    assert_eq!(agent.get("/v1/var/shop")["Items"].as_object().unwrap().len(), WRITERS + 1);
+}

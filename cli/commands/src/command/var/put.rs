@@ -10,7 +10,12 @@ use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::{ApiClient, HttpError};
 use api::variables::VariableDecrypted;
+use serde_json::Value;
 use std::io::IsTerminal;
+
+const ERROR_PREFIX: &str = "Error creating variable";
+/// Each conflict means that another writer has succeeded, so this many can merge at once.
+const MERGE_ATTEMPTS: usize = 32;
 
 flags! {
     #[derive(Debug)]
@@ -61,9 +66,6 @@ async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
         variable.namespace.clone_from(flagged);
         variable.modify_index = 0;
     }
-    if args.merge {
-        merge(&client, &mut variable, &args.arguments).await?;
-    }
     let say = |text: String| {
         if args.verbose {
             console.error(text);
@@ -71,26 +73,24 @@ async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
     };
     let path = variable.path.clone();
     say(format!("Writing to path {path:?}"));
-    let index = check.unwrap_or(variable.modify_index);
-    let cas = index.to_string();
-    let query: &[(&str, &str)] = if args.force && !args.merge { &[] } else { &[("cas", &cas)] };
-    let (written, _) =
-        client.put::<_, serde_json::Value>(&path_of(&path), query, &variable).await.map_err(|error| {
-            let mut failure = conflict_or("Error creating variable", index, &error);
-            if args.merge && check.is_none() && error.body_with_status(409).is_some() {
-                failure.message =
-                    "The variable is locked, or has changed meanwhile. Run the command again.".to_owned();
-            } else if !args.merge {
-                failure.message.extend(loss(&error, &variable));
-            }
+    let written = if args.merge {
+        write_merged(&client, &mut variable, &args.arguments, check).await?
+    } else {
+        let index = check.unwrap_or(variable.modify_index);
+        write(&client, &variable, (!args.force).then_some(index)).await.map_err(|error| {
+            let mut failure = conflict_or(ERROR_PREFIX, index, &error);
+            failure.message.extend(loss(&error, &variable));
             failure
-        })?;
+        })?
+    };
     let warnings = spec::warnings(&variable);
     if !warnings.is_empty() {
         console.error(warnings);
     }
-    let written: VariableDecrypted = decode("Error creating variable", &written)?;
-    let done = format!("Created variable {path:?} with modify index {}", written.modify_index);
+    let written: VariableDecrypted = decode(ERROR_PREFIX, &written)?;
+    // Without -merge, scripts get Nomad's word for every write.
+    let verb = if args.merge && variable.modify_index > 0 { "Updated" } else { "Created" };
+    let done = format!("{verb} variable {path:?} with modify index {}", written.modify_index);
     if form == out::Form::None {
         console.line(done);
     } else {
@@ -98,6 +98,39 @@ async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
         out::print(console, &form, &written)?;
     }
     Ok(0)
+}
+
+/// With an `index`, the write succeeds only if the stored variable has that modify index.
+async fn write(
+    client: &ApiClient,
+    variable: &VariableDecrypted,
+    index: Option<u64>,
+) -> Result<Value, HttpError> {
+    let index = index.map(|index| index.to_string());
+    let condition = index.as_deref().map(|index| ("cas", index));
+    let (written, _) = client.put(&path_of(&variable.path), condition.as_slice(), variable).await?;
+    Ok(written)
+}
+
+/// Merges again after a conflict, unless the user has asked for one index. `variable` becomes what was sent last.
+async fn write_merged(
+    client: &ApiClient,
+    variable: &mut VariableDecrypted,
+    arguments: &[String],
+    check_index: Option<u64>,
+) -> Result<Value, Failure> {
+    let given = variable.items.clone();
+    for _ in 0..MERGE_ATTEMPTS {
+        variable.items.clone_from(&given);
+        merge(client, variable, arguments).await?;
+        let index = check_index.unwrap_or(variable.modify_index);
+        match write(client, variable, Some(index)).await {
+            Ok(written) => return Ok(written),
+            Err(error) if check_index.is_none() && error.body_with_status(409).is_some() => {}
+            Err(error) => return Err(conflict_or(ERROR_PREFIX, index, &error)),
+        }
+    }
+    Err(Failure::new("The variable is locked, or keeps changing. Run the command again."))
 }
 
 /// Adds the stored keys that the arguments do not name, and makes the write depend on the version that has them.
@@ -120,7 +153,8 @@ async fn merge(
         items.remove(key);
     }
     items.extend(variable.items.take().unwrap_or_default());
-    (variable.items, variable.modify_index) = (Some(items), stored.modify_index);
+    variable.items = Some(items);
+    variable.modify_index = stored.modify_index;
     Ok(())
 }
 
