@@ -28,6 +28,7 @@ DOCKER = """plugin "docker" {
 GROUP = 'network {\nport "db" {}\n}\nupdate { min_healthy_time = "5s" }'
 # The second node comes later, and stands for a machine without the data.
 GROUP += '\naffinity {\nattribute = "${node.unique.name}"\nvalue = "two"\nweight = 100\n}'
+GROUP += '\nrestart {\nattempts = 0\nmode = "fail"\n}'
 TASK = f'user = "{NOBODY}"\nkill_signal = "SIGINT"\nkill_timeout = "30s"'
 
 
@@ -35,7 +36,8 @@ def job(prefix: Path, data: Path) -> str:
     """The image is a busybox, and gets PostgreSQL and its libraries through read-only mounts."""
     borrowed = [path for path in (prefix, "/lib", "/lib64", "/usr/lib", "/etc/passwd") if os.path.exists(path)]
     volumes = "".join(f'"{path}:{path}:ro", ' for path in borrowed)
-    script = f"[ -e /data/PG_VERSION ] || {prefix}/bin/initdb -U postgres /data; "
+    script = "rm /data/fail-once && exit 3; "
+    script += f"[ -e /data/PG_VERSION ] || {prefix}/bin/initdb -U postgres /data; "
     script += f"exec {prefix}/bin/postgres -D /data -k '' -h 127.0.0.1 -p $NOMAD_PORT_db"
     config = f'image = "{IMAGE}"\nnetwork_mode = "host"\ncommand = "sh"\nargs = ["-c", "{script}"]\n'
     config += f'volumes = [{volumes}"{data}:/data"]'
@@ -87,6 +89,10 @@ class Client(threading.Thread):
         assert not lost and self.most_servers == 1, f"{self.most_servers} servers have run at once"
 
 
+def is_bound(version: dict) -> bool:
+    return "node.unique.name" in str(version["TaskGroups"][0]["Constraints"])
+
+
 def main() -> None:
     isolate("a database's move from Nomad", "busybox", "dockerd")
     prefix = Path(sys.argv[2]).resolve()
@@ -106,10 +112,19 @@ def main() -> None:
         client.start()
         client.check("on Nomad")
         site.imports(nomad, drover)
-        for direction in ("-move", "-back", "-move"):
+        (data / "fail-once").touch()
+        told = site.imports(nomad, drover, "-timeout=2m", "-move", "db", status=1)
+        assert "It runs on Nomad as before" in told, told
+        assert is_bound(drover.call("/v1/job/db")), "a failed allocation was free to leave its data"
+        client.check("after a move that failed")
+        site.imports(nomad, drover)
+        for direction, target in (("-move", drover), ("-back", nomad), ("-move", drover)):
             site.imports(nomad, drover, "-timeout=2m", direction, "db")
             client.check(f"after {direction}")
             assert [alloc["NodeName"] for alloc in nomad.running() + drover.running()] == ["one"]
+            last, first = target.call("/v1/job/db/versions")["Versions"][:2]
+            assert is_bound(first) and first["Stable"], "the allocation was updated before it was healthy"
+            assert not is_bound(last)
         client.done.set()
         client.join()
         drover.call("/v1/job/db", method="DELETE")

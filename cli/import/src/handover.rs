@@ -124,7 +124,7 @@ impl Handover<'_> {
             Err(error) => return Err(self.not_registered(error, &wanted.job, before.as_ref()).await),
         };
         self.name_lost_keys(wanted).await;
-        let mut result = self.healthy(self.to, &registered, Some(self.interrupt)).await;
+        let mut result = self.settle_in(self.to, wanted, &homes, &registered, Some(self.interrupt)).await;
         let overlapping = self.running.filter(|_| before.is_none());
         if let (Ok(()), Some(old)) = (&result, overlapping) {
             result = self.check_unchanged(old).await;
@@ -240,15 +240,23 @@ impl Handover<'_> {
         let from = self.from.name;
         self.say(&format!("starting it on {from} again"));
         let start = async {
-            self.register_in(self.from, before, &self.homes_in(self.from, before).await?, None).await
+            let homes = self.homes_in(self.from, before).await?;
+            self.register_in(self.from, before, &homes, None).await.map(|registered| (homes, registered))
         };
-        let restored = match start.await {
-            Ok(registered) => self.healthy(self.from, &registered, None).await,
+        let (homes, registered) = match start.await {
+            Ok(started) => started,
             Err(error) => return format!("It could not be started on {from} again ({error})"),
         };
-        match restored {
+        let bound = if homes.is_empty() {
+            ""
+        } else {
+            ", and may still have constraints for the machines with its data"
+        };
+        match self.settle_in(self.from, before, &homes, &registered, None).await {
             Ok(()) => format!("It runs on {from} as before"),
-            Err(error) => format!("It was started on {from} again, but is not healthy there ({error})"),
+            Err(error) => {
+                format!("It was started on {from} again, but is not healthy there ({error}){bound}")
+            }
         }
     }
 

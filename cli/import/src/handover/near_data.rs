@@ -1,12 +1,11 @@
 //! The steps of a move that start a service on the machines that have its data.
 //!
 //! Neither cluster takes a node with a registration. So a first version has constraints, and the real one updates its
-//! allocations in place.
+//! allocations in place once they are healthy.
 
-use api::job::Job;
 use api::jobs::RegisterResponse;
-use model::DesiredStatus;
 use serde_json::Value;
+use tokio_util::sync::CancellationToken;
 
 use super::Handover;
 use crate::Error;
@@ -44,31 +43,46 @@ impl Handover<'_> {
         Ok(homes)
     }
 
-    /// Like [`Submission::register`], but the allocations are placed in their homes.
+    /// Like [`Submission::register`], but the allocations are bound to their homes until [`Self::settle_in`].
     pub(super) async fn register_in(
         &self,
         cluster: &Cluster,
         wanted: &Submission,
         homes: &[Home],
-        mut index: Option<u64>,
+        index: Option<u64>,
     ) -> Result<RegisterResponse, Error> {
-        if !homes.is_empty() {
-            let mut bound = wanted.job.json().clone();
-            for home in homes {
-                self.say(&format!(
-                    "placing group {:?} on {}, with its {}",
-                    home.group,
-                    home.names(),
-                    home.data
-                ));
-                home.bind(&mut bound);
-            }
-            let bound = Submission { job: decode(&bound)?, source: Value::Null };
-            let first = bound.register(cluster, self.name, index, self.rules.policy_override).await?;
-            index = Some(first.job_modify_index);
-            self.until_placed(cluster, &wanted.job, homes).await?;
+        if homes.is_empty() {
+            return wanted.register(cluster, self.name, index, self.rules.policy_override).await;
         }
-        wanted.register(cluster, self.name, index, self.rules.policy_override).await
+        let mut bound = wanted.job.json().clone();
+        for home in homes {
+            self.say(&format!("placing group {:?} on {}, with its {}", home.group, home.names(), home.data));
+            home.bind(&mut bound);
+        }
+        let bound = Submission { job: decode(&bound)?, source: Value::Null };
+        bound.register(cluster, self.name, index, self.rules.policy_override).await
+    }
+
+    /// Waits until the version of [`Self::register_in`] is healthy, and only then removes its constraints.
+    ///
+    /// Without them, an allocation that fails to start could be replaced on a machine without the data. And Nomad's
+    /// node does not find an allocation healthy if it is updated between its task's start and the report of that start.
+    pub(super) async fn settle_in(
+        &self,
+        cluster: &Cluster,
+        wanted: &Submission,
+        homes: &[Home],
+        registered: &RegisterResponse,
+        interrupt: Option<&CancellationToken>,
+    ) -> Result<(), Error> {
+        self.healthy(cluster, registered, interrupt).await?;
+        if homes.is_empty() {
+            return Ok(());
+        }
+        self.say("it runs with its data; removing the constraints that placed it there");
+        let index = Some(registered.job_modify_index);
+        let unbound = wanted.register(cluster, self.name, index, self.rules.policy_override).await?;
+        self.healthy(cluster, &unbound, interrupt).await
     }
 
     async fn fits(
@@ -110,24 +124,5 @@ impl Handover<'_> {
             &loss,
             "run an agent with enough capacity there, or give -force if other machines have that data too",
         )
-    }
-
-    async fn until_placed(&self, cluster: &Cluster, job: &Job, homes: &[Home]) -> Result<(), Error> {
-        let version = cluster.get::<Job>(&self.name.job_path(""), &self.name.query()).await?.version;
-        let look = async || {
-            let mut allocs = allocations(cluster, self.name, job).await?;
-            allocs.retain(|alloc| {
-                alloc.desired_status == DesiredStatus::Run && Some(alloc.job_version) == version
-            });
-            let is_short = |home: &&Home| {
-                allocs.iter().filter(|alloc| alloc.task_group == home.group).count() < home.count
-            };
-            Ok(homes
-                .iter()
-                .find(is_short)
-                .map(|home| format!("group {:?} is not placed on {}", home.group, home.names())))
-        };
-        // A move that is being undone may have been interrupted already.
-        self.until((cluster.name == self.to.name).then_some(self.interrupt), look).await
     }
 }
