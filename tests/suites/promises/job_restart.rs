@@ -30,3 +30,12 @@ async fn the_next_instance_restarts_only_when_the_last_passes_its_check() {
         await_lines(&site, "steps", &["start", "ready", "start", "ready"]).await;
     }
 }
+
+#[tokio::test]
+async fn a_restart_says_when_it_cannot_read_the_checks() {
+    let mut site = Site::start(1).await;
+    site.deploy(&service("web").count(2)).await;
+    site.cluster.kill(1).unwrap();
+    site.prints("job restart -yes -on-error=fail web", 1, "Cannot read the checks of allocation").await;
+    site.cluster.spawn(1).unwrap();
+}

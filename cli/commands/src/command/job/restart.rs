@@ -171,7 +171,7 @@ impl Restart<'_> {
     }
 
     async fn one(&self, alloc: &Allocation, is_last_batch: bool) -> Result<(), Failure> {
-        let passed = if is_last_batch { 0 } else { checks::passing(self.client, &alloc.id).await };
+        let passed = if is_last_batch { 0 } else { self.passing_checks(alloc).await };
         let id = self.restart_or_replace(alloc).await?;
         if passed == 0 {
             return Ok(());
@@ -181,6 +181,17 @@ impl Restart<'_> {
             &format!("Waiting for the checks of allocation {:?}", output::id(&id, self.args.verbose)),
         );
         checks::until_passing(self.client, &id, passed, self.args.verbose).await
+    }
+
+    /// Checks that cannot be read hold nothing up, because `-reschedule` has to work without the node.
+    async fn passing_checks(&self, alloc: &Allocation) -> usize {
+        checks::passing(self.client, &alloc.id).await.unwrap_or_else(|error| {
+            let id = output::id(&alloc.id, self.args.verbose);
+            self.console.error(format!(
+                "Cannot read the checks of allocation {id:?}, so the next batch will not wait for them: {error}"
+            ));
+            0
+        })
     }
 
     /// Returns the id of the allocation that runs afterwards.

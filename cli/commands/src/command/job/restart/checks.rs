@@ -8,7 +8,7 @@ use api::client::CheckStatus;
 use super::PAUSE;
 use crate::command::shared::alloc_target::fetch_alloc;
 use crate::console::Failure;
-use crate::http::{ApiClient, path_segment};
+use crate::http::{ApiClient, HttpError, path_segment};
 use crate::output;
 
 /// The default of `healthy_deadline`.
@@ -16,17 +16,18 @@ const WAIT_MAX: Duration = Duration::from_mins(5);
 /// Time for the proxies to hear that the instance is back.
 const SETTLE: Duration = Duration::from_secs(1);
 
-/// How many checks that count in a deployment have passed at this time or later. 0 if that cannot be read.
-async fn passing_since(client: &ApiClient, id: &str, since_seconds: i64) -> usize {
+/// How many checks that count in a deployment have passed at this time or later.
+async fn passing_since(client: &ApiClient, id: &str, since_seconds: i64) -> Result<usize, HttpError> {
     let path = format!("/v1/client/allocation/{}/checks", path_segment(id));
-    let response = client.patient(false).get_typed::<Option<BTreeMap<String, CheckStatus>>>(&path, &[]).await;
-    let checks = response.ok().and_then(|(checks, _)| checks).unwrap_or_default();
+    let (checks, _) =
+        client.patient(false).get_typed::<Option<BTreeMap<String, CheckStatus>>>(&path, &[]).await?;
+    let checks = checks.unwrap_or_default();
     let counted =
         checks.values().filter(|check| check.mode == "healthiness" && check.timestamp >= since_seconds);
-    counted.filter(|check| check.status == "success").count()
+    Ok(counted.filter(|check| check.status == "success").count())
 }
 
-pub(super) async fn passing(client: &ApiClient, id: &str) -> usize {
+pub(super) async fn passing(client: &ApiClient, id: &str) -> Result<usize, HttpError> {
     passing_since(client, id, 0).await
 }
 
@@ -47,7 +48,9 @@ pub(super) async fn until_passing(
         }
         let starts = alloc.task_states.iter().flatten().filter_map(|(_, task)| task.started_at.as_deref());
         let started_ns = starts.filter_map(api::time::parse_rfc3339).max().unwrap_or(0);
-        if passing_since(client, id, started_ns / 1_000_000_000).await >= wanted {
+        // A node does not know a replacement at once, so a failed read is repeated.
+        if passing_since(client, id, started_ns / 1_000_000_000).await.is_ok_and(|passing| passing >= wanted)
+        {
             tokio::time::sleep(SETTLE).await;
             return Ok(());
         }
