@@ -43,6 +43,9 @@ tls {
 consul {
   address = "127.0.0.1:8500"
   token   = "$CONSUL_HTTP_TOKEN"
+  auto_advertise   = false
+  server_auto_join = false
+  client_auto_join = false
   service_identity { aud = ["consul.io"] ttl = "1h" }
   task_identity { aud = ["consul.io"] ttl = "1h" }
 }
