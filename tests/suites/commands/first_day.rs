@@ -241,3 +241,14 @@ fn habits_from_other_tools_get_the_right_word() {
     let mut parsed = ureq::put(format!("{}/v1/jobs/parse", agent.address)).send(body.to_string()).unwrap();
     assert!(parsed.body_mut().read_to_string().unwrap().contains("\"Priority\":7"));
 }
+
+#[test]
+fn a_validation_without_an_agent_says_what_it_left_out() {
+    let agent = Agent::with_node(&["-dev"], "");
+    let offline = "job validate -address=http://127.0.0.1:1 web.hcl";
+    agent.file("web.hcl", &web("true", "", ""));
+    assert!(typed(&agent, offline, "").contains("not checked against a cluster"));
+    says(run(&agent, offline), 0, "Driver configuration not validated");
+    agent.file("web.hcl", &web("true", "", "").replace("args", "arsg"));
+    assert!(says(run(&agent, offline), 0, "not checked against a cluster").contains("arsg"));
+}

@@ -1,6 +1,6 @@
 //! What users type by mistake or from habit: a node's name for its ID, and a job for an allocation.
 
-use crate::commands::agent::{Agent, Done, drover, eventually, job};
+use crate::commands::agent::{Agent, eventually, job};
 
 #[test]
 fn a_node_is_found_by_its_name() {
@@ -109,19 +109,6 @@ fn a_full_disk_a_closed_pipe_and_a_foreign_environment_do_no_harm() {
     let output =
         std::process::Command::new("sh").args(["-c", script]).arg(program).current_dir(&dir).output();
     assert_eq!(String::from_utf8(output.unwrap().stdout).unwrap(), "0\n1\n1\n1 new*\n");
-}
-
-#[test]
-fn a_validation_without_an_agent_says_what_it_left_out() {
-    let dir = tempfile::tempdir().unwrap();
-    let file = dir.path().join("web.json");
-    for option in ["args", "arsg"] {
-        std::fs::write(&file, job("web", "batch", "true", "").replace("args", option)).unwrap();
-        let words = ["job", "validate", "-address=http://127.0.0.1:1", "-json"];
-        let printed = Done(drover(dir.path()).args(words).arg(&file).output().unwrap()).ok();
-        assert!(printed.contains("not checked against a cluster"), "{printed}");
-        assert_eq!(printed.contains("arsg"), option == "arsg", "{printed}");
-    }
 }
 
 #[test]

@@ -15,7 +15,7 @@ use crate::contract::PATIENT;
 
 const OPEN: &str = include_str!("open.txt");
 /// Maximum length of `open.txt`. Lower it whenever the list shrinks.
-const OPEN_MAX: usize = 26;
+const OPEN_MAX: usize = 25;
 
 /// Makes a test of each group of cases, and `CASES` of them all.
 macro_rules! groups {

@@ -18,6 +18,9 @@ use serde_json::{Value, json};
 const ERROR_PREFIX: &str = "Error validating job";
 const WITHOUT_CLUSTER: &str = "No Drover agent answered, so the job was not checked against a cluster's \
     settings, nodes and variables.";
+/// Scripts look for this sentence to learn that no agent has responded.
+const WITHOUT_CLUSTER_AS_IN_NOMAD: &str =
+    "Driver configuration not validated since connection to Drover agent couldn't be established.";
 
 flags! {
     #[derive(Debug)]
@@ -53,7 +56,9 @@ async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
     let paint = console.paint();
     // Every server sets this field.
     if !answer.driver_config_validated {
-        console.line(format!("{}\n", paint.sentence(Color::Yellow, WITHOUT_CLUSTER)));
+        let is_as_in_nomad = !console.terminal() && answer.mistakes.is_empty();
+        let text = if is_as_in_nomad { WITHOUT_CLUSTER_AS_IN_NOMAD } else { WITHOUT_CLUSTER };
+        console.line(format!("{}\n", paint.sentence(Color::Yellow, text)));
     }
     if !answer.error.is_empty() {
         return Err(Failure::new(format!(
