@@ -92,10 +92,13 @@ impl TaskReview<'_, '_> {
             task.env.iter().map(|(key, text)| (["env", key.as_str()], text.as_str())).chain(image)
         {
             let is_unset = |name: &&str| {
+                // Among other text, a name in lower case is more likely a placeholder of the program's own.
+                let is_placeholder = name.contains(char::is_lowercase)
+                    && text.len() != name.len() + "${}".len()
+                    && steps[0] != "config";
                 name.chars().all(|letter| letter.is_alphanumeric() || letter == '_')
-                    // Among other text, a name in lower case is more likely a placeholder of the program's own.
-&& (!name.contains(char::is_lowercase) || text.len() == name.len() + "${}".len() || steps[0] == "config")
-&& !OF_NODE.iter().any(|start| name.starts_with(start))
+                    && !is_placeholder
+                    && !OF_NODE.iter().any(|start| name.starts_with(start))
                     && (steps == ["env", name] || !task.env.contains_key(*name))
             };
             if let Some(name) = named(text).find(is_unset) {
