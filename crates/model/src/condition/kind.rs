@@ -131,7 +131,7 @@ kinds! {
         "A node's clock differs by 5 seconds or more from its server's, or a server's from the median of all.",
         "Synchronize the clock.";
     LogsStuck = "logs not shipped" of [Node] Critical Evident AfterGoodMinute,
-        "A log sink has accepted nothing for a minute.",
+        "A log sink has failed for a minute, or lines were lost in the last ten.",
         "Bring the sink back before the log files rotate.";
     CannotStart = "cannot start" of [Job] Critical Lasting AfterGoodMinute,
         "A template lacks data. The task waits for it, or would at its next start.",
