@@ -41,7 +41,9 @@ pub(crate) async fn run(sink: &Sink) {
     };
     sleep(FIRST_PAUSE).await;
     loop {
-        let pause = delivery.step().await.err().map(|error| delivery.fail(&error));
+        let outcome = delivery.step().await;
+        let began = sink.health.end_attempt();
+        let pause = outcome.err().map(|error| delivery.fail(&error, began));
         let failing = delivery.failing.as_ref().map(|(since, error)| (*since, error.as_str()));
         sink.health.set_failure(failing.into_iter().chain(delivery.refusals.longest()).min());
         in_place(|| sink.store());
@@ -70,6 +72,7 @@ impl Delivery<'_> {
         }
         batch.iter().for_each(|part| self.sink.progress.lock().note_read(part));
         batch.retain(|part| !part.lines.is_empty());
+        self.sink.health.begin_attempt();
         self.deliver(batch).await?;
         if self.sender.get_receipt().await? {
             self.confirm();
@@ -134,9 +137,9 @@ impl Delivery<'_> {
     }
 
     /// Returns the pause before the next attempt.
-    fn fail(&mut self, error: &SendError) -> Duration {
+    fn fail(&mut self, error: &SendError, began: Instant) -> Duration {
         self.sink.progress.lock().rewind();
-        let since = self.failing.take().map_or_else(Instant::now, |(since, _)| since);
+        let since = self.failing.take().map_or(began, |(since, _)| since);
         self.failing = Some((since, error.to_string()));
         self.backoff.next_delay().max(error.asked_pause().min(PAUSE_MAX))
     }

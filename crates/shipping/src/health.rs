@@ -6,6 +6,7 @@ use parking_lot::Mutex;
 use runtime::metrics::Counter;
 use tokio::time::Instant;
 
+use crate::sender::ATTEMPT_LIMIT;
 use crate::stream::Stream;
 
 /// How long a loss needs attention. An alert must have the time to fire.
@@ -23,6 +24,8 @@ pub(crate) struct Health {
 #[derive(Default)]
 struct Troubles {
     failure: Option<Failure>,
+    /// The start of the attempt that is under way.
+    attempt: Option<Instant>,
     /// The time of the last loss, and the cause of the first.
     loss: Option<(Instant, String)>,
 }
@@ -43,6 +46,15 @@ impl Health {
             lost_bytes: counter("nomad.client.logs.lost_bytes"),
             troubles: Mutex::default(),
         }
+    }
+
+    pub(crate) fn begin_attempt(&self) {
+        self.troubles.lock().attempt = Some(Instant::now());
+    }
+
+    /// Returns when it began.
+    pub(crate) fn end_attempt(&self) -> Instant {
+        self.troubles.lock().attempt.take().unwrap_or_else(Instant::now)
     }
 
     /// Takes since when the sink has failed, and the error; or `None` if it takes all lines.
@@ -86,6 +98,8 @@ impl Health {
             if failure.is_reported {
                 texts.insert(0, format!("{:.200}", failure.error));
             }
+        } else if troubles.attempt.is_some_and(|began| began.elapsed() >= patience.max(ATTEMPT_LIMIT)) {
+            texts.insert(0, "it hangs, or is very slow".to_owned());
         }
         (!texts.is_empty()).then(|| format!("{}: {}", self.sink, texts.join("; ")))
     }

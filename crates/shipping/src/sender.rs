@@ -46,7 +46,7 @@ pub(crate) enum SendError {
     Connection(#[from] BoxError),
     #[error(transparent)]
     Io(#[from] std::io::Error),
-    #[error("no response in {ATTEMPT_LIMIT:?}")]
+    #[error("it has not responded in time")]
     Timeout(#[from] tokio::time::error::Elapsed),
     #[error("{why}")]
     Status { why: String, pause: Duration },
@@ -54,7 +54,7 @@ pub(crate) enum SendError {
     NotSyslog,
     #[error("it has closed the connection before the agent did, as a load balancer does without a receiver")]
     ClosedEarly,
-    #[error("it was slow to close the connection, as a load balancer is that cannot reach its receiver")]
+    #[error("it has closed the connection late; it is slow, or is a load balancer without a receiver")]
     ClosedLate,
 }
 
@@ -110,14 +110,11 @@ impl Sender {
     }
 
     pub(crate) async fn send(&mut self, request: &[Part]) -> Result<Reply, SendError> {
-        let attempt = async {
-            match self {
-                Sender::Http(http) => http.send(request).await,
-                Sender::Grpc(grpc) => grpc.send(request).await,
-                Sender::Syslog(syslog) => syslog.send(request).await,
-            }
-        };
-        timeout(ATTEMPT_LIMIT, attempt).await?
+        match self {
+            Sender::Http(http) => timeout(ATTEMPT_LIMIT, http.send(request)).await?,
+            Sender::Grpc(grpc) => timeout(ATTEMPT_LIMIT, grpc.send(request)).await?,
+            Sender::Syslog(syslog) => syslog.send(request).await,
+        }
     }
 
     /// Never returns while no line awaits a receipt. It is safe to cancel.

@@ -19,9 +19,15 @@ use crate::sender::{ATTEMPT_LIMIT, Reply, SendError, Target};
 /// none ends between this and the latest response.
 const USUAL: Timing = Timing { hold: Duration::from_millis(4_200), response: Duration::from_millis(600) };
 /// No load balancer buffers this much for a receiver that it has not reached.
-const BEYOND_BUFFERS: usize = 2 << 20;
+const BEYOND_BUFFERS: usize = 512 << 10;
 /// Without this limit, the agent's own kernel would buffer more than that.
-const UNSENT_BYTES_MAX: u32 = 128 << 10;
+const UNSENT_BYTES_MAX: u32 = 64 << 10;
+/// A receiver may be as slow as it likes, if it takes this much within the limit of an attempt.
+const PROGRESS_BYTES: usize = 64 << 10;
+/// A slow receiver may have megabytes left in its buffer when the agent ends the connection.
+const CLOSE_LIMIT: Duration = Duration::from_secs(300);
+/// Ends that wait sooner if the other machine has died.
+const KEEPALIVE: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy)]
 struct Timing {
@@ -54,11 +60,13 @@ impl Syslog {
     pub(crate) async fn send(&mut self, request: &[Part]) -> Result<Reply, SendError> {
         let mut connection = match self.open.take() {
             Some(connection) => connection,
-            None => self.connect().await?,
+            None => timeout(ATTEMPT_LIMIT, self.connect()).await??,
         };
         let messages = message::encode(request, &self.target.settings);
-        connection.io.write_all(&messages).await?;
-        connection.io.flush().await?;
+        for chunk in messages.chunks(PROGRESS_BYTES) {
+            timeout(ATTEMPT_LIMIT, connection.io.write_all(chunk)).await??;
+        }
+        timeout(ATTEMPT_LIMIT, connection.io.flush()).await??;
         connection.written += messages.len();
         self.open = Some(connection);
         Ok(Reply::Written)
@@ -77,7 +85,7 @@ impl Syslog {
         connection.stays_open_until(Instant::now() + Duration::from_millis(1)).await?;
         let asked = Instant::now();
         timeout(ATTEMPT_LIMIT, connection.io.shutdown()).await??;
-        timeout(ATTEMPT_LIMIT, connection.closed()).await??;
+        timeout(CLOSE_LIMIT, connection.closed()).await??;
         let took = asked.elapsed();
         if took <= USUAL.response || connection.written >= BEYOND_BUFFERS {
             return Ok(true);
@@ -88,14 +96,17 @@ impl Syslog {
         }
         // Either the receiver is slow, or a load balancer has given up. That would also give up on the next
         // connection, before the agent ends it.
-        let longer = Duration::from_secs(took.as_secs() + 2);
+        let longer = Duration::from_secs(took.as_secs() + 3);
         self.slow = Some(Timing { hold: connection.timing.hold + longer, response: 2 * took });
         Err(SendError::ClosedLate)
     }
 
     async fn connect(&mut self) -> Result<Connection, SendError> {
         let tcp = self.target.route.dial().await?;
-        socket2::SockRef::from(&tcp).set_tcp_notsent_lowat(UNSENT_BYTES_MAX).unwrap_or_else(|error| {
+        let socket = socket2::SockRef::from(&tcp);
+        socket
+            .set_tcp_keepalive(&socket2::TcpKeepalive::new().with_time(KEEPALIVE).with_interval(KEEPALIVE))?;
+        socket.set_tcp_notsent_lowat(UNSENT_BYTES_MAX).unwrap_or_else(|error| {
             tracing::debug!(%error, "cannot limit the unsent bytes of a log sink's connection");
         });
         let io = self.target.route.secure(tcp, b"").await?;

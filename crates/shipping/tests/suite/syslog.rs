@@ -88,3 +88,25 @@ async fn batches_share_a_connection() {
     }
     assert!(syslog.connections.lock().len() < 6);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_slow_receiver_gets_a_backlog_once() {
+    let case = async |lines, rate| {
+        let syslog = Syslog::start(Mode::ReadsBytesPerSecond(rate)).await;
+        let mut node = Node::stopped(sink("syslog", &syslog.address));
+        node.print(0, &numbered(0..lines));
+        node.restart().await;
+        node.end().await;
+        assert_eq!(syslog.messages().len() as u64, lines);
+    };
+    // The second takes longer for its one batch than an attempt may take without progress.
+    tokio::join!(case(4_000, 150_000), case(7_000, 50_000));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_receiver_that_hangs_needs_attention_while_the_agent_waits_for_it() {
+    let frozen = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let node = Node::start(sink("syslog", &format!("tcp://{}", frozen.local_addr().unwrap()))).await;
+    node.print(0, "one\n");
+    node.until_trouble("it hangs").await;
+}

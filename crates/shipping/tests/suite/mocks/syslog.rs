@@ -12,6 +12,7 @@ use tokio::time::{sleep, timeout};
 pub(crate) enum Mode {
     Receives,
     ClosesSlowly,
+    ReadsBytesPerSecond(u32),
     /// Drops all that it reads, and closes without a reset when the connection has this age in seconds.
     GivesUpAfter(u64),
 }
@@ -68,6 +69,9 @@ impl Syslog {
         let mut buffer = vec![0; 64 << 10];
         while let Ok(length @ 1..) = stream.read(&mut buffer).await {
             self.connections.lock()[number].extend(&buffer[..length]);
+            if let Mode::ReadsBytesPerSecond(rate) = mode {
+                sleep(Duration::from_secs(length as u64) / rate).await;
+            }
         }
         if let Mode::ClosesSlowly = mode {
             sleep(Duration::from_secs(1)).await;
