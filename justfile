@@ -53,5 +53,10 @@ bench *arguments:
     cargo build --release --locked --package drover --package bench --bin bench
     target/release/bench suite --bin "$(.ci/optimized)" {{arguments}}
 
+# The instructions of a registration, a read and an allocation; docs/internals/costs.md says how to record a change.
+instructions:
+    cargo build --release --locked --package drover --package instructions --bin instructions
+    target/release/instructions target/instructions
+
 # Measures all that the page of benchmarks shows, and writes it there.
 figures *arguments: (bench '--nomad "$(command -v nomad)" --pictures docs/internals/pictures --page docs/internals/benchmarks.md' arguments)

@@ -162,3 +162,15 @@ impl<P: Position> Drop for Tables<P> {
         self.close();
     }
 }
+
+impl<P: Position> Loaded<P> {
+    /// Writes one batch on this thread, for measurements that must not depend on the writer's timers.
+    ///
+    /// # Errors
+    /// The tables cannot be read or written.
+    pub fn write(&mut self, state: &Arc<State>, applied: P, dirty: &Rows) -> std::io::Result<()> {
+        let target = Target { state: Arc::clone(state), applied };
+        writer::write_rows(&self.database, &mut self.known, dirty, &target, usize::MAX)
+            .map_err(std::io::Error::other)
+    }
+}

@@ -79,7 +79,10 @@ fn the_quick_build_has_the_libraries_of_a_release() {
 #[test]
 fn the_benchmarks_reuse_the_optimized_build() {
     let release = compiled(&["--package=drover"], "normal,build");
-    let measuring = compiled(&["--package=drover", "--package=bench", "--package=growth"], "normal,build");
+    let measuring = compiled(
+        &["--package=drover", "--package=bench", "--package=growth", "--package=instructions"],
+        "normal,build",
+    );
     let different = added(&release, &measuring);
     assert!(different.is_empty(), "turn these on for the binary too, in cli/Cargo.toml: {different:#?}");
 }
