@@ -240,7 +240,7 @@ impl<'a> Tx<'a> {
         let key = job.key();
         let job = Arc::new(job);
         let version = (key.clone(), job.create_index, job.version);
-        self.dirty.push(RowKey::job(&key, job.create_index));
+        self.dirty.push(RowKey::job(&key));
         self.dirty.push(RowKey::job_version(&version));
         self.state.jobs.put(&key, job.clone());
         self.touch_table(Table::Jobs);
@@ -258,7 +258,7 @@ impl<'a> Tx<'a> {
             return;
         }
         summary.modify_index = self.index;
-        self.dirty.push(RowKey::summary(key, entry.job.create_index));
+        self.dirty.push(RowKey::summary(key));
         self.state.jobs.put_summary(key, Arc::new(summary));
         self.touch_table(Table::JobSummaries);
     }
@@ -267,18 +267,17 @@ impl<'a> Tx<'a> {
     /// summary once for a command.
     fn count_in_job(&mut self, key: &JobKey, old: Option<&Allocation>, alloc: &Allocation) {
         let from = old.map(|old| old.client_status);
-        let incarnation = self.state.jobs.change(key, |record| {
+        let is_first_change = self.state.jobs.change(key, |record| {
             record.tally.count_alloc(old, Some(alloc));
             let entry = record.entry.as_mut().filter(|entry| {
                 from != Some(alloc.client_status) && entry.summary.groups.contains_key(&alloc.task_group)
             })?;
             let summary = Arc::make_mut(&mut entry.summary);
             summary.groups.get_mut(&alloc.task_group)?.shift(from, alloc.client_status);
-            let is_first = std::mem::replace(&mut summary.modify_index, self.index) != self.index;
-            is_first.then_some(entry.job.create_index)
+            Some(std::mem::replace(&mut summary.modify_index, self.index) != self.index)
         });
-        if let Some(incarnation) = incarnation {
-            self.dirty.push(RowKey::summary(key, incarnation));
+        if is_first_change == Some(true) {
+            self.dirty.push(RowKey::summary(key));
             self.touch_table(Table::JobSummaries);
         }
     }

@@ -35,7 +35,7 @@
 //! | 96 | parts of a snapshot that is being restored | number (u64, big-endian) |
 //!
 //! Job versions sort before the rows that refer to them. Ids are random, so keys start with the create index: rows
-//! created together then share a leaf of the tree, which is written as a whole.
+//! created together are then neighbours, and compress well.
 
 mod acl;
 mod cluster;
@@ -71,20 +71,11 @@ const NODE: u8 = 6;
 const ALLOC: u8 = 7;
 const ROOT_KEY: u8 = 8;
 
-/// A pack group spans 2^this indexes.
-const PACK_GROUP_BITS: u32 = 4;
-/// The allocations of one plan are spread over 2^this pack groups, by the first bits of their ids.
-const PLAN_PACK_BITS: u32 = 6;
-/// Set in the pack groups of allocations, and in no other.
-const ALLOC_PACKS: u64 = 1 << 63;
-
 /// A table's tag followed by the key within that table.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RowKey {
     /// Inline capacity for a typical job key, the longest kind.
     bytes: SmallVec<[u8; 48]>,
-    /// The job's create index for job and summary rows, whose bytes do not contain it; otherwise 0.
-    incarnation: u64,
 }
 
 /// Why rows could not be loaded.
@@ -129,8 +120,7 @@ impl RowKey {
         &self.bytes
     }
 
-    /// Wraps a key read from disk without validating it. It has no incarnation, so a job or summary key has no pack
-    /// group.
+    /// Wraps a key read from disk without validating it.
     pub fn from_bytes(bytes: &[u8]) -> Self {
         RowKey::new(&[bytes])
     }
@@ -138,7 +128,7 @@ impl RowKey {
     fn new(parts: &[&[u8]]) -> Self {
         let mut bytes = SmallVec::new();
         parts.iter().for_each(|part| bytes.extend_from_slice(part));
-        RowKey { bytes, incarnation: 0 }
+        RowKey { bytes }
     }
 
     /// The table's tag.
@@ -183,32 +173,16 @@ impl RowKey {
         })
     }
 
-    /// Pack group: rows that were created together share it, and mostly change together. `None` if the row is stored
-    /// alone.
-    pub fn pack_group(&self) -> Option<u64> {
-        let made = match self.tag() {
-            JOB | SUMMARY => Some(self.incarnation).filter(|&made| made > 0),
-            JOB_VERSION => self.number_at(self.bytes.len().checked_sub(16)?),
-            EVAL | DEPLOYMENT => self.created(),
-            ALLOC => {
-                let part = u64::from(self.id()?.as_bytes()[0]) >> (8 - PLAN_PACK_BITS);
-                return Some(ALLOC_PACKS | self.created()? << PLAN_PACK_BITS | part);
-            }
-            _ => None,
-        };
-        Some(made? >> PACK_GROUP_BITS)
-    }
-
     pub(crate) fn meta() -> Self {
         RowKey::new(&[&[META]])
     }
 
-    pub(crate) fn job(key: &JobKey, incarnation: u64) -> Self {
-        RowKey { incarnation, ..Self::of_job(JOB, key) }
+    pub(crate) fn job(key: &JobKey) -> Self {
+        Self::of_job(JOB, key)
     }
 
-    pub(crate) fn summary(key: &JobKey, incarnation: u64) -> Self {
-        RowKey { incarnation, ..Self::of_job(SUMMARY, key) }
+    pub(crate) fn summary(key: &JobKey) -> Self {
+        Self::of_job(SUMMARY, key)
     }
 
     pub(crate) fn job_version(name: &VersionKey) -> Self {
@@ -316,10 +290,9 @@ impl State {
         }
     }
 
-    /// The job that a row belongs to, excluding a later job with the same id.
+    /// The job that a row belongs to.
     fn row_entry(&self, key: &RowKey) -> Option<&JobEntry> {
-        let entry = self.jobs.current(&key.job_key()?)?;
-        (key.incarnation == 0 || key.incarnation == entry.job.create_index).then_some(entry)
+        self.jobs.current(&key.job_key()?)
     }
 
     /// Every row, in the order of tags.
@@ -338,8 +311,8 @@ impl State {
                     .versions()
                     .map(|(key, job)| RowKey::job_version(&(key.clone(), job.create_index, job.version))),
             )
-            .chain(self.jobs.all().map(|(key, entry)| RowKey::job(key, entry.job.create_index)))
-            .chain(self.jobs.all().map(|(key, entry)| RowKey::summary(key, entry.job.create_index)))
+            .chain(self.jobs.all().map(|(key, _)| RowKey::job(key)))
+            .chain(self.jobs.all().map(|(key, _)| RowKey::summary(key)))
             .chain(self.evals().map(|eval| RowKey::eval(eval)))
             .chain(self.deployments().map(|deployment| RowKey::deployment(deployment)))
             .chain(self.nodes.by_id.keys().map(|&id| RowKey::node(id)))

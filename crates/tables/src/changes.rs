@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 
 use sled::{Batch, Db};
 
-use super::codec::{Pieces, SUM};
+use super::codec::SUM;
+use super::pack::Packs;
 
-/// The checksum and chunk counts of the stored rows, kept in memory.
+/// What the writer keeps in memory about the stored values.
 #[derive(Debug, Default)]
 pub(crate) struct Contents {
-    /// Rows that are cut into pieces.
-    pub(crate) pieces: Pieces,
+    pub(crate) packs: Packs,
     pub(crate) sum: Sum,
 }
 
@@ -28,11 +28,6 @@ impl Sum {
 
     fn take(&mut self, key: &[u8], value: &[u8]) {
         self.0 = self.0.wrapping_sub(of(key, value));
-    }
-
-    /// Adds another thread's partial sum.
-    pub(crate) fn join(&mut self, other: Sum) {
-        self.0 = self.0.wrapping_add(other.0);
     }
 
     pub(crate) fn to_bytes(self) -> [u8; 8] {
@@ -74,9 +69,6 @@ impl Changes {
 
     /// Applies the changes atomically and updates `sum`. After an error `sum` is invalid.
     pub(crate) fn apply(self, database: &Db, sum: &mut Sum) -> Result<(), String> {
-        static WRITTEN: runtime::metrics::Events =
-            runtime::metrics::Events::new("nomad.raft.tables.rows_written");
-        WRITTEN.add(self.values.len() as u64);
         let fail = |error: sled::Error| error.to_string();
         let mut batch = Batch::default();
         for (key, value) in self.values {

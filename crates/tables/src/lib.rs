@@ -171,6 +171,7 @@ impl<P: Position> Loaded<P> {
     pub fn write(&mut self, state: &Arc<State>, applied: P, dirty: &Rows) -> std::io::Result<()> {
         let target = Target { state: Arc::clone(state), applied };
         writer::write_rows(&self.database, &mut self.known, dirty, &target, usize::MAX)
+            .and_then(|()| writer::compact_if_due(&self.database, &mut self.known, state, || false))
             .map_err(std::io::Error::other)
     }
 }

@@ -114,7 +114,7 @@ fn open_and_load<P: Position>(dir: &Path) -> Result<Loaded<P>, String> {
     let get = |key: [u8; 2]| database.get(key).map_err(|error| error.to_string());
     let layout = get(codec::LAYOUT)?.unwrap_or_default();
     let current = layout == codec::CURRENT;
-    let Some(applied) = get(codec::APPLIED)?.filter(|_| current || layout == codec::UNPACKED_ALLOCS) else {
+    let Some(applied) = get(codec::APPLIED)?.filter(|_| current || codec::FORMER.contains(&&*layout)) else {
         // Empty, half written, or of another version: snapshot and log have everything.
         let stale = !database.is_empty();
         return Ok(Loaded { database, known: Contents::default(), stale, found: None });

@@ -1,68 +1,94 @@
 //! Loads all rows: one thread scans sled, and several decode.
 
+use std::collections::HashSet;
 use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::thread;
 
 use parking_lot::Mutex;
-use sled::{Db, IVec};
+use sled::Db;
 use state::{DecodedRow, RowKey, State};
 
 use super::changes::Contents;
-use super::codec;
-use super::pack::Pack;
+use super::codec::{self, Stored};
+use super::pack::{self, Packs, RowChange};
 
-/// Values that are handed over together; most of them are packs.
-const GROUP: usize = 64;
+/// Rows are handed over together when their values have this size.
+const GROUP_BYTES: usize = 256 << 10;
 /// Groups that may wait for a thread; beyond them the reader decodes, too.
 const WAITING: usize = 2;
 /// More threads than this have nothing to do, because reading takes a third of the time.
 const THREADS: usize = 4;
 
-type Stored = (IVec, IVec);
+/// Rows that are not decoded yet.
+#[derive(Default)]
+struct Group {
+    rows: Vec<(RowKey, Vec<u8>)>,
+    bytes: usize,
+}
+
+impl Group {
+    fn add(&mut self, change: RowChange<'_>) {
+        if let Some(value) = change.value {
+            self.rows.push((RowKey::from_bytes(change.key), value.to_vec()));
+            self.bytes += value.len();
+        }
+    }
+}
 
 /// What one thread has decoded.
 #[derive(Default)]
 struct Share {
     rows: Vec<DecodedRow>,
-    known: Contents,
     fault: Option<String>,
 }
 
 impl Share {
-    fn take(&mut self, database: &Db, group: Vec<Stored>) {
-        for (key, stored) in group {
-            if self.fault.is_some() {
-                return;
-            }
-            if let Err(why) = self.row(database, &key, &stored) {
-                self.fault = Some(why);
+    fn take(&mut self, group: Group) {
+        for (key, value) in group.rows {
+            match DecodedRow::decode(key, &value) {
+                Ok(row) => self.rows.push(row),
+                Err(error) => self.fault = Some(error.to_string()),
             }
         }
     }
+}
 
-    fn row(&mut self, database: &Db, key: &IVec, stored: &IVec) -> Result<(), String> {
-        if **key != codec::SUM {
-            self.known.sum.add(key, stored);
-        }
-        if codec::is_pack(key) {
-            return Pack::decode(key, stored)?
-                .into_rows()
-                .try_for_each(|(key, value)| self.decoded(key, &value));
-        }
-        if !codec::is_row(key) {
-            return Ok(());
-        }
-        let key = RowKey::from_bytes(key);
-        let (value, pieces) = codec::get(database, &key, stored)?;
-        if pieces > 0 {
-            self.known.pieces.insert(key.as_bytes().to_vec(), pieces);
-        }
-        self.decoded(key, &value)
-    }
+/// Takes the rows that count out of the stored values, which must come in the order of their keys.
+struct Scan<'a> {
+    database: &'a Db,
+    packs: &'a mut Packs,
+    /// The rows whose newest change has been read.
+    seen: HashSet<Box<[u8]>>,
+    group: Group,
+}
 
-    fn decoded(&mut self, key: RowKey, value: &[u8]) -> Result<(), String> {
-        self.rows.push(DecodedRow::decode(key, value).map_err(|error| error.to_string())?);
+impl Scan<'_> {
+    fn take(&mut self, key: &[u8], stored: &[u8]) -> Result<(), String> {
+        let damaged = || format!("pack {key:?} is damaged");
+        match Stored::at(key) {
+            Stored::Pack(number) => {
+                let (compressed, pieces) = codec::get(self.database, key, stored)?;
+                self.packs.pieces.extend((pieces > 0).then(|| (key.to_vec(), pieces)));
+                self.packs.numbers = number..self.packs.numbers.end.max(number.saturating_add(1));
+                pack::read(&compressed, |change| self.take_if_newest(change)).ok_or_else(damaged)?;
+            }
+            Stored::FormerPack => pack::read_former(stored, |row| self.group.add(row)).ok_or_else(damaged)?,
+            Stored::FormerRow => {
+                let (value, _) = codec::get(self.database, key, stored)?;
+                self.group.add(RowChange { key, value: Some(&value) });
+            }
+            Stored::Other => {}
+        }
         Ok(())
+    }
+
+    fn take_if_newest(&mut self, change: RowChange<'_>) {
+        if self.seen.insert(change.key.into()) {
+            self.packs.count_newest(change);
+            self.group.add(change);
+        } else {
+            self.packs.outdated_bytes += change.bytes();
+        }
     }
 }
 
@@ -75,19 +101,17 @@ pub(crate) fn state(database: &Db) -> Result<(State, Contents), String> {
 fn state_with(database: &Db, helpers: usize) -> Result<(State, Contents), String> {
     let mut rows = Vec::new();
     let mut known = Contents::default();
-    for share in shares(database, helpers)? {
+    for share in shares(database, helpers, &mut known)? {
         if let Some(why) = share.fault {
             return Err(why);
         }
         rows.push(share.rows);
-        known.pieces.extend(share.known.pieces);
-        known.sum.join(share.known.sum);
     }
     let state = State::from_decoded(rows.into_iter().flatten()).map_err(|error| error.to_string())?;
     Ok((state, known))
 }
 
-fn shares(database: &Db, helpers: usize) -> Result<Vec<Share>, String> {
+fn shares(database: &Db, helpers: usize, known: &mut Contents) -> Result<Vec<Share>, String> {
     let (sender, receiver) = mpsc::sync_channel(WAITING);
     let receiver = Mutex::new(receiver);
     thread::scope(|scope| {
@@ -96,13 +120,13 @@ fn shares(database: &Db, helpers: usize) -> Result<Vec<Share>, String> {
         let mut running = Vec::new();
         for _ in 0..helpers {
             let helper = thread::Builder::new().name("tables-decode".into());
-            let helper = helper.spawn_scoped(scope, || help(database, &receiver));
+            let helper = helper.spawn_scoped(scope, || help(&receiver));
             running.push(helper.map_err(|error| error.to_string())?);
         }
-        let mut shares = vec![walk(database, &sender)?];
+        let mut shares = vec![walk(database, known, &sender)?];
         drop(sender);
         // Decode the queued rest. With one core that is everything.
-        shares.push(help(database, &receiver));
+        shares.push(help(&receiver));
         for helper in running {
             shares.push(helper.join().map_err(|_panic| "a thread that decodes rows panicked")?);
         }
@@ -111,29 +135,33 @@ fn shares(database: &Db, helpers: usize) -> Result<Vec<Share>, String> {
 }
 
 /// Scans all values, and decodes a group itself when the queue is full.
-fn walk(database: &Db, sender: &SyncSender<Vec<Stored>>) -> Result<Share, String> {
+fn walk(database: &Db, known: &mut Contents, sender: &SyncSender<Group>) -> Result<Share, String> {
     let mut mine = Share::default();
-    let mut group = Vec::with_capacity(GROUP);
+    let mut scan = Scan { database, packs: &mut known.packs, seen: HashSet::new(), group: Group::default() };
     for item in database.iter() {
         // Stop at the first error: a damaged page yields errors forever.
-        group.push(item.map_err(|error| error.to_string())?);
-        if group.len() == GROUP
-            && let Err(refused) = sender.try_send(std::mem::replace(&mut group, Vec::with_capacity(GROUP)))
+        let (key, stored) = item.map_err(|error| error.to_string())?;
+        if *key != codec::SUM {
+            known.sum.add(&key, &stored);
+        }
+        scan.take(&key, &stored)?;
+        if scan.group.bytes >= GROUP_BYTES
+            && let Err(refused) = sender.try_send(std::mem::take(&mut scan.group))
         {
             let (mpsc::TrySendError::Full(group) | mpsc::TrySendError::Disconnected(group)) = refused;
-            mine.take(database, group);
+            mine.take(group);
         }
     }
-    mine.take(database, group);
+    mine.take(scan.group);
     Ok(mine)
 }
 
-fn help(database: &Db, receiver: &Mutex<Receiver<Vec<Stored>>>) -> Share {
+fn help(receiver: &Mutex<Receiver<Group>>) -> Share {
     let mut share = Share::default();
     loop {
         let next = receiver.lock().recv();
         let Ok(group) = next else { return share };
-        share.take(database, group);
+        share.take(group);
     }
 }
 
@@ -151,9 +179,9 @@ mod tests {
         let mut apply = |envelope| drop(state.apply(envelope));
         let command = Command::BeginTenure { tenure: 1 };
         apply(Envelope { trace: String::new(), now_ns: 1, command });
-        for number in 0..GROUP * 16 * (WAITING + 1) {
+        for number in 0..GROUP_BYTES / 256 * (WAITING + 1) {
             let id = format!("job-{number}");
-            let name = if number == 7 { "x".repeat(50_000) } else { id.clone() };
+            let name = if number == 7 { "x".repeat(2_000_000) } else { id.clone() };
             apply(register(&id, &name, number as u64));
         }
         let database = sled::Config::new().path(dir).open().unwrap();
@@ -169,7 +197,7 @@ mod tests {
         for helpers in [0, 1, 3] {
             let (back, known) = state_with(&database, helpers).unwrap();
             assert!(format!("{back:?}") == format!("{state:?}"), "{helpers} helpers read another state");
-            assert_eq!(known.pieces.into_values().collect::<Vec<_>>(), [5]);
+            assert_eq!(known.packs.pieces.into_values().max(), Some(2));
         }
     }
 
@@ -177,7 +205,7 @@ mod tests {
     fn one_damaged_row_fails_the_load() {
         let dir = tempfile::tempdir().unwrap();
         let (database, _) = filled(dir.path());
-        let (key, stored) = database.iter().nth(GROUP + 1).unwrap().unwrap();
+        let (key, stored) = database.iter().next().unwrap().unwrap();
         let mut damaged = stored.to_vec();
         *damaged.last_mut().unwrap() ^= 1;
         database.insert(key, damaged).unwrap();

@@ -4,3 +4,4 @@ mod damage;
 pub(crate) mod fixture;
 mod full_disk;
 mod fuzz;
+mod packs;

@@ -5,13 +5,14 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use model::injected_faults::{self, Bug};
+use runtime::metrics::Events;
 use sled::Db;
 use state::{RowKey, State};
 
 use super::changes::{Changes, Contents};
 use super::codec;
 use super::open::{self, encode_applied};
-use super::pack::Pack;
+use super::pack::RowChange;
 use super::{BATCH_CHANGES, Loaded, Position, Rows, Shared, Target, Waiting};
 
 /// Interval between batches. A row that changes twice within it is written once.
@@ -32,8 +33,10 @@ const REST: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_secs(5);
 /// An atomic batch may take one of this many parts of the server's memory.
 const MEMORY_PARTS: u64 = 64;
-/// The bytes of memory for each batch of a rebuild, which gains nothing from large ones.
+/// The bytes of memory for each batch of a rebuild or a compaction, which gain nothing from large ones.
 const REBUILD_MEMORY: usize = 4 << 20;
+
+static ROWS_WRITTEN: Events = Events::new("nomad.raft.tables.rows_written");
 
 enum Work<P> {
     Some(Rows, Target<P>),
@@ -51,7 +54,11 @@ pub(crate) fn run<P: Position>(loaded: Loaded<P>, dir: &Path, shared: &Shared<P>
         let work = next(shared, last);
         last = Instant::now();
         let result = match work {
-            Work::Some(dirty, target) => write_rows(&database, &mut known, &dirty, &target, memory),
+            Work::Some(dirty, target) => {
+                write_rows(&database, &mut known, &dirty, &target, memory).and_then(|()| {
+                    compact_if_due(&database, &mut known, &target.state, || shared.waiting.lock().closing)
+                })
+            }
             Work::Everything(target) => rewrite(&database, &mut known, &target),
             Work::Stop => break,
         };
@@ -198,8 +205,56 @@ pub(crate) fn rebuild(database: &Db, known: &mut Contents, state: &State) -> Res
     database.remove(codec::APPLIED).map_err(fail)?;
     database.clear().map_err(fail)?;
     *known = Contents::default();
-    let keys: Vec<_> = state.row_keys().collect();
-    put_rows(database, known, &keys, state, REBUILD_MEMORY, || {})?.apply(database, &mut known.sum)
+    compact(database, known, state, REBUILD_MEMORY, || false)
+}
+
+/// Calls [`compact`] if most of what is stored is outdated.
+pub(crate) fn compact_if_due(
+    database: &Db,
+    known: &mut Contents,
+    state: &State,
+    must_stop: impl FnMut() -> bool,
+) -> Result<(), String> {
+    if known.packs.needs_compaction() {
+        compact(database, known, state, REBUILD_MEMORY, must_stop)?;
+        database.flush().map_err(|error| error.to_string())?;
+    }
+    Ok(())
+}
+
+/// Appends all rows of `state`, and then removes the packs from before, in batches of `memory` bytes. If the tables hold
+/// that state, they do so after each batch, so a crash or `must_stop` may end this at any of them.
+pub(crate) fn compact(
+    database: &Db,
+    known: &mut Contents,
+    state: &State,
+    memory: usize,
+    mut must_stop: impl FnMut() -> bool,
+) -> Result<(), String> {
+    let Contents { packs, sum } = known;
+    let first_new = packs.numbers.end;
+    let mut rows = state.rows().peekable();
+    let mut changes = Changes::default();
+    loop {
+        if let Some((key, value)) = rows.next() {
+            packs.push(RowChange { key: key.as_bytes(), value: Some(&value) });
+            ROWS_WRITTEN.add(1);
+            if packs.is_full() || rows.peek().is_none() {
+                packs.close(&mut changes);
+            }
+        } else if packs.numbers.start < first_new {
+            packs.remove_oldest(&mut changes);
+        } else {
+            packs.outdated_bytes = 0;
+            return changes.apply(database, sum);
+        }
+        if changes.memory > memory {
+            mem::take(&mut changes).apply(database, sum)?;
+            if must_stop() {
+                return Ok(());
+            }
+        }
+    }
 }
 
 /// The changes for `keys`, which may repeat. Whenever they need more than `memory` bytes they are applied, and only the
@@ -212,33 +267,27 @@ pub(crate) fn put_rows<'a>(
     memory: usize,
     mut pause: impl FnMut(),
 ) -> Result<Changes, String> {
-    let (changes, Contents { pieces, sum }) = (&mut Changes::default(), known);
-    let mut keys: Vec<_> = keys.into_iter().map(|key| (key.pack_group(), key)).collect();
-    keys.sort_unstable();
-    // A deleted job and a new one of the same name share a row. Keep the later key.
-    keys.reverse();
-    keys.dedup_by_key(|(group, key)| (*group, key.as_bytes()));
-    let mut rows = keys.into_iter().rev().peekable();
-    while let Some((group, key)) = rows.next() {
+    let Contents { packs, sum } = known;
+    let mut changes = Changes::default();
+    let mut keys: Vec<_> = keys.into_iter().map(|key| (key.as_bytes(), key)).collect();
+    // In this order, similar rows are neighbours and compress well.
+    keys.sort_unstable_by_key(|(bytes, _)| *bytes);
+    keys.dedup_by_key(|(bytes, _)| *bytes);
+    ROWS_WRITTEN.add(keys.len() as u64);
+    for (bytes, key) in keys {
         if changes.memory > memory {
             // The rows are of two times from here on, so a start after a crash must not use them.
             changes.remove(codec::APPLIED);
-            mem::take(changes).apply(database, sum)?;
+            mem::take(&mut changes).apply(database, sum)?;
         }
-        let Some(group) = group else {
-            codec::put_counted(changes, pieces, key, state.row(key).as_deref());
+        packs.push(RowChange { key: bytes, value: state.row(key).as_deref() });
+        if packs.is_full() {
+            packs.close(&mut changes);
             pause();
-            continue;
-        };
-        let mut pack = Pack::get(database, group)?;
-        pack.change(database, changes, pieces, key, state.row(key))?;
-        while let Some((_, key)) = rows.next_if(|(next, _)| *next == Some(group)) {
-            pack.change(database, changes, pieces, key, state.row(key))?;
         }
-        pack.write(changes, pieces, group);
-        pause();
     }
-    Ok(mem::take(changes))
+    packs.close(&mut changes);
+    Ok(changes)
 }
 
 /// Applies `changes` with the position of `target` in one batch. The batch survives a process crash, but maybe not a

@@ -240,8 +240,8 @@ impl Tx<'_> {
         self.state.jobs.remove(key);
         self.set_condition(&Subject::Job(key.clone()), None);
         self.reset_schedule(key);
-        self.dirty.push(RowKey::job(key, incarnation));
-        self.dirty.push(RowKey::summary(key, incarnation));
+        self.dirty.push(RowKey::job(key));
+        self.dirty.push(RowKey::summary(key));
         self.touch_table(Table::Jobs);
         self.touch_table(Table::JobSummaries);
         let versions: Vec<_> = self.state.jobs.versions_of(key, incarnation).map(|job| job.version).collect();

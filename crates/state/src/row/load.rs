@@ -11,7 +11,7 @@ use std::sync::Arc;
 use litemap::LiteMap;
 use model::id::JobKey;
 use model::{Allocation, Deployment, Evaluation, Job, Node, RootKey};
-use sorting::Inserted;
+use sorting::{Inserted, SliceOrder};
 
 use self::jobs::Names;
 use super::{
@@ -122,6 +122,7 @@ impl State {
         for (number, tally) in tallies.into_iter().enumerate() {
             state.jobs.change(names.key(number), |record| record.tally = tally);
         }
+        rows.others.order_by(|(one, _), (other, _)| one.cmp(other));
         for (key, value) in rows.others {
             state.load_other(key, &value)?;
         }

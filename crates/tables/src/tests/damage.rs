@@ -43,6 +43,7 @@ fn used(root: &Path) -> BTreeMap<u64, State> {
         let target = Target { state: Arc::new(state.clone()), applied };
         let memory = if batch % 10 == 9 { 0 } else { usize::MAX };
         writer::write_rows(&loaded.database, &mut loaded.known, &dirty, &target, memory).unwrap();
+        writer::compact_if_due(&loaded.database, &mut loaded.known, &state, || false).unwrap();
     }
     known
 }
@@ -92,7 +93,7 @@ fn a_write_that_ends_between_its_batches_leaves_no_state_to_load() {
     writer::write_rows(&loaded.database, &mut loaded.known, &dirty, &target, 0).unwrap();
     assert_eq!(found(&tables, None), Some((state.index(), digest(&state))));
 
-    let dirty: Rows = (1..40).flat_map(|number| state.apply(change(number)).dirty).collect();
+    let dirty: Rows = (1..400).flat_map(|number| state.apply(change(number)).dirty).collect();
     writer::put_rows(&loaded.database, &mut loaded.known, dirty.iter(), &state, 0, || {}).unwrap();
     loaded.database.flush().unwrap();
     assert!(!loaded.database.contains_key(crate::codec::APPLIED).unwrap());

@@ -43,3 +43,10 @@ pub(crate) fn register(id: &str, name: &str, number: u64) -> Envelope {
     };
     Envelope { trace: String::new(), now_ns: 1, command }
 }
+
+/// Registers a job of 64 KB that do not compress.
+pub(crate) fn register_large(number: u64) -> Envelope {
+    let noise = (0..2_000).flat_map(|part| model::codec::digest(format!("{number} {part}").as_bytes()));
+    let name: String = noise.map(|byte| char::from(b'0' + byte % 64)).collect();
+    register(&format!("job-{number}"), &name, number)
+}

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use state::State;
 
-use super::fixture::{Applied, open, register};
+use super::fixture::{Applied, open, register_large};
 use crate::{Tables, Waiting};
 
 /// Tells the test that it is the process whose files may not grow.
@@ -36,8 +36,8 @@ fn tables_are_written_once_there_is_room_again() {
     let (loaded, dir) = open(root.path(), LIMIT).unwrap();
     let tables = Tables::start(loaded, dir).unwrap();
     let mut state = State::new();
-    for number in 0..300 {
-        state.apply(register(&format!("job-{number}"), &"long".repeat(5_000), number));
+    for number in 0..100 {
+        state.apply(register_large(number));
     }
     allow(1 << 20);
     tables.replace(&Arc::new(state.clone()), Applied { index: state.index() });

@@ -37,10 +37,10 @@ impl State {
                 .peek()
                 .filter(|((key, incarnation, version), _)| (key, *incarnation, *version) == wanted);
             let Some(((shared, _, _), job)) = found else {
-                return Err(RowError::Dangling(RowKey::job(&key, create_index)));
+                return Err(RowError::Dangling(RowKey::job(&key)));
             };
             let summary = match summaries.peek() {
-                Some((of, _)) if *of < key => return Err(RowError::Dangling(RowKey::summary(of, 0))),
+                Some((of, _)) if *of < key => return Err(RowError::Dangling(RowKey::summary(of))),
                 Some((of, _)) if *of == key => summaries.next().map(|(_, summary)| summary),
                 _ => None,
             };
@@ -48,7 +48,7 @@ impl State {
                 .push((shared.clone(), JobEntry { job: job.clone(), summary: summary.unwrap_or_default() }));
         }
         if let Some((of, _)) = summaries.next() {
-            return Err(RowError::Dangling(RowKey::summary(&of, 0)));
+            return Err(RowError::Dangling(RowKey::summary(&of)));
         }
         // A queue grows fastest at its end.
         let mut linked: Vec<_> = entries.iter().filter(|(_, entry)| JobLinks::concern(&entry.job)).collect();
