@@ -6,6 +6,7 @@
 //! throughout.
 
 mod blank;
+mod output;
 mod reader;
 mod token;
 mod writer;
@@ -15,6 +16,8 @@ use std::cell::Cell;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
+
+use self::output::Output;
 
 /// A thread keeps no larger buffer.
 const BUFFER_BYTES_MAX: usize = 32 << 10;
@@ -38,19 +41,19 @@ pub fn digest(bytes: &[u8]) -> [u8; 32] {
 }
 
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    let mut buffer = BUFFER.take();
+    let mut output = Output { buffer: BUFFER.take(), length: 0 };
     value
-        .serialize(writer::Writer { to: &mut buffer })
+        .serialize(writer::Writer { to: &mut output })
         .expect("model types are representable in MessagePack, and writing to a Vec cannot fail");
-    finished(buffer)
+    finished(output)
 }
 
-fn finished(mut buffer: Vec<u8>) -> Vec<u8> {
+fn finished(Output { mut buffer, length }: Output) -> Vec<u8> {
     if buffer.capacity() > BUFFER_BYTES_MAX {
+        buffer.truncate(length);
         return buffer;
     }
-    let bytes = buffer.clone();
-    buffer.clear();
+    let bytes = buffer[..length].to_vec();
     BUFFER.set(buffer);
     bytes
 }

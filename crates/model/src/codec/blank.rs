@@ -7,6 +7,7 @@ use serde::ser::{
 };
 
 /// True if omitting the value and decoding gives the same value back.
+#[inline]
 pub(super) fn is_blank<T: Serialize + ?Sized>(value: &T) -> bool {
     value.serialize(Blank { nil_id: false }).is_ok()
 }

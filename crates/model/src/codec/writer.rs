@@ -3,76 +3,61 @@
 //! The names of blank fields would make up two thirds of a job's bytes in the log, the tables and snapshots. A missing
 //! field decodes to its default.
 
-use rmp::encode;
+use rmp::Marker;
 use serde::ser::{self, Serialize, Serializer};
 
 use super::blank::is_blank;
+use super::output::Output;
 
 pub(super) struct Writer<'a> {
-    pub(super) to: &'a mut Vec<u8>,
+    pub(super) to: &'a mut Output,
 }
 
+/// Boxed, so that the result of each field is returned in registers.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum WriteError {
-    #[error("a sequence without a length")]
-    NoLength,
-    #[error("{0}")]
-    Custom(String),
-}
+#[error("{0}")]
+pub(super) struct WriteError(Box<str>);
 
 impl ser::Error for WriteError {
     fn custom<T: std::fmt::Display>(text: T) -> Self {
-        WriteError::Custom(text.to_string())
+        WriteError(text.to_string().into())
     }
 }
-
-/// The marker of a text with fewer than 32 bytes, whose length is in the low bits.
-const SHORT_TEXT: u8 = 0xa0;
 
 type Written = Result<(), WriteError>;
 
 /// A struct being written. Its header is patched once the number of non-blank fields is known.
 pub(super) struct Fields<'a> {
-    to: &'a mut Vec<u8>,
+    to: &'a mut Output,
     header: usize,
     count: u8,
 }
 
-fn length(len: Option<usize>) -> Result<u32, WriteError> {
-    len.and_then(|len| u32::try_from(len).ok()).ok_or(WriteError::NoLength)
-}
-
-/// Converts the result of a write to a `Vec`, which cannot fail.
-fn infallible<T, E: std::fmt::Debug>(written: Result<T, E>) -> Written {
-    written.map(drop).map_err(|error| WriteError::Custom(format!("{error:?}")))
-}
-
-/// Nearly all texts are short names, whose marker is one byte and needs none of `rmp`'s checks.
-fn put_text(to: &mut Vec<u8>, text: &str) -> Written {
-    let Ok(length @ ..32) = u8::try_from(text.len()) else { return infallible(encode::write_str(to, text)) };
-    to.push(SHORT_TEXT | length);
-    to.extend_from_slice(text.as_bytes());
-    Ok(())
+#[inline]
+fn length(len: Option<usize>) -> Result<usize, WriteError> {
+    len.ok_or_else(|| ser::Error::custom("a sequence without a length"))
 }
 
 impl<'a> Writer<'a> {
-    fn variant(&mut self, name: &str) -> Written {
-        infallible(encode::write_map_len(self.to, 1))?;
-        put_text(self.to, name)
+    fn variant(&mut self, name: &str) {
+        self.to.begin_map(1);
+        self.to.put_text(name);
     }
 
     /// Always uses MAP16. It costs two extra bytes, but patching the count never moves data.
     fn fields(self) -> Fields<'a> {
-        let header = self.to.len();
-        self.to.extend_from_slice(&[0xde, 0, 0]);
+        let header = self.to.length;
+        self.to.put([0xde, 0, 0]);
         Fields { to: self.to, header, count: 0 }
     }
 }
 
 macro_rules! numbers {
     ($($method:ident($ty:ty) => $write:ident as $as:ty),+ $(,)?) => {
-        $(fn $method(self, value: $ty) -> Written {
-            infallible(encode::$write(self.to, <$as>::from(value)))
+        $(#[inline]
+        fn $method(self, value: $ty) -> Written {
+            self.to.$write(<$as>::from(value));
+            Ok(())
         })+
     };
 }
@@ -89,29 +74,45 @@ impl<'a> Serializer for Writer<'a> {
     type SerializeStructVariant = Fields<'a>;
 
     numbers! {
-        serialize_bool(bool) => write_bool as bool,
-        serialize_i8(i8) => write_sint as i64,
-        serialize_i16(i16) => write_sint as i64,
-        serialize_i32(i32) => write_sint as i64,
-        serialize_i64(i64) => write_sint as i64,
-        serialize_u8(u8) => write_uint as u64,
-        serialize_u16(u16) => write_uint as u64,
-        serialize_u32(u32) => write_uint as u64,
-        serialize_u64(u64) => write_uint as u64,
-        serialize_f32(f32) => write_f32 as f32,
-        serialize_f64(f64) => write_f64 as f64,
+        serialize_i8(i8) => put_signed as i64,
+        serialize_i16(i16) => put_signed as i64,
+        serialize_i32(i32) => put_signed as i64,
+        serialize_i64(i64) => put_signed as i64,
+        serialize_u8(u8) => put_unsigned as u64,
+        serialize_u16(u16) => put_unsigned as u64,
+        serialize_u32(u32) => put_unsigned as u64,
+        serialize_u64(u64) => put_unsigned as u64,
+    }
+
+    fn serialize_bool(self, value: bool) -> Written {
+        self.to.put([if value { Marker::True } else { Marker::False }.to_u8()]);
+        Ok(())
+    }
+
+    fn serialize_f32(self, value: f32) -> Written {
+        self.to.put_marked(Marker::F32, value.to_bits().into(), 4);
+        Ok(())
+    }
+
+    fn serialize_f64(self, value: f64) -> Written {
+        self.to.put_marked(Marker::F64, value.to_bits(), 8);
+        Ok(())
     }
 
     fn serialize_char(self, value: char) -> Written {
-        infallible(encode::write_str(self.to, value.encode_utf8(&mut [0; 4])))
+        self.serialize_str(value.encode_utf8(&mut [0; 4]))
     }
 
+    #[inline]
     fn serialize_str(self, value: &str) -> Written {
-        put_text(self.to, value)
+        self.to.put_text(value);
+        Ok(())
     }
 
+    #[inline]
     fn serialize_bytes(self, value: &[u8]) -> Written {
-        infallible(encode::write_bin(self.to, value))
+        self.to.put_binary(value);
+        Ok(())
     }
 
     fn serialize_none(self) -> Written {
@@ -123,11 +124,13 @@ impl<'a> Serializer for Writer<'a> {
     }
 
     fn serialize_unit(self) -> Written {
-        infallible(encode::write_nil(self.to))
+        self.to.put([Marker::Null.to_u8()]);
+        Ok(())
     }
 
     fn serialize_unit_struct(self, _: &'static str) -> Written {
-        infallible(encode::write_array_len(self.to, 0))
+        self.to.begin_list(0);
+        Ok(())
     }
 
     fn serialize_unit_variant(self, _: &'static str, _: u32, variant: &'static str) -> Written {
@@ -145,12 +148,12 @@ impl<'a> Serializer for Writer<'a> {
         variant: &'static str,
         value: &T,
     ) -> Written {
-        self.variant(variant)?;
+        self.variant(variant);
         value.serialize(self)
     }
 
     fn serialize_seq(self, len: Option<usize>) -> Result<Self, WriteError> {
-        infallible(encode::write_array_len(self.to, length(len)?))?;
+        self.to.begin_list(length(len)?);
         Ok(self)
     }
 
@@ -169,12 +172,12 @@ impl<'a> Serializer for Writer<'a> {
         variant: &'static str,
         len: usize,
     ) -> Result<Self, WriteError> {
-        self.variant(variant)?;
+        self.variant(variant);
         self.serialize_seq(Some(len))
     }
 
     fn serialize_map(self, len: Option<usize>) -> Result<Self, WriteError> {
-        infallible(encode::write_map_len(self.to, length(len)?))?;
+        self.to.begin_map(length(len)?);
         Ok(self)
     }
 
@@ -189,7 +192,7 @@ impl<'a> Serializer for Writer<'a> {
         variant: &'static str,
         _: usize,
     ) -> Result<Fields<'a>, WriteError> {
-        self.variant(variant)?;
+        self.variant(variant);
         Ok(self.fields())
     }
 
@@ -230,14 +233,15 @@ elements! {
 }
 
 impl Fields<'_> {
+    #[inline(never)]
     fn field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Written {
         self.count += 1;
-        put_text(self.to, name)?;
+        self.to.put_text(name);
         value.serialize(Writer { to: self.to })
     }
 
     fn close(self) -> Written {
-        if let Some(count) = self.to.get_mut(self.header + 2) {
+        if let Some(count) = self.to.buffer.get_mut(self.header + 2) {
             *count = self.count;
         }
         Ok(())
@@ -248,6 +252,8 @@ impl ser::SerializeStruct for Fields<'_> {
     type Ok = ();
     type Error = WriteError;
 
+    // Most fields are blank, and then need no call.
+    #[inline]
     fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Written {
         if is_blank(value) { Ok(()) } else { self.field(name, value) }
     }

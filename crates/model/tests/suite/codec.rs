@@ -104,3 +104,18 @@ fn encodings_with_explicit_defaults_are_read() {
     let full = rmp_serde::to_vec_named(&outer).expect("a plain struct encodes");
     assert_eq!(decode::<Outer>(&full).expect("an older encoding decodes"), outer);
 }
+
+#[test]
+fn numbers_and_lengths_have_the_bytes_of_the_reference_at_each_change_of_width() {
+    fn same(value: impl serde::Serialize) {
+        assert!(model::codec::encode(&value) == rmp_serde::to_vec(&value).unwrap());
+    }
+    for number in (0..64).flat_map(|bit| [(1_u64 << bit) - 1, 1 << bit, (1 << bit) + 1]) {
+        let signed = number.cast_signed();
+        same((number, signed, signed.wrapping_neg(), number as f32, -(number as f64), true, false, ()));
+    }
+    for length in [0, 15, 16, 31, 32, 255, 256, 65_535, 65_536] {
+        same(("x".repeat(length), serde_bytes::ByteBuf::from(vec![7; length]), vec!["name"; length]));
+        same(std::collections::BTreeMap::from_iter((0..length).zip(0_u32..)));
+    }
+}
