@@ -9,8 +9,11 @@ mod indent;
 mod lenient;
 pub mod limits;
 mod syntax;
+mod tree;
 
 use serde::de::DeserializeOwned;
+
+use tree::Tree;
 
 pub use compiled::DECODERS;
 pub use encode::{Numbers, to_vec};
@@ -35,12 +38,15 @@ pub enum JsonError {
 
 /// Decodes the first JSON value of a request's body or a user's file. It may begin with a byte order mark.
 pub fn from_slice<T: DeserializeOwned>(body: &[u8]) -> Result<T, JsonError> {
-    from_value(&parse(body)?)
+    let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
+    limits::check(body)?;
+    match Tree::parse_object(body) {
+        Some(tree) => from_tree(&tree, None),
+        None => from_value(&parse(body)?),
+    }
 }
 
 fn parse(body: &[u8]) -> Result<serde_json::Value, JsonError> {
-    let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
-    limits::check(body)?;
     if body.iter().all(u8::is_ascii_whitespace) {
         return Err(JsonError::Empty);
     }
@@ -50,7 +56,7 @@ fn parse(body: &[u8]) -> Result<serde_json::Value, JsonError> {
 
 /// Reads a value that has been parsed already.
 pub fn from_value<T: DeserializeOwned>(value: &serde_json::Value) -> Result<T, JsonError> {
-    T::deserialize(lenient::Reader::root(value, None)).map_err(|error| JsonError::Shape(error.to_string()))
+    from_tree(&Tree::of(value), None)
 }
 
 /// The keys of a user's file that `T` has no field for, each with its path and its value. One that is null does not
@@ -62,7 +68,13 @@ pub fn unknown_keys<T: DeserializeOwned>(
     value: &serde_json::Value,
 ) -> Result<Vec<(String, serde_json::Value)>, JsonError> {
     let unknown = lenient::Unknown::default();
-    T::deserialize(lenient::Reader::root(value, Some(&unknown)))
-        .map_err(|error| JsonError::Shape(error.to_string()))?;
+    from_tree::<T>(&Tree::of(value), Some(&unknown))?;
     Ok(unknown.into_inner())
+}
+
+fn from_tree<T: DeserializeOwned>(
+    tree: &Tree<'_>,
+    unknown: Option<&lenient::Unknown>,
+) -> Result<T, JsonError> {
+    T::deserialize(lenient::Reader::root(tree, unknown)).map_err(|error| JsonError::Shape(error.to_string()))
 }

@@ -3,15 +3,17 @@
 use std::cell::RefCell;
 use std::fmt;
 
-use serde::de::{self, DeserializeSeed, IntoDeserializer, Visitor};
+use serde::de::{self, Deserialize, DeserializeSeed, IntoDeserializer, Visitor};
 use serde::forward_to_deserialize_any;
-use serde_json::Value;
+use serde_json::{Number, Value};
+
+use super::tree::Tree;
 
 /// The keys that no field has taken, with their values.
 pub(super) type Unknown = RefCell<Vec<(String, Value)>>;
 
 pub(super) struct Reader<'a> {
-    value: &'a Value,
+    value: &'a Tree<'a>,
     path: Path<'a>,
 }
 
@@ -51,35 +53,37 @@ impl de::Error for ShapeError {
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn root(value: &'a Value, unknown: Option<&'a Unknown>) -> Self {
+    pub(super) fn root(value: &'a Tree<'a>, unknown: Option<&'a Unknown>) -> Self {
         Reader { value, path: Path { parent: None, name: "", unknown } }
     }
 
     fn kind(&self) -> String {
         match self.value {
-            Value::Null => "null".into(),
-            Value::Bool(_) => "bool".into(),
-            Value::Number(number) => format!("number {number}"),
-            Value::String(_) => "string".into(),
-            Value::Array(_) => "array".into(),
-            Value::Object(_) => "object".into(),
+            Tree::Null => "null".into(),
+            Tree::Bool(_) => "bool".into(),
+            Tree::Number(number) => format!("number {number}"),
+            Tree::String(_) => "string".into(),
+            Tree::Array(_) => "array".into(),
+            Tree::Object(_) => "object".into(),
         }
     }
 
     /// The known fields of a struct that have a value. Of two spellings of one field, the later counts.
     fn fields(self, name: &'static str, fields: &'static [&'static str]) -> Result<Pairs<'a>, ShapeError> {
-        let Value::Object(map) = self.value else {
+        let Tree::Object(map) = self.value else {
             return Err(self.mismatch(name));
         };
         let root = Path { parent: None, name, ..self.path };
         let path = if self.path.parent.is_none() && self.path.name.is_empty() { root } else { self.path };
-        let mut pairs: Vec<(&str, &Value)> = Vec::with_capacity(map.len());
+        let mut pairs: Vec<(&str, &Tree<'_>)> = Vec::with_capacity(map.len());
         for (key, value) in map.iter().filter(|(_, value)| !value.is_null()) {
-            let exact = fields.iter().find(|field| *field == key);
+            let key: &str = key;
+            let exact = fields.iter().find(|field| **field == key);
             let Some(field) = exact.or_else(|| fields.iter().find(|field| field.eq_ignore_ascii_case(key)))
             else {
                 if let Some(unknown) = path.unknown {
-                    unknown.borrow_mut().push((format!("{path}.{key}"), value.clone()));
+                    let value = Value::deserialize(Reader::root(value, None))?;
+                    unknown.borrow_mut().push((format!("{path}.{key}"), value));
                 }
                 continue;
             };
@@ -94,7 +98,7 @@ impl<'a> Reader<'a> {
     fn mismatch(&self, wanted: &str) -> ShapeError {
         // Go prints the number itself only if another numeric type was expected.
         let kind = match self.value {
-            Value::Number(_) if !wanted.contains("int") && !wanted.contains("float") => "number".to_owned(),
+            Tree::Number(_) if !wanted.contains("int") && !wanted.contains("float") => "number".to_owned(),
             _ => self.kind(),
         };
         if self.path.parent.is_none() {
@@ -110,7 +114,7 @@ impl<'a> Reader<'a> {
 macro_rules! integer {
     ($($method:ident $visit:ident $as:ident $wanted:literal),+) => {
         $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ShapeError> {
-            let whole = self.value.$as().or_else(|| whole(self.value)?.try_into().ok());
+            let whole = self.value.as_number().and_then(|number| number.$as().or_else(|| whole(number)?.try_into().ok()));
             match whole {
                 Some(number) => visitor.$visit(number),
                 None => Err(self.mismatch($wanted)),
@@ -120,8 +124,8 @@ macro_rules! integer {
 }
 
 /// Accepts `1.0` and `1e3` as integers too.
-fn whole(value: &Value) -> Option<i64> {
-    let number = value.as_f64()?;
+fn whole(number: &Number) -> Option<i64> {
+    let number = number.as_f64()?;
     (number.fract() == 0.0 && number.abs() < 9e15).then_some(number as i64)
 }
 
@@ -129,23 +133,22 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
     type Error = ShapeError;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ShapeError> {
-        let at = if self.path.parent.is_none() { String::new() } else { format!("{}: ", self.path) };
         // Go's decoder returns duration errors unchanged, without a path.
-        let placed = |error: ShapeError| match error.0.starts_with("time: ") {
+        let placed = |error: ShapeError| match self.path.parent.is_none() || error.0.starts_with("time: ") {
             true => error,
-            false => ShapeError(format!("{at}{error}")),
+            false => ShapeError(format!("{}: {error}", self.path)),
         };
         match self.value {
-            Value::Null => visitor.visit_unit(),
-            Value::Bool(on) => visitor.visit_bool(*on).map_err(placed),
-            Value::Number(number) => match (number.as_u64(), number.as_i64(), number.as_f64()) {
+            Tree::Null => visitor.visit_unit(),
+            Tree::Bool(on) => visitor.visit_bool(*on).map_err(placed),
+            Tree::Number(number) => match (number.as_u64(), number.as_i64(), number.as_f64()) {
                 (Some(number), _, _) => visitor.visit_u64(number).map_err(placed),
                 (_, Some(number), _) => visitor.visit_i64(number).map_err(placed),
                 (_, _, number) => visitor.visit_f64(number.unwrap_or(f64::NAN)).map_err(placed),
             },
-            Value::String(text) => visitor.visit_str(text).map_err(placed),
-            Value::Array(_) => self.deserialize_seq(visitor),
-            Value::Object(_) => self.deserialize_map(visitor),
+            Tree::String(text) => visitor.visit_str(text).map_err(placed),
+            Tree::Array(_) => self.deserialize_seq(visitor),
+            Tree::Object(_) => self.deserialize_map(visitor),
         }
     }
 
@@ -157,23 +160,23 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
     );
 
     fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ShapeError> {
-        match self.value.as_f64() {
+        match self.value.as_number().and_then(Number::as_f64) {
             Some(number) => visitor.visit_f64(number),
             None => Err(self.mismatch("float64")),
         }
     }
 
     fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ShapeError> {
-        match self.value.as_bool() {
-            Some(on) => visitor.visit_bool(on),
-            None => Err(self.mismatch("bool")),
+        match self.value {
+            Tree::Bool(on) => visitor.visit_bool(*on),
+            _ => Err(self.mismatch("bool")),
         }
     }
 
     fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ShapeError> {
-        match self.value.as_str() {
-            Some(text) => visitor.visit_str(text),
-            None => Err(self.mismatch("string")),
+        match self.value {
+            Tree::String(text) => visitor.visit_str(text),
+            _ => Err(self.mismatch("string")),
         }
     }
 
@@ -187,16 +190,15 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ShapeError> {
         match self.value {
-            Value::Array(items) => visitor.visit_seq(Items { items: items.iter(), path: self.path }),
+            Tree::Array(items) => visitor.visit_seq(Items { items: items.iter(), path: self.path }),
             _ => Err(self.mismatch("[]")),
         }
     }
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ShapeError> {
         match self.value {
-            Value::Object(map) => {
-                let pairs =
-                    map.iter().map(|(key, value)| (key.as_str(), value)).collect::<Vec<_>>().into_iter();
+            Tree::Object(map) => {
+                let pairs = map.iter().map(|(key, value)| (&**key, value)).collect::<Vec<_>>().into_iter();
                 visitor.visit_map(Pairs { pairs, next: None, path: self.path, fields: false })
             }
             _ => Err(self.mismatch("map")),
@@ -230,7 +232,7 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
 }
 
 struct Items<'a> {
-    items: std::slice::Iter<'a, Value>,
+    items: std::slice::Iter<'a, Tree<'a>>,
     path: Path<'a>,
 }
 
@@ -249,8 +251,8 @@ impl<'de> de::SeqAccess<'de> for Items<'_> {
 }
 
 struct Pairs<'a> {
-    pairs: std::vec::IntoIter<(&'a str, &'a Value)>,
-    next: Option<(&'a str, &'a Value)>,
+    pairs: std::vec::IntoIter<(&'a str, &'a Tree<'a>)>,
+    next: Option<(&'a str, &'a Tree<'a>)>,
     path: Path<'a>,
     /// True for struct fields. Map keys do not appear in error paths.
     fields: bool,

@@ -57,3 +57,25 @@ fn nesting_is_limited() {
     let deep = "[".repeat(100_000);
     assert!(from_slice::<Sample>(deep.as_bytes()).is_err());
 }
+
+#[test]
+fn a_body_with_any_byte_changed_is_read_as_serde_json_reads_it() {
+    let same = |body: &[u8]| {
+        let first = serde_json::Deserializer::from_slice(body).into_iter::<serde_json::Value>().next();
+        assert_eq!(api::json::from_slice(body).ok(), first.and_then(Result::ok), "{}", body.escape_ascii());
+    };
+    let body = r#"{"b":[0,-1,2.5e3,18446744073709551615,[]], "a":{},"é":"\n\u00e9","a":{"":null},"c":[true,false]} x"#;
+    for at in 0..body.len() {
+        let (before, after) = body.as_bytes().split_at(at);
+        same(before);
+        same(&[before, &after[1..]].concat());
+        for byte in 0..=u8::MAX {
+            same(&[before, &[byte], after].concat());
+            same(&[before, &[byte], &after[1..]].concat());
+        }
+    }
+    for size in 0..200 {
+        same(format!(r#"{{"a":{}1{}}}"#, "[".repeat(size), "]".repeat(size)).as_bytes());
+        same(format!(r#"{{"{0}":"x{0}"}}"#, "é".repeat(size)).as_bytes());
+    }
+}
