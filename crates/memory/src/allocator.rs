@@ -37,6 +37,12 @@ fn count(bytes: usize) {
     }
 }
 
+#[expect(unsafe_code, reason = "see the crate's header")]
+// SAFETY: this is the declaration in `mimalloc.h`, and the function takes any size.
+unsafe extern "C" {
+    safe fn mi_malloc(size: usize) -> *mut std::ffi::c_void;
+}
+
 // The quick build optimizes this crate, but would not optimize a copy of these methods in the program.
 #[expect(unsafe_code, reason = "see the crate's header")]
 // SAFETY: each method passes its arguments to mimalloc and returns its result.
@@ -44,6 +50,10 @@ unsafe impl GlobalAlloc for Allocator {
     #[cfg_attr(not(debug_assertions), inline)]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size());
+        // Every block is aligned to a word, and asking for an alignment doubles the instructions.
+        if layout.align() <= align_of::<usize>() {
+            return mi_malloc(layout.size()).cast();
+        }
         // SAFETY: the caller has promised the same.
         unsafe { MiMalloc.alloc(layout) }
     }

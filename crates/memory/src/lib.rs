@@ -2,7 +2,7 @@
 //!
 //! # Why there is `unsafe` here
 //!
-//! An allocator can only be written with it. This one passes every call on unchanged. Its memory is known only by address,
+//! An allocator can only be written with it. This one passes every call to mimalloc. Its memory is known only by address,
 //! so no safe interface can name it either. The advice about huge pages is harmless: it changes how much the kernel maps
 //! at once, never contents or access rights. The allocator's options have only a C interface.
 
