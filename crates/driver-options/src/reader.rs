@@ -223,6 +223,9 @@ impl ConfigReader {
     /// Blocks of one name, each with options of its own.
     pub fn blocks(&self, option: &str, known: &[&str]) -> Result<Vec<ConfigReader>, ConfigError> {
         let Some(objects) = self.objects(option) else { return self.wrong(option, "a block") };
+        if objects.is_empty() {
+            return Ok(Vec::new());
+        }
         let at = format!("{}: {option}", self.at);
         let block = |object: &Map<String, Value>| {
             let config = object.iter().map(|(name, value)| (name.clone(), value.clone())).inserted();

@@ -90,7 +90,10 @@ impl Options {
             "work_dir",
         ];
         let reader = &self.reader;
-        TEXTS.iter().try_for_each(|option| reader.text(option).map(drop))?;
+        reader
+            .options()
+            .filter(|option| TEXTS.contains(option))
+            .try_for_each(|option| reader.text(option).map(drop))?;
         if !reader.text("network_mode")?.is_empty() {
             reader.text("ipv4_address").and(reader.text("ipv6_address"))?;
         }

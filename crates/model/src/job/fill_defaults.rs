@@ -149,6 +149,9 @@ impl Service {
     fn fill_blocks(&mut self, base: &str, namespace: &str, words: &[(&str, &str)]) {
         fill(&mut self.name, base);
         for (word, value) in words {
+            if !self.name.contains('$') {
+                break;
+            }
             // Names can contain these words too. Validation refuses a result past the limit, so it may end there.
             let word = format!("${{{word}}}");
             let growth = value.len().saturating_sub(word.len());

@@ -12,7 +12,7 @@ const COMMENT: (&str, &str) = ("/*", "*/");
 
 /// Returns the tokens, ending in [`Kind::End`] or [`Kind::Error`], and the error's message.
 pub(super) fn tokens<'s>(text: &'s str, delimiters: (&'s str, &'s str)) -> (Vec<Token<'s>>, Option<String>) {
-    let mut lexer = Lexer { text, delimiters, at: 0, line: 1, tokens: Vec::new() };
+    let mut lexer = Lexer { text, delimiters, at: 0, line: 1, tokens: Vec::with_capacity(64) };
     let problem = lexer.run().err();
     let kind = if problem.is_some() { Kind::Error } else { Kind::End };
     let last = Token { kind, offset: lexer.at, line: lexer.line, text: "" };
@@ -39,6 +39,7 @@ fn is_name(letter: char) -> bool {
 }
 
 impl<'s> Lexer<'s> {
+    #[inline]
     fn rest(&self) -> &'s str {
         &self.text[self.at..]
     }
@@ -50,12 +51,19 @@ impl<'s> Lexer<'s> {
     fn push(&mut self, kind: Kind, length: usize) {
         let text = &self.rest()[..length];
         self.tokens.push(Token { kind, offset: self.at, line: self.line, text });
-        self.skip(length);
+        self.pass(text);
     }
 
     fn skip(&mut self, length: usize) {
-        self.line += self.rest().as_bytes()[..length].iter().filter(|byte| **byte == b'\n').count();
-        self.at += length;
+        self.pass(&self.rest()[..length]);
+    }
+
+    #[inline]
+    fn pass(&mut self, text: &str) {
+        for byte in text.as_bytes() {
+            self.line += usize::from(*byte == b'\n');
+        }
+        self.at += text.len();
     }
 
     /// Asks the budget for the next token. Each one is compared with a delimiter, which the template's author chooses.
@@ -96,6 +104,11 @@ impl<'s> Lexer<'s> {
     /// The lengths of the right delimiter at this position and of its trim marker.
     fn right_delimiter(&self) -> Option<(usize, usize)> {
         let rest = self.rest();
+        // This is asked before each token, and one byte nearly always answers it.
+        let bytes = rest.as_bytes();
+        if bytes.first() != self.delimiters.1.as_bytes().first() && bytes.get(1) != Some(&b'-') {
+            return None;
+        }
         if rest.starts_with(self.delimiters.1) {
             return Some((self.delimiters.1.len(), 0));
         }
