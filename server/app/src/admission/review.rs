@@ -1,9 +1,9 @@
 //! Finds a valid job's mistakes, with those that need the state: variables that its tasks cannot read.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use acl::{Capability, Workload};
+use acl::{Capability, Rights, Workload};
 use mistakes::{Review, VariableRead, suggestion};
 use model::job::mistake::{Mistake, Owner};
 use model::{DeploymentStatus, Job};
@@ -30,12 +30,13 @@ impl Jobs<'_> {
         } else {
             runtime::blocking::in_place(|| mistakes::review(job))
         };
+        let mut tasks = TaskRights { jobs: self, job, resolved: BTreeMap::new() };
         let mut told = BTreeSet::new();
         for read in &std::mem::take(&mut review.reads) {
             let (subject, before) =
                 ((read.owner.group, read.owner.task, &read.namespace, &read.path), review.mistakes.len());
             if !told.contains(&subject) {
-                self.judge_read(caller, job, read, &mut review);
+                self.judge_read(caller, &mut tasks, read, &mut review);
             }
             told.extend((review.mistakes.len() > before).then_some(subject));
         }
@@ -44,14 +45,21 @@ impl Jobs<'_> {
     }
 
     /// The caller learns whether a variable or a key exists only if it could look that up.
-    fn judge_read(self, caller: &Caller, job: &Job, read: &VariableRead<'_>, review: &mut Review<'_>) {
+    fn judge_read<'j>(
+        self,
+        caller: &Caller,
+        tasks: &mut TaskRights<'_, 'j>,
+        read: &VariableRead<'j>,
+        review: &mut Review<'_>,
+    ) {
+        let job = tasks.job;
         let VariableRead { owner, namespace, path, .. } = read;
         let mut warn = |problem: &dyn Fn() -> String| {
             review.add(*owner, false, &[&read.steps[0], &read.steps[1]], problem)
         };
         let (state, id) = (self.app.state(), job.registered_id());
         let may = |path: &str, capability| caller.rights.variable(namespace, path, capability);
-        if !self.task_may(&state, job, read.owner, read, Capability::Read) {
+        if !tasks.may(&state, read.owner, read, Capability::Read) {
             return warn(&|| {
                 format!(
                     "it may not read the variable {path:?}. Use the path \"nomad/jobs/{id}\", or give the job a policy with: \
@@ -61,10 +69,7 @@ impl Jobs<'_> {
             });
         }
         match state.variable(namespace, path) {
-            None if read.is_needed
-                && may(path, Capability::Read)
-                && !self.may_write_itself(&state, job, read) =>
-            {
+            None if read.is_needed && may(path, Capability::Read) && !tasks.may_any_write(&state, read) => {
                 warn(&|| {
                     let all =
                         state.variables_with_prefix(Some(namespace), "").into_iter().take(CANDIDATES_MAX);
@@ -90,39 +95,6 @@ impl Jobs<'_> {
         }
     }
 
-    /// A policy that lets one of the job's tasks write a variable shows that the job makes it.
-    fn may_write_itself(self, state: &State, job: &Job, read: &VariableRead<'_>) -> bool {
-        let owners = job.task_groups.iter().flat_map(|group| {
-            group.tasks.iter().map(|task| Owner { group: &group.name, task: Some(&task.name) })
-        });
-        self.app.acls_enabled()
-            && owners.take(WRITERS_MAX).any(|owner| self.task_may(state, job, owner, read, Capability::Write))
-    }
-
-    fn task_may(
-        self,
-        state: &State,
-        job: &Job,
-        owner: Owner<'_>,
-        read: &VariableRead<'_>,
-        capability: Capability,
-    ) -> bool {
-        let workload = || {
-            Arc::new(Workload {
-                namespace: job.namespace.clone(),
-                job: job.registered_id().to_owned(),
-                group: owner.group.to_owned(),
-                task: owner.task.unwrap_or_default().to_owned(),
-            })
-        };
-        !self.app.acls_enabled()
-            || self.app.access().rights_of_workload(state, workload()).variable(
-                &read.namespace,
-                &read.path,
-                capability,
-            )
-    }
-
     /// An unchanged job gets no new deployment, so the same file does not try a failed one again.
     pub(crate) fn retry_warning(self, caller: &Caller, job: &Job) -> Vec<String> {
         let state = self.app.state();
@@ -142,6 +114,47 @@ impl Jobs<'_> {
             old.version, job.id
         );
         caller.read_of_jobs(&job.namespace, vec![text])
+    }
+}
+
+/// The rights of a job's tasks. Those of one task are resolved once, however many variables are read.
+struct TaskRights<'a, 'j> {
+    jobs: Jobs<'a>,
+    job: &'j Job,
+    /// By group and task.
+    resolved: BTreeMap<(&'j str, Option<&'j str>), Rights>,
+}
+
+impl<'j> TaskRights<'_, 'j> {
+    fn may(
+        &mut self,
+        state: &State,
+        owner: Owner<'j>,
+        read: &VariableRead<'_>,
+        capability: Capability,
+    ) -> bool {
+        if !self.jobs.app.acls_enabled() {
+            return true;
+        }
+        let rights = self.resolved.entry((owner.group, owner.task)).or_insert_with(|| {
+            let workload = Workload {
+                namespace: self.job.namespace.clone(),
+                job: self.job.registered_id().to_owned(),
+                group: owner.group.to_owned(),
+                task: owner.task.unwrap_or_default().to_owned(),
+            };
+            self.jobs.app.access().rights_of_workload(state, Arc::new(workload))
+        });
+        rights.variable(&read.namespace, &read.path, capability)
+    }
+
+    /// A policy that lets one of the job's tasks write a variable shows that the job makes it.
+    fn may_any_write(&mut self, state: &State, read: &VariableRead<'_>) -> bool {
+        let owners = self.job.task_groups.iter().flat_map(|group| {
+            group.tasks.iter().map(|task| Owner { group: &group.name, task: Some(&task.name) })
+        });
+        self.jobs.app.acls_enabled()
+            && owners.take(WRITERS_MAX).any(|owner| self.may(state, owner, read, Capability::Write))
     }
 }
 
