@@ -58,7 +58,11 @@ impl Allocs {
     pub(crate) fn put(&mut self, alloc: Arc<Allocation>) -> Option<Arc<Allocation>> {
         let (old, entry) = (self.rows.put(alloc.clone()), Entry::of(&alloc));
         if old.as_ref().is_none_or(|old| Entry::of(old) != entry) {
-            Arc::make_mut(self.by_node.entry(alloc.node_id).or_default()).put(entry);
+            // `entry` would search twice.
+            match self.by_node.get_mut(&alloc.node_id) {
+                Some(on_node) => Arc::make_mut(on_node).put(entry),
+                None => drop(self.by_node.insert(alloc.node_id, Arc::new(OnNode::from_iter([entry])))),
+            }
         }
         let Some(old) = old else {
             self.index(&alloc);
@@ -134,7 +138,7 @@ impl Allocs {
     }
 
     pub(crate) fn of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Allocation>> + use<'_> {
-        self.rows.named(self.by_job.get(key).into_iter().flatten())
+        self.rows.named_together(self.by_job.get(key))
     }
 
     pub(crate) fn of_namespace<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Arc<Allocation>> {

@@ -12,6 +12,10 @@ use uuid::Uuid;
 
 use crate::state::seek::{self, Rows, Seek};
 
+/// For fewer rows, a search for each costs less than to begin a scan.
+const SCANNED_ROWS_MIN: usize = 32;
+const SCANS_MAX: usize = 8;
+
 /// A row with an id and a create index.
 pub(crate) trait Created {
     type Id: Ord + Copy + 'static;
@@ -83,6 +87,26 @@ impl<T: Created> ByCreation<T> {
         names: impl IntoIterator<Item = (&'a T::Id, &'a u64)>,
     ) -> impl Iterator<Item = &'a Arc<T>> {
         names.into_iter().filter_map(|(id, create_index)| self.at(*create_index, *id))
+    }
+
+    /// Like `named`, for rows of which few commands have created most. Those of one command follow each other in the
+    /// table too, so a scan finds the next without a search.
+    pub(crate) fn named_together<'a>(
+        &'a self,
+        names: Option<&'a OrdMap<T::Id, u64>>,
+    ) -> impl Iterator<Item = &'a Arc<T>> {
+        let scans_max = names.map_or(0, |names| names.len() / SCANNED_ROWS_MIN).min(SCANS_MAX);
+        let mut scans = Vec::new();
+        names.into_iter().flatten().filter_map(move |(&id, &create_index)| {
+            let at = scans.iter().take_while(|(scanned, _)| *scanned != create_index).count();
+            if at == scans.len() && at < scans_max {
+                scans.push((create_index, self.rows.range((create_index, id)..)));
+            }
+            match scans.get_mut(at).and_then(|(_, scan)| scan.next()) {
+                Some((key, row)) if *key == (create_index, id) => Some(row),
+                _ => self.at(create_index, id),
+            }
+        })
     }
 
     /// All rows in creation order.
