@@ -227,7 +227,7 @@ impl Allocation {
 
     /// The number in brackets at the end of its name.
     pub fn index(&self) -> Option<u64> {
-        let open = self.name.rfind('[')?;
+        let open = self.name.bytes().rposition(|byte| byte == b'[')?;
         self.name[open + 1..].strip_suffix(']')?.parse().ok()
     }
 }

@@ -2,8 +2,10 @@
 //! would decide, and so cannot disagree with it.
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use model::{AllocId, Job};
+use sorting::Inserted;
 use state::State;
 
 pub use crate::reconcile::place::{Course, NoAttempt, Place, Role, Wait};
@@ -12,8 +14,8 @@ use crate::reconcile::{ReconcileInput, reconcile};
 /// What becomes of each place of a job unless an operator acts.
 pub struct Places {
     groups: BTreeMap<String, Vec<Place>>,
-    /// Where in its group each allocation's place is.
-    of_alloc: BTreeMap<AllocId, usize>,
+    /// Where in its group each allocation's place is. Most readers never ask.
+    of_alloc: OnceLock<BTreeMap<AllocId, usize>>,
 }
 
 impl Places {
@@ -30,13 +32,8 @@ impl Places {
             now_ns,
             without_room: &BTreeMap::new(),
         };
-        let mut places = Places { groups: BTreeMap::new(), of_alloc: BTreeMap::new() };
-        for group in reconcile(&input) {
-            let filled = group.places.iter().enumerate().filter(|(_, place)| !place.alloc_id.is_nil());
-            places.of_alloc.extend(filled.map(|(at, place)| (place.alloc_id, at)));
-            places.groups.insert(group.name, group.places);
-        }
-        places
+        let groups = reconcile(&input).into_iter().map(|group| (group.name, group.places)).inserted();
+        Places { groups, of_alloc: OnceLock::new() }
     }
 
     /// The places at the time of the job's last news. That needs no clock, so every server gives the same answer. A wait
@@ -59,6 +56,11 @@ impl Places {
 
     /// The place for which an allocation stands.
     pub fn of_alloc(&self, alloc: &model::Allocation) -> Option<&Place> {
-        self.of_group(&alloc.task_group).get(*self.of_alloc.get(&alloc.id)?)
+        let positions = self.of_alloc.get_or_init(|| {
+            let all =
+                self.groups.values().flat_map(|places| places.iter().map(|place| place.alloc_id).zip(0..));
+            all.filter(|(id, _)| !id.is_nil()).inserted()
+        });
+        self.of_group(&alloc.task_group).get(*positions.get(&alloc.id)?)
     }
 }

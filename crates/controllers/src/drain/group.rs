@@ -1,7 +1,5 @@
 //! Limits how many allocations of a group migrate at once.
 
-use std::collections::BTreeSet;
-
 use model::id::AllocId;
 use model::job::MigrateStrategy;
 use model::{Allocation, ClientStatus, Job, TaskGroup};
@@ -27,7 +25,9 @@ pub(super) fn leaving(
     let allocs: Vec<&Allocation> =
         allocs.iter().copied().filter(|alloc| alloc.task_group == group.name).collect();
     let (mut leaving, mut unhealthy, mut healthy) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut judged, mut failed_moves) = (BTreeSet::new(), 0);
+    // In the order of their ids, like `allocs`.
+    let mut judged = Vec::new();
+    let mut failed_moves = 0;
     for alloc in allocs.iter().filter(|alloc| stays(alloc) && !alloc.surges()) {
         let drained = is_due(alloc).then_some(alloc.id);
         // The service does not rely on these, so they need not wait.
@@ -36,7 +36,7 @@ pub(super) fn leaving(
             continue;
         }
         let Some(is_healthy) = health(state, alloc, &migrate, now_ns) else { continue };
-        judged.insert(alloc.id);
+        judged.push(alloc.id);
         if is_healthy {
             healthy.extend(drained);
         } else {
@@ -54,18 +54,12 @@ pub(super) fn leaving(
 
 /// How many of the group's places lack a judged allocation. One that never had any counts only while the version may
 /// advance, because the drain could otherwise wait for it for ever.
-fn open_places(
-    state: &State,
-    job: &Job,
-    group: &TaskGroup,
-    places: &[Place],
-    judged: &BTreeSet<AllocId>,
-) -> usize {
+fn open_places(state: &State, job: &Job, group: &TaskGroup, places: &[Place], judged: &[AllocId]) -> usize {
     let advances = state.gate(job, group, state.open_deployment(job)).advances();
     let is_open = |place: &&Place| match place.role {
         Role::Canary => false,
         _ if place.alloc_id.is_nil() => advances,
-        _ => !judged.contains(&place.alloc_id),
+        _ => judged.binary_search(&place.alloc_id).is_err(),
     };
     places.iter().filter(is_open).count()
 }

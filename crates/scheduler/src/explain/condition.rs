@@ -87,16 +87,16 @@ fn while_connected(state: &State, node: &Node) -> Vec<Fault> {
             _ => format!("Client {name}: {text}."),
         };
     }
-    let mut occupying = state.allocs_of_node(node.id).filter(|alloc| alloc.occupies());
-    faults.extend(occupying.find_map(|alloc| unseen_task(state, alloc)).map(|task| Fault {
+    let occupying: Vec<_> = state.allocs_of_node(node.id).filter(|alloc| alloc.occupies()).collect();
+    faults.extend(occupying.iter().find_map(|alloc| unseen_task(node, alloc)).map(|task| Fault {
         kind: ConditionKind::Unknown,
         reason: format!(
             "Client {name} has tasks of the driver {}, which is off or does not answer.",
             task.driver
         ),
     }));
-    let mut live = state.allocs_of_node(node.id).filter(|alloc| !alloc.terminal());
-    faults.extend(live.find_map(|alloc| lost_address(state, alloc)).map(|address| Fault {
+    let mut live = occupying.iter().filter(|alloc| !alloc.terminal());
+    faults.extend(live.find_map(|alloc| lost_address(node, alloc)).map(|address| Fault {
         kind: ConditionKind::AddressChanged,
         reason: format!("Client {name} no longer has the address {address}, which allocations still use."),
     }));

@@ -54,6 +54,11 @@ fn has_ended_itself(alloc: &Allocation) -> bool {
         && (alloc.desired_status == DesiredStatus::Run || alloc.client_status == ClientStatus::Failed)
 }
 
+/// False for an allocation that [`worst`] cannot choose. Most jobs have only those, and need no sorting.
+pub(super) fn may_be_worst(alloc: &Allocation) -> bool {
+    (!alloc.terminal() || has_ended_itself(alloc)) && (is_broken(alloc) || is_restarting(alloc))
+}
+
 /// Of the [`current`] allocations, the one that shows best what is wrong.
 pub fn worst<'a>(current: &[&'a Arc<Allocation>]) -> Option<&'a Arc<Allocation>> {
     // The stand-in of an allocation that cannot be reached does its work, and a restart in its turn is planned.

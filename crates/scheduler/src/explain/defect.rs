@@ -25,14 +25,14 @@ pub(super) enum Defect<'a> {
 impl<'a> Defect<'a> {
     /// `None` if it works, or if its schedule has paused it.
     pub(super) fn of(state: &'a State, alloc: &'a Allocation) -> Option<Defect<'a>> {
-        let is_reached = state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable());
-        if alloc.terminal() || !is_reached || alloc.client_status == ClientStatus::Unknown {
+        let Some(node) = state.node(alloc.node_id) else { return Some(Defect::Absent) };
+        if alloc.terminal() || node.is_unreachable() || alloc.client_status == ClientStatus::Unknown {
             return Some(Defect::Absent);
         }
         if alloc.task_states.values().any(is_paused) {
             return None;
         }
-        if let Some(task) = unseen_task(state, alloc) {
+        if let Some(task) = unseen_task(node, alloc) {
             return Some(Defect::Unseen(task));
         }
         if let Some((name, task)) = idle_task(alloc) {
@@ -41,7 +41,7 @@ impl<'a> Defect<'a> {
         if alloc.client_status != ClientStatus::Running {
             return Some(Defect::Absent);
         }
-        let address = lost_address(state, alloc).map(Defect::Address);
+        let address = lost_address(node, alloc).map(Defect::Address);
         if address.is_some() || !is_judged_by_checks(alloc) {
             return address;
         }
@@ -77,7 +77,7 @@ impl<'a> Defect<'a> {
                     let waiting = before.task_states.iter().find(|(_, task)| awaits_template(task));
                     let waiting = waiting.map(|(name, task)| Defect::Task(name, task));
                     let cause = waiting
-                        .or_else(|| unseen_task(state, before).map(Defect::Unseen))
+                        .or_else(|| unseen_task(state.node(before.node_id)?, before).map(Defect::Unseen))
                         .map(|defect| format!(" {}", defect.reason(state, before)));
                     format!(
                         "{who} starts when its predecessor on {} has ended.{}",
@@ -160,15 +160,14 @@ pub(super) fn lost_disk(alloc: &Allocation) -> Option<String> {
 }
 
 /// An address of the allocation's ports that its node does not have.
-pub(super) fn lost_address<'a>(state: &State, alloc: &'a Allocation) -> Option<&'a str> {
-    let networks = &state.node(alloc.node_id)?.resources.networks;
+pub(super) fn lost_address<'a>(node: &model::Node, alloc: &'a Allocation) -> Option<&'a str> {
+    let networks = &node.resources.networks;
     let mut addresses = alloc.resources.ports.iter().map(|port| port.host_ip.as_str());
     addresses.find(|address| !address.is_empty() && networks.iter().all(|network| network.ip != *address))
 }
 
 /// A task that ran when its driver last answered.
-pub(super) fn unseen_task<'a>(state: &State, alloc: &'a Allocation) -> Option<&'a model::Task> {
-    let node = state.node(alloc.node_id)?;
+pub(super) fn unseen_task<'a>(node: &model::Node, alloc: &'a Allocation) -> Option<&'a model::Task> {
     let ran = |name| alloc.task_states.get(name).is_some_and(|task| task.state == TaskRunState::Running);
     alloc.group()?.tasks.iter().find(|task| {
         task.needed_driver().is_some_and(|driver| !node.driver_healthy(driver)) && ran(&task.name)

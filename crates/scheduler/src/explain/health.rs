@@ -6,6 +6,7 @@ use model::condition::ConditionKind;
 use model::{Allocation, DeploymentStatus, Evaluation, Job, JobStatus, Node, NodeStatus};
 use state::{JobSummary, State};
 
+use super::current::may_be_worst;
 use super::outcome::is_overcome;
 use super::{
     Notice, awaits_promotion, current, is_broken, may_stall, paced, runs_everywhere, sort_living_first,
@@ -46,6 +47,7 @@ impl Health {
     pub(super) fn evident(state: &State, job: &Job, summary: &JobSummary) -> Health {
         let own = Health::by_itself(state, job, summary, || {
             let mut all: Vec<_> = state.allocs_of_job(&job.key()).collect();
+            all.iter().find(|alloc| may_be_worst(alloc))?;
             sort_living_first(&mut all);
             worst(&current(state, job, &all)).map(|alloc| &**alloc)
         });

@@ -69,20 +69,22 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
         signs.extend(history::of_schedule(state, job));
         return Some(signs);
     }
+    let allocs: Vec<&Allocation> = state.allocs_of_job(&key).map(|alloc| &**alloc).collect();
     let live = || {
-        state
-            .allocs_of_job(&key)
+        allocs
+            .iter()
+            .copied()
             .filter(|alloc| !alloc.terminal() && alloc.client_status != ClientStatus::Unknown)
     };
     let crash_loop = live().find_map(|alloc| history::crash_loop(state, alloc, now_ns));
     signs.extend(crash_loop.map(|reason| Sign::new(ConditionKind::CrashLoop, reason)));
-    let missing = live().find_map(|alloc| missing_data(alloc));
+    let missing = live().find_map(missing_data);
     signs.extend(
         missing.map(|reason| Sign { patience_ns: 0, ..Sign::new(ConditionKind::CannotStart, reason) }),
     );
-    add_gaps(state, job, now_ns, &mut signs);
+    add_gaps(state, job, &allocs, now_ns, &mut signs);
     if job.mesh_services().next().is_some() {
-        let failing = failing_upstreams(live().map(|alloc| &**alloc));
+        let failing = failing_upstreams(live());
         signs.extend(failing.map(|reason| Sign::new(ConditionKind::UpstreamFails, reason)));
     }
     // Older servers cannot read the newer kind.
@@ -100,8 +102,14 @@ pub fn signs<'a>(state: &'a State, job: &'a Job, now_ns: i64) -> Option<Vec<Sign
     Some(signs)
 }
 
-/// Adds a sign for each place of the scheduler's table in which nothing works.
-fn add_gaps<'a>(state: &'a State, job: &'a Job, now_ns: i64, signs: &mut Vec<Sign<'a>>) {
+/// Adds a sign for each place of the scheduler's table in which nothing works. `allocs` are the job's, by id.
+fn add_gaps<'a>(
+    state: &'a State,
+    job: &'a Job,
+    allocs: &[&'a Allocation],
+    now_ns: i64,
+    signs: &mut Vec<Sign<'a>>,
+) {
     let everywhere = job.kind.runs_on_every_node();
     let position = |alloc: &Allocation| {
         (alloc.index().unwrap_or(0), if everywhere { alloc.node_id } else { NodeId::NIL })
@@ -111,7 +119,7 @@ fn add_gaps<'a>(state: &'a State, job: &'a Job, now_ns: i64, signs: &mut Vec<Sig
     // A closed gate is as the job has asked, unless something is wrong with its update.
     let is_stuck =
         !signs.is_empty() || state.open_deployment(job).is_some_and(model::Deployment::has_unhealthy);
-    for alloc in state.allocs_of_job(&job.key()).filter(|alloc| !alloc.terminal()) {
+    for alloc in allocs.iter().filter(|alloc| !alloc.terminal()) {
         match Defect::of(state, alloc) {
             // A canary often gets no requests, so it does not stand in for the allocation beside it.
             None if alloc.is_canary() && !everywhere => {}
@@ -129,7 +137,8 @@ fn add_gaps<'a>(state: &'a State, job: &'a Job, now_ns: i64, signs: &mut Vec<Sig
             continue;
         }
         for place in places.of_group(&group.name).iter().filter(|place| is_owed(place, is_stuck)) {
-            let alloc = state.alloc(place.alloc_id).map(|alloc| &**alloc);
+            let alloc =
+                allocs.binary_search_by_key(&place.alloc_id, |alloc| alloc.id).ok().map(|at| allocs[at]);
             let (index, node) = alloc.map_or((place.index, NodeId::NIL), position);
             // Whether other jobs than services lack an allocation is evident from their evaluations.
             if working.contains(&(index, node)) || !has_count && alloc.is_none_or(Allocation::terminal) {

@@ -181,6 +181,12 @@ impl<'a> Slot<'a> {
             self.live.iter().for_each(|(alloc, _)| needless.add_live(input, alloc, Leaving::NotNeeded));
             return (Occupant::Finished(last), needless);
         }
+        // Nearly all slots of a large job are like this, and leave nothing to choose.
+        if let [(alloc, Presence::Here)] = self.live[..]
+            && self.failed.is_empty()
+        {
+            return (Occupant::Present(alloc), needless);
+        }
         self.live.order_by_key(|(alloc, _)| alloc.create_index);
         let surging = self.set_surging_aside(&mut needless);
         let here =

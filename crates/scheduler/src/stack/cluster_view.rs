@@ -51,8 +51,12 @@ impl<'a> ClusterView<'a> {
         }
         let removed: BTreeSet<AllocId> = stopped.iter().copied().inserted();
         let key = job.key();
-        let live =
-            state.allocs_of_job(&key).filter(|alloc| !alloc.terminal() && !removed.contains(&alloc.id));
+        // Both are in the order of their ids.
+        let mut stops = removed.iter().peekable();
+        let live = state.allocs_of_job(&key).filter(|alloc| {
+            while stops.next_if(|id| **id < alloc.id).is_some() {}
+            !alloc.terminal() && stops.peek() != Some(&&alloc.id)
+        });
         let mut siblings: BTreeMap<&str, Vec<NodeId>> = BTreeMap::new();
         live.for_each(|alloc| siblings.entry(&alloc.task_group).or_default().push(alloc.node_id));
         let mut changed: BTreeMap<NodeId, Used> = BTreeMap::new();
