@@ -1,6 +1,6 @@
 //! Finds every sign that a job does not do its work. The leader makes a condition of one that lasts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use model::condition::{Clears, ConditionKind, Delay};
 use model::{Allocation, ClientStatus, FeatureLevel, Job, JobStatus, NodeId, TaskGroup};
@@ -114,7 +114,7 @@ fn add_gaps<'a>(
     let position = |alloc: &Allocation| {
         (alloc.index().unwrap_or(0), if everywhere { alloc.node_id } else { NodeId::NIL })
     };
-    let mut working: BTreeMap<&str, BTreeSet<_>> = BTreeMap::new();
+    let mut working: BTreeMap<&str, Vec<_>> = BTreeMap::new();
     let mut all_work = true;
     // A closed gate is as the job has asked, unless something is wrong with its update.
     let is_stuck =
@@ -123,13 +123,15 @@ fn add_gaps<'a>(
         match Defect::of(state, alloc) {
             // A canary often gets no requests, so it does not stand in for the allocation beside it.
             None if alloc.is_canary() && !everywhere => {}
-            None => working.entry(&alloc.task_group).or_default().extend([position(alloc)]),
+            None => working.entry(&alloc.task_group).or_default().push(position(alloc)),
             Some(_) => all_work = false,
         }
     }
     let places = std::cell::LazyCell::new(|| Places::at(state, job, now_ns));
     for (number, group) in job.task_groups.iter().enumerate() {
-        let working = working.remove(group.name.as_str()).unwrap_or_default();
+        let mut working = working.remove(group.name.as_str()).unwrap_or_default();
+        working.sort_unstable();
+        working.dedup();
         // The table costs more than all else here, and most jobs do not need it.
         let has_count = !everywhere && !job.kind.runs_to_completion();
         let is_whole = if has_count { working.len() as i64 >= group.count } else { all_work };
@@ -141,7 +143,9 @@ fn add_gaps<'a>(
                 allocs.binary_search_by_key(&place.alloc_id, |alloc| alloc.id).ok().map(|at| allocs[at]);
             let (index, node) = alloc.map_or((place.index, NodeId::NIL), position);
             // Whether other jobs than services lack an allocation is evident from their evaluations.
-            if working.contains(&(index, node)) || !has_count && alloc.is_none_or(Allocation::terminal) {
+            if working.binary_search(&(index, node)).is_ok()
+                || !has_count && alloc.is_none_or(Allocation::terminal)
+            {
                 continue;
             }
             let sign = match alloc {

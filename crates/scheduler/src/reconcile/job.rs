@@ -92,8 +92,9 @@ fn of_groups<'a>(input: &ReconcileInput<'a>, job: &'a Job, existing: &mut Existi
 /// Compares a job with its existing allocations.
 pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
     let mut existing = Existing::new();
-    for alloc in input.state.allocs_of_job(input.key) {
-        existing.entry(&alloc.task_group).or_default().push(alloc);
+    let allocs: Vec<_> = input.state.allocs_of_job(input.key).collect();
+    for of_group in allocs.chunk_by(|one, next| one.task_group == next.task_group) {
+        existing.entry(&of_group[0].task_group).or_default().extend(of_group);
     }
     let mut changes = input.job.map(|job| of_groups(input, job, &mut existing)).unwrap_or_default();
     // What is left belongs to groups that the job does not have (any more).

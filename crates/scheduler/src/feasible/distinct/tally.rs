@@ -39,6 +39,11 @@ impl<'a> Tally<'a> {
         take_from(self.used.insert(counted), values)
     }
 
+    /// False if no constraint limits the group, so that none of its allocations is in excess.
+    pub(crate) fn limits(&mut self, group: &'a TaskGroup) -> bool {
+        !self.by_group.entry(&group.name).or_insert_with(|| properties(self.job, group)).is_empty()
+    }
+
     /// True if an allocation of the present version exceeds a limit, because newer ones were placed while the servers could
     /// not count it: its node was purged, or it has returned with a restore.
     pub(crate) fn is_excess(&mut self, group: &'a TaskGroup, alloc: &Allocation) -> bool {

@@ -38,7 +38,9 @@ impl<'a> Survey<'a> {
         let mut slots = sort(&outset, allocs, &mut changes);
         let is_first = stage != Stage::Begun && !allocs.iter().any(|alloc| alloc.is_of(job));
         let (mut has_older, mut tries) = (false, false);
-        for entry in &mut slots.counted {
+        let may_differ = !allocs.iter().all(|alloc| alloc.is_of(job))
+            || !allocs.is_empty() && staying.properties.limits(group);
+        for entry in slots.counted.iter_mut().take_while(|_| may_differ) {
             let Some((difference, outlook)) = compare(&outset, entry, staying) else { continue };
             has_older |= outlook != Outlook::Gone;
             tries |= calls_for_canaries(stage, difference, outlook);
