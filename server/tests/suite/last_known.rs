@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use app::access::{Caller, Identity};
-use app::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Body, Request, Response};
 use http::{HeaderMap, Method, StatusCode};
 use model::acl::Token;
 use server::http::handlers::consul::last_known::{LastKnown, allow};
@@ -51,4 +52,30 @@ async fn without_acls_an_answer_stays_until_memory_is_short_or_acls_begin() {
     assert_eq!(requests.each_ref().map(|request| known.repeat(request).is_some()), [false, true]);
     known.note(&request("/c", "token"), &mut answer_to_token(0));
     assert!(known.repeat(&requests[1]).is_none());
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_token_that_holds_the_most_loses_its_answers_first() {
+    let mut known = LastKnown::default();
+    known.note(&request("/a", "modest"), &mut answer_to_token(0));
+    let greedy = |number| request(&format!("/a?unused={number}"), "greedy");
+    for number in 0..40 {
+        advance(Duration::from_secs(1)).await;
+        let mut large = Response { body: Body::Full(vec![0; 1 << 20].into()), ..answer_to_token(0) };
+        known.note(&greedy(number), &mut large);
+    }
+    let requests = [request("/a", "modest"), greedy(0), greedy(39)];
+    assert_eq!(requests.map(|request| known.repeat(&request).is_some()), [true, false, true]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_valid_token_loses_only_the_answer_that_it_is_refused() {
+    let of_catalog = Response::empty(StatusCode::FORBIDDEN).with_header("x-consul-index", 7);
+    for mut refusal in [ApiError::Lacks("read-job".into()).into_response(), of_catalog] {
+        let mut known = LastKnown::default();
+        let requests = ["/a", "/b"].map(|target| request(target, "token"));
+        requests.iter().for_each(|request| known.note(request, &mut answer_to_token(0)));
+        known.note(&requests[1], &mut refusal);
+        assert_eq!(requests.map(|request| known.repeat(&request).is_some()), [true, false]);
+    }
 }

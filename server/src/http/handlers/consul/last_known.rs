@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use api::acl::DETAIL_HEADER;
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
 use sha2::{Digest, Sha256};
@@ -20,7 +21,7 @@ pub(crate) const HEADER: &str = "x-drover-repeat-for";
 const UNLIMITED: &str = "unlimited";
 /// With ACLs, a token that was revoked out of the agent's sight reads its old answers for at most this long.
 const SECONDS_MAX: i64 = 3_600;
-/// Beyond this, the oldest answers are forgotten.
+/// Beyond this, the token that holds the most loses its oldest answers.
 const BYTES_MAX: usize = 32 << 20;
 /// What an answer counts beside its body, which also limits their number.
 const OVERHEAD_BYTES: usize = 2 << 10;
@@ -65,7 +66,10 @@ impl LastKnown {
         let key = Key::of(request);
         if answer.status == StatusCode::FORBIDDEN {
             self.note_acls(true);
-            self.answers.retain(|other, _| other.token != key.token);
+            // A refusal that names a permission, or that the catalog has made, is of a token that the server knows.
+            let is_valid =
+                [DETAIL_HEADER, "x-consul-index"].iter().any(|name| answer.headers.contains_key(*name));
+            self.answers.retain(|other, _| if is_valid { *other != key } else { other.token != key.token });
             self.bytes = self.answers.values().map(Known::bytes).sum();
         }
         let (Some(limit), Body::Full(body)) = (answer.headers.remove(HEADER), &answer.body) else { return };
@@ -82,7 +86,7 @@ impl LastKnown {
         self.bytes += known.bytes();
         self.bytes -= self.answers.insert(key, known).map_or(0, |old| old.bytes());
         while self.bytes > BYTES_MAX
-            && let Some((&oldest, _)) = self.answers.iter().min_by_key(|(_, known)| known.since)
+            && let Some(oldest) = self.oldest_of_largest_holder()
         {
             self.bytes -= self.answers.remove(&oldest).map_or(0, |old| old.bytes());
         }
@@ -98,6 +102,16 @@ impl LastKnown {
             .with_header("x-consul-lastcontact", age.as_millis())
             .with_header("x-consul-effective-consistency", "stale");
         Some(answer)
+    }
+
+    fn oldest_of_largest_holder(&self) -> Option<Key> {
+        let mut bytes_by_token = BTreeMap::new();
+        for (key, known) in &self.answers {
+            *bytes_by_token.entry(key.token).or_insert(0) += known.bytes();
+        }
+        let (largest, _) = bytes_by_token.into_iter().max_by_key(|(_, bytes)| *bytes)?;
+        let own = self.answers.iter().filter(|(key, _)| key.token == largest);
+        own.min_by_key(|(_, known)| known.since).map(|(key, _)| *key)
     }
 
     /// What anyone could read before ACLs were turned on must not be repeated after it.
