@@ -16,7 +16,7 @@ use serde::de::DeserializeOwned;
 use tree::Tree;
 
 pub use compiled::DECODERS;
-pub use encode::{Numbers, to_vec};
+pub use encode::{Numbers, to_vec, to_writer};
 pub use indent::indent;
 pub use limits::check_answer;
 

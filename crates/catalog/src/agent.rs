@@ -24,7 +24,6 @@ impl Catalog<'_> {
                 "Member": member(node),
                 "Meta": self.node_meta(node),
             })),
-            ["members"] => ConsulResponse::json(self.nodes(query).map(member).collect::<Value>()),
             ["services"] => ConsulResponse::json(keyed(query.select(here.map(shapes::agent_service))?, "ID")),
             ["checks"] => {
                 ConsulResponse::json(keyed(query.select(here.flat_map(shapes::checks))?, "CheckID"))
@@ -54,7 +53,7 @@ fn unknown(id: &str) -> ConsulResponse {
     ConsulResponse::text(404, format!("unknown service ID: {id}"))
 }
 
-fn member(node: &Node) -> Value {
+pub(crate) fn member(node: &Node) -> Value {
     // Serf's numbers for failed and alive.
     let status = if node.is_unreachable() { 4 } else { 1 };
     let tags = json!({"dc": node.datacenter, "id": node.id.text(), "role": "node", "segment": ""});

@@ -1,7 +1,7 @@
 //! The reads of intentions in Consul's three forms: by id, by their names, and as configuration entries.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::mesh::{ANY, Intention};
@@ -10,9 +10,11 @@ use serde_json::{Value, json};
 use sorting::{Inserted, SliceOrder};
 use state::State;
 
-use crate::{Catalog, ConsulResponse, Instance, Query};
+use crate::{Catalog, ConsulResponse, Encoder, Instance, Items, Query};
 
 pub const ENTRY_KIND: &str = "service-intentions";
+/// Each name of a match can repeat all intentions. Consul's own programs send one.
+const MATCHED_NAMES_MAX: usize = 64;
 
 /// The refusal of any other kind.
 pub fn other_entry(kind: &str) -> String {
@@ -61,19 +63,24 @@ pub fn bare(name: &str) -> &str {
 
 impl<'a> Catalog<'a> {
     /// `rest` follows `connect/intentions/`.
-    pub(crate) fn read_intentions(&self, rest: &str, query: &Query) -> Result<Value, ConsulResponse> {
+    pub(crate) fn read_intentions(
+        &self,
+        rest: &str,
+        query: &Query,
+        encoder: Encoder<'_>,
+    ) -> Result<ConsulResponse, ConsulResponse> {
         let missing = |name| ConsulResponse::text(400, format!("required query parameter '{name}' not set"));
         let (state, given) = (self.state, |name| query.get(name).map(bare).ok_or_else(|| missing(name)));
         let one = |found: Option<&'a Arc<Intention>>| {
             self.ordered(found.into_iter())
-                .map(shown)
                 .next()
+                .map(|intention| ConsulResponse::json(shown(intention)))
                 .ok_or_else(|| ConsulResponse::text(404, "Intention not found"))
         };
         match rest {
-            "" => Ok(query.select(self.ordered(state.intentions()).map(shown))?.into()),
+            "" => encoder.select(query, self.ordered(state.intentions()).map(shown)),
             "exact" => one(state.intention(given("source")?, given("destination")?)),
-            "check" => self.check(given("source")?, given("destination")?),
+            "check" => self.check(given("source")?, given("destination")?).map(ConsulResponse::json),
             "match" => {
                 let (by, _) = (given("by")?, given("name")?);
                 let matching = |name: &str| match by {
@@ -87,10 +94,16 @@ impl<'a> Catalog<'a> {
                         "'by' parameter must be one of 'source' or 'destination'",
                     )),
                 };
-                query
-                    .all("name")
-                    .map(|name| Ok((name, matching(bare(name))?.map(shown).collect::<Value>())))
-                    .collect()
+                let names: BTreeSet<&str> = query.all("name").inserted();
+                if names.len() > MATCHED_NAMES_MAX {
+                    let why = format!("a match takes at most {MATCHED_NAMES_MAX} names");
+                    return Err(ConsulResponse::text(400, why));
+                }
+                let mut matches = BTreeMap::new();
+                for name in names {
+                    matches.insert(name, Items::new(matching(bare(name))?.map(shown)));
+                }
+                encoder.write(&matches)
             }
             id => one(state.intentions().find(|one| one.id == id)),
         }
@@ -110,9 +123,9 @@ impl<'a> Catalog<'a> {
         )
     }
 
-    pub(crate) fn intention_entries(&self) -> Value {
+    pub(crate) fn intention_entries(&self) -> impl Iterator<Item = Value> {
         let names: BTreeSet<_> = self.state.intentions().map(|one| &one.destination.name).inserted();
-        names.into_iter().filter_map(|name| self.intention_entry(name).ok()).collect()
+        names.into_iter().filter_map(|name| self.intention_entry(name).ok())
     }
 
     pub(crate) fn intention_entry(&self, name: &str) -> Result<Value, ConsulResponse> {

@@ -2,6 +2,7 @@
 //! See `docs/internals/discovery.md`.
 
 mod agent;
+mod encoder;
 mod instance;
 pub mod intentions;
 pub mod keys;
@@ -17,6 +18,8 @@ use model::{Node, ServiceRegistration};
 use serde_json::{Value, json};
 use state::State;
 
+pub use encoder::Encoder;
+use encoder::Items;
 pub use instance::{Instance, node_address};
 pub use listed_tags::{TRAEFIK_PREFIX, listed_tags};
 pub use query::Query;
@@ -50,6 +53,8 @@ pub struct ConsulResponse {
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Body {
     Json(Value),
+    /// The [`Encoder`] has the JSON.
+    Encoded,
     Text(String),
 }
 
@@ -68,44 +73,58 @@ impl<'a> Catalog<'a> {
     ///
     /// # Errors
     /// An invalid request. A blocking query returns that answer at once.
-    pub fn answer(&self, path: &str, query: &Query) -> Result<ConsulResponse, ConsulResponse> {
+    pub fn answer(
+        &self,
+        path: &str,
+        query: &Query,
+        encoder: Encoder<'_>,
+    ) -> Result<ConsulResponse, ConsulResponse> {
         if query.datacenter().is_some_and(|wanted| !self.state.nodes().any(|node| node.datacenter == wanted))
         {
             return Err(ConsulResponse::text(500, "No path to datacenter"));
         }
-        let value = match path.splitn(3, '/').collect::<Vec<_>>()[..] {
-            ["agent", _, ..] => return self.of_agent(&path["agent/".len()..], query),
-            ["catalog" | "health", "service" | "checks" | "connect", ""] => {
-                return Err(ConsulResponse::text(400, "Missing service name"));
+        let whole = |value: Value| Ok(ConsulResponse::json(value));
+        match path.splitn(3, '/').collect::<Vec<_>>()[..] {
+            ["agent", "members"] if self.local.is_some() => {
+                encoder.write(&Items::new(self.nodes(query).map(agent::member)))
             }
-            ["catalog", "datacenters"] => self.datacenters(),
-            ["catalog", "nodes"] => query.select(self.nodes(query).map(|node| self.node_json(node)))?.into(),
-            ["catalog", "node", name] => self.node_with_services(name, query, |list| keyed(list, "ID"))?,
-            ["catalog", "node-services", name] => self.node_with_services(name, query, Value::from)?,
-            ["catalog", "services"] => self.names_and_tags(query)?,
+            ["agent", _, ..] => self.of_agent(&path["agent/".len()..], query),
+            ["catalog" | "health", "service" | "checks" | "connect", ""] => {
+                Err(ConsulResponse::text(400, "Missing service name"))
+            }
+            ["catalog", "datacenters"] => whole(self.datacenters()),
+            ["catalog", "nodes"] => encoder.select(query, self.nodes(query).map(|node| self.node_json(node))),
+            ["catalog", "node", name] => {
+                whole(self.node_with_services(name, query, |list| keyed(list, "ID"))?)
+            }
+            ["catalog", "node-services", name] => whole(self.node_with_services(name, query, Value::from)?),
+            ["catalog", "services"] => encoder.write(&self.names_and_tags(query)?),
             ["catalog", "service", name] => {
-                query.select(self.named(name, query).map(|one| self.flat_json(one)))?.into()
+                encoder.select(query, self.named(name, query).map(|one| self.flat_json(one)))
             }
             ["catalog", "connect", name] => {
-                query.select(self.in_mesh(name, query).map(|one| self.flat_json(one)))?.into()
+                encoder.select(query, self.in_mesh(name, query).map(|one| self.flat_json(one)))
             }
-            ["health", "service", name] => self.service_health(self.named(name, query), query)?,
-            ["health", "connect", name] => self.service_health(self.in_mesh(name, query), query)?,
-            ["connect", "intentions"] => self.read_intentions("", query)?,
-            ["connect", "intentions", rest] => self.read_intentions(rest, query)?,
-            ["config", intentions::ENTRY_KIND] => self.intention_entries(),
-            ["config", intentions::ENTRY_KIND, name] => self.intention_entry(name)?,
-            ["config", kind, ..] => return Err(ConsulResponse::text(400, intentions::other_entry(kind))),
+            ["health", "service", name] => {
+                encoder.select(query, self.service_health(self.named(name, query), query))
+            }
+            ["health", "connect", name] => {
+                encoder.select(query, self.service_health(self.in_mesh(name, query), query))
+            }
+            ["connect", "intentions"] => self.read_intentions("", query, encoder),
+            ["connect", "intentions", rest] => self.read_intentions(rest, query, encoder),
+            ["config", intentions::ENTRY_KIND] => encoder.write(&Items::new(self.intention_entries())),
+            ["config", intentions::ENTRY_KIND, name] => whole(self.intention_entry(name)?),
+            ["config", kind, ..] => Err(ConsulResponse::text(400, intentions::other_entry(kind))),
             ["health", "checks", name] => {
-                query.select(self.named(name, query).flat_map(shapes::checks))?.into()
+                encoder.select(query, self.named(name, query).flat_map(shapes::checks))
             }
-            ["health", "node", name] => self.node_checks(name, query)?,
-            ["health", "state", wanted] => self.checks_in_state(wanted, query)?,
-            ["status", "leader"] => json!(self.leader),
-            ["status", "peers"] => json!(self.servers),
-            _ => return Err(ConsulResponse::text(404, "")),
-        };
-        Ok(ConsulResponse::json(value))
+            ["health", "node", name] => whole(self.node_checks(name, query)?),
+            ["health", "state", wanted] => encoder.select(query, self.checks_in_state(wanted, query)),
+            ["status", "leader"] => whole(json!(self.leader)),
+            ["status", "peers"] => whole(json!(self.servers)),
+            _ => Err(ConsulResponse::text(404, "")),
+        }
     }
 
     fn visible(&self, service: &'a ServiceRegistration) -> Option<Instance<'a>> {

@@ -53,7 +53,10 @@ impl<'a> Catalog<'a> {
         found.into_iter()
     }
 
-    pub(crate) fn names_and_tags(&self, query: &Query) -> Result<Value, ConsulResponse> {
+    pub(crate) fn names_and_tags(
+        &self,
+        query: &Query,
+    ) -> Result<BTreeMap<&'a str, Vec<&'a str>>, ConsulResponse> {
         let mut names: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         let mut seen = BTreeSet::new();
         for one in self.instances(query) {
@@ -63,21 +66,20 @@ impl<'a> Catalog<'a> {
                 names.entry(name).or_default().extend(new);
             }
         }
-        Ok(json!(names))
+        Ok(names)
     }
 
     pub(crate) fn service_health(
         &self,
         all: impl Iterator<Item = Instance<'a>>,
         query: &Query,
-    ) -> Result<Value, ConsulResponse> {
+    ) -> impl Iterator<Item = Value> {
         let wanted = all.filter(|one| !query.passing || one.health() == Health::Passing);
-        let entries = wanted.map(|one| {
+        wanted.map(|one| {
             let checks: Value =
                 std::iter::once(shapes::node_check(one.node)).chain(shapes::checks(one)).collect();
             json!({"Node": self.node_json(one.node), "Service": shapes::service(one), "Checks": checks})
-        });
-        query.select(entries).map(Value::from)
+        })
     }
 
     pub(crate) fn node_with_services(
@@ -98,12 +100,12 @@ impl<'a> Catalog<'a> {
             .map(Value::from)
     }
 
-    pub(crate) fn checks_in_state(&self, wanted: &str, query: &Query) -> Result<Value, ConsulResponse> {
+    pub(crate) fn checks_in_state(&self, wanted: &str, query: &Query) -> impl Iterator<Item = Value> {
         let nodes = self.nodes(query).chain(self.instances(query).map(|one| one.node));
         let nodes: BTreeMap<_, _> = nodes.map(|node| (node.id, node)).inserted();
         let all =
             self.instances(query).flat_map(shapes::checks).chain(nodes.into_values().map(shapes::node_check));
-        query.select(all.filter(|check| wanted == "any" || check["Status"] == wanted)).map(Value::from)
+        all.filter(move |check| wanted == "any" || check["Status"] == wanted)
     }
 
     fn instances(&self, query: &Query) -> impl Iterator<Item = Instance<'a>> {

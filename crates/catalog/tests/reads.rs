@@ -1,7 +1,7 @@
 //! Rules that the recordings of `tests/consul` cannot show, because they have one node and only short waits.
 #![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
-use catalog::{Body, Catalog, Query};
+use catalog::{Body, Catalog, Encoder, Query};
 use model::Node;
 use model::id::NodeId;
 use model::mesh::consul::Listed;
@@ -37,9 +37,13 @@ fn read(state: &State, path: &str, query: &str) -> Value {
         leader: String::new(),
         servers: Vec::new(),
     };
-    let answer = catalog.answer(path, &Query::parse(query).unwrap()).unwrap();
-    let Body::Json(json) = answer.body else { panic!("no JSON: {answer:?}") };
-    json
+    let mut text = Vec::new();
+    let encoder = Encoder { out: &mut text, pretty: false };
+    match catalog.answer(path, &Query::parse(query).unwrap(), encoder).unwrap().body {
+        Body::Json(json) => json,
+        Body::Encoded => serde_json::from_slice(&text).unwrap(),
+        Body::Text(text) => panic!("no JSON: {text}"),
+    }
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The memory that all answers under way may hold together. See docs/internals/answers.md.
 
+mod buffer;
 mod held;
 
 use std::collections::HashMap;
@@ -12,6 +13,7 @@ use tokio::sync::Notify;
 
 use crate::access::Team;
 use crate::error::ApiError;
+pub use buffer::CountedBuffer;
 use held::Reservation;
 pub use held::{Held, keeping};
 

@@ -145,3 +145,21 @@ async fn filters_simulations_and_backups_have_their_limits() {
         );
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_match_of_intentions_ends_at_its_limit_of_names_and_at_the_budget() {
+    let large = Large::start(Size { allocs: 10, budget_mb: 32, ..Size::SMALL }).await;
+    let source =
+        |number| json!({ "Name": format!("s{number}"), "Action": "deny", "Description": "x".repeat(4_000) });
+    let entry =
+        json!({ "Kind": "service-intentions", "Name": "*", "Sources": Vec::from_iter((0..100).map(source)) });
+    assert_eq!(large.put("management", "/v1/consul/v1/config", &entry).await, (200, "true".to_owned()));
+    for (names, status, words) in [(3, 200, "s99"), (60, 400, "larger than 16 MiB"), (500, 400, "64 names")] {
+        let names: String = (0..names).map(|number| format!("&name=d{number}")).collect();
+        let path = format!("/v1/consul/v1/connect/intentions/match?by=destination{names}");
+        let response = large.request("b", &path).send().await.unwrap();
+        assert_eq!(response.status(), status);
+        assert!(response.text().await.unwrap().contains(words), "no {words:?}");
+    }
+    large.await_no_answers().await;
+}

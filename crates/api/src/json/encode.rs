@@ -52,12 +52,24 @@ impl<F: Formatter> Formatter for Numbers<F> {
 /// A map has keys that are not strings.
 pub fn to_vec<T: Serialize + ?Sized>(value: &T, pretty: bool) -> Result<Vec<u8>, serde_json::Error> {
     let mut bytes = Vec::with_capacity(512);
+    to_writer(&mut bytes, value, pretty)?;
+    Ok(bytes)
+}
+
+/// Like [`to_vec`].
+///
+/// # Errors
+/// The writer fails, or a map has keys that are not strings.
+pub fn to_writer<T: Serialize + ?Sized>(
+    out: &mut impl io::Write,
+    value: &T,
+    pretty: bool,
+) -> Result<(), serde_json::Error> {
     if pretty {
         let indent = PrettyFormatter::with_indent(b"    ");
-        value.serialize(&mut Serializer::with_formatter(&mut bytes, Numbers::answered(indent)))?;
-        bytes.push(b'\n');
+        value.serialize(&mut Serializer::with_formatter(&mut *out, Numbers::answered(indent)))?;
+        out.write_all(b"\n").map_err(serde_json::Error::io)
     } else {
-        value.serialize(&mut Serializer::with_formatter(&mut bytes, Numbers::answered(CompactFormatter)))?;
+        value.serialize(&mut Serializer::with_formatter(out, Numbers::answered(CompactFormatter)))
     }
-    Ok(bytes)
 }

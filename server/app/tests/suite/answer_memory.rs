@@ -1,7 +1,9 @@
 //! Answers under way share one budget.
 
-use app::access::Team;
-use app::answer_memory::{AnswerMemory, keeping};
+use std::io::Write;
+
+use app::access::{Caller, Team};
+use app::answer_memory::{AnswerMemory, CountedBuffer, keeping};
 use bytes::Bytes;
 use futures::FutureExt;
 
@@ -42,4 +44,24 @@ fn an_answer_above_a_part_runs_alone_and_streams_leave_room() {
     assert!(memory.reserve(&team("b"), 101).is_err());
     let _stream = memory.reserve_for_stream(&team("a"), 75).unwrap();
     assert!(memory.reserve_for_stream(&team("a"), 1).is_err() && memory.reserve(&team("a"), 25).is_ok());
+}
+
+#[test]
+fn a_buffer_counts_while_it_grows_and_stops_without_room() {
+    let memory = AnswerMemory::new(8 << 20, false);
+    let caller = Caller::UNCHECKED;
+    let write = |kibibytes| {
+        let mut buffer = CountedBuffer::new(&memory, &caller);
+        let written = (0..kibibytes).try_for_each(|_| buffer.write_all(&[0; 1 << 10]));
+        let checked = buffer.check();
+        assert_eq!(written.is_ok(), checked.is_ok());
+        checked.map_or_else(|refusal| refusal.into_response(), |()| buffer.into_json_response())
+    };
+    assert_eq!(write(5_000).status, 400);
+    let first = write(3_000);
+    assert!(first.status == 200 && memory.used() >= 3_000 << 10);
+    assert_eq!(write(2_000).status, 429);
+    assert_eq!(write(64).status, 200);
+    drop(first);
+    assert_eq!(memory.used(), 0);
 }

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use acl::{Capability, Scope};
-use catalog::{Body, Catalog, ConsulResponse, Query, keys};
+use catalog::{Body, Catalog, ConsulResponse, Encoder, Query, keys};
 use http::StatusCode;
 use model::mesh::{LEAF, ROOTS};
 use state::{State, Table};
@@ -22,6 +22,7 @@ use tokio::time::{Instant, sleep};
 use crate::http::HttpApp;
 use crate::http::blocking;
 use app::access::{Identity, require};
+use app::answer_memory::CountedBuffer;
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -47,7 +48,7 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
     )?;
     let query = match Query::parse_for(&request.query, app.options.separate_namespaces) {
         Ok(query) => query,
-        Err(refusal) => return Ok(respond(request, refusal, app.state().index())),
+        Err(refusal) => return Ok(respond(request, refusal, None, app.state().index())),
     };
     blocking::barrier(app).await?;
     if path == "connect/ca/configuration" {
@@ -55,6 +56,7 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
         return Ok(respond(
             request,
             ConsulResponse::json(serde_json::json!({"Provider": provider})),
+            None,
             app.state().index(),
         ));
     }
@@ -67,6 +69,16 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
     if !path.starts_with("status/") {
         app.require_known_services()?;
     }
+    until_new(app, request, path, &query).await
+}
+
+/// Looks until the response differs from the one that the caller knows, or until its wait ends.
+async fn until_new(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    path: &str,
+    query: &Query,
+) -> Result<Response, ApiError> {
     let key = path.strip_prefix("kv/");
     let tables: &[Table] = if key.is_some() {
         &[Table::Variables, Table::Acl]
@@ -80,26 +92,30 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
         let (began, state) = (Instant::now(), app.state());
         let (seen, index) =
             (state.last_index(tables), state.last_index(tables).max(state.restored_index()).max(1));
+        let mut encoded = CountedBuffer::new(&app.answer_memory, &request.caller);
         let looked = match key {
-            Some(key) => Ok(read_keys(app, request, &state, key, &query).await?),
-            None => read_catalog(app, request, &state, path, &query),
+            Some(key) => Ok(read_keys(app, request, &state, key, query).await?),
+            None => read_catalog(app, request, &state, path, query, &mut encoded),
         };
+        encoded.check()?;
+        let digest = || hasher.hash_one((&looked, encoded.bytes()));
         let is_new = match first {
-            Some(digest) => digest != hasher.hash_one(&looked),
+            Some(first) => first != digest(),
             None => looked.is_err() || index > query.index,
         };
         if is_new || began >= deadline {
-            return Ok(match looked {
-                // Keys hold secrets, and an old status would name a leader.
-                Ok(answer) if key.is_none() && !path.starts_with("status/") => {
-                    last_known::allow(respond(request, answer, index), &request.caller, app.clock.now_ns())
-                }
-                Ok(answer) | Err(answer) => respond(request, answer, index),
+            // Keys hold secrets, and an old status would name a leader.
+            let may_be_repeated = looked.is_ok() && key.is_none() && !path.starts_with("status/");
+            let response = respond(request, looked.unwrap_or_else(|refusal| refusal), Some(encoded), index);
+            return Ok(if may_be_repeated {
+                last_known::allow(response, &request.caller, app.clock.now_ns())
+            } else {
+                response
             });
         }
-        first.get_or_insert_with(|| hasher.hash_one(&looked));
+        first.get_or_insert_with(digest);
         // Thousands of reads may wait for minutes.
-        drop((state, looked));
+        drop((state, looked, encoded));
         sleep(REST_MIN.max(began.elapsed() * REST_FACTOR).min(query.wait)).await;
         app.tables.changed(tables, seen, deadline).await;
     }
@@ -157,6 +173,7 @@ fn read_catalog(
     state: &State,
     path: &str,
     query: &Query,
+    out: &mut CountedBuffer<'_>,
 ) -> Result<ConsulResponse, ConsulResponse> {
     let rights = &request.caller.rights;
     let only = only_namespace(app, request, path, query);
@@ -174,7 +191,7 @@ fn read_catalog(
         leader: app.known_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),
         servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
     };
-    catalog.answer(path, query)
+    catalog.answer(path, query, Encoder { out, pretty: request.params.pretty() })
 }
 
 async fn read_keys(
@@ -194,10 +211,16 @@ async fn read_keys(
     Ok(keys::answer(&opened?, key, query))
 }
 
-fn respond(request: &Request, answer: ConsulResponse, index: u64) -> Response {
+fn respond(
+    request: &Request,
+    answer: ConsulResponse,
+    encoded: Option<CountedBuffer<'_>>,
+    index: u64,
+) -> Response {
     let status = StatusCode::from_u16(answer.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let response = match answer.body {
         Body::Json(value) => Response { status, ..Response::json(&value, request.params.pretty()) },
+        Body::Encoded => encoded.map_or_else(|| Response::empty(status), CountedBuffer::into_json_response),
         Body::Text(text) => Response::text(status, text).with_header("x-content-type-options", "nosniff"),
     };
     // By `X-Nomad-Index` a client agent tells this API from a real Consul's.

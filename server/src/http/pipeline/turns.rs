@@ -48,7 +48,8 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, route: &Route) -
         if let Poll::Ready(answer) = step.await {
             let is_large =
                 |answer: &Response| !matches!(&answer.body, Body::Full(body) if body.len() <= SMALL);
-            if answer.as_ref().is_ok_and(is_large) && began.elapsed() > QUICK {
+            // An error may be the refusal of an answer that has grown too large.
+            if answer.as_ref().map_or(true, is_large) && began.elapsed() > QUICK {
                 costly.write().insert(path, Instant::now() + REMEMBERED);
             }
             return answer;

@@ -99,12 +99,16 @@ impl Question<'_> {
             leader: String::new(),
             servers: Vec::new(),
         };
+        let mut text = Vec::new();
         match Query::parse(query)
-            .and_then(|query| catalog.answer(path, &query))
+            .and_then(|query| {
+                catalog.answer(path, &query, catalog::Encoder { out: &mut text, pretty: false })
+            })
             .unwrap_or_else(|refusal| refusal)
             .body
         {
             Body::Json(json) => Ok(json.to_string()),
+            Body::Encoded => String::from_utf8(text).map_err(|error| error.to_string()),
             Body::Text(why) => Err(why),
         }
     }
