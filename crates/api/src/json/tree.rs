@@ -80,17 +80,11 @@ impl<'a> Parser<'a> {
             entries.push((key, self.value(depth_left)?));
         }
         // Most keys differ in their first byte, which needs no call to compare.
-        entries.sort_by(|(one, _), (other, _)| {
+        entries.sort_unstable_by(|(one, _), (other, _)| {
             one.as_bytes().first().cmp(&other.as_bytes().first()).then_with(|| one.cmp(other))
         });
-        entries.dedup_by(|later, kept| {
-            let is_repeated = later.0 == kept.0;
-            if is_repeated {
-                std::mem::swap(later, kept);
-            }
-            is_repeated
-        });
-        Some(Tree::Object(entries))
+        // The sort has forgotten which of two equal keys came last, so those are left to `serde_json`.
+        entries.windows(2).all(|pair| pair[0].0 != pair[1].0).then_some(Tree::Object(entries))
     }
 
     fn array(&mut self, depth_left: usize) -> Option<Tree<'a>> {

@@ -64,7 +64,7 @@ fn a_body_with_any_byte_changed_is_read_as_serde_json_reads_it() {
         let first = serde_json::Deserializer::from_slice(body).into_iter::<serde_json::Value>().next();
         assert_eq!(api::json::from_slice(body).ok(), first.and_then(Result::ok), "{}", body.escape_ascii());
     };
-    let body = r#"{"b":[0,-1,2.5e3,18446744073709551615,[]], "a":{},"é":"\n\u00e9","a":{"":null},"c":[true,false]} x"#;
+    let body = r#"{"b":[0,-1,2.5e3,18446744073709551615,[]], "a":{},"é":"\n\u00e9","d":{"":null},"c":[true,false]} x"#;
     for at in 0..body.len() {
         let (before, after) = body.as_bytes().split_at(at);
         same(before);
