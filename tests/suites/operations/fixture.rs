@@ -79,6 +79,7 @@ async fn open(fixture: &Path) {
     unpack(fixture, cluster.dir());
     let has_later_contents = cluster.dir().join(BACKUP).exists();
     if has_later_contents {
+        later::prepare();
         replay::gives_the_stored_rows(fixture).await;
     }
     cluster.spawn(0).unwrap();
