@@ -59,10 +59,11 @@ impl Files {
             let mut file = before.remove(&number).unwrap_or_default();
             let modified_ns =
                 metadata.mtime().saturating_mul(1_000_000_000).saturating_add(metadata.mtime_nsec());
-            if (file.size != metadata.len() || file.modified_ns != modified_ns)
-                && let Some(open) = held.or_else(|| dir.open_file(&name).ok().map(Arc::new))
-                && let Ok(head) = head_of(&open)
-            {
+            if file.size != metadata.len() || file.modified_ns != modified_ns {
+                let open = held.or_else(|| dir.open_file(&name).ok().map(Arc::new));
+                // The size counts also if the file cannot be read, or a sink would pass over its end.
+                let head =
+                    open.as_ref().and_then(|open| head_of(open).ok()).unwrap_or_else(|| file.head.clone());
                 let was_emptied = !head.starts_with(&file.head);
                 if was_emptied || metadata.len() < file.size {
                     self.times.retain(|place, _| place.0 != number);
@@ -72,7 +73,7 @@ impl Files {
                     emptied_bytes: file.emptied_bytes.saturating_add(if was_emptied { file.size } else { 0 }),
                     modified_ns,
                     head,
-                    handle: stream.task.keeps_one_file.then_some(open),
+                    handle: open.filter(|_| stream.task.keeps_one_file),
                 };
                 self.times.insert((number, file.size), modified_ns.saturating_add(correction_ns));
                 has_changed = true;

@@ -89,7 +89,7 @@ impl Shipper {
         let mut streams = Vec::new();
         for (task, state) in tasks {
             let task = Arc::new(task);
-            let own = Kind::ALL.map(|kind| Arc::new(Stream::new(task.clone(), kind)));
+            let own = Kind::ALL.map(|kind| Arc::new(Stream::new(task.clone(), kind, self.machine)));
             self.allocs.lock().entry(task.alloc).or_default().extend(own.clone());
             self.watcher.add(&task);
             if let Some(state) = state {
@@ -111,7 +111,7 @@ impl Shipper {
     /// Learns of a task's new events, and of its end.
     pub fn note(&self, alloc: AllocId, task: &str, state: &TaskState) {
         for stream in self.streams_of(alloc).iter().filter(|stream| stream.task.name == task) {
-            if stream.note(state, (self.machine.clock_correction)()) {
+            if stream.note(state) {
                 self.wake();
             }
         }
@@ -174,7 +174,7 @@ impl Shipper {
     }
 
     fn look(&self, streams: &[Arc<Stream>]) {
-        streams.iter().for_each(|stream| stream.look((self.machine.clock_correction)()));
+        streams.iter().for_each(|stream| stream.look());
         self.wake();
     }
 

@@ -83,11 +83,14 @@ impl Position {
         let before = *self;
         let mut turn = Turn { position: self, seen: &seen, until_ns, lines };
         turn.read_events();
-        if let Err(error) = turn.read_file(stream) {
-            // The rotation has just removed it, most likely, and the next look shows that.
-            tracing::debug!(stream = stream.key, %error, "cannot read a log file");
-        }
+        let outcome = turn.read_file(stream);
         self.idle_at = (*self == before).then_some(seen.version);
+        drop(seen);
+        if let Err(error) = outcome {
+            tracing::debug!(stream = stream.key, %error, "cannot read a log file");
+            // The rotation has just removed it, most likely. While the stream seems idle, newer lines of its job go ahead.
+            stream.look();
+        }
         self.idle_at.is_none() && self.next_ns.is_none()
     }
 

@@ -8,6 +8,7 @@ use model::{AllocId, EventKind, TaskRunState, TaskState};
 use parking_lot::Mutex;
 use workdir::{AllocDir, Dir};
 
+use crate::Machine;
 use crate::batch::{Mark, loss_in_words};
 use crate::events::{Event, Events};
 use crate::files::Files;
@@ -76,6 +77,7 @@ pub(crate) struct Stream {
     /// See [`Stream::notice`].
     pub(crate) is_notice: bool,
     pub(crate) seen: Mutex<Seen>,
+    machine: Machine,
 }
 
 #[derive(Default)]
@@ -89,9 +91,9 @@ pub(crate) struct Seen {
 }
 
 impl Stream {
-    pub(crate) fn new(task: Arc<Task>, kind: Kind) -> Stream {
+    pub(crate) fn new(task: Arc<Task>, kind: Kind, machine: Machine) -> Stream {
         let key = format!("{}/{}.{}", task.alloc, task.name, kind.name());
-        Stream { key, task, kind, is_notice: false, seen: Mutex::default() }
+        Stream { key, task, kind, is_notice: false, seen: Mutex::default(), machine }
     }
 
     /// A stream with the labels of this one and a single line, which tells one sink of a loss.
@@ -103,6 +105,7 @@ impl Stream {
             kind: self.kind,
             key: format!("{}/notice-{number}", self.key),
             is_notice: true,
+            machine: self.machine,
             seen: Mutex::new(Seen { events: Events::only(event), ..Seen::default() }),
         }
     }
@@ -116,7 +119,7 @@ impl Stream {
     }
 
     /// Returns whether anything is new.
-    pub(crate) fn note(&self, state: &TaskState, correction_ns: i64) -> bool {
+    pub(crate) fn note(&self, state: &TaskState) -> bool {
         let last = state.events.last();
         // A task that starts may write before it counts as running.
         let has_ended = state.state == TaskRunState::Dead
@@ -124,7 +127,7 @@ impl Stream {
         let has_changed = has_ended != self.seen.lock().ended_ns.is_some();
         if has_changed {
             // First, or a sink would take the start of the last line for all of it.
-            self.look(correction_ns);
+            self.look();
         }
         let mut seen = self.seen.lock();
         seen.ended_ns = has_ended.then(|| last.map_or(0, |event| event.time_ns));
@@ -133,7 +136,8 @@ impl Stream {
         is_new
     }
 
-    pub(crate) fn look(&self, correction_ns: i64) {
+    pub(crate) fn look(&self) {
+        let correction_ns = (self.machine.clock_correction)();
         let mut seen = self.seen.lock();
         if self.kind != Kind::Events && seen.files.look(self, correction_ns).unwrap_or(false) {
             seen.version += 1;

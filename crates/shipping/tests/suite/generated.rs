@@ -120,7 +120,7 @@ fn check(seed: u64, texts: &[String], written: u64) -> bool {
     for text in texts {
         is_excused |= is_loss(text);
         let Some(Ok(number)) = text.strip_prefix("line ").map(str::parse::<u64>) else { continue };
-        assert!(number <= next || is_excused, "seed {seed}: line {next} is missing");
+        assert!(number <= next || is_excused, "seed {seed}: line {next} is missing before {number}");
         if number >= next {
             next = number + 1;
             is_excused = false;

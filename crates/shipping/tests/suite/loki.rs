@@ -64,3 +64,19 @@ async fn a_stream_beyond_the_limit_holds_up_no_other() {
     assert_eq!(loki.lock().texts[4..], ["refused"; 3]);
     eventually::eventually("the end of the trouble", async || node.trouble().is_empty()).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backlog_keeps_its_turn_when_its_oldest_file_vanishes_between_two_looks() {
+    let loki = Loki::start().await;
+    loki.lock().is_away = true;
+    let mut node = Node::stopped(Loki::sink(&loki));
+    node.write_old_file(0, "task.stdout.0", "oldest\n", 300);
+    node.write_old_file(0, "task.stdout.1", "old\n", 200);
+    node.write_old_file(0, "task.stderr.0", "fresh\n", 0);
+    node.restart().await;
+    // A removal alone causes no look.
+    std::fs::remove_file(node.logs(0).join("task.stdout.0")).unwrap();
+    loki.lock().is_away = false;
+    eventually::eventually("the fresh line", async || loki.lock().texts.contains(&"fresh".to_owned())).await;
+    assert_eq!(loki.lock().texts[1..], ["old", "fresh"]);
+}
