@@ -108,3 +108,34 @@ async fn a_server_allocates_no_more_than_is_recorded() {
         );
     }
 }
+
+#[tokio::test]
+async fn a_scrape_costs_no_more_with_more_allocations_and_still_tells_what_is_evident() {
+    const COUNTS: [usize; 2] = [200, 4_400];
+    let server = Counted::start(tests::bin(), &std::env::temp_dir(), 1, 0).await.unwrap();
+    let servers = vec![server.cluster.rpc_listens(0).to_string()];
+    let swarm = Swarm::begin(Options { servers, agents: 30, ..Options::default() });
+    server.cluster.await_ready_nodes(30).await.unwrap();
+    let scrape = async || server.cluster.get(0, "/v1/metrics").await;
+    let mut bytes = Vec::new();
+    for count in COUNTS {
+        server.register(0, &raw_exec("many", "service", count as u64, "/bin/true", &[])).await.unwrap();
+        let reported = || swarm.observations().counters.acknowledged.load(Ordering::Relaxed) as usize;
+        eventually("all reports", async || reported() >= count).await;
+        let mut least = f64::MAX;
+        for _ in 0..4 {
+            least = least
+                .min(lowest(async |_| server.during(1, async { scrape().await.map(drop) }).await).await[1]);
+        }
+        bytes.push(least);
+    }
+    let for_each = (bytes[1] - bytes[0]) / (COUNTS[1] - COUNTS[0]) as f64;
+    assert!(
+        for_each < size_of::<usize>() as f64,
+        "a scrape allocates {for_each:.0} bytes for each allocation"
+    );
+
+    server.register(0, &unplaceable("nowhere")).await.unwrap();
+    eventually("its series", async || scrape().await.unwrap().to_string().contains("nomad.attention.job"))
+        .await;
+}

@@ -8,7 +8,7 @@ mod watch;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::condition::{ConditionKind, Conditions, Fault, Subject};
-use scheduler::explain::{Sign, node_faults, signs};
+use scheduler::explain::{Findings, Sign, node_faults, signs};
 use state::{Rule, State};
 
 use crate::leader::Now;
@@ -24,6 +24,9 @@ const WORK_OF_SUBJECT: i64 = 8;
 /// What is wrong with each member of the cluster now, by its name.
 pub type ServerFaults = BTreeMap<String, Vec<Fault>>;
 
+/// The subjects about which there is something to report. A clone is O(1).
+pub type AllFindings = imbl::OrdMap<Subject, Findings>;
+
 #[derive(Default)]
 pub struct Attention {
     /// The state whose changes are known, and when it is next compared with the newest, monotonic ns.
@@ -34,6 +37,7 @@ pub struct Attention {
     due: BTreeSet<(i64, Subject)>,
     /// `None` until the servers have been probed.
     servers: Option<ServerFaults>,
+    findings: AllFindings,
 }
 
 impl Attention {
@@ -68,6 +72,7 @@ impl Attention {
             work += WORK_OF_SUBJECT + size(state, &subject);
             let mut watch = self.watches.remove(&subject).unwrap_or_default();
             let signs = self.signs_of(state, &subject, now);
+            self.note_findings(state, &subject, signs.as_deref());
             let polls = signs.as_deref().is_some_and(|signs| changes_unseen(state, &subject, signs));
             let look = watch.look(signs.as_deref(), state.condition(&subject), state.feature_level(), now);
             changes.extend(look.change.map(|condition| (subject.clone(), condition)));
@@ -81,6 +86,39 @@ impl Attention {
             }
         }
         changes
+    }
+
+    /// What the last look at each subject has found.
+    pub fn findings(&self) -> &AllFindings {
+        &self.findings
+    }
+
+    /// The findings about all jobs and nodes at this moment. `None` if that would take more than a tick's work, and the
+    /// leader's ticks find them.
+    pub fn present_findings(state: &State, now: Now) -> Option<AllFindings> {
+        let jobs = state.jobs().map(|(key, ..)| Subject::Job(key.clone()));
+        let subjects = jobs.chain(state.nodes().map(|node| Subject::Node(node.id)));
+        let subject_count = state.job_count() + state.nodes().count();
+        let allocs_max = (WORK_MAX as usize).checked_sub(subject_count * WORK_OF_SUBJECT as usize);
+        let is_large = allocs_max.is_none_or(|most| state.allocs().nth(most).is_some());
+        if is_large && state.has_rule(Rule::ConditionsAreStored) {
+            return None;
+        }
+        let mut attention = Attention::default();
+        for subject in subjects {
+            let signs = attention.signs_of(state, &subject, now);
+            attention.note_findings(state, &subject, signs.as_deref());
+        }
+        Some(attention.findings)
+    }
+
+    fn note_findings(&mut self, state: &State, subject: &Subject, signs: Option<&[Sign<'_>]>) {
+        let findings = Findings::of(state, subject, signs);
+        if findings == Findings::default() {
+            self.findings.remove(subject);
+        } else {
+            self.findings.insert(subject.clone(), findings);
+        }
     }
 
     /// True if there is nothing that time alone could change.

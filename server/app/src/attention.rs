@@ -15,9 +15,9 @@ pub use controllers::clock_skew::ClockSkew;
 use model::Job;
 use model::condition::{ConditionKind, Conditions, Fault, SubjectType};
 use model::csi::VolumeKey;
-use scheduler::explain::{Health, deployment_wait, job_condition, node_condition, node_faults};
+use scheduler::explain::{Health, deployment_wait, job_condition, node_condition, reported_faults};
 use sorting::{Inserted, SliceOrder};
-use state::State;
+use state::{JobSummary, State};
 
 pub(crate) use self::notes::Notes;
 pub(crate) use self::tokens::RefusedTokens;
@@ -139,7 +139,11 @@ impl App {
                 Fault { kind: ConditionKind::VolumeWaits, reason }.into()
             },
         );
-        let jobs = self.jobs_needing_attention(state).into_iter();
+        let kind_of = |job: &Job, summary: &JobSummary| match Health::of(state, job, summary) {
+            Health::Needs(kind) => Some(kind),
+            _ => None,
+        };
+        let jobs = self.jobs_needing_attention(state, kind_of).into_iter();
         list.add(
             jobs.filter(|(job, _)| reads(SubjectType::Job, &job.namespace)),
             |(job, _)| (SubjectType::Job, job.namespace.clone(), job.id.clone()),
@@ -153,7 +157,12 @@ impl App {
     }
 
     /// The namespaces take turns, so that one team's backlog hides no other's job. In each, batch work comes last.
-    pub(crate) fn jobs_needing_attention<'a>(&self, state: &'a State) -> Vec<(&'a Job, ConditionKind)> {
+    /// `kind_of` gives a job's worst condition in this region.
+    pub(crate) fn jobs_needing_attention<'a>(
+        &self,
+        state: &'a State,
+        kind_of: impl Fn(&Job, &JobSummary) -> Option<ConditionKind>,
+    ) -> Vec<(&'a Job, ConditionKind)> {
         let failed_elsewhere = self.leader.failed_elsewhere.lock().clone();
         let mut jobs = Vec::new();
         for (key, job, summary) in state.jobs() {
@@ -161,12 +170,10 @@ impl App {
                 state
                     .latest_deployment(key)
                     .is_some_and(|deployment| failed_elsewhere.contains(&deployment.id))
+                    && Health::of(state, job, summary) == Health::Deploying
             };
-            match Health::of(state, job, summary) {
-                Health::Deploying if is_blocked() => jobs.push((&**job, ConditionKind::Blocked)),
-                Health::Needs(kind) => jobs.push((&**job, kind)),
-                _ => {}
-            }
+            let kind = kind_of(job, summary).or_else(|| is_blocked().then_some(ConditionKind::Blocked));
+            jobs.extend(kind.map(|kind| (&**job, kind)));
         }
         jobs.order_by_key(|(job, _)| {
             (!job.parent_id.is_empty(), job.kind.runs_to_completion() && !job.launches_children())
@@ -203,9 +210,9 @@ impl App {
 }
 
 pub(crate) fn node_warnings(state: &State) -> impl Iterator<Item = (&model::Node, Fault)> {
-    let reporting = state.nodes().filter(|node| !node.faults().is_empty());
+    let reporting = state.nodes().filter(|node| !node.is_unreachable());
     let faults =
-        reporting.flat_map(|node| node_faults(state, node).into_iter().map(move |fault| (&**node, fault)));
+        reporting.flat_map(|node| reported_faults(node).into_iter().map(move |fault| (&**node, fault)));
     faults.filter(|(_, fault)| fault.kind.is_warning())
 }
 

@@ -135,6 +135,8 @@ pub struct LeaderState {
     pub backup_failure: parking_lot::Mutex<String>,
     /// The deployments that are blocked because another region has failed, when the regions were last asked.
     pub(crate) failed_elsewhere: parking_lot::Mutex<Vec<model::id::DeploymentId>>,
+    /// For the metrics, which must not read every allocation.
+    pub(crate) findings: parking_lot::Mutex<controllers::attention::AllFindings>,
 }
 
 /// Why a command failed or has an unknown outcome.
@@ -218,6 +220,7 @@ impl App {
                 replication: parking_lot::Mutex::default(),
                 backup_failure: parking_lot::Mutex::default(),
                 failed_elsewhere: parking_lot::Mutex::default(),
+                findings: parking_lot::Mutex::default(),
             },
             restoring: tokio::sync::Mutex::default(),
             changing_mesh: tokio::sync::Mutex::default(),

@@ -74,7 +74,8 @@ fn silence(node: &Node) -> Fault {
     Fault { kind, reason }
 }
 
-fn while_connected(state: &State, node: &Node) -> Vec<Fault> {
+/// What a node has said of itself, which includes all its warnings.
+pub fn reported_faults(node: &Node) -> Vec<Fault> {
     let name = &node.name;
     let mut faults = node.faults();
     for fault in &mut faults {
@@ -87,6 +88,12 @@ fn while_connected(state: &State, node: &Node) -> Vec<Fault> {
             _ => format!("Client {name}: {text}."),
         };
     }
+    faults
+}
+
+fn while_connected(state: &State, node: &Node) -> Vec<Fault> {
+    let name = &node.name;
+    let mut faults = reported_faults(node);
     let occupying: Vec<_> = state.allocs_of_node(node.id).filter(|alloc| alloc.occupies()).collect();
     faults.extend(occupying.iter().find_map(|alloc| unseen_task(node, alloc)).map(|task| Fault {
         kind: ConditionKind::Unknown,

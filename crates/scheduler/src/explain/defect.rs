@@ -112,11 +112,8 @@ impl<'a> Defect<'a> {
 
 /// How many checks that count in a deployment a running allocation does not pass.
 pub fn failing_check_count(state: &State, alloc: &Allocation) -> usize {
-    if matches!(Defect::of(state, alloc), Some(Defect::Check(_))) {
-        failing_checks(state, alloc).len()
-    } else {
-        0
-    }
+    let count = failing_checks(state, alloc).len();
+    if count > 0 && matches!(Defect::of(state, alloc), Some(Defect::Check(_))) { count } else { 0 }
 }
 
 /// Says that a running task could not start again, because data of a template is gone.

@@ -135,6 +135,7 @@ struct Tenure<'a> {
 impl Drop for Tenure<'_> {
     fn drop(&mut self) {
         self.app.leader.backlog.forget();
+        self.app.leader.findings.lock().clear();
     }
 }
 
@@ -221,6 +222,7 @@ impl<'a> Tenure<'a> {
             leader.attention.note_servers(state, app.server_faults(), now);
         }
         leader.on_tick(state, now);
+        app.leader.findings.lock().clone_from(leader.attention.findings());
         node_status::log_doubt(doubted, leader.heartbeats.doubts_itself());
         leader.gauges().into_iter().for_each(|(name, value)| app.metrics.gauge(name, &[]).set(value as f64));
         app.clock.ticks().since(began)

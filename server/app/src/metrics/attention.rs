@@ -1,9 +1,10 @@
 //! The series of what needs attention, and of the facts behind it.
 
+use controllers::attention::{AllFindings, Attention};
 use model::Job;
-use model::condition::{Subject, SubjectType};
+use model::condition::{Conditions, Subject, SubjectType};
 use runtime::metrics::{Scrape, job_labels};
-use scheduler::explain::{failing_check_count, job_condition, node_condition, node_state, stalls};
+use scheduler::explain::{Findings, node_state};
 use state::State;
 
 use super::SERIES_MAX;
@@ -16,19 +17,18 @@ const ENDING: &str = "nomad.attention.ending";
 pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
     let replication = app.leader.replication.lock().clone();
     let now_ns = app.clock.now_ns();
-    let jobs = app.jobs_needing_attention(state);
+    let findings =
+        Attention::present_findings(state, app.now()).unwrap_or_else(|| app.leader.findings.lock().clone());
+    let of_job = |job: &Job| conditions(state, &findings, &Subject::Job(job.key()));
+    let jobs = app.jobs_needing_attention(state, |job, _| Some(of_job(job)?.kind));
     for (job, kind) in first(scrape, &jobs) {
         let mut labels = job_labels(&job.namespace, &job.id, &job.parent_id);
-        let stored = state.condition(&Subject::Job(job.key()));
-        // The stored conditions may lack one that has just become evident.
-        if stored.is_some_and(|stored| stored.is_ending(now_ns))
-            && job_condition(state, job).is_some_and(|present| present.is_ending(now_ns))
-        {
+        if of_job(job).is_some_and(|present| present.is_ending(now_ns)) {
             scrape.gauge(ENDING, &scrape.labels(labels.clone()), 1.0);
         }
         labels.push(("state", kind.as_str()));
         labels.extend(
-            stalls(state, job).max_by_key(|notice| notice.outlook).map(|notice| ("stalled", notice.kind)),
+            findings.get(&Subject::Job(job.key())).and_then(|found| Some(("stalled", found.stalled?))),
         );
         scrape.gauge("nomad.attention.job", &scrape.labels(labels), 1.0);
     }
@@ -50,7 +50,7 @@ pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
     }
     let counts = [
         ("job", jobs.len()),
-        ("node", nodes(state, now_ns, scrape)),
+        ("node", nodes(state, &findings, now_ns, scrape)),
         ("volume", volumes.len()),
         ("servers", servers),
         ("backup", about(SubjectType::Backup).count()),
@@ -68,7 +68,11 @@ pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
             seconds as f64,
         );
     }
-    facts_of_jobs(state, scrape);
+    facts_of_jobs(state, &findings, scrape);
+}
+
+fn conditions(state: &State, findings: &AllFindings, subject: &Subject) -> Option<Conditions> {
+    findings.get(subject).unwrap_or(&Findings::default()).conditions(state.condition(subject))
 }
 
 /// Metrics need no token, so they do not say which token a warning is about.
@@ -90,9 +94,11 @@ fn warn(state: &State, of_cluster: &[Item], scrape: &mut Scrape) {
 }
 
 /// Returns how many need attention.
-fn nodes(state: &State, now_ns: i64, scrape: &mut Scrape) -> usize {
-    let mut nodes: Vec<_> =
-        state.nodes().filter_map(|node| Some((node_condition(state, node)?, node))).collect();
+fn nodes(state: &State, findings: &AllFindings, now_ns: i64, scrape: &mut Scrape) -> usize {
+    let mut nodes: Vec<_> = state
+        .nodes()
+        .filter_map(|node| Some((conditions(state, findings, &Subject::Node(node.id))?, node)))
+        .collect();
     sorting::SliceOrder::order_by_key(&mut nodes[..], |(conditions, _)| conditions.kind);
     for (conditions, node) in first(scrape, &nodes) {
         let kind = conditions.kind;
@@ -110,16 +116,13 @@ fn nodes(state: &State, now_ns: i64, scrape: &mut Scrape) -> usize {
     nodes.len()
 }
 
-fn facts_of_jobs(state: &State, scrape: &mut Scrape) {
+fn facts_of_jobs(state: &State, findings: &AllFindings, scrape: &mut Scrape) {
     let [mut checks, mut restarts, mut successes]: [Vec<(&Job, f64)>; 3] = Default::default();
     for (key, job, _) in state.jobs() {
-        let (mut failing, mut restarted) = (0, 0.0);
-        for alloc in state.allocs_of_job(key).filter(|alloc| !alloc.terminal()) {
-            failing += failing_check_count(state, alloc);
-            restarted += alloc.task_states.values().map(|task| task.restarts as f64).sum::<f64>();
+        if let Some(found) = findings.get(&Subject::Job(key.clone())) {
+            checks.extend((found.failing_checks > 0).then_some((&**job, found.failing_checks as f64)));
+            restarts.extend((found.restarts > 0).then_some((&**job, found.restarts as f64)));
         }
-        checks.extend((failing > 0).then_some((&**job, failing as f64)));
-        restarts.extend((restarted > 0.0).then_some((&**job, restarted)));
         successes.extend(
             state
                 .periodic_history(key)
