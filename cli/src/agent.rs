@@ -206,21 +206,17 @@ impl Running {
         } else {
             None
         };
+        let ports = listeners::ClientPorts {
+            options: &http,
+            budget: memory::budget_of_client(server.as_ref(), &config.limits),
+            tasks: &front,
+            cancel: &components,
+        };
         if let Some(agent) = &client {
             local.set_agent(agent.clone());
-            if let Some(listener) = discovery::consul_listener(config).await {
-                let servers =
-                    seeds::with_that_of_session(&client::servers(config, &addresses), agent.clone());
-                let (options, cancel) = (http.clone(), components.child_token());
-                let served = ::server::serve_consul_port(agent.node_id(), servers, listener, options, cancel);
-                front.spawn(vital("consul-port", served));
-            }
+            ports.serve_consul(config, &addresses, agent).await;
         }
-        for listener in client_only_listeners {
-            let served =
-                ::server::serve_client_only(local.clone(), listener, http.clone(), components.child_token());
-            front.spawn(vital("http", served));
-        }
+        ports.serve_api(&local, client_only_listeners);
         let until_stop =
             |work| drop(front.spawn(components.child_token().run_until_cancelled_owned(work).boxed()));
         let telemetry = config.telemetry.clone();

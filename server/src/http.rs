@@ -13,9 +13,9 @@ pub mod serve;
 pub mod blocking;
 pub mod filter_types;
 mod http_app;
-mod list;
 pub mod lookup;
 pub mod page;
+mod pieces;
 pub mod routes;
 
 pub use http_app::HttpApp;

@@ -2,15 +2,16 @@
 //! contents and serves as the key.
 
 use std::collections::HashMap;
-use std::sync::{Arc, LazyLock, Weak};
+use std::sync::{Arc, Weak};
 
-use api::job::Job;
+use api::job::{Job, TaskGroup};
 use api::jobs::JobStub;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use serde::Serialize;
 use state::JobSummary;
 
+use app::answer_memory::{Account, LazyJson};
 use app::error::ApiError;
 use app::job_summary::summary_of;
 use app::message::SharedGzip;
@@ -96,8 +97,13 @@ impl CacheKey {
 
 impl JsonCache {
     /// A job as `GET /v1/job/:id` shows it.
-    pub fn job(&self, job: &Arc<model::Job>) -> Result<Encoded, ApiError> {
-        self.job_or(job, || encoded(&Job::from(&**job)))
+    pub fn job(&self, job: &Arc<model::Job>, account: &Account) -> Result<Encoded, ApiError> {
+        self.job_or(job, || Ok(by_group(&Job::without_groups(job), job, account)?.whole(account)?.bytes))
+    }
+
+    /// The same as a part of another response. All that hold the text share one reservation.
+    pub fn job_as_part(&self, job: &Arc<model::Job>, account: &Account) -> Result<LazyJson, ApiError> {
+        Ok(account.hold(self.job(job, account)?.text)?.into())
     }
 
     /// The text that is kept for a job, or else the one from `encode`, which is then kept.
@@ -111,14 +117,6 @@ impl JsonCache {
             let json = Encoded { text: encode()?, gzip: Some(SharedGzip::default()) };
             Ok(Fragment { job: Arc::downgrade(job), summary: None, json })
         })
-    }
-
-    /// The text of `shown`, which has `Job::default()` in the place of each of these jobs.
-    pub fn with_jobs(&self, shown: &impl Serialize, jobs: &[Arc<model::Job>]) -> Result<Bytes, ApiError> {
-        static BLANK: LazyLock<Bytes> =
-            LazyLock::new(|| encoded(&Job::default()).expect("an empty job can be encoded"));
-        let texts: Result<Vec<_>, _> = jobs.iter().map(|job| self.job(job).map(|json| json.text)).collect();
-        Ok(filled(&encoded(shown)?, &BLANK, &texts?))
     }
 
     /// A job as lists show it.
@@ -188,34 +186,16 @@ impl Generations {
     }
 }
 
+/// `rest` with the groups of `job`, which are converted one at a time.
+pub(crate) fn by_group(rest: &Job, job: &Arc<model::Job>, account: &Account) -> Result<LazyJson, ApiError> {
+    let job = job.clone();
+    let groups = LazyJson::list(Vec::from_iter(0..job.task_groups.len()), move |&number, account| {
+        account.part(&TaskGroup::from(&job.task_groups[number]))
+    });
+    LazyJson::filled(account.encode(rest)?, [(r#""TaskGroups":null"#, groups)])
+}
+
+/// For a text that a cache keeps for all callers. Each counts it while it is sent.
 pub fn encoded<S: Serialize>(shown: &S) -> Result<Bytes, ApiError> {
-    let bytes = api::json::to_vec(shown, false);
-    bytes.map(Bytes::from).map_err(|error| ApiError::Internal(format!("encoding the answer: {error}")))
-}
-
-/// Replaces each `blank` in JSON with the next of `values`. A blank with a quoted key cannot stand in a user's text,
-/// because quotes are escaped there.
-pub(crate) fn filled(text: &[u8], blank: &[u8], values: &[Bytes]) -> Bytes {
-    let (mut parts, mut from) = (Vec::new(), 0);
-    for (at, value) in memchr::memmem::find_iter(text, blank).zip(values) {
-        parts.extend([&text[from..at], value]);
-        from = at + blank.len();
-    }
-    parts.push(&text[from..]);
-    parts.concat().into()
-}
-
-/// Joins encoded values into a JSON array.
-pub fn list(fragments: &[Bytes]) -> Vec<u8> {
-    let length = fragments.iter().map(|fragment| fragment.len() + 1).sum::<usize>() + 2;
-    let mut list = Vec::with_capacity(length);
-    list.push(b'[');
-    for (at, fragment) in fragments.iter().enumerate() {
-        if at > 0 {
-            list.push(b',');
-        }
-        list.extend_from_slice(fragment);
-    }
-    list.push(b']');
-    list
+    Ok(Account::UNCOUNTED.encode(shown)?.bytes)
 }

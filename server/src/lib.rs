@@ -28,6 +28,7 @@ pub use crate::http::pipeline::throttle::Throttle;
 pub use crate::http::proxy::{Proxied, Proxy, serve_client_only};
 pub use crate::options::{HttpOptions, Listeners, ReloadRequest, StartError};
 pub use app::App;
+pub use app::answer_memory::AnswerMemory;
 pub use app::consul::ConsulSearch;
 pub use app::keystore::snapshot_key::SnapshotKey;
 pub use app::options::{LocalAgent, Options};

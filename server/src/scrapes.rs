@@ -34,7 +34,8 @@ impl Scrapes {
         result.as_mut().and_then(Response::twin).unwrap_or_else(|| {
             self.next.lock().remove(&format);
             let mut response = runtime::blocking::in_place(scrape);
-            *result = response.twin();
+            // The budget may have room for the next caller's team.
+            *result = response.twin().filter(|twin| twin.status.is_success());
             response
         })
     }

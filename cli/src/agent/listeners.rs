@@ -2,9 +2,15 @@
 
 use super::data_dir::DataDir;
 use super::error::AgentError;
+use super::sockets::Addresses;
+use super::{Local, client, discovery, seeds};
+use client_agent::ClientAgent;
 use config::Config;
+use runtime::task::vital;
 use server::{AuditLog, HttpOptions, ReloadRequest};
 use std::sync::Arc;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
 use transport::{ConnectionLimits, Transport};
 
 /// Opens the audit log if it is enabled.
@@ -34,5 +40,47 @@ pub(super) fn rpc(config: &Config) -> ConnectionLimits {
     ConnectionLimits {
         per_address: config.limits.rpc_max_conns_per_client as usize,
         handshake_timeout: config.limits.rpc_handshake_timeout,
+    }
+}
+
+/// What the HTTP ports of a client agent share.
+pub(super) struct ClientPorts<'a> {
+    pub(super) options: &'a HttpOptions,
+    pub(super) budget: Arc<server::AnswerMemory>,
+    pub(super) tasks: &'a TaskTracker,
+    pub(super) cancel: &'a CancellationToken,
+}
+
+impl ClientPorts<'_> {
+    pub(super) async fn serve_consul(
+        &self,
+        config: &Config,
+        addresses: &Addresses,
+        agent: &Arc<ClientAgent>,
+    ) {
+        let Some(listener) = discovery::consul_listener(config).await else { return };
+        let servers = seeds::with_that_of_session(&client::servers(config, addresses), agent.clone());
+        let served = server::serve_consul_port(
+            agent.node_id(),
+            servers,
+            listener,
+            self.options.clone(),
+            self.budget.clone(),
+            self.cancel.child_token(),
+        );
+        self.tasks.spawn(vital("consul-port", served));
+    }
+
+    pub(super) fn serve_api(&self, local: &Arc<Local>, listeners: Vec<tokio::net::TcpListener>) {
+        for listener in listeners {
+            let served = server::serve_client_only(
+                local.clone(),
+                listener,
+                self.options.clone(),
+                self.budget.clone(),
+                self.cancel.child_token(),
+            );
+            self.tasks.spawn(vital("http", served));
+        }
     }
 }

@@ -17,6 +17,26 @@ const SMALL_MACHINE: u64 = 3 << 30;
 /// The default budget of such a machine, in MiB. What huge pages add under a crowd can exceed a smaller one.
 const SMALL_BUDGET_MB: u32 = 768;
 
+/// The bytes that the responses under way may hold together.
+pub(super) fn budget(limits: &config::Limits) -> usize {
+    match limits.http_answer_memory_mb {
+        None => server::Limits::default().answer_memory,
+        Some(0) => usize::MAX / 2,
+        Some(mb) => (mb as usize) << 20,
+    }
+}
+
+/// The budget of a client agent's ports. In a server's process, they share the server's.
+pub(super) fn budget_of_client(
+    server: Option<&server::Server>,
+    limits: &config::Limits,
+) -> Arc<server::AnswerMemory> {
+    server.map_or_else(
+        || server::AnswerMemory::new(budget(limits)),
+        |server| server.app().answer_memory.clone(),
+    )
+}
+
 /// Monitors the memory use of this process until it is dropped. `budget_mb` is `limits.http_answer_memory_mb`.
 pub(super) async fn watch(server: Arc<server::App>, budget_mb: Option<u32>) {
     if runtime::machine::own_memory() < SMALL_MACHINE || matches!(budget_mb, Some(1..SMALL_BUDGET_MB)) {

@@ -93,11 +93,7 @@ fn limits(server: &Server, of_agent: &config::Limits) -> Limits {
             0 => usual.eval_backlog_max,
             limit => limit as usize,
         },
-        answer_memory: match of_agent.http_answer_memory_mb {
-            None => usual.answer_memory,
-            Some(0) => usize::MAX / 2,
-            Some(mb) => (mb as usize) << 20,
-        },
+        answer_memory: super::memory::budget(of_agent),
         source_max: source_max.unwrap_or(usual.source_max),
         event_buffer: server.enable_event_broker.then_some(server.event_buffer_size as usize),
         search: SearchLimits {

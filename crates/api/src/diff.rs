@@ -10,6 +10,7 @@ mod rest;
 mod text;
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 
 use serde_json::Value;
 use sorting::SliceOrder;
@@ -85,27 +86,49 @@ shape! {
 
 /// Diffs two jobs. Without `old`, everything is reported as added.
 pub fn job(old: Option<&model::Job>, new: &model::Job) -> JobDiff {
-    let groups = groups([old, Some(new)]);
+    let mut groups = Vec::new();
+    let Ok(rest) = job_by_group::<Infallible>(old, new, &mut |group| {
+        groups.push(group);
+        Ok(())
+    });
+    JobDiff { task_groups: some(groups), ..rest }
+}
+
+/// Hands each group's diff to `take`, and returns the rest.
+///
+/// # Errors
+/// The first error of `take`.
+pub fn job_by_group<E>(
+    old: Option<&model::Job>,
+    new: &model::Job,
+    take: &mut dyn FnMut(GroupDiff) -> Result<(), E>,
+) -> Result<JobDiff, E> {
+    let mut groups_show_update = false;
+    let mut groups_are_same = true;
+    for group in groups([old, Some(new)]) {
+        groups_show_update |= group.objects.iter().flatten().any(|object| object.name == "Update");
+        groups_are_same &= group.kind == NONE;
+        take(group)?;
+    }
     let json = |job| serde_json::to_value(Job::without_groups(job)).unwrap_or_default();
     let (old_json, new_json) = (old.map(json), json(new));
     let (old, new) = (old_json.as_ref(), Some(&new_json));
     let (fields, mut objects) = parts(&JOB, old, new, false);
-    if groups.iter().any(|group| group.objects.iter().flatten().any(|object| object.name == "Update")) {
+    if groups_show_update {
         objects.retain(|object| object.name != "Update");
     }
-    let same = fields.is_empty() && objects.is_empty();
-    let same = same && groups.iter().all(|group| group.kind == NONE);
-    JobDiff {
+    let same = fields.is_empty() && objects.is_empty() && groups_are_same;
+    Ok(JobDiff {
         id: new_json["ID"].as_str().unwrap_or_default().to_owned(),
         kind: kind(old, new, same),
         fields: some(fields),
         objects: some(objects),
-        task_groups: some(groups),
-    }
+        task_groups: None,
+    })
 }
 
 /// Converts one pair at a time, because a group's JSON tree takes many times the memory of the group.
-fn groups(jobs: [Option<&model::Job>; 2]) -> Vec<GroupDiff> {
+fn groups(jobs: [Option<&model::Job>; 2]) -> impl Iterator<Item = GroupDiff> {
     let mut by_name = BTreeMap::<&str, [Option<&model::TaskGroup>; 2]>::new();
     for (side, job) in jobs.into_iter().enumerate() {
         for group in job.into_iter().flat_map(|job| job.task_groups.iter()) {
@@ -115,8 +138,7 @@ fn groups(jobs: [Option<&model::Job>; 2]) -> Vec<GroupDiff> {
     let json = |group: &model::TaskGroup| serde_json::to_value(TaskGroup::from(group)).unwrap_or_default();
     by_name
         .into_iter()
-        .map(|(name, [old, new])| group(name.to_owned(), old.map(json).as_ref(), new.map(json).as_ref()))
-        .collect()
+        .map(move |(name, [old, new])| group(name.to_owned(), old.map(json).as_ref(), new.map(json).as_ref()))
 }
 
 fn group(name: String, old: Option<&Value>, new: Option<&Value>) -> GroupDiff {

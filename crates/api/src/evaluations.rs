@@ -283,9 +283,9 @@ impl From<&model::AllocMetric> for Metric {
     }
 }
 
-impl From<&BTreeMap<String, DesiredUpdates>> for Annotations {
-    fn from(groups: &BTreeMap<String, DesiredUpdates>) -> Self {
-        let convert = |updates: &DesiredUpdates| Updates {
+impl From<&DesiredUpdates> for Updates {
+    fn from(updates: &DesiredUpdates) -> Self {
+        Updates {
             ignore: updates.ignore,
             place: updates.place,
             migrate: updates.migrate,
@@ -298,8 +298,13 @@ impl From<&BTreeMap<String, DesiredUpdates>> for Annotations {
             reconnect: updates.reconnect,
             reschedule_now: updates.reschedule_now,
             reschedule_later: updates.reschedule_later,
-        };
-        let desired = groups.iter().map(|(group, updates)| (group.clone(), convert(updates)));
+        }
+    }
+}
+
+impl From<&BTreeMap<String, DesiredUpdates>> for Annotations {
+    fn from(groups: &BTreeMap<String, DesiredUpdates>) -> Self {
+        let desired = groups.iter().map(|(group, updates)| (group.clone(), updates.into()));
         Annotations { desired_tg_updates: desired.inserted(), ..Annotations::default() }
     }
 }

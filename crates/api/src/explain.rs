@@ -1,7 +1,6 @@
 //! Types of the `explain` API, a Drover extension that explains a job's placement or an evaluation's decisions.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use model::{JobStatus, Reported};
 
@@ -145,7 +144,7 @@ shape! {
         "NodeID" node_id: String,
         "NodeName" node_name: String,
         /// The score that its node had.
-        "Score" score: Option<Arc<Score>> as Option<Score>,
+        "Score" score: Option<Score>,
         /// The reason, in words.
         "Why" why: String,
     }

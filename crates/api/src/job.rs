@@ -186,7 +186,7 @@ impl From<&model::Job> for Job {
 }
 
 impl Job {
-    pub(crate) fn without_groups(job: &model::Job) -> Self {
+    pub fn without_groups(job: &model::Job) -> Self {
         Job {
             stop: Some(job.stop),
             region: Some(job.region.clone()),

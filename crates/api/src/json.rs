@@ -17,7 +17,7 @@ use tree::Tree;
 
 pub use compiled::DECODERS;
 pub use encode::{Numbers, to_vec, to_writer};
-pub use indent::indent;
+pub use indent::{Indenter, indent};
 pub use limits::check_answer;
 
 /// Why a body could not be decoded. The message is sent to the client with status 400.

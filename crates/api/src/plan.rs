@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::diff::{ADDED, DELETED, JobDiff, NONE, TaskDiff};
+use crate::diff::{ADDED, DELETED, GroupDiff, JobDiff, NONE, TaskDiff};
 use crate::evaluations::{Annotations, Evaluation, Metric};
 use crate::job::Job;
 use crate::shape::shape;
@@ -56,28 +56,26 @@ const FORCES_DESTROY: &str = "forces destroy";
 const FORCES_IN_PLACE: &str = "forces in-place update";
 const FORCES_REPLACEMENT: &str = "forces create/destroy update";
 
-/// Annotates a diff with the scheduler's planned updates. `replaced` has the groups and the names of the tasks whose
+/// Annotates a group's diff with the scheduler's planned updates. `replaced` has the groups and the names of the tasks whose
 /// changes replace allocations.
 pub fn annotate(
-    diff: &mut JobDiff,
+    group: &mut GroupDiff,
     updates: &BTreeMap<String, DesiredUpdates>,
     replaced: &BTreeSet<(&str, &str)>,
 ) {
-    for group in diff.task_groups.iter_mut().flatten() {
-        group.updates = updates.get(&group.name).map(counts);
-        for field in group.fields.iter_mut().flatten().filter(|field| field.name == "Count") {
-            let count = |text: &str| text.parse::<i64>().unwrap_or(0);
-            let forces = match count(&field.new).cmp(&count(&field.old)) {
-                std::cmp::Ordering::Greater => FORCES_CREATE,
-                std::cmp::Ordering::Less => FORCES_DESTROY,
-                std::cmp::Ordering::Equal => continue,
-            };
-            field.annotations = Some(vec![forces.to_owned()]);
-        }
-        for task in group.tasks.iter_mut().flatten() {
-            task.annotations = forces(&group.kind, task, replaced.contains(&(&group.name, &task.name)))
-                .map(|forces| vec![forces.to_owned()]);
-        }
+    group.updates = updates.get(&group.name).map(counts);
+    for field in group.fields.iter_mut().flatten().filter(|field| field.name == "Count") {
+        let count = |text: &str| text.parse::<i64>().unwrap_or(0);
+        let forces = match count(&field.new).cmp(&count(&field.old)) {
+            std::cmp::Ordering::Greater => FORCES_CREATE,
+            std::cmp::Ordering::Less => FORCES_DESTROY,
+            std::cmp::Ordering::Equal => continue,
+        };
+        field.annotations = Some(vec![forces.to_owned()]);
+    }
+    for task in group.tasks.iter_mut().flatten() {
+        task.annotations = forces(&group.kind, task, replaced.contains(&(&group.name, &task.name)))
+            .map(|forces| vec![forces.to_owned()]);
     }
 }
 

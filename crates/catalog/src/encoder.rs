@@ -42,15 +42,15 @@ impl Encoder<'_> {
 }
 
 /// A list that makes its items while it is serialized, and so can be serialized once.
-pub(crate) struct Items<'a>(Cell<Option<Box<dyn Iterator<Item = Value> + 'a>>>);
+pub(crate) struct Items<'a, T = Value>(Cell<Option<Box<dyn Iterator<Item = T> + 'a>>>);
 
-impl<'a> Items<'a> {
-    pub(crate) fn new(items: impl Iterator<Item = Value> + 'a) -> Self {
+impl<'a, T> Items<'a, T> {
+    pub(crate) fn new(items: impl Iterator<Item = T> + 'a) -> Self {
         Items(Cell::new(Some(Box::new(items))))
     }
 }
 
-impl Serialize for Items<'_> {
+impl<T: Serialize> Serialize for Items<'_, T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_seq(self.0.take().into_iter().flatten())
     }

@@ -16,6 +16,17 @@ pub const ENTRY_KIND: &str = "service-intentions";
 /// Each name of a match can repeat all intentions. Consul's own programs send one.
 const MATCHED_NAMES_MAX: usize = 64;
 
+/// The configuration entry with all intentions to one service.
+#[derive(serde::Serialize)]
+#[serde(rename_all = "PascalCase")]
+pub(crate) struct Entry<'a> {
+    create_index: u64,
+    kind: &'static str,
+    modify_index: Option<u64>,
+    name: String,
+    sources: Items<'a>,
+}
+
 /// The refusal of any other kind.
 pub fn other_entry(kind: &str) -> String {
     format!("configuration entries of the kind {kind:?} are not supported, only {ENTRY_KIND}")
@@ -123,12 +134,12 @@ impl<'a> Catalog<'a> {
         )
     }
 
-    pub(crate) fn intention_entries(&self) -> impl Iterator<Item = Value> {
+    pub(crate) fn intention_entries(&self) -> impl Iterator<Item = Entry<'a>> {
         let names: BTreeSet<_> = self.state.intentions().map(|one| &one.destination.name).inserted();
         names.into_iter().filter_map(|name| self.intention_entry(name).ok())
     }
 
-    pub(crate) fn intention_entry(&self, name: &str) -> Result<Value, ConsulResponse> {
+    pub(crate) fn intention_entry(&self, name: &str) -> Result<Entry<'a>, ConsulResponse> {
         let all = self.ordered(self.state.intentions_to(name));
         let created = all.clone().map(|one| one.create_index).min();
         let created = created.ok_or_else(|| {
@@ -140,10 +151,13 @@ impl<'a> Catalog<'a> {
                 "Description": one.description,
             })
         };
-        Ok(json!({
-            "Kind": ENTRY_KIND, "Name": name, "Sources": all.clone().map(source).collect::<Value>(),
-            "CreateIndex": created, "ModifyIndex": all.map(|one| one.modify_index).max(),
-        }))
+        Ok(Entry {
+            create_index: created,
+            kind: ENTRY_KIND,
+            modify_index: all.clone().map(|one| one.modify_index).max(),
+            name: name.to_owned(),
+            sources: Items::new(all.map(source)),
+        })
     }
 
     /// A caller sees what may concern a service that it sees. Each side is a name and its namespace, which may be empty.

@@ -1,15 +1,14 @@
 //! The reads below `kv/`: the key `a/b` is the item `b` of the variable `a`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use model::Variable;
-use serde_json::{Value, json};
-use sorting::Inserted;
+use serde_json::json;
 use state::State;
 
-use crate::{ConsulResponse, Query};
+use crate::{ConsulResponse, Encoder, Items, Query};
 
 /// The variables that may hold `key`, or keys below it if the query asks for those.
 pub fn candidates<'a>(state: &'a State, namespace: &str, key: &'a str, query: &Query) -> Vec<&'a Variable> {
@@ -18,35 +17,62 @@ pub fn candidates<'a>(state: &'a State, namespace: &str, key: &'a str, query: &Q
     parent.into_iter().chain(below.into_iter().flatten()).map(|variable| &**variable).collect()
 }
 
-/// The answer from those of the [`candidates`] that the caller may read, each with its items.
-pub fn answer(opened: &[(&Variable, BTreeMap<String, String>)], key: &str, query: &Query) -> ConsulResponse {
-    let all = opened.iter().flat_map(|(variable, items)| {
-        items.iter().map(move |(item, value)| (format!("{}/{item}", variable.path), (*variable, value)))
-    });
-    let found: BTreeMap<_, _> =
-        all.filter(|(path, _)| path == key || is_prefix(query) && path.starts_with(key)).inserted();
-    let Some((_, first)) = found.values().next() else { return ConsulResponse::text(404, "") };
+/// A variable with its items.
+pub type Opened<'a> = (&'a Variable, BTreeMap<String, String>);
+
+/// The response from those of the [`candidates`] that the caller may read. It takes them one by one.
+///
+/// # Errors
+/// The encoder has failed.
+pub fn answer(
+    opened: &mut dyn Iterator<Item = Opened<'_>>,
+    key: &str,
+    query: &Query,
+    encoder: Encoder<'_>,
+) -> Result<ConsulResponse, ConsulResponse> {
+    let mut found = by_key(opened)
+        .filter(|(path, _)| path == key || is_prefix(query) && path.starts_with(key))
+        .peekable();
+    let Some((_, (_, first))) = found.peek() else { return Ok(ConsulResponse::text(404, "")) };
     if query.has("keys") {
-        let end = |path: &str, separator: &str| {
-            Some(key.len() + path[key.len()..].find(separator)? + separator.len())
-        };
-        let length = |path: &str| {
-            query.get("separator").and_then(|separator| end(path, separator)).unwrap_or(path.len())
-        };
-        return ConsulResponse::json(json!(
-            found.keys().map(|path| &path[..length(path)]).inserted::<BTreeSet<_>>()
-        ));
+        let mut last = None;
+        let paths = found.filter_map(|(mut path, _)| {
+            let end =
+                |separator: &str| Some(key.len() + path[key.len()..].find(separator)? + separator.len());
+            let length = query.get("separator").and_then(end).unwrap_or(path.len());
+            path.truncate(length);
+            (last.replace(path.clone()).as_ref() != Some(&path)).then_some(path)
+        });
+        return encoder.write(&Items::new(paths));
     }
     if query.has("raw") && !is_prefix(query) {
-        return ConsulResponse::text(200, *first);
+        return Ok(ConsulResponse::text(200, first));
     }
-    let entries = found.iter().map(|(key, (variable, value))| {
+    encoder.write(&Items::new(found.map(|(key, (variable, value))| {
         json!({
             "Key": key, "Value": (!value.is_empty()).then(|| STANDARD.encode(value)), "Flags": 0, "LockIndex": 0,
             "CreateIndex": variable.create_index, "ModifyIndex": variable.modify_index,
         })
-    });
-    ConsulResponse::json(entries.collect::<Value>())
+    })))
+}
+
+/// The keys in order, from variables in the order of their paths. The two differ: `a/x` comes after `a-b/x`.
+fn by_key<'a>(
+    opened: impl Iterator<Item = Opened<'a>>,
+) -> impl Iterator<Item = (String, (&'a Variable, String))> {
+    let mut opened = opened.peekable();
+    let mut waiting = BTreeMap::<String, _>::new();
+    std::iter::from_fn(move || {
+        // Every key of a later variable comes after that variable's path.
+        while let Some((variable, items)) =
+            opened.next_if(|(next, _)| waiting.keys().next().is_none_or(|first| *first > next.path))
+        {
+            for (item, value) in items {
+                waiting.insert(format!("{}/{item}", variable.path), (variable, value));
+            }
+        }
+        waiting.pop_first()
+    })
 }
 
 fn is_prefix(query: &Query) -> bool {

@@ -114,7 +114,7 @@ impl<'a> Catalog<'a> {
             ["connect", "intentions"] => self.read_intentions("", query, encoder),
             ["connect", "intentions", rest] => self.read_intentions(rest, query, encoder),
             ["config", intentions::ENTRY_KIND] => encoder.write(&Items::new(self.intention_entries())),
-            ["config", intentions::ENTRY_KIND, name] => whole(self.intention_entry(name)?),
+            ["config", intentions::ENTRY_KIND, name] => encoder.write(&self.intention_entry(name)?),
             ["config", kind, ..] => Err(ConsulResponse::text(400, intentions::other_entry(kind))),
             ["health", "checks", name] => {
                 encoder.select(query, self.named(name, query).flat_map(shapes::checks))

@@ -109,3 +109,19 @@ fn intention_check_and_the_proxy_agree() {
         }
     }
 }
+
+#[test]
+fn keys_come_in_their_own_order_and_not_in_that_of_their_variables() {
+    let variables =
+        ["a", "a-b", "a/m", "b"].map(|path| model::Variable { path: path.into(), ..Default::default() });
+    let keys = |query| {
+        let items = || ["c", "x"].map(|name| (name.to_owned(), String::new())).into();
+        let mut opened = variables.iter().map(|variable| (variable, items()));
+        let mut text = Vec::new();
+        let encoder = Encoder { out: &mut text, pretty: false };
+        catalog::keys::answer(&mut opened, "a", &Query::parse(query).unwrap(), encoder).unwrap();
+        serde_json::from_slice::<Vec<String>>(&text).unwrap()
+    };
+    assert_eq!(keys("keys"), ["a-b/c", "a-b/x", "a/c", "a/m/c", "a/m/x", "a/x"]);
+    assert_eq!(keys("keys&separator=/"), ["a-b/", "a/"]);
+}

@@ -46,7 +46,7 @@ pub struct Limits {
     /// Attempts a minute of one address to get a token by login, bootstrap or a one-time token; 0 for no limit.
     #[serde(skip_serializing)]
     pub http_max_logins_per_minute: u32,
-    /// Memory that a server's answers under way may hold together, in MiB and at least 32. If unset, a quarter of what the
+    /// Memory that an agent's responses under way may hold together, in MiB and at least 32. If unset, a quarter of what the
     /// machine or the agent's control group has; 0 for no limit.
     #[serde(skip_serializing)]
     pub http_answer_memory_mb: Option<u32>,

@@ -102,19 +102,30 @@ pub struct GroupExplanation {
     pub nearest: Vec<Nearest>,
 }
 
+impl GroupExplanation {
+    pub fn is_ready(&self) -> bool {
+        self.ready >= self.wanted
+    }
+}
+
 /// Explains every group of a job.
 pub fn explain(state: &State, job: &Job) -> Vec<GroupExplanation> {
+    explain_each(state, job).collect()
+}
+
+/// Like [`explain`], one group at a time.
+pub fn explain_each<'a>(state: &'a State, job: &'a Job) -> impl Iterator<Item = GroupExplanation> {
     // Nodes that are equally good come in the same order on every server.
     let seed = Seed(Uuid::from_u64_pair(job.create_index, job.modify_index));
     let active = state.open_deployment(job).filter(|open| open.status.active()).map(|open| open.id);
     let mut members = Members::of(state, job);
     // One for all groups, because it reads every allocation of the job.
     let mut stack = Stack::new(state, job, &[], seed);
-    let of_group = |group: &TaskGroup| {
+    let of_group = move |group: &TaskGroup| {
         let members = members.remove(group.name.as_str()).unwrap_or_default();
         explain_group(state, job, group, &members, active, &mut stack)
     };
-    job.task_groups.iter().map(of_group).collect()
+    job.task_groups.iter().map(of_group)
 }
 
 fn explain_group(

@@ -1,158 +1,133 @@
-//! The memory that all answers under way may hold together. See docs/internals/answers.md.
+//! The memory that all responses under way may hold together. See docs/internals/answers.md.
 
+mod account;
 mod buffer;
 mod held;
+mod lazy_json;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 
-use bytes::Bytes;
 use parking_lot::Mutex;
 use runtime::metrics::Events;
-use tokio::sync::Notify;
 
 use crate::access::Team;
 use crate::error::ApiError;
-pub use buffer::CountedBuffer;
+pub use account::Account;
+pub use buffer::{CountedBuffer, CountedText};
 use held::Reservation;
 pub use held::{Held, keeping};
+pub use lazy_json::{JsonCursor, LazyJson};
 
 /// The kernel takes a body of up to this many bytes at once, so it is not counted and never refused.
 pub const SMALL: usize = 64 << 10;
 /// The bytes of a stream from another agent that may wait here: HTTP/2's window, and a few frames in queues.
 pub const RELAYED: usize = transport::STREAM_WINDOW as usize + (512 << 10);
-/// So much of the budget, but half at most, is never handed out. It is for answers that are being built and not yet counted.
-const FOR_BUILDING: usize = 128 << 20;
-/// The rest has this many parts. One is for management tokens, and no two teams can take all the others.
-const PARTS: usize = 4;
 
 static REFUSALS: Events = Events::new("nomad.http.answers.refused");
 
-/// The budget of one server. All sizes are in bytes.
+/// The budget of one agent. All sizes are in bytes.
+#[derive(Debug)]
 pub struct AnswerMemory {
     total: usize,
-    /// What all teams may hold together.
-    shared: usize,
-    part: usize,
     used: Mutex<Used>,
-    freed: Notify,
 }
 
-#[derive(Default)]
+/// What memory is reserved for. The longer a caller can keep it, the less of it a team gets.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    /// The buffers of a stream, which may stay open for days.
+    Stream,
+    /// Text that is being built or sent.
+    Text,
+    /// A plan or a simulation while it computes.
+    Computation,
+}
+
+#[derive(Debug, Default)]
 struct Used {
     in_all: usize,
     by_team: HashMap<Team, usize>,
-    /// The size of the one answer that no part could hold, and which therefore runs beside the parts; or 0.
-    alone: usize,
     /// By address and length. A body that many callers are sent counts once.
     bodies: HashMap<(usize, usize), Weak<Reservation>>,
 }
 
 impl AnswerMemory {
-    /// Without ACLs all requests have the same team, which therefore gets all parts that are handed out.
-    pub fn new(total: usize, acls_enabled: bool) -> Arc<Self> {
-        let rest = total - FOR_BUILDING.min(total / 2);
-        let (shared, part) = if acls_enabled { (rest - rest / PARTS, rest / PARTS) } else { (rest, rest) };
-        Arc::new(AnswerMemory { total, shared, part, used: Mutex::default(), freed: Notify::new() })
+    pub fn new(total: usize) -> Arc<Self> {
+        Arc::new(AnswerMemory { total, used: Mutex::default() })
     }
 
     pub fn total(&self) -> usize {
         self.total
     }
 
-    /// The most that one team may hold.
-    pub fn part(&self) -> usize {
-        self.part
-    }
-
     pub fn used(&self) -> usize {
-        let used = self.used.lock();
-        used.in_all + used.alone
+        self.used.lock().in_all
     }
 
-    /// Reserves memory for a computation.
-    ///
-    /// # Errors
-    /// 429 if there is no room.
-    pub fn reserve(self: &Arc<Self>, team: &Team, size: usize) -> Result<Held, ApiError> {
-        self.take(&mut self.used.lock(), team, size, 0, Bytes::new()).ok_or_else(|| self.refusal())
+    /// The most that a team may hold while the others hold so much. It is a fraction of what they leave, so the next team
+    /// always finds room.
+    fn share(&self, team: &Team, purpose: Purpose, of_others: usize) -> usize {
+        // Operators must still be able to look, however many teams there are.
+        let kept_back = if matches!(team, Team::Management | Team::Everyone) { 0 } else { self.total / 8 };
+        let eighths = match (team, purpose) {
+            (Team::Everyone, Purpose::Stream) => 6,
+            (Team::Everyone, _) => 8,
+            (_, Purpose::Stream) => 3,
+            (_, Purpose::Text) => 4,
+            (_, Purpose::Computation) => 6,
+        };
+        (self.total - kept_back).saturating_sub(of_others) / 8 * eighths
     }
 
-    /// Reserves the buffers of a stream. Streams may stay open for days, so they leave a quarter of a part to other answers
-    /// and to their own large pieces.
-    ///
-    /// # Errors
-    /// 429 if there is no room.
-    pub fn reserve_for_stream(self: &Arc<Self>, team: &Team, size: usize) -> Result<Held, ApiError> {
-        self.take(&mut self.used.lock(), team, size, self.part / 4, Bytes::new())
-            .ok_or_else(|| self.refusal())
+    /// The largest single reservation. Even without ACLs, one text leaves room for a second.
+    fn largest(&self, team: &Team, purpose: Purpose) -> usize {
+        let share = self.share(team, purpose, 0);
+        if purpose == Purpose::Text { share.min(self.total / 2) } else { share }
     }
 
-    /// Counts a body, unless another answer holds the same one already. `None` if there is no room.
-    pub fn hold(self: &Arc<Self>, team: &Team, body: &Bytes) -> Option<Held> {
-        let (mut used, key) = (self.used.lock(), key_of(body));
-        if let Some(shared) = used.bodies.get(&key).and_then(Weak::upgrade) {
-            return Some(Held(shared));
-        }
-        let held = self.take(&mut used, team, body.len(), 0, body.clone())?;
-        used.bodies.insert(key, Arc::downgrade(&held.0));
-        Some(held)
-    }
-
-    /// Waits until a body of this size would fit. It reserves nothing.
-    pub async fn room_for(&self, team: &Team, size: usize) {
-        loop {
-            let freed = self.freed.notified();
-            if self.fits(&self.used.lock(), team, size) {
-                return;
-            }
-            freed.await;
-        }
-    }
-
-    /// The answer to a request for which there is no room.
-    pub fn refusal(&self) -> ApiError {
-        REFUSALS.add(1);
-        ApiError::try_later(format!(
-            "too many large answers and streams are under way: this server has {} MiB for them, and {} MiB for one team; \
-             try again, or raise limits.http_answer_memory_mb",
-            self.total >> 20,
-            self.part >> 20
-        ))
-    }
-
-    fn fits(&self, used: &Used, team: &Team, size: usize) -> bool {
-        if size > self.part {
-            return used.alone == 0;
-        }
-        // Operators must still be able to look when the teams have taken all.
-        (used.in_all + size <= self.shared || *team == Team::Management)
-            && used.by_team.get(team).unwrap_or(&0) + size <= self.part
-    }
-
-    fn take(
-        self: &Arc<Self>,
+    /// Changes one reservation of a team from `old` bytes to `new`. Only a growth can fail.
+    fn resize(
+        &self,
         used: &mut Used,
         team: &Team,
-        size: usize,
-        spare: usize,
-        body: Bytes,
-    ) -> Option<Held> {
-        if !self.fits(used, team, size + spare) {
-            return None;
+        purpose: Purpose,
+        old: usize,
+        new: usize,
+    ) -> Result<(), ApiError> {
+        let of_team = used.by_team.get(team).copied().unwrap_or(0);
+        let largest = self.largest(team, purpose);
+        if new > largest {
+            return Err(too_large(largest));
         }
-        let team = (size + spare <= self.part).then(|| team.clone());
-        match &team {
-            Some(team) => {
-                used.in_all += size;
-                *used.by_team.entry(team.clone()).or_default() += size;
-            }
-            None => used.alone = size,
+        let afterwards = of_team - old + new;
+        if new > old && afterwards > self.share(team, purpose, used.in_all - of_team) {
+            return Err(self.no_room(of_team));
         }
-        Some(Held(Arc::new(Reservation { memory: self.clone(), team, size, body })))
+        used.in_all = used.in_all - old + new;
+        if afterwards == 0 {
+            used.by_team.remove(team);
+        } else {
+            used.by_team.insert(team.clone(), afterwards);
+        }
+        Ok(())
+    }
+
+    fn no_room(&self, of_team: usize) -> ApiError {
+        REFUSALS.add(1);
+        ApiError::try_later(format!(
+            "too many large responses and streams are under way: this agent has {} MiB for them, of which your team \
+             holds {} MiB; try again, or raise limits.http_answer_memory_mb",
+            self.total >> 20,
+            of_team >> 20
+        ))
     }
 }
 
-fn key_of(body: &Bytes) -> (usize, usize) {
-    (body.as_ptr().addr(), body.len())
+fn too_large(largest: usize) -> ApiError {
+    REFUSALS.add(1);
+    ApiError::BadRequest(format!(
+        "the response would take more than {} MiB of memory; ask for less, or raise limits.http_answer_memory_mb",
+        largest >> 20
+    ))
 }

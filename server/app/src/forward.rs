@@ -27,6 +27,10 @@ pub const HOPS_MAX: u32 = 3;
 const OLD_LEADER_GRACE: Duration = Duration::from_millis(200);
 /// Larger bodies use their own gRPC call, so that they do not block the shared connection.
 const SMALL_BODY_MAX: usize = 64 << 10;
+/// The ends of the paths that are called like writes, but can have a large response.
+const LARGE_READS: [&str; 5] = ["/plan", "/whatif", "/jobs/statuses", "/jobs/parse", "/search/fuzzy"];
+/// Says that the sender can keep a response of Consul's API that comes in pieces. An agent of 0.4.0 needs it whole.
+pub const KEEPS_PIECES_HEADER: &str = "x-drover-keeps-pieces";
 /// The headers that are forwarded.
 const FORWARDED_HEADERS: [&str; 6] = [
     api::snapshot::KEY_HEADER,
@@ -169,7 +173,10 @@ fn lane_of(request: &Request) -> Lane {
 /// True for writes whose request and response each fit one message. Reads are excluded because they may stream.
 fn is_small_write(request: &Request) -> bool {
     let writes = matches!(request.method, Method::PUT | Method::POST | Method::DELETE);
-    writes && request.upload.is_none() && request.body.len() <= SMALL_BODY_MAX
+    writes
+        && request.upload.is_none()
+        && request.body.len() <= SMALL_BODY_MAX
+        && !LARGE_READS.iter().any(|end| request.path.ends_with(end))
 }
 
 /// Streams the request head, then the body. A read error ends the stream early, which the receiver detects by the size.
@@ -209,6 +216,9 @@ pub(super) fn wire(request: &Request, hops: u32) -> HttpRequest {
         Some(Header { name: (*name).to_owned(), value: Bytes::copy_from_slice(value.as_bytes()) })
     });
     let mut headers: Vec<Header> = carried.collect();
+    if request.path.starts_with("/v1/consul/") {
+        headers.push(Header { name: KEEPS_PIECES_HEADER.to_owned(), value: Bytes::from_static(b"true") });
+    }
     runtime::trace::inject(|name, value| {
         headers.push(Header { name: name.to_owned(), value: Bytes::from(value.to_owned()) });
     });

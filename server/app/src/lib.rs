@@ -47,7 +47,7 @@ pub mod operations;
 pub mod options;
 mod parts;
 pub mod peers;
-pub(crate) mod plan;
+pub mod plan;
 pub mod policies;
 mod rebalance;
 pub(crate) mod regions;
@@ -205,10 +205,7 @@ impl App {
             freshness: access::Freshness::default(),
             parsed_policies: Arc::default(),
             long_work: long_work::LongWork::for_this_machine(options.acl.enabled),
-            answer_memory: answer_memory::AnswerMemory::new(
-                options.limits.answer_memory,
-                options.acl.enabled,
-            ),
+            answer_memory: answer_memory::AnswerMemory::new(options.limits.answer_memory),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
             leader: LeaderState {

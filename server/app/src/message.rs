@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use api::query::Params;
 use bytes::Bytes;
+use futures::StreamExt;
 use futures::stream::BoxStream;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, Method, StatusCode};
@@ -13,7 +14,8 @@ use model::ErrorCode;
 use serde::Serialize;
 
 use crate::access::{Caller, Identity};
-use crate::answer_memory::Held;
+use crate::answer_memory::{Account, AnswerMemory, CountedBuffer, CountedText, Held};
+use crate::error::ApiError;
 use crate::multiregion::CopyOrder;
 use crate::upload::Upload;
 
@@ -39,6 +41,8 @@ pub struct Request {
     pub caller: Caller,
     /// The capabilities in the rule of the request's route.
     pub needs: &'static [acl::Capability],
+    /// The router sets it if the response may be refused for lack of memory.
+    pub budget: Option<Arc<AnswerMemory>>,
 }
 
 /// What a request carries from one region to another.
@@ -108,7 +112,18 @@ impl Request {
             origin: None,
             caller: Caller::default(),
             needs: &[],
+            budget: None,
         }
+    }
+
+    /// Where the response is counted.
+    pub fn account(&self) -> Account {
+        self.budget.as_ref().map_or(Account::UNCOUNTED, |memory| Account::new(memory, self.caller.team()))
+    }
+
+    /// A response with JSON in the form that the request has asked for, or the budget's refusal.
+    pub fn respond(&self, value: &impl Serialize) -> Response {
+        self.account().respond(value, self.params.pretty())
     }
 
     /// How often the request has gone from one region to another.
@@ -168,15 +183,21 @@ impl Request {
 
 impl Body {
     /// Reads a stream to its end.
-    pub async fn whole(self) -> Result<Bytes, crate::error::ApiError> {
-        use futures::TryStreamExt;
-        match self {
-            Body::Full(body) => Ok(body),
-            Body::Stream(parts) => {
-                let joined = parts.map_ok(Vec::from).try_concat().await;
-                joined.map(Bytes::from).map_err(|error| crate::error::ApiError::Internal(error.to_string()))
-            }
+    pub async fn whole(self) -> Result<Bytes, ApiError> {
+        Ok(self.counted(&Account::UNCOUNTED).await?.bytes)
+    }
+
+    /// The same within a budget.
+    pub async fn counted(self, account: &Account) -> Result<CountedText, ApiError> {
+        let mut parts = match self {
+            Body::Full(body) => return account.hold(body),
+            Body::Stream(parts) => parts,
+        };
+        let mut buffer = CountedBuffer::new(account);
+        while let Some(part) = parts.next().await {
+            buffer.push(&part.map_err(|error| ApiError::Internal(error.to_string()))?)?;
         }
+        buffer.finish()
     }
 }
 
@@ -218,16 +239,6 @@ impl Response {
         Response { headers, body: Body::Full(body), ..Response::empty(StatusCode::OK) }
     }
 
-    /// A JSON response: compact, or indented by four spaces if `pretty` is set.
-    pub fn json<T: Serialize>(value: &T, pretty: bool) -> Self {
-        match api::json::to_vec(value, pretty) {
-            Ok(bytes) => Response::of_json(bytes.into()),
-            Err(error) => {
-                Response::text(StatusCode::INTERNAL_SERVER_ERROR, format!("encoding the answer: {error}"))
-            }
-        }
-    }
-
     /// The code of an answer that is an error. It may come from an agent of an earlier release.
     pub fn error_code(&self) -> ErrorCode {
         let text = match &self.body {
@@ -244,6 +255,7 @@ impl Response {
             headers: self.headers.clone(),
             body: Body::Full(body.clone()),
             shared_gzip: Some(self.shared_gzip.get_or_insert_default().clone()),
+            held: self.held.clone(),
             ..Response::empty(self.status)
         })
     }

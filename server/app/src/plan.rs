@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use acl::Capability;
+use api::diff::GroupDiff;
 use api::evaluations::Annotations;
 use api::plan::{PlanRequest, PlanResponse, annotate};
 use model::job::mistake::{Mistake, texts};
@@ -17,14 +18,54 @@ use state::State;
 use super::Jobs;
 use super::admission::require_job;
 use crate::access::Caller;
-use crate::answer_memory::{Held, SMALL};
+use crate::answer_memory::{Account, CountedBuffer, LazyJson, Purpose, SMALL};
 use crate::error::ApiError;
 use crate::whatif::size::allocs_of;
 
-/// The memory that a plan takes for each group, most of it for the diff.
-const GROUP_BYTES: usize = 24 << 10;
+/// The memory that the scheduler and its copy of the state take for each group.
+const GROUP_BYTES: usize = 8 << 10;
 /// The same for each allocation that it may place.
 const PLACEMENT_BYTES: usize = 512;
+
+/// A [`PlanResponse`], with its index.
+pub struct EncodedPlan {
+    pub json: LazyJson,
+    pub index: u64,
+}
+
+/// A plan's request, and what is known before the scheduler runs.
+struct Question {
+    caller: Caller,
+    account: Account,
+    with_diff: bool,
+    warnings: Vec<String>,
+    mistakes: Vec<Mistake>,
+    left_regions: LeftRegions,
+}
+
+/// The regions that a multiregion job would leave altogether.
+#[derive(Default)]
+pub(crate) struct LeftRegions {
+    pub(crate) names: Vec<String>,
+    pub(crate) warnings: Vec<String>,
+}
+
+/// Encodes the diff of two jobs group by group, because it takes many times their memory.
+pub fn encoded_diff(
+    old: Option<&Job>,
+    new: &Job,
+    account: &Account,
+    annotate: &dyn Fn(&mut GroupDiff),
+) -> Result<LazyJson, ApiError> {
+    let mut groups = CountedBuffer::new(account);
+    let rest = api::diff::job_by_group(old, new, &mut |mut group| {
+        annotate(&mut group);
+        groups.push_item(&group)
+    })?;
+    let groups = Some(groups.finish()?).filter(|text| !text.bytes.is_empty());
+    let member = groups.map(|text| (r#""TaskGroups":null"#, LazyJson::from(text).in_brackets()));
+    LazyJson::filled(account.encode(&rest)?, member)
+}
 
 /// Fills in the timestamps that a real registration would have recorded.
 fn stamp(decision: &mut Decision, now_ns: i64, elapsed: Duration) {
@@ -61,13 +102,15 @@ fn next_launch(state: &State, job: &Job, now_ns: i64) -> Option<String> {
 }
 
 impl Jobs<'_> {
-    /// Computes what would change if the job were registered now. Keep the reservation for as long as the plan.
-    pub async fn plan_job(
+    /// Computes what would change if the job were registered now. It waits for `left_regions` before it takes a turn
+    /// or memory, so that a slow region holds up no other caller.
+    pub(crate) async fn plan_job(
         self,
         caller: &Caller,
         request: PlanRequest,
         namespace: Option<&str>,
-    ) -> Result<(PlanResponse, Option<Held>), ApiError> {
+        left_regions: impl Future<Output = LeftRegions>,
+    ) -> Result<EncodedPlan, ApiError> {
         let asked = require_job(request.job)?;
         let dropped = asked.dropped_keys();
         let mut job = self.admit_dry_run(caller, asked, namespace)?;
@@ -87,17 +130,26 @@ impl Jobs<'_> {
             self.region_warnings(&job),
         ]
         .concat();
+        let question = Question {
+            caller: caller.clone(),
+            account: Account::new(&self.app.answer_memory, caller.team()),
+            with_diff: request.diff,
+            warnings,
+            mistakes,
+            left_regions: left_regions.await,
+        };
         let turn = self.app.long_work.turn(&caller.team()).await;
         let eval = self.new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
         let context = Context { now_ns: self.app.clock.now_ns(), seed: self.app.seed() };
         // Cloning is O(1), and writes to the clone reach neither the log nor the disk.
-        let (state, caller) = ((*self.app.state()).clone(), caller.clone());
+        let state = (*self.app.state()).clone();
         let groups = state.job(&job.key()).map_or(0, |old| old.task_groups.len()).max(job.task_groups.len());
         let size = groups * GROUP_BYTES + allocs_of(&job, state.nodes().count()) * PLACEMENT_BYTES;
         let memory =
-            (size > SMALL).then(|| self.app.answer_memory.reserve(&caller.team(), size)).transpose()?;
+            (size > SMALL).then(|| question.account.reserve(Purpose::Computation, size)).transpose()?;
         turn.run(move || {
-            Ok((plan(state, &caller, &job, eval, &context, request.diff, (warnings, mistakes))?, memory))
+            let _until_encoded = memory;
+            plan(state, &job, eval, &context, question)
         })
         .await
     }
@@ -106,13 +158,12 @@ impl Jobs<'_> {
 /// Registers the job in `state` and schedules it. It may take seconds.
 fn plan(
     mut state: State,
-    caller: &Caller,
     job: &Job,
     eval: Evaluation,
     context: &Context,
-    with_diff: bool,
-    (mut warnings, mistakes): (Vec<String>, Vec<Mistake>),
-) -> Result<PlanResponse, ApiError> {
+    question: Question,
+) -> Result<EncodedPlan, ApiError> {
+    let Question { caller, account, with_diff, mut warnings, mistakes, left_regions } = question;
     let (existing, now_ns) = (state.job(&job.key()).cloned(), context.now_ns);
     let next_launch = next_launch(&state, job, now_ns);
     state.simulate_registration(job, &eval, now_ns)?;
@@ -129,9 +180,14 @@ fn plan(
         warnings.extend(scheduler::explain::data_warnings(&state, job));
     }
     let updates = decision.eval.plan_annotations.clone().unwrap_or_default();
-    let mut diff = with_diff.then(|| api::diff::job(existing.as_deref(), job));
-    if let Some(diff) = &mut diff {
-        annotate(diff, &updates, &existing.iter().flat_map(|old| replaced(old, job)).inserted());
+    let diff = with_diff.then(|| {
+        let replaced = existing.iter().flat_map(|old| replaced(old, job)).inserted();
+        encoded_diff(existing.as_deref(), job, &account, &|group| annotate(group, &updates, &replaced))
+    });
+    let diff = diff.transpose()?.map(|diff| (r#""Diff":null"#, diff));
+    let mut warnings = warnings_text(&warnings);
+    for text in left_regions.warnings {
+        warnings = format!("{}\n\n{text}", warnings.trim_end()).trim_start().to_owned();
     }
     let failed = Some(&decision.eval.failed_tg_allocs).filter(|failed| !failed.is_empty());
     let index = existing.map_or(0, |job| job.job_modify_index);
@@ -145,12 +201,12 @@ fn plan(
     let stopped = decision.plan.stops.iter().filter_map(|stop| state.alloc(stop.alloc_id));
     let running = stopped.filter(|alloc| alloc.client_status == model::ClientStatus::Running);
     let will_fail = !job.stop && mistakes.iter().any(|mistake| mistake.is_fatal);
-    Ok(PlanResponse {
+    let rest = PlanResponse {
         stopped_in_vain: if will_fail { running.count() as u64 } else { 0 },
         mistakes,
         annotations: Some(Annotations { hidden_preemptions, preempted_allocs, ..(&updates).into() }),
         created_evals: decision.blocked.as_ref().map(|blocked| vec![blocked.into()]),
-        diff,
+        diff: None,
         failed_tg_allocs: failed.map(|failed| {
             failed
                 .iter()
@@ -159,10 +215,11 @@ fn plan(
         }),
         index,
         job_modify_index: index,
-        left_regions: Vec::new(),
+        left_regions: left_regions.names,
         next_periodic_launch: next_launch,
-        warnings: warnings_text(&warnings),
-    })
+        warnings,
+    };
+    Ok(EncodedPlan { json: LazyJson::filled(account.encode(&rest)?, diff)?, index })
 }
 
 /// The group and the name of each task whose change replaces allocations.

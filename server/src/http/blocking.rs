@@ -15,11 +15,11 @@ use state::{State, Table};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::list::List;
+use super::pieces::Document;
 use super::pipeline::router::NO_LEADER_LIMIT;
 use crate::equal_queries::Unchanged;
 use crate::http::HttpApp;
-use crate::json_cache::{Encoded, encoded};
+use app::answer_memory::{Account, LazyJson};
 use app::error::ApiError;
 use app::message::{Request, Response};
 
@@ -65,8 +65,28 @@ impl<T> Found<T> {
 
 impl<T: Send + Sync + 'static> Found<Vec<T>> {
     /// Converts each item of a list when its caller is ready for it.
-    pub(super) fn each<U: Serialize>(self, show: impl Fn(&T) -> U + Send + Sync + 'static) -> Found<List> {
-        self.map(|items| List::new(items, move |item| encoded(&show(item))))
+    pub(super) fn each<U: Serialize>(
+        self,
+        show: impl Fn(&T) -> U + Send + Sync + 'static,
+    ) -> Found<Document> {
+        self.each_lazily(move |item, account| account.part(&show(item)))
+    }
+
+    /// The same for items that may be long themselves.
+    pub(super) fn each_lazily(
+        self,
+        make: impl Fn(&T, &Account) -> Result<LazyJson, ApiError> + Send + Sync + 'static,
+    ) -> Found<Document> {
+        self.map(|items| Document(LazyJson::list(items, make)))
+    }
+}
+
+impl Found<Document> {
+    /// A query that goes on waiting does not call `make`, and so takes no memory.
+    pub(super) fn later(
+        make: impl Fn(&Account) -> Result<LazyJson, ApiError> + Send + Sync + 'static,
+    ) -> Self {
+        Found::new(Document(LazyJson::later(make)))
     }
 }
 
@@ -78,16 +98,7 @@ pub trait Answer {
 
 impl<T: Serialize> Answer for T {
     fn respond(self, _: &Arc<HttpApp>, request: &Request, _: bool) -> Result<Response, ApiError> {
-        Ok(Response::json(&self, request.params.pretty()))
-    }
-}
-
-impl Answer for Encoded {
-    fn respond(self, _: &Arc<HttpApp>, request: &Request, _: bool) -> Result<Response, ApiError> {
-        Ok(match request.params.pretty() {
-            true => Response::of_json(api::json::indent(&self.text).into()),
-            false => Response { shared_gzip: self.gzip, ..Response::of_json(self.text) },
-        })
+        Ok(request.respond(&self))
     }
 }
 

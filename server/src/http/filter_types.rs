@@ -13,13 +13,16 @@ use filter::{EvalError, Filter, Shape, Shapes};
 use serde::Serialize;
 use serde_json::Value;
 
+/// The groups are nearly all of a large job, so a filter gets them only if it names them.
+pub(super) const GROUPS: &str = "TaskGroups";
+
 static SHAPES: LazyLock<Shapes> = LazyLock::new(derive::shapes);
 
 /// Presents the items of a list to a filter.
 pub struct FilterView<T> {
     shape: Shape,
     json: fn(&T) -> Value,
-    /// Encodes a single field, where that is cheap.
+    /// Encodes a single field that is cheap, or that `json` leaves out.
     field: fn(&T, &str) -> Option<Value>,
 }
 
@@ -37,13 +40,18 @@ impl<T> FilterView<T> {
 
     /// True if the item matches the filter.
     pub fn passes(&self, filter: &Filter, item: &T) -> Result<bool, EvalError> {
-        let fields = filter.fields().iter().map(|name| Some((name.clone(), (self.field)(item, name)?)));
-        let datum = fields.collect::<Option<_>>().map_or_else(|| (self.json)(item), Value::Object);
+        let given = filter.fields().iter().filter_map(|name| Some((name, (self.field)(item, name)?)));
+        let given = Vec::from_iter(given);
+        let has_all = given.len() == filter.fields().len();
+        let mut datum = if has_all { Value::Object(serde_json::Map::new()) } else { (self.json)(item) };
+        for (name, value) in given {
+            datum[name] = value;
+        }
         filter.matches_as(&datum, &SHAPES, &self.shape)
     }
 }
 
-/// Encodes one of the job fields that filters select most often.
+/// Encodes one of the job fields that filters select most often, or the groups.
 pub fn job_field(job: &model::Job, name: &str) -> Option<Value> {
     Some(match name {
         "ID" => json(&job.id),
@@ -58,6 +66,7 @@ pub fn job_field(job: &model::Job, name: &str) -> Option<Value> {
         "Priority" => json(job.priority),
         "Version" => json(job.version),
         "Meta" => json(Some(&job.meta).filter(|meta| !meta.is_empty())),
+        GROUPS => job.task_groups.iter().map(|group| json(api::job::TaskGroup::from(group))).collect(),
         _ => return None,
     })
 }

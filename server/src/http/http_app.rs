@@ -7,7 +7,6 @@ use app::App;
 use app::long_work::LongWork;
 use runtime::metrics::Summary;
 
-use super::pipeline::turns::CostlyRoutes;
 use crate::HttpOptions;
 use crate::encoded_events::EncodedEvents;
 use crate::equal_queries::EqualQueries;
@@ -24,7 +23,8 @@ pub struct HttpApp {
     pub(super) pages: OpenPages,
     /// The turns for encoding large answers. They are short, so they do not wait behind plans and filters.
     pub(super) encoding: LongWork,
-    pub(super) costly_routes: CostlyRoutes,
+    /// The turns for explanations, diffs and searches. Commands poll them, so they do not wait behind plans either.
+    pub(super) reports: LongWork,
     pub(super) encoded_events: EncodedEvents,
     pub(super) event_streams: Arc<()>,
     pub(super) scrapes: Scrapes,
@@ -35,7 +35,7 @@ impl HttpApp {
     pub fn new(app: Arc<App>, http_options: HttpOptions) -> Arc<HttpApp> {
         Arc::new(HttpApp {
             encoding: LongWork::for_this_machine(app.acls_enabled()),
-            costly_routes: CostlyRoutes::default(),
+            reports: LongWork::for_this_machine(app.acls_enabled()),
             encoded_events: EncodedEvents::default(),
             event_streams: Arc::default(),
             scrapes: Scrapes::default(),

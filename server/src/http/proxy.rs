@@ -1,5 +1,6 @@
 //! The HTTP API of a client-only agent: it answers its own paths and forwards the rest to a server.
 
+mod accounts;
 mod guarded;
 mod identify;
 
@@ -21,12 +22,14 @@ use tracing::Instrument;
 use super::handlers::agent_actions::reload_this_agent;
 use super::handlers::client;
 use super::handlers::socket;
+use super::pipeline::budget;
 use super::pipeline::catch_panic;
 use super::pipeline::cross_site;
 use super::pipeline::entry::Entry;
 use super::pipeline::listener::accept;
 use super::pipeline::read;
 use super::serve::outgoing;
+use app::answer_memory::{Account, AnswerMemory, RELAYED};
 use app::error::ApiError;
 use app::exec_stream::{ExecStream, open_via_server};
 use app::forward::forward_to_any;
@@ -72,12 +75,14 @@ pub fn serve_client_only(
     proxy: Arc<dyn Proxy>,
     listener: TcpListener,
     options: crate::HttpOptions,
+    budget: Arc<AnswerMemory>,
     cancel: CancellationToken,
 ) -> BoxFuture<'static, ()> {
     let state = ProxyState {
         proxy,
         peers: Arc::new(Peers::new(options.transport.clone())),
         options: options.clone(),
+        budget,
     };
     let respond = move |origin, request| answer(state.clone(), origin, request).boxed();
     accept(Arc::new(respond), listener, options, cancel).boxed()
@@ -88,6 +93,7 @@ struct ProxyState {
     proxy: Arc<dyn Proxy>,
     peers: Arc<Peers>,
     options: crate::HttpOptions,
+    budget: Arc<AnswerMemory>,
 }
 
 async fn answer(state: ProxyState, origin: Origin, request: AxumRequest) -> AxumResponse {
@@ -98,12 +104,17 @@ async fn answer(state: ProxyState, origin: Origin, request: AxumRequest) -> Axum
     }
     if socket::wanted(&request) {
         let begin = move |request| async move {
-            Entry::admit(&state, &request, origin).await?.finish_exec(open_stream(state, request).await).await
+            let entry = Entry::admit(&state, &request, origin).await?;
+            let account = accounts::of_caller(&state, &request);
+            entry
+                .finish_exec(budget::count_socket(&account, &request, open_stream(state, &request)).await)
+                .await
         };
         return socket::answer(request, begin).await;
     }
     let (target, span) = (request.uri().path().to_owned(), super::serve::span_of(&request));
-    let handle = |request| catch_panic::catch_panic(Metrics::global(), &target, ask(&state, request));
+    let handle =
+        |request| catch_panic::catch_panic(Metrics::global(), &target, ask_within_budget(&state, request));
     let answered = read::and_answer(&state, origin, request, &std::env::temp_dir(), handle)
         .instrument(span.clone())
         .await;
@@ -113,6 +124,11 @@ async fn answer(state: ProxyState, origin: Origin, request: AxumRequest) -> Axum
         cross_site::sandbox(answer.headers_mut());
     }
     answer
+}
+
+async fn ask_within_budget(state: &ProxyState, request: Request) -> Result<Response, ApiError> {
+    let account = accounts::of_route(state, &request);
+    budget::count(&account, request.origin, ask(state, request).await?)
 }
 
 async fn ask(state: &ProxyState, request: Request) -> Result<Response, ApiError> {
@@ -133,7 +149,7 @@ async fn ask(state: &ProxyState, request: Request) -> Result<Response, ApiError>
         }
         "/v1/agent/servers" if request.method == http::Method::GET => {
             let refusal = guarded::refusal(state, &request, "/v1/agent/self").await?;
-            Ok(refusal.unwrap_or_else(|| Response::json(&state.proxy.servers(), request.params.pretty())))
+            Ok(refusal.unwrap_or_else(|| request.respond(&state.proxy.servers())))
         }
         // If forwarded, this would change the workers of an arbitrary server.
         "/v1/agent/schedulers/config" if request.method != http::Method::GET => {
@@ -164,13 +180,13 @@ async fn with_whole_config(answer: Response) -> Result<Response, ApiError> {
     let text = answer.body.whole().await?;
     let mut own: serde_json::Value = api::json::from_slice(&text)?;
     api::agent::complete_config(&mut own["config"], runtime::COMPAT_VERSION);
-    Ok(Response::json(&own, text.starts_with(b"{\n")))
+    Ok(Account::UNCOUNTED.respond(&own, text.starts_with(b"{\n")))
 }
 
 /// Opens an exec stream to a local task, or through a server if the allocation is on another node.
-async fn open_stream(state: ProxyState, request: Request) -> Result<ExecStream, ApiError> {
+async fn open_stream(state: ProxyState, request: &Request) -> Result<ExecStream, ApiError> {
     if guarded::acls_enabled(&state).await {
-        return open_stream_via_server(&state, &request).await;
+        return open_stream_via_server(&state, request).await;
     }
     let (input, incoming) = mpsc::channel(MESSAGES_MAX);
     let mut here = state.proxy.clone().open_stream(request.target(), incoming).await;
@@ -185,7 +201,7 @@ async fn open_stream(state: ProxyState, request: Request) -> Result<ExecStream, 
         });
         return Ok(ExecStream { status: here.status, input, output });
     }
-    open_stream_via_server(&state, &request).await
+    open_stream_via_server(&state, request).await
 }
 
 async fn open_stream_via_server(state: &ProxyState, request: &Request) -> Result<ExecStream, ApiError> {
@@ -203,8 +219,16 @@ async fn own(state: &ProxyState, request: Request) -> Response {
     let proxied = state.proxy.clone().own(request.method.to_string(), request.target(), request.body).await;
     let status = StatusCode::from_u16(proxied.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let mut response = Response::typed(status, &proxied.content_type, Bytes::new());
+    // A body that exists already must not count as a stream, or a health check could be refused.
+    let is_whole = proxied.body.size_hint().1.is_some_and(|pieces| pieces <= 1);
     response.body = Body::Stream(proxied.body);
-    response
+    if !is_whole {
+        return Response { buffered: RELAYED, ..response };
+    }
+    match response.body.whole().await {
+        Ok(bytes) => Response { body: Body::Full(bytes), ..response },
+        Err(error) => error.into_response(),
+    }
 }
 
 async fn from_server(state: &ProxyState, request: &Request) -> Result<Response, ApiError> {

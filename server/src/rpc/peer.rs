@@ -152,9 +152,10 @@ impl PeerService {
         let request = self.admit(request.into_inner(), peer)?;
 
         let is_about_copy = request.copy_order().is_some();
+        let keeps_pieces = request.headers.contains_key(app::forward::KEEPS_PIECES_HEADER);
         let answer = self.answer(request, peer).await?;
-        // Another region decodes its answer, and an agent keeps one for an outage. Neither waits for a slow caller.
-        let is_read_whole = is_about_copy || answer.headers.contains_key(last_known::HEADER);
+        // Another region decodes its answer, and an old agent keeps only a whole one for an outage.
+        let is_read_whole = is_about_copy || !keeps_pieces && answer.headers.contains_key(last_known::HEADER);
         Ok(Response::new(chunks(if is_read_whole { answer } else { streamed_if_counted(answer) })))
     }
 

@@ -4,13 +4,18 @@ use std::sync::Arc;
 
 use api::job::Job;
 use api::jobs::JobStub;
+use app::answer_memory::Account;
 use app::job_summary::summary_of;
 use bytes::Bytes;
-use server::json_cache::{GENERATION_BYTES, JsonCache, PRUNE_MIN_BYTES, encoded, list};
+use server::json_cache::{GENERATION_BYTES, JsonCache, PRUNE_MIN_BYTES, encoded};
 use state::JobSummary;
 
 fn job(id: &str) -> Arc<model::Job> {
-    Arc::new(model::Job { id: id.to_owned(), ..model::Job::default() })
+    Arc::new(model::Job {
+        id: id.to_owned(),
+        task_groups: vec![model::TaskGroup::default(); 2].into(),
+        ..model::Job::default()
+    })
 }
 
 #[test]
@@ -21,18 +26,20 @@ fn cached_json_equals_a_fresh_encoding() {
         let stub = JobStub::new(&job, summary_of(&job, &summary), meta);
         assert_eq!(fragments.stub(&job, &summary, meta).unwrap(), encoded(&stub).unwrap());
     }
-    let text = fragments.job(&job).unwrap().text;
+    let text = fragments.job(&job, &Account::UNCOUNTED).unwrap().text;
     assert_eq!(text, encoded(&Job::from(&*job)).unwrap());
-    assert_eq!(text.as_ptr(), fragments.job(&job).unwrap().text.as_ptr(), "it was encoded again");
+    assert_eq!(
+        text.as_ptr(),
+        fragments.job(&job, &Account::UNCOUNTED).unwrap().text.as_ptr(),
+        "it was encoded again"
+    );
     assert_eq!(
         (Arc::strong_count(&job), Arc::strong_count(&summary)),
         (1, 1),
         "the cache holds a strong reference"
     );
     let changed = Arc::new(model::Job { priority: 7, ..(*job).clone() });
-    assert_ne!(fragments.job(&changed).unwrap().text, text);
-    assert_eq!(&list(&[])[..], b"[]");
-    assert_eq!(&list(&["1".into(), "2".into()])[..], b"[1,2]");
+    assert_ne!(fragments.job(&changed, &Account::UNCOUNTED).unwrap().text, text);
 }
 
 #[test]
@@ -51,12 +58,12 @@ fn the_cache_holds_at_most_two_generations() {
 fn replaced_job_versions_are_pruned() {
     let fragments = JsonCache::default();
     let (lasting, summary) = (job("lasting"), Arc::new(JobSummary::default()));
-    let text = fragments.job(&lasting).unwrap();
+    let text = fragments.job(&lasting, &Account::UNCOUNTED).unwrap();
     for priority in 0..10_000 {
         let changed = Arc::new(model::Job { priority, ..(*lasting).clone() });
         fragments.stub(&changed, &summary, false).unwrap();
     }
-    assert_eq!(fragments.job(&lasting).unwrap().text.as_ptr(), text.text.as_ptr());
+    assert_eq!(fragments.job(&lasting, &Account::UNCOUNTED).unwrap().text.as_ptr(), text.text.as_ptr());
     let kept = fragments.size();
     assert!(kept.young_bytes <= 2 * PRUNE_MIN_BYTES && kept.old == 0, "{} bytes", kept.young_bytes);
 }

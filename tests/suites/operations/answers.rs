@@ -1,5 +1,6 @@
 //! Answers under way stay within the server's budget, and what many ask for is built once.
 
+mod calls;
 mod crowd;
 mod every_route;
 mod forwarded;
@@ -10,8 +11,9 @@ use std::io::Read;
 use serde_json::{Value, json};
 use tests::eventually::eventually;
 
+use calls::Call;
 use crowd::Reader;
-use large::{Large, Size, wide_job};
+use large::{CLIENT, Large, Size, wide_job};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_long_list_is_the_same_in_every_form() {
@@ -59,13 +61,13 @@ async fn a_job_is_the_same_in_every_answer_that_has_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn readers_that_have_stopped_take_only_their_teams_part() {
-    let large = Large::start(Size { allocs: 10, budget_mb: 660, ..Size::SMALL }).await;
+async fn readers_that_have_stopped_take_only_their_teams_share() {
+    let large = Large::start(Size { allocs: 10, budget_mb: 304, ..Size::SMALL }).await;
     let path = format!("/v1/client/fs/cat/{}?path=alloc/logs/main.stdout.0", large.writer);
     // A node serves 64 readers of a namespace.
     let mut stopped = Vec::new();
     for _ in 0..60 {
-        let mut reader = Reader::ask(&large, "a", "GET", &path, "").await;
+        let mut reader = Reader::get(&large, "a", &path).await;
         assert_eq!(reader.head().await.0, 200);
         stopped.push(reader);
     }
@@ -74,7 +76,7 @@ async fn readers_that_have_stopped_take_only_their_teams_part() {
         large::LOG_BYTES
     );
     let refusal = loop {
-        let mut reader = Reader::ask(&large, "a", "GET", "/v1/event/stream?topic=Node:none", "").await;
+        let mut reader = Reader::get(&large, "a", "/v1/event/stream?topic=Node:none").await;
         match reader.head().await {
             (200, _) => stopped.push(reader),
             refusal => break refusal,
@@ -83,12 +85,12 @@ async fn readers_that_have_stopped_take_only_their_teams_part() {
     assert!(refusal.0 == 429 && refusal.1.contains("retry-after"), "{refusal:?}");
     // The refusal must not look like the file's content.
     assert_eq!(large.request("a", &path).send().await.unwrap().status(), 429);
-    assert_eq!(Reader::ask(&large, "b", "GET", &path, "").await.head().await.0, 200);
+    assert_eq!(Reader::get(&large, "b", &path).await.head().await.0, 200);
     assert!(large.put("a", "/v1/jobs?namespace=a", &wide_job("later", "batch", 1)).await.0 == 200);
     // Nor must a refusal that the server passes on, such as the node's of a 65th reader.
     let mut statuses = Vec::new();
     for _ in 0..5 {
-        let mut reader = Reader::ask(&large, "b", "GET", &path, "").await;
+        let mut reader = Reader::get(&large, "b", &path).await;
         statuses.push(reader.head().await.0);
         stopped.push(reader);
     }
@@ -149,12 +151,8 @@ async fn filters_simulations_and_backups_have_their_limits() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_match_of_intentions_ends_at_its_limit_of_names_and_at_the_budget() {
     let large = Large::start(Size { allocs: 10, budget_mb: 32, ..Size::SMALL }).await;
-    let source =
-        |number| json!({ "Name": format!("s{number}"), "Action": "deny", "Description": "x".repeat(4_000) });
-    let entry =
-        json!({ "Kind": "service-intentions", "Name": "*", "Sources": Vec::from_iter((0..100).map(source)) });
-    assert_eq!(large.put("management", "/v1/consul/v1/config", &entry).await, (200, "true".to_owned()));
-    for (names, status, words) in [(3, 200, "s99"), (60, 400, "larger than 16 MiB"), (500, 400, "64 names")] {
+    large.fill_the_catalog(Size::SMALL).await;
+    for (names, status, words) in [(3, 200, "s99"), (60, 400, "more than 14 MiB"), (500, 400, "64 names")] {
         let names: String = (0..names).map(|number| format!("&name=d{number}")).collect();
         let path = format!("/v1/consul/v1/connect/intentions/match?by=destination{names}");
         let response = large.request("b", &path).send().await.unwrap();
@@ -162,4 +160,66 @@ async fn a_match_of_intentions_ends_at_its_limit_of_names_and_at_the_budget() {
         assert!(response.text().await.unwrap().contains(words), "no {words:?}");
     }
     large.await_no_answers().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stopped_readers_of_a_response_above_their_share_hold_up_no_other_caller() {
+    let large = Large::start(Size { allocs: 10, budget_mb: 32, ..Size::SMALL }).await;
+    for version in 0..6 {
+        let mut job = wide_job("long", "batch", 1);
+        job["Job"]["Meta"] = json!({ "text": version.to_string().repeat(950_000) });
+        assert_eq!(large.put("a", "/v1/jobs?namespace=a", &job).await.0, 200);
+    }
+    let path = "/v1/job/long/versions?namespace=a&diffs=true";
+    let mut stopped = Vec::new();
+    for caller in ["a", "a", "b"] {
+        let mut reader = Reader::get(&large, caller, path).await;
+        assert_eq!(reader.head().await.0, 200);
+        stopped.push(reader);
+    }
+    let text = large.request("a", path).send().await.unwrap().bytes().await.unwrap();
+    assert!(text.len() > 14 << 20);
+    assert_eq!(serde_json::from_slice::<Value>(&text).unwrap()["Versions"][5]["Version"], 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_agent_gives_each_token_a_share_of_its_own_budget() {
+    let large = Large::start(Size { allocs: 10, budget_mb: 1_024, ..Size::SMALL }).await;
+    let mut open = Vec::new();
+    let mut status = async |caller, target| {
+        let mut reader = Reader::ask(&large, CLIENT, caller, &Call::get(target)).await;
+        let status = reader.head().await.0;
+        open.push(reader);
+        status
+    };
+    let events = "/v1/event/stream?topic=Node:none";
+    for _ in 0..6 {
+        assert_eq!(status("a", events).await, 200);
+    }
+    assert_eq!(status("a", events).await, 429);
+    assert_eq!(status("b", events).await, 200);
+    assert_eq!(status("a", "/v1/agent/health").await, 200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_read_of_consuls_api_waits_for_a_change_although_its_share_is_full() {
+    let large = Large::start(Size { allocs: 10, budget_mb: 32, ..Size::SMALL }).await;
+    large.fill_the_catalog(Size::SMALL).await;
+    let names: String = (0..35).map(|number| format!("&name=d{number}")).collect();
+    let path = format!("/v1/consul/v1/connect/intentions/match?by=destination{names}");
+    let mut stopped = Reader::get(&large, "a", &path).await;
+    assert_eq!(stopped.head().await.0, 200);
+    let mut waiting = Reader::get(&large, "a", &format!("{path}&index=1000000&wait=15s")).await;
+    assert_eq!(Reader::get(&large, "a", &path).await.head().await.0, 429);
+    let entry = |action| json!({ "Kind": "service-intentions", "Name": "*", "Sources": [{ "Name": "s", "Action": action }] });
+    // The read may take its first look after the first change.
+    let change = async {
+        for action in ["deny", "allow"].into_iter().cycle() {
+            assert_eq!(large.put("management", "/v1/consul/v1/config", &entry(action)).await.0, 200);
+        }
+    };
+    tokio::select! {
+        (status, _) = waiting.head() => assert_eq!(status, 200),
+        () = change => {}
+    }
 }

@@ -2,13 +2,22 @@
 
 use super::Metrics;
 use super::scrape::{Labels, Reading};
-use std::fmt::Write;
+use std::io::{self, Write};
 
 impl Metrics {
     /// All series in Prometheus's text format.
     pub fn to_prometheus(&self) -> String {
+        let mut out = Vec::new();
+        let _infallible = self.write_prometheus(&mut out);
+        String::from_utf8(out).unwrap_or_default()
+    }
+
+    /// Like [`Metrics::to_prometheus`].
+    ///
+    /// # Errors
+    /// The writer's first.
+    pub fn write_prometheus(&self, out: &mut dyn Write) -> io::Result<()> {
         self.scrape(|scrape| {
-            let mut out = String::new();
             for (dotted, series) in &scrape.series {
                 let name = identifier(dotted);
                 let kind = match series.first() {
@@ -16,29 +25,29 @@ impl Metrics {
                     Some((_, Reading::Summary(_))) => "summary",
                     Some((_, Reading::Gauge(_))) | None => "gauge",
                 };
-                let _infallible = writeln!(out, "# HELP {name} {dotted}\n# TYPE {name} {kind}");
+                writeln!(out, "# HELP {name} {dotted}\n# TYPE {name} {kind}")?;
                 for (labels, reading) in series {
-                    write_series(&mut out, &name, labels, reading);
+                    write_series(out, &name, labels, reading)?;
                 }
             }
-            out
+            Ok(())
         })
     }
 }
 
-fn write_series(out: &mut String, name: &str, labels: &Labels, reading: &Reading) {
+fn write_series(out: &mut dyn Write, name: &str, labels: &Labels, reading: &Reading) -> io::Result<()> {
     let mut line = |suffix: &str, extra: Option<(&str, &str)>, value: f64| {
-        let _infallible = writeln!(out, "{name}{suffix}{} {value}", braced(labels, extra));
+        writeln!(out, "{name}{suffix}{} {value}", braced(labels, extra))
     };
     match reading {
         Reading::Gauge(value) | Reading::Counter(value) => line("", None, *value),
         Reading::Summary(summary) => {
             let (totals, quantiles, _) = **summary;
             for (share, value) in ["0.5", "0.9", "0.99"].into_iter().zip(quantiles) {
-                line("", Some(("quantile", share)), value);
+                line("", Some(("quantile", share)), value)?;
             }
-            line("_sum", None, totals.sum);
-            line("_count", None, totals.count as f64);
+            line("_sum", None, totals.sum)?;
+            line("_count", None, totals.count as f64)
         }
     }
 }

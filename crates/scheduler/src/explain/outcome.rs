@@ -13,7 +13,7 @@ use super::failure::{Failure, failures};
 use super::holds::has_queue;
 use super::next_attempt::NextAttempt;
 use super::waiting::{deployment_wait, gate};
-use super::{GroupExplanation, Notice, Outlook};
+use super::{Notice, Outlook};
 use crate::places::NoAttempt;
 
 /// The answer to `job wait`.
@@ -27,14 +27,14 @@ pub enum Progress {
 }
 
 /// Judges a job by its [groups](super::explain) and its [notices](super::notices).
-pub fn progress(state: &State, job: &Job, groups: &[GroupExplanation], notices: &[Notice]) -> Progress {
+pub fn progress(state: &State, job: &Job, groups_are_ready: bool, notices: &[Notice]) -> Progress {
     // Such a job has no allocations, and its notices say whether its queue is done.
     let is_queue = has_queue(job) && !job.stop;
     let is_undecided = state
         .evals_of_job(&job.key())
         .any(|eval| eval.status == EvalStatus::Pending && eval.wait_until_ns == 0);
     let can_be_whole = job.stop || !job.launches_children();
-    if (is_queue || can_be_whole && groups.iter().all(|group| group.ready >= group.wanted))
+    if (is_queue || can_be_whole && groups_are_ready)
         && notices.iter().all(|notice| notice.outlook == Outlook::Note)
     {
         return if is_undecided { Progress::UnderWay } else { Progress::Settled };

@@ -1,5 +1,7 @@
 //! The callers that have one share of a server's threads and memory together.
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+
 use acl::Capability;
 
 use super::{Caller, Identity};
@@ -8,19 +10,33 @@ use crate::Access;
 /// A team can make any number of tokens and tasks, so it is known by its namespaces.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Team {
-    /// Also every caller while ACLs are off.
+    /// Every caller while ACLs are off.
+    Everyone,
     WithoutToken,
     /// Management tokens, and the cluster's own agents.
     Management,
     /// Names or patterns, in order. Empty for the tokens that have no right in any namespace.
     Namespaces(Vec<String>),
+    /// The hash of a secret, on a client agent, which cannot tell whose it is.
+    Token(u64),
+}
+
+impl Team {
+    pub fn of_unchecked_secret(secret: &str) -> Team {
+        if secret.is_empty() {
+            Team::WithoutToken
+        } else {
+            Team::Token(BuildHasherDefault::<DefaultHasher>::new().hash_one(secret))
+        }
+    }
 }
 
 impl Caller {
     /// A token belongs to the namespaces in which it may submit jobs, or else to those in which it may do anything.
     pub fn team(&self) -> Team {
         match &self.identity {
-            Identity::Unchecked | Identity::Anonymous => Team::WithoutToken,
+            Identity::Unchecked => Team::Everyone,
+            Identity::Anonymous => Team::WithoutToken,
             Identity::Task { workload, .. } => Team::Namespaces(vec![workload.namespace.clone()]),
             Identity::Token(_) if !self.rights.is_management() => {
                 let own = self.rights.namespace_labels(Some(Capability::SubmitJob));
@@ -34,7 +50,9 @@ impl Caller {
 impl Access<'_> {
     /// The team behind a secret, by what this server knows. It grants no right, so it does not wait for a leader.
     pub fn team(self, secret: &str) -> Team {
-        let caller = self.app.acls_enabled().then(|| self.resolve(secret).ok()).flatten();
-        caller.map_or(Team::WithoutToken, |caller| caller.team())
+        if !self.app.acls_enabled() {
+            return Team::Everyone;
+        }
+        self.resolve(secret).map_or(Team::WithoutToken, |caller| caller.team())
     }
 }

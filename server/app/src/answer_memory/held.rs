@@ -1,48 +1,76 @@
 //! A reservation, which ends when the last byte that it stands for has left the process.
 
 use std::collections::hash_map::Entry;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
 
-use super::{AnswerMemory, key_of};
+use super::{AnswerMemory, Purpose};
 use crate::access::Team;
+use crate::error::ApiError;
 
 /// Memory that counts as used until the last clone is dropped.
 #[derive(Clone)]
-pub struct Held(pub(super) Arc<Reservation>);
+pub struct Held {
+    _reservation: Arc<Reservation>,
+}
 
 pub(super) struct Reservation {
-    pub(super) memory: Arc<AnswerMemory>,
-    /// `None` for the answer that runs alone.
-    pub(super) team: Option<Team>,
-    pub(super) size: usize,
-    /// Keeps the address from being used for another body.
-    pub(super) body: Bytes,
+    memory: Arc<AnswerMemory>,
+    team: Team,
+    purpose: Purpose,
+    size: usize,
+    /// Keeps the address of a shared body from being used for another.
+    body: Bytes,
+}
+
+impl Held {
+    /// Counts a body, unless another response holds the same one already.
+    pub(super) fn shared(memory: &Arc<AnswerMemory>, team: &Team, body: &Bytes) -> Result<Held, ApiError> {
+        let mut used = memory.used.lock();
+        if let Some(shared) = used.bodies.get(&key_of(body)).and_then(Weak::upgrade) {
+            return Ok(Held { _reservation: shared });
+        }
+        memory.resize(&mut used, team, Purpose::Text, 0, body.len())?;
+        let mut reservation = Reservation::empty(memory, team, Purpose::Text);
+        reservation.size = body.len();
+        reservation.body = body.clone();
+        let reservation = Arc::new(reservation);
+        used.bodies.insert(key_of(body), Arc::downgrade(&reservation));
+        Ok(Held { _reservation: reservation })
+    }
+}
+
+impl Reservation {
+    pub(super) fn empty(memory: &Arc<AnswerMemory>, team: &Team, purpose: Purpose) -> Self {
+        Reservation { memory: memory.clone(), team: team.clone(), purpose, size: 0, body: Bytes::new() }
+    }
+
+    pub(super) fn resize(&mut self, size: usize) -> Result<(), ApiError> {
+        self.memory.resize(&mut self.memory.used.lock(), &self.team, self.purpose, self.size, size)?;
+        self.size = size;
+        Ok(())
+    }
+
+    pub(super) fn hold(mut self, size: usize) -> Result<Held, ApiError> {
+        self.resize(size)?;
+        Ok(Held { _reservation: Arc::new(self) })
+    }
 }
 
 impl Drop for Reservation {
     fn drop(&mut self) {
-        let mut used = self.memory.used.lock();
-        if let Entry::Occupied(known) = used.bodies.entry(key_of(&self.body))
+        let _cannot_fail = self.resize(0);
+        if let Entry::Occupied(known) = self.memory.used.lock().bodies.entry(key_of(&self.body))
             && known.get().strong_count() == 0
         {
             known.remove();
         }
-        match self.team.take().map(|team| used.by_team.entry(team)) {
-            Some(Entry::Occupied(mut of_team)) => {
-                *of_team.get_mut() -= self.size;
-                if *of_team.get() == 0 {
-                    of_team.remove();
-                }
-                used.in_all -= self.size;
-            }
-            Some(Entry::Vacant(_)) => {}
-            None => used.alone = 0,
-        }
-        drop(used);
-        self.memory.freed.notify_waiters();
     }
+}
+
+fn key_of(body: &Bytes) -> (usize, usize) {
+    (body.as_ptr().addr(), body.len())
 }
 
 /// The same bytes, which keep `guard` until the connection has written them or is closed.

@@ -6,15 +6,15 @@
 use std::sync::Arc;
 
 use api::job::Job;
-use api::plan::{PlanRequest, PlanResponse};
+use api::plan::PlanRequest;
 use http::{Method, StatusCode};
 use model::id::JobKey;
 
 use crate::App;
-use crate::answer_memory::Held;
 use crate::error::ApiError;
 use crate::jobs::namespace_or_default;
 use crate::message::Request;
+use crate::plan::{EncodedPlan, LeftRegions};
 
 /// The addressed region has not shown its copy.
 #[derive(Debug, thiserror::Error)]
@@ -30,23 +30,22 @@ impl App {
         self: &Arc<Self>,
         request: &Request,
         body: PlanRequest,
-    ) -> Result<(PlanResponse, Option<Held>), ApiError> {
+    ) -> Result<EncodedPlan, ApiError> {
         let in_regions = body.job.as_ref().filter(|job| !job.was_read_back()).and_then(|job| {
             let namespace = namespace_or_default(request.namespace().or(job.namespace.as_deref()));
             Some((job.multiregion.clone()?, JobKey::new(namespace, job.id.as_deref()?)))
         });
-        let (mut plan, memory) = self.jobs().plan_job(&request.caller, body, request.namespace()).await?;
-        let Some((block, key)) = in_regions else { return Ok((plan, memory)) };
-        let (kept, mut warnings) = (Vec::from_iter(block.names()), Vec::new());
-        match Box::pin(self.left_regions(request, &key, &kept)).await {
-            Ok(left) => plan.left_regions = left,
-            Err(unknown) => warnings.push(unknown.to_string()),
-        }
-        warnings.extend(plan.left_regions.iter().map(|region| will_stop(region)));
-        for text in warnings {
-            plan.warnings = format!("{}\n\n{text}", plan.warnings.trim_end()).trim_start().to_owned();
-        }
-        Ok((plan, memory))
+        let left = async {
+            let Some((block, key)) = in_regions else { return LeftRegions::default() };
+            let kept = Vec::from_iter(block.names());
+            match Box::pin(self.left_regions(request, &key, &kept)).await {
+                Ok(names) => {
+                    LeftRegions { warnings: names.iter().map(|region| will_stop(region)).collect(), names }
+                }
+                Err(unknown) => LeftRegions { warnings: vec![unknown.to_string()], names: Vec::new() },
+            }
+        };
+        self.jobs().plan_job(&request.caller, body, request.namespace(), left).await
     }
 
     /// The regions in the block of the addressed region's copy, if that runs and `kept` has none of them.

@@ -5,7 +5,7 @@ use model::{EvalStatus, Job};
 
 use super::Simulation;
 use crate::access::Team;
-use crate::answer_memory::Held;
+use crate::answer_memory::{Account, Held, Purpose};
 use crate::error::ApiError;
 
 /// The most allocations on a server with enough memory.
@@ -29,7 +29,7 @@ impl Simulation<'_> {
         team: &Team,
         request: &WhatIfRequest,
         job: Option<&Job>,
-    ) -> Result<Held, ApiError> {
+    ) -> Result<Option<Held>, ApiError> {
         let new =
             request.new_node.as_ref().map_or(0, |new| new.count.unwrap_or(1).min(super::NODES_MAX)) as usize;
         let jobs = self.state.jobs().map(|(_, job, _)| job);
@@ -48,7 +48,8 @@ impl Simulation<'_> {
         let waiting: usize =
             open.filter_map(|eval| self.state.job(&eval.job_key())).map(|job| allocs_of(job, 1)).sum();
         let allocs = (asked + moved + waiting).min(self.allocs_max());
-        self.app.answer_memory.reserve(team, allocs * ALLOC_BYTES + new * NODE_BYTES)
+        Account::new(&self.app.answer_memory, team.clone())
+            .reserve(Purpose::Computation, allocs * ALLOC_BYTES + new * NODE_BYTES)
     }
 
     pub(super) fn check_allocs(&self, count: usize) -> Result<(), ApiError> {
@@ -63,6 +64,6 @@ impl Simulation<'_> {
     }
 
     fn allocs_max(&self) -> usize {
-        ALLOCS_MAX.min(self.app.answer_memory.total() / ALLOC_BYTES)
+        ALLOCS_MAX.min(self.app.answer_memory.total() / 2 / ALLOC_BYTES)
     }
 }

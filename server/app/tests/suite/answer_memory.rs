@@ -1,67 +1,81 @@
-//! Answers under way share one budget.
+//! Responses under way share one budget.
 
-use std::io::Write;
+use std::sync::Arc;
 
-use app::access::{Caller, Team};
-use app::answer_memory::{AnswerMemory, CountedBuffer, keeping};
+use app::access::Team;
+use app::answer_memory::{Account, AnswerMemory, LazyJson, Purpose};
 use bytes::Bytes;
-use futures::FutureExt;
 
-fn team(name: &str) -> Team {
-    Team::Namespaces(vec![name.to_owned()])
+const MIB: usize = 1 << 20;
+
+fn account(memory: &Arc<AnswerMemory>, name: &str) -> Account {
+    Account::new(memory, Team::Namespaces(vec![name.to_owned()]))
 }
 
 #[test]
-fn a_team_gets_a_part_and_all_teams_leave_one_to_management() {
-    let memory = AnswerMemory::new(800, true);
-    let first = memory.reserve(&team("a"), 100).unwrap();
-    let refusal = memory.reserve(&team("a"), 1).err().unwrap().into_response();
+fn a_team_gets_half_of_what_the_others_leave_and_all_leave_room_for_management() {
+    let memory = AnswerMemory::new(64 * MIB);
+    let take_all =
+        |account: Account| Vec::from_iter(std::iter::from_fn(|| account.reserve(Purpose::Text, MIB).ok()));
+    let held = ["a", "b", "c", "d", "e", "f"].map(|name| take_all(account(&memory, name)));
+    assert_eq!(held.each_ref().map(Vec::len), [28, 14, 7, 3, 2, 1]);
+    let refusal = account(&memory, "a").reserve(Purpose::Text, 1).err().unwrap().into_response();
     assert!(refusal.status == 429 && refusal.headers.contains_key("retry-after"));
-    let others = ["b", "c"].map(|name| memory.reserve(&team(name), 100).unwrap());
-    assert!(memory.reserve(&Team::Management, 100).is_ok());
-    let last = team("d");
-    let mut waiting = Box::pin(memory.room_for(&last, 1));
-    assert!((&mut waiting).now_or_never().is_none());
-    drop((first, others));
-    assert!(waiting.now_or_never().is_some() && memory.used() == 0);
+    assert_eq!(take_all(Account::new(&memory, Team::Management)).len(), 4);
+    drop(held);
+    assert_eq!(memory.used(), 0);
 }
 
 #[test]
 fn a_shared_body_counts_once_until_its_last_byte_is_gone() {
-    let (memory, body) = (AnswerMemory::new(800, true), Bytes::from(vec![0; 90]));
-    let sent = ["a", "a", "b"].map(|name| keeping(body.clone(), memory.hold(&team(name), &body).unwrap()));
-    let rest = sent[2].slice(89..);
+    let memory = AnswerMemory::new(8 * MIB);
+    let body = Bytes::from(vec![0; MIB]);
+    let sent = ["a", "a", "b"].map(|name| account(&memory, name).hold(body.clone()).unwrap().into_bytes());
+    let rest = sent[2].slice(MIB - 1..);
     drop(sent);
-    assert_eq!(memory.used(), 90);
+    assert_eq!(memory.used(), MIB);
     drop(rest);
     assert_eq!(memory.used(), 0);
 }
 
 #[test]
-fn an_answer_above_a_part_runs_alone_and_streams_leave_room() {
-    let memory = AnswerMemory::new(800, true);
-    let _huge = memory.reserve(&team("a"), 1_000).unwrap();
-    assert!(memory.reserve(&team("b"), 101).is_err());
-    let _stream = memory.reserve_for_stream(&team("a"), 75).unwrap();
-    assert!(memory.reserve_for_stream(&team("a"), 1).is_err() && memory.reserve(&team("a"), 25).is_ok());
+fn streams_leave_room_for_texts() {
+    let account = account(&AnswerMemory::new(64 * MIB), "a");
+    let _streams = account.reserve(Purpose::Stream, 21 * MIB).unwrap();
+    assert!(account.reserve(Purpose::Stream, 1).is_err());
+    assert!(account.reserve(Purpose::Text, 7 * MIB).is_ok());
 }
 
 #[test]
-fn a_buffer_counts_while_it_grows_and_stops_without_room() {
-    let memory = AnswerMemory::new(8 << 20, false);
-    let caller = Caller::UNCHECKED;
-    let write = |kibibytes| {
-        let mut buffer = CountedBuffer::new(&memory, &caller);
-        let written = (0..kibibytes).try_for_each(|_| buffer.write_all(&[0; 1 << 10]));
-        let checked = buffer.check();
-        assert_eq!(written.is_ok(), checked.is_ok());
-        checked.map_or_else(|refusal| refusal.into_response(), |()| buffer.into_json_response())
-    };
-    assert_eq!(write(5_000).status, 400);
-    let first = write(3_000);
-    assert!(first.status == 200 && memory.used() >= 3_000 << 10);
-    assert_eq!(write(2_000).status, 429);
-    assert_eq!(write(64).status, 200);
-    drop(first);
+fn a_text_counts_while_it_grows_and_stops_without_room() {
+    let memory = AnswerMemory::new(8 * MIB);
+    let account = Account::new(&memory, Team::Everyone);
+    let respond = |kilobytes| account.respond(&vec!["x".repeat(997); kilobytes], false);
+    assert_eq!(respond(5_000).status, 400);
+    let held = [respond(4_000), respond(3_000)];
+    assert_eq!(memory.used(), 7_000_002);
+    assert_eq!(respond(2_000).status, 429);
+    assert_eq!(respond(64).status, 200);
+    drop(held);
     assert_eq!(memory.used(), 0);
+}
+
+#[test]
+fn a_lazy_document_goes_on_with_the_item_that_found_no_room() {
+    let account = account(&AnswerMemory::new(64 * MIB), "a");
+    let blank = r#""Items":null"#;
+    let items = vec!["a".to_owned(), "b".repeat(MIB), "c".to_owned()];
+    let expected = serde_json::json!({ "Decoy": blank, "Items": items }).to_string();
+    let rest = account.encode(&serde_json::json!({ "Decoy": blank, "Items": null })).unwrap();
+    let list = LazyJson::list(items, |item, account| account.part(item));
+    let mut cursor = LazyJson::filled(rest, [(blank, list)]).unwrap().cursor();
+    let mut in_the_way = account.reserve(Purpose::Text, 28 * MIB).unwrap();
+    let mut text = Vec::new();
+    while let Some(read) = cursor.read(1_000, &account).transpose() {
+        match read {
+            Ok(bytes) => text.extend_from_slice(&bytes),
+            Err(_) => drop(in_the_way.take().unwrap()),
+        }
+    }
+    assert!(in_the_way.is_none() && text == expected.as_bytes());
 }

@@ -92,8 +92,7 @@ fn written(app: &HttpApp, request: &Request, done: Operated) -> Answered {
     let Answer::Acl(object) = done.answer else {
         return Err(ApiError::Internal("unexpected outcome of an ACL write".into()));
     };
-    Ok(Response::json(&shown(app, &app.state(), &object), request.params.pretty())
-        .with_header("x-nomad-index", done.index))
+    Ok(request.respond(&shown(app, &app.state(), &object)).with_header("x-nomad-index", done.index))
 }
 
 async fn delete(app: &HttpApp, kind: Kind, id: &str, unknown: ApiError) -> Answered {

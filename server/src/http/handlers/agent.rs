@@ -51,7 +51,7 @@ pub(crate) async fn own(app: &Arc<HttpApp>, request: &Request) -> Result<Respons
     let mut config = app.options.config_json.clone();
     api::agent::complete_config(&mut config, runtime::COMPAT_VERSION);
     let answer = AgentSelf { config, member, stats };
-    Ok(Response::json(&answer, request.params.pretty()))
+    Ok(request.respond(&answer))
 }
 
 /// The cluster's feature level, and the highest that each server knows.
@@ -116,7 +116,7 @@ pub(crate) async fn health(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
         _ => {}
     }
     if answer.values().all(|health| health.ok) {
-        return Ok(Response::json(&answer, request.params.pretty()));
+        return Ok(request.respond(&answer));
     }
     let text = serde_json::to_string(&answer).map_err(|error| ApiError::Internal(error.to_string()))?;
     Ok(Response::text(StatusCode::INTERNAL_SERVER_ERROR, text))
@@ -135,7 +135,7 @@ pub(crate) async fn members(app: &Arc<HttpApp>, request: &Request) -> Result<Res
         server_dc: me.datacenter.clone(),
         members,
     };
-    Ok(Response::json(&answer, request.params.pretty()))
+    Ok(request.respond(&answer))
 }
 
 fn member_of(app: &HttpApp, member: raft::Member) -> Member {

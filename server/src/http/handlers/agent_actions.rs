@@ -20,7 +20,7 @@ pub(crate) async fn servers(app: &Arc<HttpApp>, request: &Request) -> Result<Res
     }
     let mut addresses: Vec<_> = app.raft.members().into_iter().map(|member| member.rpc_addr).collect();
     addresses.order();
-    Ok(Response::json(&addresses, request.params.pretty()))
+    Ok(request.respond(&addresses))
 }
 
 /// The list cannot be set, because a client learns it from the servers.
@@ -72,7 +72,7 @@ pub(crate) async fn join(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     // One server that answers is enough: it knows the others.
     let error = if joined == 0 { failed.join("; ") } else { String::new() };
     let answer = Joined { error, num_joined: joined as u64 };
-    Ok(Response::json(&answer, request.params.pretty()))
+    Ok(request.respond(&answer))
 }
 
 /// Removes a permanently failed server from the cluster. An unknown name is not an error.

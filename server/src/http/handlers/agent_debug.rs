@@ -18,10 +18,7 @@ pub(crate) async fn host(app: &HttpApp, request: &Request) -> Result<Response, A
     {
         data[name] = tokio::fs::read_to_string(path).await.unwrap_or_else(|error| error.to_string()).into();
     }
-    Ok(Response::json(
-        &json!({ "AgentID": app.options.raft.name, "HostData": data }),
-        request.params.pretty(),
-    ))
+    Ok(request.respond(&json!({ "AgentID": app.options.raft.name, "HostData": data })))
 }
 
 /// Of Go's profiles only the command line exists. It shows the flags without their values, which may be secrets.

@@ -1,11 +1,10 @@
 //! Handlers for allocations, including the lists under jobs, nodes, evaluations and deployments.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use api::allocations::{AllocStub, Allocation};
 use api::client::AllocStopResponse;
 use api::evaluations::Metric;
-use bytes::Bytes;
 use model::id::{AllocId, DeploymentId, EvalId, NodeId};
 use state::{State, Table};
 
@@ -14,10 +13,10 @@ use super::jobs::{key_of, last_change};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
-use crate::http::list::List;
 use crate::http::lookup;
 use crate::http::page::{self, Token, seek};
-use crate::json_cache::Encoded;
+use crate::http::pieces::Document;
+use app::answer_memory::{Account, LazyJson};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -45,17 +44,30 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
     let id = AllocId(lookup::id(id, "alloc")?);
     blocking::read(app, request, &WHOLE_TABLES, |state, _| {
         match state.alloc(id).filter(|alloc| request.allows(&alloc.namespace)) {
-            Some(alloc) => Found::of(whole(app, state, alloc).map(Encoded::from))
-                .unchanged_since(index_of_whole(state, alloc)),
+            Some(alloc) => {
+                let index = index_of_whole(state, alloc);
+                let (app, state, alloc) = (app.clone(), state.clone(), alloc.clone());
+                Found::later(move |account| whole(&app, &state, &alloc, account)).unchanged_since(index)
+            }
             None => Found::missing("alloc not found"),
         }
     })
     .await
 }
 
-fn whole(app: &HttpApp, state: &State, alloc: &model::Allocation) -> Result<Bytes, ApiError> {
+fn whole(
+    app: &HttpApp,
+    state: &State,
+    alloc: &model::Allocation,
+    account: &Account,
+) -> Result<LazyJson, ApiError> {
+    static BLANK: LazyLock<String> = LazyLock::new(|| {
+        let job = api::json::to_vec(&api::job::Job::default(), false).expect("an empty job can be encoded");
+        format!(r#""Job":{}"#, String::from_utf8_lossy(&job))
+    });
+    let job = app.json_cache.job_as_part(&alloc.job, account)?;
     let shown = Allocation { job: Some(api::job::Job::default()), ..Allocation::without_job(alloc) };
-    app.json_cache.with_jobs(&completed(state, alloc, shown), std::slice::from_ref(&alloc.job))
+    LazyJson::filled(account.encode(&completed(state, alloc, shown))?, [(BLANK.as_str(), job)])
 }
 
 /// Adds the data from other tables: the allocation's placement metrics and the key that signs its identities.
@@ -89,7 +101,7 @@ pub(crate) async fn stop(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
     }
     let stopped = app.stop_alloc(id, no_shutdown_delay, reschedule).await?;
     let answer = AllocStopResponse { eval_id: stopped.eval_id.text(), index: stopped.index };
-    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", stopped.index))
+    Ok(request.respond(&answer).with_header("x-nomad-index", stopped.index))
 }
 
 /// Fetches the statuses of an allocation's checks from its agent.
@@ -155,12 +167,14 @@ pub(crate) async fn of_node(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
         let indexes = shown().map(|alloc| index_of_whole(state, alloc));
         let index = indexes.fold(state.table_index(Table::AllocRemovals), u64::max);
         let (allocs, app, state) = (shown().cloned().collect::<Vec<_>>(), app.clone(), state.clone());
-        Found::new(List::new(allocs, move |alloc| whole(&app, &state, alloc))).unchanged_since(index)
+        Found::new(allocs)
+            .each_lazily(move |alloc, account| whole(&app, &state, alloc, account))
+            .unchanged_since(index)
     })
     .await
 }
 
-fn stubs<'a>(allocs: impl Iterator<Item = &'a Arc<model::Allocation>>) -> Found<List> {
+fn stubs<'a>(allocs: impl Iterator<Item = &'a Arc<model::Allocation>>) -> Found<Document> {
     Found::new(allocs.cloned().collect::<Vec<_>>()).each(|alloc| AllocStub::from(&**alloc))
 }
 
@@ -173,8 +187,14 @@ fn shown(request: &Request) -> Result<(bool, bool), ApiError> {
 
 fn filter_view(filter: &str) -> FilterView<Arc<model::Allocation>> {
     // The job is most of an allocation's JSON, so it is encoded only if the filter may select it.
-    if filter.matches("Job").count() > filter.matches("JobID").count() {
+    if filter.contains(filter_types::GROUPS) {
         return FilterView::new("*Allocation", |alloc| filter_types::json(Allocation::from(&**alloc)));
+    }
+    if filter.matches("Job").count() > filter.matches("JobID").count() {
+        return FilterView::new("*Allocation", |alloc| {
+            let job = Some(api::job::Job::without_groups(&alloc.job));
+            filter_types::json(Allocation { job, ..Allocation::without_job(alloc) })
+        });
     }
     FilterView::new("*Allocation", |alloc| filter_types::json(Allocation::without_job(alloc)))
 }

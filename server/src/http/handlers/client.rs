@@ -242,7 +242,7 @@ pub(crate) async fn without_socket(app: &Arc<HttpApp>, request: &Request) -> Res
 
 /// Opens an exec stream to the allocation in the path.
 pub(crate) async fn open_exec_stream(app: &Arc<HttpApp>, request: &Request) -> Result<ExecStream, ApiError> {
-    budget::count_socket(app, request, open_socket(app, request)).await
+    budget::count_socket(&budget::account_of(app, request).await, request, open_socket(app, request)).await
 }
 
 async fn open_socket(app: &Arc<HttpApp>, request: &Request) -> Result<ExecStream, ApiError> {

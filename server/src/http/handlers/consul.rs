@@ -2,13 +2,15 @@
 
 mod audited;
 mod certificates;
+mod digest;
 pub mod last_known;
 pub(crate) mod port;
 mod upstream;
 mod writes;
 mod written;
 
-use std::hash::{BuildHasher, RandomState};
+use std::hash::RandomState;
+use std::io::Write;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,6 +29,7 @@ use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
 pub(crate) use audited::intentions as audited_intentions;
+use digest::Digest;
 pub(crate) use writes::write;
 
 /// A waiting read rests this many times as long as its last look took, so that large answers cannot fill a processor.
@@ -48,7 +51,7 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
     )?;
     let query = match Query::parse_for(&request.query, app.options.separate_namespaces) {
         Ok(query) => query,
-        Err(refusal) => return Ok(respond(request, refusal, None, app.state().index())),
+        Err(refusal) => return Ok(respond(request, refusal, app.state().index())),
     };
     blocking::barrier(app).await?;
     if path == "connect/ca/configuration" {
@@ -56,7 +59,6 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
         return Ok(respond(
             request,
             ConsulResponse::json(serde_json::json!({"Provider": provider})),
-            None,
             app.state().index(),
         ));
     }
@@ -86,36 +88,54 @@ async fn until_new(
         &[Table::Services, Table::Nodes, Table::Acl, Table::Mesh]
     };
     let deadline = Instant::now() + query.wait + query.wait * app.mint.below(64) as u32 / 1024;
-    let (hasher, mut first) = (RandomState::new(), None);
+    let account = request.account();
+    let hasher = RandomState::new();
+    let mut first_digest = None;
+    let mut has_changed = false;
     loop {
         app.until_services_are_current().await;
+        if key.is_some() {
+            app.keys().fetch_missing_keys().await;
+        }
+        // A read with a filter has a turn already.
+        let turn = match request.param("filter") {
+            "" => Some(app.encoding.turn(account.team()).await),
+            _ => None,
+        };
         let (began, state) = (Instant::now(), app.state());
-        let (seen, index) =
-            (state.last_index(tables), state.last_index(tables).max(state.restored_index()).max(1));
-        let mut encoded = CountedBuffer::new(&app.answer_memory, &request.caller);
-        let looked = match key {
-            Some(key) => Ok(read_keys(app, request, &state, key, query).await?),
-            None => read_catalog(app, request, &state, path, query, &mut encoded),
+        let seen = state.last_index(tables);
+        let index = seen.max(state.restored_index()).max(1);
+        let look = |out: &mut dyn Write| {
+            let encoder = Encoder { out, pretty: request.params.pretty() };
+            runtime::blocking::in_place(|| match key {
+                Some(key) => read_keys(app, request, &state, key, query, encoder),
+                None => Ok(read_catalog(app, request, &state, path, query, encoder)),
+            })
         };
-        encoded.check()?;
-        let digest = || hasher.hash_one((&looked, encoded.bytes()));
-        let is_new = match first {
-            Some(first) => first != digest(),
-            None => looked.is_err() || index > query.index,
-        };
-        if is_new || began >= deadline {
+        if has_changed || first_digest.is_none() && index > query.index || began >= deadline {
+            let mut encoded = CountedBuffer::new(&account);
+            let looked = look(&mut encoded)?;
             // Keys hold secrets, and an old status would name a leader.
             let may_be_repeated = looked.is_ok() && key.is_none() && !path.starts_with("status/");
-            let response = respond(request, looked.unwrap_or_else(|refusal| refusal), Some(encoded), index);
+            let response = respond_from(request, looked.unwrap_or_else(|refusal| refusal), encoded, index)?;
             return Ok(if may_be_repeated {
                 last_known::allow(response, &request.caller, app.clock.now_ns())
             } else {
                 response
             });
         }
-        first.get_or_insert_with(digest);
-        // Thousands of reads may wait for minutes.
-        drop((state, looked, encoded));
+        // Thousands of reads may wait for minutes, so they keep no text and need no room in the budget.
+        let mut digest = Digest::new(&hasher, account.largest_text());
+        has_changed = look(&mut digest)?.map_or(true, |looked| {
+            let digest = digest.finish(&looked);
+            *first_digest.get_or_insert(digest) != digest
+        });
+        drop((state, turn));
+        if has_changed {
+            // A filter's limit of steps begins again with each poll.
+            tokio::task::yield_now().await;
+            continue;
+        }
         sleep(REST_MIN.max(began.elapsed() * REST_FACTOR).min(query.wait)).await;
         app.tables.changed(tables, seen, deadline).await;
     }
@@ -173,7 +193,7 @@ fn read_catalog(
     state: &State,
     path: &str,
     query: &Query,
-    out: &mut CountedBuffer<'_>,
+    encoder: Encoder<'_>,
 ) -> Result<ConsulResponse, ConsulResponse> {
     let rights = &request.caller.rights;
     let only = only_namespace(app, request, path, query);
@@ -191,42 +211,58 @@ fn read_catalog(
         leader: app.known_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),
         servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
     };
-    catalog.answer(path, query, Encoder { out, pretty: request.params.pretty() })
+    catalog.answer(path, query, encoder)
 }
 
-async fn read_keys(
+fn read_keys(
     app: &Arc<HttpApp>,
     request: &Request,
     state: &State,
     key: &str,
     query: &Query,
-) -> Result<ConsulResponse, ApiError> {
-    app.keys().fetch_missing_keys().await;
+    encoder: Encoder<'_>,
+) -> Result<Result<ConsulResponse, ConsulResponse>, ApiError> {
     let namespace = namespace_or_default(query.namespace().or(request.namespace()));
     let candidates = keys::candidates(state, namespace, key, query).into_iter();
     let readable =
         candidates.filter(|found| request.caller.rights.variable(namespace, &found.path, Capability::Read));
-    let opened: Result<Vec<_>, ApiError> =
-        readable.map(|found| Ok((found, app.variables().open(found)?))).collect();
-    Ok(keys::answer(&opened?, key, query))
+    let mut failure = None;
+    let mut opened = readable.map_while(|found| match app.variables().open(found) {
+        Ok(items) => Some((found, items)),
+        Err(error) => {
+            failure = Some(error);
+            None
+        }
+    });
+    let looked = keys::answer(&mut opened, key, query, encoder);
+    failure.map_or(Ok(looked), Err)
 }
 
-fn respond(
+fn respond(request: &Request, answer: ConsulResponse, index: u64) -> Response {
+    respond_from(request, answer, CountedBuffer::new(&request.account()), index)
+        .unwrap_or_else(ApiError::into_response)
+}
+
+/// `encoded` is the buffer that the catalog's encoder has had.
+fn respond_from(
     request: &Request,
     answer: ConsulResponse,
-    encoded: Option<CountedBuffer<'_>>,
+    mut encoded: CountedBuffer<'_>,
     index: u64,
-) -> Response {
+) -> Result<Response, ApiError> {
     let status = StatusCode::from_u16(answer.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+    if let Body::Json(value) = &answer.body {
+        encoded.push_json(value, request.params.pretty())?;
+    }
+    let json = encoded.finish()?;
     let response = match answer.body {
-        Body::Json(value) => Response { status, ..Response::json(&value, request.params.pretty()) },
-        Body::Encoded => encoded.map_or_else(|| Response::empty(status), CountedBuffer::into_json_response),
+        Body::Json(_) | Body::Encoded => Response { status, ..json.into_json_response() },
         Body::Text(text) => Response::text(status, text).with_header("x-content-type-options", "nosniff"),
     };
     // By `X-Nomad-Index` a client agent tells this API from a real Consul's.
-    response
+    Ok(response
         .with_header("x-nomad-index", index)
         .with_header("x-consul-index", index)
         .with_header("x-consul-knownleader", true)
-        .with_header("x-consul-lastcontact", 0)
+        .with_header("x-consul-lastcontact", 0))
 }

@@ -81,7 +81,7 @@ fn key_of(request: &Request, id: &str) -> VolumeKey {
 pub(crate) async fn plugins(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     match request.param("type") {
         "csi" => {}
-        "" => return Ok(Response::json(&[(); 0], request.params.pretty())),
+        "" => return Ok(request.respond(&[(); 0])),
         _ => return Ok(Response::empty(StatusCode::OK)),
     }
     blocking::read(app, request, TABLES, |state, options| {

@@ -44,7 +44,7 @@ pub(crate) async fn unblock(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
         return Err(ApiError::Refused("can't unblock terminal deployment".into()));
     }
     let nothing = DeploymentUpdated::default();
-    Ok(Response::json(&nothing, request.params.pretty()).with_header("x-nomad-index", 0))
+    Ok(request.respond(&nothing).with_header("x-nomad-index", 0))
 }
 
 pub(crate) async fn health(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
@@ -107,5 +107,5 @@ async fn change(
         index: done.index,
         reverted_job_version: reverted,
     };
-    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", done.index))
+    Ok(request.respond(&answer).with_header("x-nomad-index", done.index))
 }

@@ -58,8 +58,9 @@ pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
             all || incarnation.is_none_or(|incarnation| deployment.job_create_index == incarnation)
         };
         let found = state.deployments_of_job(&key).filter(mine);
-        let deployments: Vec<_> = found.map(|deployment| Deployment::from(&**deployment)).collect();
-        Found::new(deployments).unchanged_since(last_change(state, Table::Deployments, incarnation))
+        Found::new(Vec::from_iter(found.cloned()))
+            .each(|deployment| Deployment::from(&**deployment))
+            .unchanged_since(last_change(state, Table::Deployments, incarnation))
     })
     .await
 }

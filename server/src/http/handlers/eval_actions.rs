@@ -59,12 +59,12 @@ pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     };
     if ids.is_empty() {
         let nothing = EvalsDeleted::default();
-        return Ok(Response::json(&nothing, request.params.pretty()).with_header("x-nomad-index", 0));
+        return Ok(request.respond(&nothing).with_header("x-nomad-index", 0));
     }
     let done = app.operate(Operation::DeleteEvals { ids }).await?;
     let count = if let Answer::Deleted(count) = done.answer { count } else { 0 };
     let answer = EvalsDeleted { count, index: done.index };
-    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", done.index))
+    Ok(request.respond(&answer).with_header("x-nomad-index", done.index))
 }
 
 fn by_name(state: &State, named: &[String]) -> Result<Vec<EvalId>, ApiError> {

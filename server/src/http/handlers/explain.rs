@@ -9,16 +9,16 @@ use acl::Right;
 use api::evaluations::Score;
 use api::explain::{EvaluatedGroup, EvaluationExplanation, Placement};
 use api::whatif::WhatIfRequest;
-use model::id::{EvalId, NodeId};
+use model::id::EvalId;
 use model::metric::NodeScore;
 use model::{Allocation, Evaluation};
-use sorting::Inserted;
 use state::{State, Table};
 
 use super::jobs::key;
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::lookup;
+use app::answer_memory::{Account, LazyJson};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -41,10 +41,8 @@ const TABLES: [Table; 12] = [
 pub(crate) async fn job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| match state.job(&key(options, id)) {
         Some(job) => {
-            let mut explanation = job::explanation(state, job);
-            explanation.waits.extend(app.autoscaler_status(state, job));
-            explanation.waits.extend(app.mesh().broken_upstreams(state, job));
-            Found::new(explanation)
+            let (app, state, job) = (app.clone(), Arc::new(state.clone()), job.clone());
+            Found::later(move |account| job::explanation(&app, &state, &job, account))
         }
         None => Found::missing("job not found"),
     })
@@ -59,7 +57,10 @@ pub(crate) async fn evaluation(
     let id = EvalId(lookup::id(id, "failed to lookup eval: eval")?);
     blocking::read(app, request, &TABLES, |state, _| {
         match state.eval(id).filter(|eval| request.allows(&eval.namespace)) {
-            Some(eval) => Found::new(of_eval(state, eval)),
+            Some(eval) => {
+                let (state, eval) = (Arc::new(state.clone()), eval.clone());
+                Found::later(move |account| of_eval(&state, &eval, account))
+            }
             None => Found::missing(
                 "eval not found: of each job only the last evaluations are kept, and this one is gone",
             ),
@@ -74,13 +75,13 @@ pub(crate) async fn attention(app: &Arc<HttpApp>, request: &Request) -> Result<R
     // This reads every job, so keep it off the request threads.
     let turn = app.long_work.turn(&request.caller.team()).await;
     let list = turn.run(move || listing.attention(&rights, &namespace)).await?;
-    Ok(Response::json(&list, request.params.pretty()))
+    Ok(request.respond(&list))
 }
 
 pub(crate) async fn acknowledge(app: &HttpApp, request: &Request, job: &str) -> Result<Response, ApiError> {
     let kinds = app.acknowledge(super::job_actions::key_of(request, job)).await?;
     let kinds = kinds.iter().map(|kind| kind.as_str().to_owned()).collect();
-    Ok(Response::json(&api::attention::Acknowledged { kinds }, request.params.pretty()))
+    Ok(request.respond(&api::attention::Acknowledged { kinds }))
 }
 
 /// Reports what would move and what would not fit after a hypothetical change.
@@ -102,18 +103,33 @@ pub(crate) async fn what_if(app: &Arc<HttpApp>, request: &Request) -> Result<Res
     answered.hidden_moves = hidden.count() as u64;
     let hidden = answered.unplaced.extract_if(.., |group| !request.allows(&group.namespace));
     answered.hidden_unplaced = hidden.map(|group| group.count).sum();
-    Ok(Response::json(&answered, request.params.pretty()).with_header("x-nomad-index", answered.index))
+    Ok(request.respond(&answered).with_header("x-nomad-index", answered.index))
 }
 
 fn score(score: &NodeScore) -> Score {
     Score { node_id: score.node_id.clone(), norm_score: score.norm_score, scores: score.scores.clone() }
 }
 
-/// By evaluation, group and node. Allocations share their score, because a copy takes more memory than all else about one.
-type Scores<'a> = BTreeMap<(EvalId, &'a str, NodeId), Arc<Score>>;
+/// The member that [`placements`] fills.
+const NO_PLACEMENTS: &str = r#""Placements":[]"#;
+
+fn placements(state: &Arc<State>, allocs: Vec<Arc<Allocation>>) -> LazyJson {
+    let state = state.clone();
+    LazyJson::list(allocs, move |alloc, account| account.part(&placement(&state, alloc)))
+}
+
+fn by_group<'a>(
+    allocs: impl Iterator<Item = &'a Arc<Allocation>>,
+) -> BTreeMap<&'a str, Vec<Arc<Allocation>>> {
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    for alloc in allocs {
+        groups.entry(alloc.task_group.as_str()).or_default().push(alloc.clone());
+    }
+    groups
+}
 
 /// Explains an allocation's placement. Details need its evaluation, which may have been collected.
-fn placement<'a>(state: &State, alloc: &'a Allocation, scores: &mut Scores<'a>) -> Placement {
+fn placement(state: &State, alloc: &Allocation) -> Placement {
     let eval = state.eval(alloc.eval_id);
     let seen = eval
         .filter(|eval| eval.has_placed(alloc))
@@ -143,44 +159,49 @@ fn placement<'a>(state: &State, alloc: &'a Allocation, scores: &mut Scores<'a>) 
             metric.nodes_evaluated
         ),
     };
-    let scored = (alloc.eval_id, alloc.task_group.as_str(), alloc.node_id);
     Placement {
         eval_id: alloc.eval_id.text(),
         id: alloc.id.text(),
         name: alloc.name.clone(),
         node_id: node,
         node_name: alloc.node_name.clone(),
-        score: found.map(|found| scores.entry(scored).or_insert_with(|| Arc::new(score(found))).clone()),
+        score: found.map(score),
         why,
     }
 }
 
-fn of_eval(state: &State, eval: &Evaluation) -> EvaluationExplanation {
-    let annotations = eval.plan_annotations.clone().unwrap_or_default();
-    let shown = api::evaluations::Annotations::from(&annotations).desired_tg_updates;
-    let mut groups: BTreeMap<String, EvaluatedGroup> = shown
-        .into_iter()
-        .map(|(name, updates)| {
-            let group = EvaluatedGroup {
-                failed: eval.failed_tg_allocs.get(&name).map(|metric| (&**metric).into()),
-                placed: eval.placed_metrics.get(&name).map(|metric| (&**metric).into()),
-                queued: eval.queued_allocations.get(&name).copied().unwrap_or(0),
-                updates: Some(updates),
-                ..EvaluatedGroup::default()
-            };
-            (name, group)
-        })
-        .inserted();
-    let mut scores = Scores::new();
-    for alloc in state.allocs_of_eval(eval.id) {
-        groups.entry(alloc.task_group.clone()).or_default().placements.push(placement(
-            state,
-            alloc,
-            &mut scores,
-        ));
+fn of_eval(state: &Arc<State>, eval: &Arc<Evaluation>, account: &Account) -> Result<LazyJson, ApiError> {
+    let mut allocs = by_group(state.allocs_of_eval(eval.id));
+    for (name, _) in eval.plan_annotations.iter().flatten() {
+        allocs.entry(name).or_default();
     }
+    let groups = allocs.into_iter().map(|(name, allocs)| (name.to_owned(), placements(state, allocs)));
+    let evaluation = eval.clone();
+    let groups = LazyJson::items(groups.collect(), move |(name, placements), account| {
+        let rest = account.encode(&evaluated_group(&evaluation, name))?;
+        let group = LazyJson::filled(rest, [(NO_PLACEMENTS, placements.clone())])?;
+        Ok(LazyJson::sequence([account.part(name)?, ":".into(), group]))
+    });
+    let groups = LazyJson::sequence(["{".into(), groups, "}".into()]);
+    LazyJson::filled(account.encode(&without_groups(eval))?, [(r#""Groups":{}"#, groups)])
+}
+
+fn evaluated_group(eval: &Evaluation, name: &str) -> EvaluatedGroup {
+    let Some(updates) = eval.plan_annotations.as_ref().and_then(|all| all.get(name)) else {
+        return EvaluatedGroup::default();
+    };
+    EvaluatedGroup {
+        failed: eval.failed_tg_allocs.get(name).map(|metric| (&**metric).into()),
+        placed: eval.placed_metrics.get(name).map(|metric| (&**metric).into()),
+        queued: eval.queued_allocations.get(name).copied().unwrap_or(0),
+        updates: Some(updates.into()),
+        placements: Vec::new(),
+    }
+}
+
+fn without_groups(eval: &Evaluation) -> EvaluationExplanation {
     EvaluationExplanation {
-        groups,
+        groups: BTreeMap::new(),
         id: eval.id.text(),
         job_id: eval.job_id.clone(),
         namespace: eval.namespace.clone(),

@@ -14,7 +14,8 @@ use state::Table;
 
 use super::jobs::{key, register_response};
 use crate::http::HttpApp;
-use crate::http::blocking::{self, Found};
+use crate::http::blocking::{self, Answer, Found};
+use crate::http::pieces::Document;
 use crate::http::pipeline::destination;
 use app::dispatch::ChildJob;
 use app::error::ApiError;
@@ -27,7 +28,7 @@ pub(super) fn key_of(request: &Request, id: &str) -> JobKey {
 }
 
 fn answer<T: Serialize>(request: &Request, body: &T, index: u64) -> Response {
-    Response::json(body, request.params.pretty()).with_header("x-nomad-index", index)
+    request.respond(body).with_header("x-nomad-index", index)
 }
 
 fn bad(text: &str) -> ApiError {
@@ -77,14 +78,19 @@ pub(crate) async fn stable(app: &HttpApp, request: &Request, id: &str) -> Result
 }
 
 /// Runs a registration as a dry run.
-pub(crate) async fn plan(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn plan(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let mut body: PlanRequest = api::json::from_slice(&request.body)?;
     destination::settle(app, request, &body.region, &mut body.job);
     if body.job.as_ref().is_some_and(|job| job.id.as_deref() != Some(id)) {
         return Err(bad("Job ID does not match"));
     }
-    let (plan, _memory) = &app.plan_with_left_regions(request, body).await?;
-    Ok(answer(request, plan, plan.index))
+    let plan = app.plan_with_left_regions(request, body).await?;
+    let response = match request.copy_order() {
+        // Another region decodes it as a whole.
+        Some(_) => plan.json.whole(&request.account())?.into_json_response(),
+        None => Document(plan.json).respond(app, request, false)?,
+    };
+    Ok(response.with_header("x-nomad-index", plan.index))
 }
 
 pub(crate) async fn evaluate(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {

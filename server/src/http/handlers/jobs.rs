@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use acl::{Capability, Right};
-use api::diff::JobDiff;
 use api::job::Job;
 use api::jobs::{DeregisterResponse, JobStub, JobVersions, RegisterRequest, RegisterResponse, VersionOrigin};
 use api::query::ReadOptions;
@@ -11,18 +10,20 @@ use model::id::JobKey;
 use state::{State, Table};
 
 use crate::http::HttpApp;
-use crate::http::blocking::{self, Found};
+use crate::http::blocking::{self, Answer, Found};
 use crate::http::filter_types::{self, FilterView};
-use crate::http::list::List;
 use crate::http::page::{self, Token, seek};
+use crate::http::pieces::Document;
 use crate::http::pipeline::destination;
-use crate::json_cache::{self, Encoded};
+use crate::json_cache;
 use app::admission::check_eval_priority;
+use app::answer_memory::LazyJson;
 use app::error::ApiError;
 use app::job_summary::summary_of;
 use app::jobs::{JobWriteResult, namespace_or_default};
 use app::message::{Request, Response};
 use app::multiregion::Stop;
+use app::plan::encoded_diff;
 
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let meta = request.params.flag("meta")?;
@@ -34,16 +35,15 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
 }
 
 /// Jobs as lists show them.
-pub(super) fn stubs(app: &Arc<HttpApp>, state: &State, jobs: &[Listed<'_>], meta: bool) -> List {
+pub(super) fn stubs(app: &Arc<HttpApp>, state: &State, jobs: &[Listed<'_>], meta: bool) -> Document {
     let jobs = jobs.iter().map(|&(job, summary)| (job.clone(), summary.clone(), place_of(state, job)));
     let app = app.clone();
-    List::new(jobs.collect(), move |(job, summary, place)| match *place {
-        None => app.json_cache.stub(job, summary, meta),
-        queue_position => json_cache::encoded(&JobStub {
-            queue_position,
-            ..JobStub::new(job, summary_of(job, summary), meta)
-        }),
-    })
+    Document(LazyJson::list(jobs.collect(), move |(job, summary, place), account| match *place {
+        None => Ok(account.hold(app.json_cache.stub(job, summary, meta)?)?.into()),
+        queue_position => {
+            account.part(&JobStub { queue_position, ..JobStub::new(job, summary_of(job, summary), meta) })
+        }
+    }))
 }
 
 /// A child's place in its queue. It changes while the job does not, so an answer with one is not cached.
@@ -72,7 +72,7 @@ pub(super) fn token((job, _): &Listed<'_>) -> Token {
 }
 
 pub(super) fn filter_view<'a>() -> FilterView<Listed<'a>> {
-    FilterView::<Listed<'a>>::new("*Job", |(job, _)| filter_types::json(Job::from(&***job)))
+    FilterView::<Listed<'a>>::new("*Job", |(job, _)| filter_types::json(Job::without_groups(job)))
         .with_fields(|(job, _), name| filter_types::job_field(job, name))
 }
 
@@ -96,10 +96,7 @@ pub(crate) async fn update(
             .may_attach(namespace_or_default(named.or_else(|| body.job.as_ref()?.namespace.as_deref())))?;
     }
     if let Some(order) = request.copy_order() {
-        return Ok(Response::json(
-            &Box::pin(app.jobs().carry_out(order, request, body, path_id)).await?,
-            false,
-        ));
+        return Ok(request.respond(&Box::pin(app.jobs().carry_out(order, request, body, path_id)).await?));
     }
     let written = match body.job.as_ref().and_then(|job| job.multiregion.clone()) {
         None => app.jobs().register_job(&request.caller, body, path_id, request.namespace()).await?,
@@ -119,7 +116,7 @@ pub(crate) async fn update(
         }
     };
     let answer = register_response(&written);
-    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", written.index))
+    Ok(request.respond(&answer).with_header("x-nomad-index", written.index))
 }
 
 /// The response to a registration, also used by revert, evaluate and scale.
@@ -168,16 +165,37 @@ pub(crate) async fn deregister(
         index: written.index,
         ..DeregisterResponse::default()
     };
-    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", written.index))
+    Ok(request.respond(&answer).with_header("x-nomad-index", written.index))
+}
+
+struct StoredJob {
+    job: Arc<model::Job>,
+    queue_position: Option<u64>,
+}
+
+impl Answer for StoredJob {
+    fn respond(self, app: &Arc<HttpApp>, request: &Request, is_shared: bool) -> Result<Response, ApiError> {
+        let StoredJob { job, queue_position } = self;
+        let account = request.account();
+        let json = if queue_position.is_some() {
+            json_cache::by_group(&Job { queue_position, ..Job::without_groups(&job) }, &job, &account)?
+        } else if request.params.pretty() {
+            app.json_cache.job_as_part(&job, &account)?
+        } else {
+            let kept = app.json_cache.job(&job, &account)?;
+            return Ok(Response { shared_gzip: kept.gzip, ..account.hold(kept.text)?.into_json_response() });
+        };
+        Document(json).respond(app, request, is_shared)
+    }
 }
 
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Jobs], |state, options| match state.job(&key(options, id)) {
-        Some(job) => match place_of(state, job) {
-            None => Found::of(app.json_cache.job(job)).unchanged_since(job.modify_index),
-            queue_position => Found::of(json_cache::encoded(&Job { queue_position, ..Job::from(&**job) }))
-                .map(Encoded::from),
-        },
+        Some(job) => {
+            let queue_position = place_of(state, job);
+            let found = Found::new(StoredJob { job: job.clone(), queue_position });
+            if queue_position.is_none() { found.unchanged_since(job.modify_index) } else { found }
+        }
         None => Found::missing("job not found"),
     })
     .await
@@ -210,22 +228,27 @@ pub(crate) async fn versions(app: &Arc<HttpApp>, request: &Request, id: &str) ->
         if found.is_empty() {
             return Found::missing("job versions not found");
         }
-        let versions = vec![Job::default(); found.len()];
         let diffs = match diffs.then(|| differences(&found, base, request.param("diff_tag"))) {
             Some(Err(error)) => return Found::of(Err(error)),
-            Some(Ok(diffs)) => Some(diffs).filter(|diffs| !diffs.is_empty()),
+            Some(Ok(diffs)) => diffs.map(|diffs| (r#""Diffs":null"#, diffs)),
             None => None,
         };
         let origins = origins.then(|| found.iter().filter_map(|job| VersionOrigin::of(job)).collect());
-        let answer =
-            JobVersions { versions, origins, diffs, index, known_leader: true, ..JobVersions::default() };
-        Found::of(app.json_cache.with_jobs(&answer, &found).map(Encoded::from))
+        let rest = JobVersions { origins, index, known_leader: true, ..JobVersions::default() };
+        let app = app.clone();
+        let versions = LazyJson::list(found, move |job, account| app.json_cache.job_as_part(job, account));
+        let members = Vec::from_iter(diffs.into_iter().chain([(r#""Versions":[]"#, versions)]));
+        Found::later(move |account| LazyJson::filled(account.encode(&rest)?, members.clone()))
     })
     .await
 }
 
 /// Diffs each version against its predecessor, or against the version selected by `tag` or `base`.
-fn differences(found: &[Arc<model::Job>], base: Option<u64>, tag: &str) -> Result<Vec<JobDiff>, ApiError> {
+fn differences(
+    found: &[Arc<model::Job>],
+    base: Option<u64>,
+    tag: &str,
+) -> Result<Option<LazyJson>, ApiError> {
     let at = if !tag.is_empty() {
         let tagged = |job: &Arc<model::Job>| {
             job.version_tag.as_ref().is_some_and(|version_tag| version_tag.name == tag)
@@ -238,10 +261,14 @@ fn differences(found: &[Arc<model::Job>], base: Option<u64>, tag: &str) -> Resul
     } else {
         None
     };
-    Ok(match at {
-        Some(at) => found.iter().map(|job| api::diff::job(Some(&found[at]), job)).collect(),
-        None => found.windows(2).map(|pair| api::diff::job(Some(&pair[1]), &pair[0])).collect(),
-    })
+    let pairs: Vec<_> = match at {
+        Some(at) => found.iter().map(|job| (found[at].clone(), job.clone())).collect(),
+        None => found.windows(2).map(|pair| (pair[1].clone(), pair[0].clone())).collect(),
+    };
+    let diffs = Some(pairs).filter(|pairs| !pairs.is_empty());
+    Ok(diffs.map(|pairs| {
+        LazyJson::list(pairs, |(old, new), account| encoded_diff(Some(old), new, account, &|_| {}))
+    }))
 }
 
 pub(crate) fn key(options: &api::query::ReadOptions, id: &str) -> JobKey {

@@ -41,7 +41,7 @@ pub(crate) async fn rotate(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     let state = app.state();
     let key = state.root_keys().find(|key| key.id == id).map(|key| shown(key));
     let answer = Rotated { index, key };
-    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", index))
+    Ok(request.respond(&answer).with_header("x-nomad-index", index))
 }
 
 fn publish_time_ns(request: &Request) -> Result<Option<i64>, ApiError> {
@@ -112,7 +112,7 @@ pub(crate) async fn introduction(app: &Arc<HttpApp>, request: &Request) -> Resul
         .identities()
         .introduction_token(&body.node_name, &body.node_pool, std::time::Duration::from_nanos(ttl_ns))
         .await?;
-    Ok(Response::json(&Introduction { jwt }, request.params.pretty()))
+    Ok(request.respond(&Introduction { jwt }))
 }
 
 pub(crate) async fn discovery(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
@@ -127,5 +127,5 @@ pub(crate) async fn discovery(app: &Arc<HttpApp>, request: &Request) -> Result<R
         response_types: vec!["code".to_owned()],
         subject_types: vec!["public".to_owned()],
     };
-    Ok(Response::json(&document, request.params.pretty()))
+    Ok(request.respond(&document))
 }

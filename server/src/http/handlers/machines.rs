@@ -13,7 +13,7 @@ use app::error::ApiError;
 use app::message::{Request, Response};
 
 pub(crate) async fn ca(app: &HttpApp, request: &Request) -> Result<Response, ApiError> {
-    Ok(Response::json(&app.machines().describe_ca()?, request.params.pretty()))
+    Ok(request.respond(&app.machines().describe_ca()?))
 }
 
 pub(crate) async fn rotate_ca(app: &HttpApp, request: &Request) -> Result<Response, ApiError> {
@@ -35,15 +35,12 @@ pub(crate) async fn preview_removal(
     id: &str,
 ) -> Result<Response, ApiError> {
     let (id, force) = (NodeId(lookup::id(id, "machine")?), request.params.flag("force")?);
-    Ok(Response::json(
-        &app.machines().preview_removal(&request.caller, id, force).await?,
-        request.params.pretty(),
-    ))
+    Ok(request.respond(&app.machines().preview_removal(&request.caller, id, force).await?))
 }
 
 pub(crate) async fn remove(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
     let (id, force) = (NodeId(lookup::id(id, "machine")?), request.params.flag("force")?);
-    Ok(Response::json(&app.machines().remove(&request.caller, id, force).await?, request.params.pretty()))
+    Ok(request.respond(&app.machines().remove(&request.caller, id, force).await?))
 }
 
 pub(crate) async fn tokens(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
@@ -58,7 +55,7 @@ pub(crate) async fn tokens(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
 
 pub(crate) async fn create_token(app: &HttpApp, request: &Request) -> Result<Response, ApiError> {
     let token = app.machines().create_token(&request.caller, &api::json::from_slice(&request.body)?).await?;
-    Ok(Response::json(&token, request.params.pretty()))
+    Ok(request.respond(&token))
 }
 
 pub(crate) async fn revoke_token(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {

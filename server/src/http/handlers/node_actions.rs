@@ -164,7 +164,7 @@ fn evals_and_indexes(done: &Operated) -> (Option<Vec<String>>, u64, u64) {
 fn changed(request: &Request, done: &Operated) -> Response {
     let (eval_ids, eval_create_index, node_modify_index) = evals_and_indexes(done);
     let answer = NodeChanged { eval_create_index, eval_ids, index: done.index, node_modify_index };
-    Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", done.index)
+    request.respond(&answer).with_header("x-nomad-index", done.index)
 }
 
 fn updated(request: &Request, done: &Operated) -> Response {
@@ -176,5 +176,5 @@ fn updated(request: &Request, done: &Operated) -> Response {
         node_modify_index,
         ..NodeUpdated::default()
     };
-    Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", done.index)
+    request.respond(&answer).with_header("x-nomad-index", done.index)
 }

@@ -8,8 +8,10 @@ use http::StatusCode;
 use sorting::SliceOrder;
 
 use crate::http::HttpApp;
+use crate::http::pipeline::budget;
 use crate::http::pipeline::router::NO_LEADER_LIMIT;
 use crate::scrapes::Format;
+use app::answer_memory::{Account, CountedBuffer};
 use app::error::ApiError;
 use app::message::{Request, Response};
 
@@ -18,23 +20,23 @@ pub(crate) async fn leader(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     let known = tokio::time::timeout(NO_LEADER_LIMIT, leadership.wait_for(|now| now.leader.is_some())).await;
     let address = known.ok().and_then(|now| Some(now.ok()?.leader.as_ref()?.rpc_addr.clone()));
     let address = address.ok_or(ApiError::NoLeader)?;
-    Ok(Response::json(&address, request.params.pretty()))
+    Ok(request.respond(&address))
 }
 
 pub(crate) async fn peers(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let mut addresses: Vec<_> = app.raft.members().into_iter().map(|member| member.rpc_addr).collect();
     addresses.order();
-    Ok(Response::json(&addresses, request.params.pretty()))
+    Ok(request.respond(&addresses))
 }
 
 pub(crate) async fn regions(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    Ok(Response::json(&app.regions().alive(), request.params.pretty()))
+    Ok(request.respond(&app.regions().alive()))
 }
 
 pub(crate) async fn replication(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let authoritative_region = app.regions().followed().unwrap_or_default().to_owned();
     let status = ReplicationStatus { authoritative_region, ..app.leader.replication.lock().clone() };
-    Ok(Response::json(&status, request.params.pretty()))
+    Ok(request.respond(&status))
 }
 
 pub(crate) async fn raft_configuration(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
@@ -48,7 +50,7 @@ pub(crate) async fn raft_configuration(app: &Arc<HttpApp>, request: &Request) ->
         raft_protocol: "3".to_owned(),
     };
     let servers = app.raft.members().into_iter().map(server).collect();
-    Ok(Response::json(&RaftConfiguration { servers, index: 0 }, request.params.pretty()))
+    Ok(request.respond(&RaftConfiguration { servers, index: 0 }))
 }
 
 pub(crate) async fn metrics(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
@@ -59,18 +61,25 @@ pub(crate) async fn metrics(app: &Arc<HttpApp>, request: &Request) -> Result<Res
         }
         _ => Format::Json { pretty: request.params.pretty() },
     };
+    let account = budget::account_of(app, request).await;
     let scrape = || {
         publish_gauges(app);
         match format {
-            Format::Prometheus => Response::typed(
-                StatusCode::OK,
-                "text/plain; version=0.0.4",
-                app.metrics.to_prometheus().into(),
-            ),
-            Format::Json { pretty } => Response::json(&app.metrics.to_json(&app.clock), pretty),
+            Format::Prometheus => for_prometheus(app, &account).unwrap_or_else(ApiError::into_response),
+            Format::Json { pretty } => account.respond(&app.metrics.to_json(&app.clock), pretty),
         }
     };
     Ok(app.scrapes.share(format, scrape).await)
+}
+
+fn for_prometheus(app: &HttpApp, account: &Account) -> Result<Response, ApiError> {
+    let mut buffer = CountedBuffer::new(account);
+    let _told_by_finish = app.metrics.write_prometheus(&mut buffer);
+    let text = buffer.finish()?;
+    Ok(Response {
+        held: text.held,
+        ..Response::typed(StatusCode::OK, "text/plain; version=0.0.4", text.bytes)
+    })
 }
 
 /// Sets the gauges that are cheaper to compute on demand than to maintain.

@@ -35,13 +35,13 @@ pub(crate) async fn set_scheduler(app: &Arc<HttpApp>, request: &Request) -> Resu
     let cas = cas(request)?;
     let done = app.operate(Operation::SetSchedulerConfiguration { config, cas }).await?;
     let answer = SchedulerUpdated { index: done.index, updated: done.answer == Answer::Updated(true) };
-    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", done.index))
+    Ok(request.respond(&answer).with_header("x-nomad-index", done.index))
 }
 
 pub(crate) async fn autopilot(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     request.params.read_options()?;
     let config = app.state().autopilot_configuration();
-    Ok(Response::json(&Autopilot::from(&*config), request.params.pretty()))
+    Ok(request.respond(&Autopilot::from(&*config)))
 }
 
 /// Replaces the configuration. The answer is a bare `true` or `false`.
@@ -51,7 +51,7 @@ pub(crate) async fn set_autopilot(app: &Arc<HttpApp>, request: &Request) -> Resu
     let config = Box::new(model::AutopilotConfiguration::from(body));
     let cas = cas(request)?;
     let done = app.operate(Operation::SetAutopilotConfiguration { config, cas }).await?;
-    Ok(Response::json(&(done.answer == Answer::Updated(true)), request.params.pretty()))
+    Ok(request.respond(&(done.answer == Answer::Updated(true))))
 }
 
 /// Reports the servers' health as this server sees it.
@@ -99,7 +99,7 @@ pub(crate) async fn autopilot_health(app: &Arc<HttpApp>, request: &Request) -> R
         servers,
         voters,
     };
-    Ok(Response::json(&answer, request.params.pretty()))
+    Ok(request.respond(&answer))
 }
 
 /// Nomad answers 404 for unsupported methods on these paths.

@@ -24,7 +24,7 @@ pub(crate) async fn job_file(app: &Arc<HttpApp>, request: &Request) -> Result<Re
     let _ends_the_parse = cancel.on_drop();
     let turn = app.long_work.turn(&request.caller.team()).await;
     let job = turn.run(move || parse(&app, body, &cancel)).await?;
-    Ok(Response::json(&job, request.params.pretty()))
+    Ok(request.respond(&job))
 }
 
 fn parse(app: &HttpApp, body: ParseRequest, cancel: &Cancel) -> Result<Value, ApiError> {

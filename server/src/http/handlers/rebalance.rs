@@ -31,7 +31,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
     };
     let listed =
         app.jobs().list_moves(&request.caller.team(), request.params.flag("pending")?, wanted).await?;
-    Ok(Response::json(&listed, request.params.pretty()))
+    Ok(request.respond(&listed))
 }
 
 pub(crate) async fn begin(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
@@ -40,8 +40,5 @@ pub(crate) async fn begin(app: &Arc<HttpApp>, request: &Request) -> Result<Respo
         request.caller.require(Right::In(&agreed.namespace, &[Capability::ReadJob]))?;
         request.caller.require(Right::In(&agreed.namespace, &[Capability::AllocLifecycle]))?;
     }
-    Ok(Response::json(
-        &app.jobs().begin_moves(&request.caller.team(), body.moves.0).await?,
-        request.params.pretty(),
-    ))
+    Ok(request.respond(&app.jobs().begin_moves(&request.caller.team(), body.moves.0).await?))
 }

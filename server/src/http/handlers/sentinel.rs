@@ -41,7 +41,7 @@ pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request, name: &str) -
     let (policy, trying, caller) = (submitted(app, request, name)?, app.clone(), request.caller.clone());
     let turn = app.long_work.turn(&caller.team()).await;
     let tried = turn.run(move || trying.policies().dry_run(&caller, policy)).await?;
-    Ok(Response::json(&tried, request.params.pretty()))
+    Ok(request.respond(&tried))
 }
 
 fn submitted(app: &HttpApp, request: &Request, name: &str) -> Result<Policy, ApiError> {

@@ -141,9 +141,9 @@ pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
         }
         let allocs = state.allocs_of_job(&key);
         let mut services: Vec<_> =
-            allocs.flat_map(|alloc| state.services_of_alloc(alloc.id)).map(shown).collect();
+            allocs.flat_map(|alloc| state.services_of_alloc(alloc.id)).cloned().collect();
         services.order_by(|a, b| a.id.cmp(&b.id));
-        Found::new(services).unchanged_since(last_change(state, Table::Services, incarnation))
+        Found::new(services).each(shown).unchanged_since(last_change(state, Table::Services, incarnation))
     })
     .await
 }

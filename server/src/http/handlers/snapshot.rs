@@ -76,7 +76,7 @@ pub(crate) async fn restore(app: &Arc<HttpApp>, request: &Request) -> Result<Res
     let wants_report = request.params.flag("report")?;
     let (index, report) = app.restore(uploaded(request)?, &keys(app, request).await?, wants_report).await?;
     let response = match wants_report {
-        true => Response::json(&report, request.params.pretty()).with_header("x-nomad-index", index),
+        true => request.respond(&report).with_header("x-nomad-index", index),
         false => Response::written(index),
     };
     Ok(response.with_header(UNREADABLE_HEADER, report.unreadable_variables))
@@ -85,7 +85,7 @@ pub(crate) async fn restore(app: &Arc<HttpApp>, request: &Request) -> Result<Res
 /// This has a path of its own, because an older server would ignore a parameter and restore.
 pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let report = app.preview_restore(uploaded(request)?, &keys(app, request).await?).await?;
-    Ok(Response::json(&report, request.params.pretty()))
+    Ok(request.respond(&report))
 }
 
 pub(crate) async fn status(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {

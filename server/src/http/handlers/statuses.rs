@@ -15,6 +15,7 @@ use crate::http::HttpApp;
 use crate::http::blocking;
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Token, seek};
+use app::answer_memory::{Account, LazyJson};
 use app::error::ApiError;
 use app::jobs::namespace_or_default;
 use app::message::{Request, Response};
@@ -41,7 +42,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         let jobs = state.seek_jobs_by_change(&seek::indexes(options));
         let token = |job: &Arc<Job>| Token::in_namespace(&job.namespace, &job.id).at(job.modify_index);
         page::take(jobs.filter(|job| wanted(job)).cloned(), options, token, filter_view())
-            .each(status_in(state.clone()))
+            .each_lazily(status_in(state.clone()))
     })
     .await
 }
@@ -64,25 +65,37 @@ pub(crate) async fn some(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         let jobs =
             places.keys().filter_map(|key| state.job(key).filter(|job| request.allows(&job.namespace)));
         let token = |job: &Arc<Job>| Token::name(&job.id).at(places[&job.key()]);
-        page::sort_and_take(jobs.cloned(), options, token, filter_view()).each(status_in(state.clone()))
+        page::sort_and_take(jobs.cloned(), options, token, filter_view())
+            .each_lazily(status_in(state.clone()))
     })
     .await
 }
 
 /// A job as the filter expressions of job lists see it.
 pub(super) fn filter_view() -> FilterView<Arc<Job>> {
-    let view = FilterView::new("*Job", |job: &Arc<Job>| filter_types::json(api::job::Job::from(&**job)));
+    let view =
+        FilterView::new("*Job", |job: &Arc<Job>| filter_types::json(api::job::Job::without_groups(job)));
     view.with_fields(|job, name| filter_types::job_field(job, name))
 }
 
-fn status_in(state: State) -> impl Fn(&Arc<Job>) -> JobStatus {
-    move |job| status(&state, job)
+fn status_in(state: State) -> impl Fn(&Arc<Job>, &Account) -> Result<LazyJson, ApiError> {
+    move |job, account| {
+        let current =
+            state.allocs_of_job(&job.key()).filter(|alloc| alloc.job_create_index == job.create_index);
+        let allocs = Some(Vec::from_iter(current.cloned())).filter(|allocs| !allocs.is_empty());
+        let allocs = allocs.map(|allocs| {
+            LazyJson::list(allocs, |alloc, account| account.part(&AllocStatus::from(&**alloc)))
+        });
+        LazyJson::filled(
+            account.encode(&without_allocs(&state, job))?,
+            allocs.map(|list| (r#""Allocs":null"#, list)),
+        )
+    }
 }
 
-fn status(state: &State, job: &Job) -> JobStatus {
+fn without_allocs(state: &State, job: &Job) -> JobStatus {
     let key = job.key();
-    let current = state.allocs_of_job(&key).filter(|alloc| alloc.job_create_index == job.create_index);
-    let allocs: Vec<AllocStatus> = current.map(|alloc| AllocStatus::from(&**alloc)).collect();
+
     let parent = job.periodic.is_some() || (job.parameterized_job.is_some() && !job.dispatched);
     let child_statuses = parent.then(|| {
         let below = format!("{}/", job.id);
@@ -91,7 +104,6 @@ fn status(state: &State, job: &Job) -> JobStatus {
         mine.map(|(child, _)| child.status.as_str().to_owned()).collect()
     });
     JobStatus {
-        allocs: (!allocs.is_empty()).then_some(allocs),
         child_statuses,
         latest_deployment: state
             .latest_deployment(&key)

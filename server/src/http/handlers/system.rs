@@ -81,7 +81,7 @@ pub(crate) async fn transfer(app: &Arc<HttpApp>, request: &Request) -> Result<Re
         RaftPeer { address: member.map(|member| member.rpc_addr.clone()), id: id.to_string() }
     };
     let answer = Transferred { error: None, from: named(me), noop: target == me, to: named(target) };
-    Ok(Response::json(&answer, request.params.pretty()))
+    Ok(request.respond(&answer))
 }
 
 /// The member that an id names.

@@ -52,7 +52,7 @@ pub(crate) fn token_without_acls() -> Token {
 
 /// A list of a kind of volume that has no list: empty without a `type`, as in Nomad.
 pub(crate) async fn volumes(_: &Arc<HttpApp>, request: &Request) -> HandlerResult {
-    let none = Response::json(&json!([]), request.params.pretty());
+    let none = request.respond(&json!([]));
     match request.params.get("type").unwrap_or_default() {
         "" => Ok(none),
         _ => Err(ApiError::NotFound("resource not found".into())),

@@ -20,5 +20,5 @@ pub(crate) async fn job(app: &Arc<HttpApp>, request: &Request) -> Result<Respons
         validation_errors: (!faults.is_empty()).then(|| faults.lines().to_vec()),
         warnings: warnings_text(&warnings),
     };
-    Ok(Response::json(&answer, request.params.pretty()))
+    Ok(request.respond(&answer))
 }

@@ -152,7 +152,7 @@ fn renew(app: &HttpApp, request: &Request, variable: &Variable, id: LockId) -> R
         return Ok(Response::text(StatusCode::CONFLICT, "attempting to modify locked variable"));
     }
     app.leader.locks.renew(id, lock.ttl_ns);
-    Ok(Response::json(&VariableDecrypted::new(held, None), request.params.pretty()))
+    Ok(request.respond(&VariableDecrypted::new(held, None)))
 }
 
 async fn release(
@@ -263,7 +263,7 @@ fn shown(
     index: u64,
 ) -> Response {
     let answer = VariableDecrypted::new(variable, items);
-    Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", index)
+    request.respond(&answer).with_header("x-nomad-index", index)
 }
 
 /// Responds with the conflicting variable, as JSON with a text content type.

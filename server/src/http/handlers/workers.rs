@@ -19,7 +19,7 @@ pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         workload_status: if busy { "WaitingToDequeue" } else { "Paused" }.to_owned(),
     };
     let answer = Schedulers { schedulers: (0..workers.count).map(worker).collect(), server_id: name(app) };
-    Ok(Response::json(&answer, request.params.pretty()))
+    Ok(request.respond(&answer))
 }
 
 pub(crate) async fn config(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
@@ -29,7 +29,7 @@ pub(crate) async fn config(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
         num_schedulers: i64::try_from(workers.count).unwrap_or(i64::MAX),
         server_id: name(app),
     };
-    Ok(Response::json(&answer, request.params.pretty()))
+    Ok(request.respond(&answer))
 }
 
 /// The setting holds for this server until it restarts.

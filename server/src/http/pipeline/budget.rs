@@ -1,6 +1,8 @@
-//! Counts each answer in the server's budget, and keeps a stream within what it has reserved.
+//! Counts streams, and the bodies that no handler has encoded, in the agent's budget. It keeps a stream within what it
+//! has reserved.
 
 use std::io;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,9 +14,8 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::http::HttpApp;
 use crate::http::handlers::ui;
-use crate::http::routes::Row;
 use app::access::Team;
-use app::answer_memory::{Held, RELAYED, SMALL, keeping};
+use app::answer_memory::{Account, Held, Purpose, RELAYED, SMALL, keeping};
 use app::error::ApiError;
 use app::exec_stream::ExecStream;
 use app::message::{Body, Origin, Request, Response};
@@ -25,70 +26,71 @@ pub(crate) const UNWRITTEN: usize = 16 << 10;
 const UNSENT_TO_AGENT: usize = 512 << 10;
 /// How long a stream waits for room for its next piece. Readers that have stopped are dropped sooner, by default.
 const PIECE_WAIT: Duration = Duration::from_secs(60);
+/// The backoff between its tries.
+const PIECE_PAUSES: Range<Duration> = Duration::from_millis(25)..Duration::from_secs(2);
 
-/// Counts an answer, or refuses the request if there is no room.
-pub(super) async fn count(
-    app: &HttpApp,
-    request: &Request,
-    row: &Row,
-    answer: &mut Response,
-) -> Result<(), ApiError> {
-    if matches!(&answer.body, Body::Full(body) if body.len() <= SMALL)
-        || answer.held.is_some()
-        || !row.may_be_put_off()
-    {
-        return Ok(());
+/// False for a response that is counted already, or too small for that.
+pub(crate) fn is_uncounted(response: &Response) -> bool {
+    response.held.is_none() && !matches!(&response.body, Body::Full(body) if body.len() <= SMALL)
+}
+
+/// Counts a response, or refuses the request if there is no room.
+pub(crate) fn count(
+    account: &Account,
+    origin: Option<Origin>,
+    mut response: Response,
+) -> Result<Response, ApiError> {
+    if is_uncounted(&response) {
+        response.held = match &response.body {
+            Body::Full(body) => account.hold(body.clone())?.held,
+            Body::Stream(_) => account.reserve(Purpose::Stream, response.buffered + unsent(origin))?,
+        };
     }
-    let (memory, team) = (&app.answer_memory, Box::pin(team_of(app, request)).await);
-    answer.held = Some(match &answer.body {
-        Body::Full(body) => memory.hold(&team, body).ok_or_else(|| memory.refusal())?,
-        Body::Stream(_) => memory.reserve_for_stream(&team, answer.buffered + unsent(request))?,
-    });
-    Ok(())
+    Ok(response)
 }
 
 /// Counts a socket for as long as it is open. It is refused before `open` can start a command.
 pub(crate) async fn count_socket(
-    app: &HttpApp,
+    account: &Account,
     request: &Request,
     open: impl Future<Output = Result<ExecStream, ApiError>>,
 ) -> Result<ExecStream, ApiError> {
     // The logs and the terminal of a page are requests of their own.
     let source = if ui::owns(&request.path) { 2 * SMALL } else { RELAYED };
-    let held =
-        app.answer_memory.reserve_for_stream(&team_of(app, request).await, source + unsent(request))?;
+    let held = account.reserve(Purpose::Stream, source + unsent(request.origin))?;
     Ok(open.await?.until(async move {
         let _held = held;
         std::future::pending().await
     }))
 }
 
-/// A public route has not looked at the token, but a monitor that sends one should not share a part with strangers.
-async fn team_of(app: &HttpApp, request: &Request) -> Team {
-    app.access().team(&ui::secret(app, request).await)
+/// A public route has not looked at the token, but a monitor that sends one should not have one share with strangers.
+pub(crate) async fn account_of(app: &HttpApp, request: &Request) -> Account {
+    Account::new(&app.answer_memory, app.access().team(&ui::secret(app, request).await))
 }
 
-fn unsent(request: &Request) -> usize {
-    if matches!(request.origin, Some(Origin::ClientAgent(_))) { UNSENT_TO_AGENT } else { 3 * UNWRITTEN }
+fn unsent(origin: Option<Origin>) -> usize {
+    if matches!(origin, Some(Origin::ClientAgent(_))) { UNSENT_TO_AGENT } else { 3 * UNWRITTEN }
 }
 
-/// Makes a large piece of a stream in the team's turn, and counts it. Without room it drops the piece, waits, and makes it
-/// again.
-pub(crate) async fn piece<T: Send + 'static>(
+/// Makes a large piece of a stream in the team's turn. The status has been sent, so without room it tries again.
+pub(crate) async fn piece(
     app: &Arc<HttpApp>,
     team: &Team,
-    make: impl Fn() -> Result<(Bytes, T), ApiError> + Clone + Send + 'static,
-) -> io::Result<(Bytes, T)> {
+    make: Arc<dyn Fn() -> Result<Bytes, ApiError> + Send + Sync>,
+) -> io::Result<Bytes> {
     let (app, team) = (app.clone(), team.clone());
     let making = async move {
+        let mut waited = Duration::ZERO;
         loop {
-            let (bytes, rest) = app.encoding.turn(&team).await.run(make.clone()).await?;
-            if let Some(held) = app.answer_memory.hold(&team, &bytes) {
-                return Ok((keeping(bytes, held), rest));
+            let make = make.clone();
+            match app.encoding.turn(&team).await.run(move || make()).await {
+                Err(ApiError::Throttled { .. }) if waited < PIECE_WAIT => {}
+                made => return made,
             }
-            let room = app.answer_memory.room_for(&team, bytes.len());
-            drop(bytes);
-            tokio::time::timeout(PIECE_WAIT, room).await.map_err(|_| app.answer_memory.refusal())?;
+            let pause = waited.clamp(PIECE_PAUSES.start, PIECE_PAUSES.end);
+            tokio::time::sleep(pause).await;
+            waited += pause;
         }
     };
     // A connection does not poll a stream that its caller does not read, and such a stream must not keep a turn.

@@ -26,9 +26,12 @@ pub(crate) async fn dispatch(app: &Arc<HttpApp>, mut request: Request) -> Result
     }
     let find = if app.acls_enabled() { Route::with_acls } else { Route::without_acls };
     let route = find(&request.method, &request.path)?;
-    let mut response = answer(app, &mut request, &route).await?;
-    budget::count(app, &request, route.row, &mut response).await?;
-    Ok(response)
+    request.budget = route.row.may_be_put_off().then(|| app.answer_memory.clone());
+    let response = answer(app, &mut request, &route).await?;
+    if request.budget.is_none() || !budget::is_uncounted(&response) {
+        return Ok(response);
+    }
+    budget::count(&Box::pin(budget::account_of(app, &request)).await, request.origin, response)
 }
 
 async fn answer(app: &Arc<HttpApp>, request: &mut Request, route: &Route) -> Result<Response, ApiError> {

@@ -31,7 +31,13 @@ pub(super) fn unreported(state: &State, facts: &mut Facts) {
             continue;
         }
         let groups = explain::explain(state, job);
-        if explain::progress(state, job, &groups, &explain::notices(state, job)) == Progress::UnderWay {
+        if explain::progress(
+            state,
+            job,
+            groups.iter().all(explain::GroupExplanation::is_ready),
+            &explain::notices(state, job),
+        ) == Progress::UnderWay
+        {
             facts.push(("job wait goes on waiting for batch work that has ended", job.id.clone()));
         }
         let is_done = groups.iter().any(|group| group.wanted > 0)

@@ -7,7 +7,8 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
-use super::large::Large;
+use super::calls::Call;
+use super::large::{Large, SERVER};
 
 /// How long the slow readers go on, in which the server fills all buffers of those that have stopped.
 const LINGER: Duration = Duration::from_millis(400);
@@ -15,9 +16,14 @@ const LINGER: Duration = Duration::from_millis(400);
 pub(super) struct Reader(BufReader<TcpStream>);
 
 impl Reader {
-    pub(super) async fn ask(large: &Large, caller: &str, method: &str, target: &str, body: &str) -> Reader {
+    pub(super) async fn get(large: &Large, caller: &str, target: &str) -> Reader {
+        Reader::ask(large, SERVER, caller, &Call::get(target)).await
+    }
+
+    pub(super) async fn ask(large: &Large, agent: usize, caller: &str, call: &Call) -> Reader {
+        let Call { method, target, body, .. } = call;
         let mut stream =
-            TcpStream::connect(large.cluster.address(0).trim_start_matches("http://")).await.unwrap();
+            TcpStream::connect(large.cluster.address(agent).trim_start_matches("http://")).await.unwrap();
         let (token, encoding) = (&large.tokens[caller], if caller == "c" { "gzip" } else { "identity" });
         let pretty = if caller == "b" && target.contains('?') { "&pretty" } else { "" };
         let request = format!(
@@ -46,25 +52,22 @@ impl Reader {
     }
 }
 
-/// Sends `count` requests at once, from the callers in turn. Returns the statuses that they have seen.
-pub(super) async fn send(
-    large: &Large,
-    callers: &[&str],
-    count: usize,
-    [method, target, body]: [&str; 3],
-) -> Vec<u16> {
+/// Sends `count` requests at once, from the callers in turn. Returns who has seen which status.
+pub(super) async fn send(large: &Large, agent: usize, count: usize, call: &Call) -> Vec<(&'static str, u16)> {
+    let callers = call.callers();
     let one = async |number: usize| {
-        let mut reader = Reader::ask(large, callers[number % callers.len()], method, target, body).await;
+        let caller = callers[number % callers.len()];
+        let mut reader = Reader::ask(large, agent, caller, call).await;
         let manner = number / callers.len() % 4;
         if manner == 2 {
             return None;
         }
         let (status, head) = reader.head().await;
-        assert!(status != 429 || head.contains("retry-after"), "{target}: {head}");
+        assert!(status != 429 || head.contains("retry-after"), "{call}: {head}");
         if manner == 0 {
             let _ = timeout(LINGER, reader.read_slowly()).await;
         }
-        Some((status, reader))
+        Some(((caller, status), reader))
     };
-    join_all((0..count).map(one)).await.into_iter().flatten().map(|(status, _)| status).collect()
+    join_all((0..count).map(one)).await.into_iter().flatten().map(|(seen, _)| seen).collect()
 }

@@ -1,15 +1,30 @@
 //! Sends a crowd to each route of the OpenAPI document. `DROVER_CROWDED` names an optimized program, for the full size.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::time::{Duration, Instant};
 
-use serde_json::{Value, json};
-
-use super::crowd;
-use super::large::{Large, Size, wide_job};
+use super::calls::{self, Call};
+use super::crowd::{self, Reader};
+use super::large::{CLIENT, CLIENT_BUDGET_MB, Large, SERVER, Size};
 
 /// A health check that takes longer counts as unanswered.
 const PATIENCE: Duration = Duration::from_secs(20);
+/// A response of up to this many bytes is never refused.
+const SMALL: usize = 64 << 10;
+/// The test would prove little if these failed for every caller.
+const MUST_SUCCEED: [&str; 10] = [
+    "/explain?",
+    "/plan?",
+    "/versions?",
+    "/allocations?",
+    "/whatif?",
+    "/statuses?",
+    "/metrics?",
+    "/logs/",
+    "/match?",
+    "/kv/",
+];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn no_route_takes_more_memory_than_the_budget() {
@@ -18,47 +33,139 @@ async fn no_route_takes_more_memory_than_the_budget() {
         None => (crate::operations::bin().to_owned(), Size::SMALL, 15),
     };
     let large = Large::of_program(&program, size).await;
-    let (process, mut faults) = (format!("/proc/{}", large.cluster.pid(0).unwrap()), Vec::new());
-    let requests = requests(&large, size).await;
-    assert!(requests.len() > 200);
+    large.fill_the_catalog(size).await;
+    let calls = calls::of_all_routes(&large, size).await;
+    assert!(calls.len() > 200);
     if size.allocs == Size::FULL.allocs {
-        let groups = fs::read_to_string(format!("{process}/cgroup")).unwrap();
+        let groups = fs::read_to_string(process(&large, SERVER) + "/cgroup").unwrap();
         assert!(groups.contains("drover-capped"), "run this through tests/runs/with-capped-server");
         await_tables(&large).await;
     }
-    let state = peak_mib(&process);
-    // Printed last, so that the output of a failure begins with its reason.
-    let mut lines = vec![format!("{state} MiB before the first crowd")];
-    for [method, target, body] in &requests {
-        // The callers that may write send only what leaves the state as it is.
-        let reads =
-            (method == "GET" && !target.contains("/restart?") && !target.contains("/gc?")) || body != "{}";
-        let callers = &["b", "c", "stranger", "a", "management"][..if reads { 5 } else { 3 }];
-        // This resets the peak.
-        fs::write(format!("{process}/clear_refs"), "5").unwrap();
-        let (began, mut slowest) = (Instant::now(), Duration::ZERO);
-        let statuses = tokio::select! {
-            statuses = crowd::send(&large, callers, count, [method, target, body]) => statuses,
-            () = check_health(&large, &mut slowest) => panic!("no health check was answered beside {target}"),
-        };
-        let (peak, refused) = (peak_mib(&process), statuses.iter().filter(|status| **status == 429).count());
-        let line = format!(
-            "{peak} MiB, {refused} refused, {:.1?}, health {slowest:.0?}: {method} {target}",
-            began.elapsed()
-        );
-        lines.push(line.clone());
-        faults.extend((peak > (state + size.budget_mb).min(512)).then_some(line));
+    let mut trial = Trial::new(&large, size.budget_mb, count);
+    for call in &calls {
+        trial.try_route(call).await;
     }
-    assert!(
-        faults.is_empty(),
-        "the state takes {state} MiB, and the budget is {}: {faults:#?}",
-        size.budget_mb
-    );
-    let areas = fs::read_to_string(format!("{process}/smaps")).unwrap();
+    assert!(trial.faults.is_empty(), "{:#?}", trial.faults);
+    let areas = fs::read_to_string(process(&large, SERVER) + "/smaps").unwrap();
     let asks_for_huge_pages = |line: &str| line.starts_with("VmFlags:") && line.contains(" hg");
     assert!(!areas.lines().any(asks_for_huge_pages), "huge pages can take more than this budget");
     large.await_no_answers().await;
-    println!("{}", lines.join("\n"));
+    // Printed last, so that the output of a failure begins with its reason.
+    println!("{}", trial.lines.join("\n"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_crowds_find_a_server_whose_budget_is_turned_off() {
+    let size = Size { allocs: 10, budget_mb: 0, ..Size::SMALL };
+    let large = Large::start(size).await;
+    large.fill_the_catalog(size).await;
+    let calls = calls::of_all_routes(&large, size).await;
+    let mut trial = Trial::new(&large, Size::SMALL.budget_mb, 15);
+    trial.try_route(calls.iter().find(|call| call.target.contains("/match?")).unwrap()).await;
+    assert!(trial.faults.iter().any(|fault| fault.starts_with("above the limit")), "{:#?}", trial.lines);
+}
+
+struct Trial<'a> {
+    large: &'a Large,
+    /// The size of a crowd.
+    count: usize,
+    /// For each agent, what it took before the first crowd, and its budget.
+    limits_mib: [usize; 2],
+    lines: Vec<String>,
+    faults: Vec<String>,
+}
+
+impl<'a> Trial<'a> {
+    fn new(large: &'a Large, budget_mb: usize, count: usize) -> Self {
+        let before = [SERVER, CLIENT].map(|agent| peak_mib(&process(large, agent)));
+        let lines = vec![format!("{before:?} MiB before the first crowd")];
+        Trial {
+            large,
+            count,
+            limits_mib: [(before[SERVER] + budget_mb).min(512), before[CLIENT] + CLIENT_BUDGET_MB],
+            lines,
+            faults: Vec::new(),
+        }
+    }
+
+    /// Each variant is sent once, and gets a crowd if it makes the response grow. A large response also gets one at the
+    /// client agent.
+    async fn try_route(&mut self, call: &Call) {
+        let (status, length) = self.alone(call.callers()[0], call).await;
+        if status != 200 && call.is_read() && MUST_SUCCEED.iter().any(|part| call.target.contains(part)) {
+            self.faults.push(format!("status {status}: {call}"));
+        }
+        self.send_crowds(if length > SMALL { &[SERVER, CLIENT] } else { &[SERVER] }, call).await;
+        for variant in call.variants() {
+            let (status, grown) = self.alone(call.callers()[0], &variant).await;
+            self.check_memory(&variant);
+            if status == 200 && grown / 2 > length.max(SMALL) {
+                self.send_crowds(&[SERVER], &variant).await;
+            }
+        }
+    }
+
+    /// The status and the length of the response, which for a stream is `usize::MAX`.
+    async fn alone(&mut self, caller: &str, call: &Call) -> (u16, usize) {
+        let (status, head) = Reader::ask(self.large, SERVER, caller, call).await.head().await;
+        // Nomad's API has 500 for many mistakes of the caller, and 501 for what it lacks.
+        if status == 429 || status > 501 {
+            self.faults.push(format!("status {status} for {caller} alone: {call}"));
+        }
+        let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+        (status, length.unwrap_or(if head.contains("chunked") { usize::MAX } else { 0 }))
+    }
+
+    /// In a crowd, each caller gets the status that it gets alone, or 429 instead of a success. Not all get 429.
+    async fn send_crowds(&mut self, agents: &[usize], call: &Call) {
+        let mut expected = BTreeMap::new();
+        for &caller in call.callers() {
+            expected.insert(caller, self.alone(caller, call).await.0);
+        }
+        for &agent in agents {
+            let (began, mut slowest) = (Instant::now(), Duration::ZERO);
+            let seen = tokio::select! {
+                seen = crowd::send(self.large, agent, self.count, call) => seen,
+                () = check_health(self.large, &mut slowest) => panic!("no health check was answered beside {call}"),
+            };
+            let is_wrong = |(caller, status): &(&str, u16)| {
+                *status != expected[caller] && (*status, expected[caller]) != (429, 200)
+            };
+            let count_of = |wanted| seen.iter().filter(|(_, status)| *status == wanted).count();
+            let refused = count_of(429);
+            // A client agent has metrics of its own.
+            let is_comparable = agent == SERVER || !call.target.starts_with("/v1/metrics");
+            if is_comparable && seen.iter().any(is_wrong) || refused > 0 && count_of(200) == 0 {
+                self.faults.push(format!("agent {agent} gave {seen:?} instead of {expected:?}: {call}"));
+            }
+            if refused > 0 || agents.len() > 1 {
+                self.large.await_no_answers().await;
+            }
+            let peaks = self.check_memory(call);
+            let time = began.elapsed();
+            self.lines.push(format!(
+                "{peaks:?} MiB, {refused} refused by agent {agent}, {time:.1?}, health {slowest:.0?}: {call}"
+            ));
+        }
+    }
+
+    /// Returns the peaks of both agents since the last check.
+    fn check_memory(&mut self, call: &Call) -> [usize; 2] {
+        [SERVER, CLIENT].map(|agent| {
+            let process = process(self.large, agent);
+            let (peak, limit) = (peak_mib(&process), self.limits_mib[agent]);
+            if peak > limit {
+                self.faults
+                    .push(format!("above the limit of {limit} MiB, agent {agent} took {peak}: {call}"));
+            }
+            fs::write(process + "/clear_refs", "5").unwrap();
+            peak
+        })
+    }
+}
+
+fn process(large: &Large, agent: usize) -> String {
+    format!("/proc/{}", large.cluster.pid(agent).unwrap())
 }
 
 /// The cache of the tables belongs to the state, and their writer may wait for ten seconds.
@@ -89,72 +196,4 @@ async fn check_health(large: &Large, slowest: &mut Duration) {
 fn peak_mib(process: &str) -> usize {
     let status = fs::read_to_string(format!("{process}/status")).unwrap();
     status.split("VmHWM:").nth(1).unwrap().split_whitespace().next().unwrap().parse::<usize>().unwrap() >> 10
-}
-
-/// The method, the target and the body of each request. A path's parameters name the largest objects.
-async fn requests(large: &Large, size: Size) -> Vec<[String; 3]> {
-    let first = async |job: &str| {
-        let filter = api::query::percent_encode(&format!("JobID == {job}"));
-        let found =
-            large.cluster.get(0, &format!("/v1/allocations?namespace=a&per_page=1&filter={filter}")).await;
-        large
-            .cluster
-            .get(0, &format!("/v1/allocation/{}", found.unwrap()[0]["ID"].as_str().unwrap()))
-            .await
-            .unwrap()
-    };
-    let (allocs, mut requests) = ([first("many").await, first("wide").await], Vec::new());
-    let document = large.cluster.get(0, "/v1/openapi.json").await.unwrap();
-    for (path, methods) in document["paths"].as_object().unwrap() {
-        for method in ["get", "put", "delete"].into_iter().filter(|method| methods.get(method).is_some()) {
-            for alloc in &allocs {
-                let segments: Vec<_> =
-                    path.split('/').map(|segment| filled(large, path, segment, alloc)).collect();
-                let target = format!("{}?namespace=a&{}", segments.join("/"), query(path));
-                requests.push([method.to_uppercase(), target, body(large, size, path, alloc).to_string()]);
-            }
-        }
-    }
-    requests.dedup();
-    requests
-}
-
-fn filled(large: &Large, path: &str, segment: &str, alloc: &Value) -> String {
-    let of_alloc = |field| alloc[field].as_str().unwrap().to_owned();
-    match segment {
-        "{alloc}" if path.starts_with("/v1/client/") || path.ends_with("/checks") => large.writer.clone(),
-        "{alloc}" => of_alloc("ID"),
-        "{job}" => of_alloc("JobID"),
-        "{node}" => of_alloc("NodeID"),
-        "{eval}" => of_alloc("EvalID"),
-        "{deployment}" => of_alloc("DeploymentID"),
-        "{what}" => "cat".to_owned(),
-        "{rest}" => format!("jobs/{}@a", of_alloc("JobID")),
-        _ if segment.starts_with('{') => "default".to_owned(),
-        _ => segment.to_owned(),
-    }
-}
-
-fn query(path: &str) -> &'static str {
-    match path {
-        "/v1/event/stream" => "index=1&topic=Job&topic=Allocation&topic=Evaluation&topic=Deployment",
-        "/v1/job/{job}/versions" => "diffs=true&diff_version=0",
-        "/v1/metrics" => "format=prometheus",
-        _ if path.starts_with("/v1/client/fs/") => "task=main&type=stdout&path=alloc/logs/main.stdout.0",
-        _ => "resources=true",
-    }
-}
-
-fn body(large: &Large, size: Size, path: &str, alloc: &Value) -> Value {
-    let mut job = wide_job(alloc["JobID"].as_str().unwrap(), "service", size.groups / 25);
-    job["Diff"] = json!(true);
-    match path {
-        "/v1/job/{job}/plan" | "/v1/validate/job" => job,
-        "/v1/operator/whatif" => {
-            json!({ "Drain": alloc["NodeID"], "NewNode": { "Like": large.node, "Count": 10 } })
-        }
-        "/v1/search" | "/v1/search/fuzzy" => json!({ "Context": "all", "Text": "man" }),
-        "/v1/jobs/statuses" => json!({ "Jobs": [{ "ID": alloc["JobID"] }] }),
-        _ => json!({}),
-    }
 }

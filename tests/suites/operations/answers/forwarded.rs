@@ -32,7 +32,7 @@ async fn comes_whole(cluster: &Cluster, request: HttpRequest) -> bool {
 }
 
 #[tokio::test]
-async fn only_another_region_and_an_agent_that_keeps_it_get_a_large_answer_whole() {
+async fn only_another_region_and_an_old_agent_get_a_large_answer_whole() {
     let cluster = Cluster::start(bin(), &std::env::temp_dir(), 1, 0).await.unwrap();
     let servers = vec![cluster.rpc_listens(0).to_string()];
     let adjust = |_, node: &mut model::Node| drop(node.meta.insert("text".into(), "x".repeat(LARGE)));
@@ -53,6 +53,11 @@ async fn only_another_region_and_an_agent_that_keeps_it_get_a_large_answer_whole
         ..get("/v1/job/web/plan")
     };
     assert!(comes_whole(&cluster, plan).await, "a region of 0.3.0 reads no pieces");
-    assert!(comes_whole(&cluster, get("/v1/consul/v1/catalog/nodes")).await, "an agent keeps no pieces");
+    assert!(
+        comes_whole(&cluster, get("/v1/consul/v1/catalog/nodes")).await,
+        "an agent of 0.4.0 keeps no pieces"
+    );
+    let headers = vec![proto::v1::Header { name: "x-drover-keeps-pieces".into(), value: "true".into() }];
+    assert!(!comes_whole(&cluster, HttpRequest { headers, ..get("/v1/consul/v1/catalog/nodes") }).await);
     assert!(!comes_whole(&cluster, get(&format!("/v1/node/{}", swarm.node(0)))).await);
 }

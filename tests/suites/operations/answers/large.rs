@@ -10,6 +10,10 @@ use tests::eventually::eventually;
 use tests::job::raw_exec;
 use tests::swarm::{Options, Swarm};
 
+/// The numbers of the two agents.
+pub(super) const SERVER: usize = 0;
+pub(super) const CLIENT: usize = 1;
+pub(super) const CLIENT_BUDGET_MB: usize = 32;
 pub(super) const LOG_BYTES: usize = 20_000_000;
 const READS_ALL: &str = r#"
 namespace "*" {
@@ -67,12 +71,17 @@ impl Large {
 
     pub(super) async fn of_program(program: &Path, size: Size) -> Large {
         let mut cluster = Cluster::start(program, &std::env::temp_dir(), 1, 1).await.unwrap();
+        let limits = |budget_mb| {
+            format!(
+                "limits {{\nhttp_max_conns_per_client = 0\nhttp_write_timeout = \"5m\"\nhttp_answer_memory_mb = {budget_mb}\n}}"
+            )
+        };
         let lines = format!(
-            "acl {{\nenabled = true\nexplicit_snapshot_save = true\n}}\ntelemetry {{ prometheus_metrics = true }}\n\
-             limits {{\nhttp_max_conns_per_client = 0\nhttp_write_timeout = \"5m\"\nhttp_answer_memory_mb = {}\n}}",
-            size.budget_mb
+            "acl {{\nenabled = true\nexplicit_snapshot_save = true\n}}\ntelemetry {{ prometheus_metrics = true }}\n{}",
+            limits(size.budget_mb)
         );
         cluster.restart_with(0, &lines).await.unwrap();
+        cluster.restart_with(CLIENT, &limits(CLIENT_BUDGET_MB)).await.unwrap();
         let tokens = tokens(&mut cluster).await;
         let (servers, agents) =
             (vec![cluster.rpc_listens(0).to_string()], 1 + (size.allocs + size.groups) / 150);
@@ -116,6 +125,20 @@ impl Large {
             self.client.put(self.cluster.address(0) + path).header("x-nomad-token", &self.tokens[caller]);
         let answer = request.json(body).send().await.unwrap();
         (answer.status().as_u16(), answer.text().await.unwrap())
+    }
+
+    /// Adds 100 intentions that match every name, and variables for Consul's keys.
+    pub(super) async fn fill_the_catalog(&self, size: Size) {
+        let source = |number| json!({ "Name": format!("s{number}"), "Action": "deny", "Description": "x".repeat(2_200) });
+        let entry = json!({ "Kind": "service-intentions", "Name": "*", "Sources": Vec::from_iter((0..100).map(source)) });
+        assert_eq!(self.put("management", "/v1/consul/v1/config", &entry).await, (200, "true".to_owned()));
+        let variable = json!({ "Items": { "text": "x".repeat(60_000) } });
+        for number in 0..size.allocs / 200 {
+            assert_eq!(
+                self.put("management", &format!("/v1/var/v{number}?namespace=a"), &variable).await.0,
+                200
+            );
+        }
     }
 
     /// Not a number while the scrape is refused.

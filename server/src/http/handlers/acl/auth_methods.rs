@@ -9,7 +9,7 @@ use model::acl::Kind;
 use super::{Answered, not_empty, same, written};
 use crate::http::HttpApp;
 use app::error::ApiError;
-use app::message::{Request, Response};
+use app::message::Request;
 use app::operations::Operated;
 
 const NO_NAME: &str = "missing ACL auth-method name";
@@ -79,7 +79,7 @@ pub(in crate::http) async fn login(app: &HttpApp, request: &Request) -> Answered
 
 pub(in crate::http) async fn auth_url(app: &HttpApp, request: &Request) -> Answered {
     let auth_url = app.logins().oidc_auth_url(&from_slice(&request.body)?).await?;
-    Ok(Response::json(&AuthUrl { auth_url }, request.params.pretty()))
+    Ok(request.respond(&AuthUrl { auth_url }))
 }
 
 pub(in crate::http) async fn complete_auth(app: &HttpApp, request: &Request) -> Answered {

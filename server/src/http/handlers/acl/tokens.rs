@@ -17,7 +17,7 @@ use crate::http::page::{self, seek};
 use app::access::{Identity, require};
 use app::acl::tokens::without_secret;
 use app::error::ApiError;
-use app::message::{Request, Response};
+use app::message::Request;
 
 const UNKNOWN: &str = "ACL token not found";
 const NO_ACCESSOR: &str = "Missing Token Accessor";
@@ -33,6 +33,13 @@ pub(in crate::http) async fn bootstrap(app: &HttpApp, request: &Request) -> Answ
     written(app, request, app.acls().bootstrap_acls(&body.bootstrap_secret).await?)
 }
 
+/// A filter sees the names of a token's roles, which only the state has.
+type Listed<'a> = (&'a State, &'a Arc<model::acl::Token>);
+
+fn stub(state: &State, token: &model::acl::Token) -> TokenStub {
+    TokenStub::from(without_secret(state, token))
+}
+
 pub(in crate::http) async fn list(app: &Arc<HttpApp>, request: &Request) -> Answered {
     lookup::prefix(request.param("prefix"), "acl token")?;
     let only_global = request.params.flag("global").unwrap_or(false);
@@ -43,10 +50,16 @@ pub(in crate::http) async fn list(app: &Arc<HttpApp>, request: &Request) -> Answ
                 prefix => Box::new(Vec::from_iter(state.acl().tokens.starting_with(prefix)).into_iter()),
             };
         let wanted = tokens.filter(|token| token.global || !only_global);
-        let stubs = wanted.map(|token| TokenStub::from(without_secret(state, token)));
-        let position =
-            |stub: &TokenStub| page::Token::created(options, stub.create_index, stub.accessor_id.clone());
-        page::take(stubs, options, position, FilterView::new("*ACLToken", |stub| filter_types::json(stub)))
+        let position = |(_, token): &Listed<'_>| {
+            page::Token::created(options, token.written.create_index, token.accessor_id.clone())
+        };
+        let view = FilterView::<Listed<'_>>::new("*ACLToken", |(state, token)| {
+            filter_types::json(stub(state, token))
+        });
+        let page = page::take(wanted.map(|token| (state, token)), options, position, view);
+        let state = state.clone();
+        page.map(|found| Vec::from_iter(found.into_iter().map(|(_, token)| token.clone())))
+            .each(move |token| stub(&state, token))
     })
     .await
 }
@@ -92,7 +105,7 @@ pub(in crate::http) async fn own(app: &Arc<HttpApp>, request: &Request) -> Answe
     let state = app.state();
     let token = find(&state).ok_or_else(|| ApiError::NotFound(UNKNOWN.to_owned()))?;
     let index = state.table_index(Table::Acl).max(1);
-    Ok(blocking::indexed(app, Response::json(&token, request.params.pretty()), index, false))
+    Ok(blocking::indexed(app, request.respond(&token), index, false))
 }
 
 /// `id` is empty on the route that has none.
@@ -128,7 +141,7 @@ pub(in crate::http) async fn create_one_time(app: &HttpApp, request: &Request) -
         .acls()
         .create_one_time_token(request.caller.token().ok_or_else(super::not_a_token)?, request.secret())
         .await?;
-    Ok(Response::json(&created, request.params.pretty()).with_header("x-nomad-index", created.index))
+    Ok(request.respond(&created).with_header("x-nomad-index", created.index))
 }
 
 pub(in crate::http) async fn exchange(app: &HttpApp, request: &Request) -> Answered {
@@ -138,5 +151,5 @@ pub(in crate::http) async fn exchange(app: &HttpApp, request: &Request) -> Answe
     }
     lookup::id(&secret, "one-time token")?;
     let exchanged = app.acls().exchange_one_time_token(&secret).await?;
-    Ok(Response::json(&exchanged, request.params.pretty()).with_header("x-nomad-index", exchanged.index))
+    Ok(request.respond(&exchanged).with_header("x-nomad-index", exchanged.index))
 }

@@ -39,5 +39,5 @@ pub(super) async fn read(
             app.mesh().leaf(name, datacenter, Holder::Named(&(caller.name() + caller.accessor_id()))).await?
         }
     };
-    Ok(super::respond(request, ConsulResponse::json(answer), None, index))
+    Ok(super::respond(request, ConsulResponse::json(answer), index))
 }

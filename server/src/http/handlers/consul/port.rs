@@ -14,8 +14,9 @@ use tokio_util::sync::CancellationToken;
 use super::upstream::Upstream;
 use crate::HttpOptions;
 use crate::http::pipeline::listener::accept;
-use crate::http::pipeline::{cross_site, read};
+use crate::http::pipeline::{budget, cross_site, read};
 use crate::http::serve::outgoing;
+use app::answer_memory::AnswerMemory;
 use app::message::{Request, Response};
 use app::peers::Peers;
 
@@ -35,12 +36,13 @@ pub fn serve_consul_port(
     servers: Box<dyn Fn() -> Vec<String> + Send + Sync>,
     listener: TcpListener,
     mut options: HttpOptions,
+    budget: Arc<AnswerMemory>,
     cancel: CancellationToken,
 ) -> BoxFuture<'static, ()> {
     let peers = Peers::new(std::mem::take(&mut options.transport));
     let connections = &mut options.limits.http_max_conns_per_client;
     *connections = connections.saturating_mul(CONNECTIONS_FACTOR.into());
-    let upstream = Upstream::new(servers, peers, cancel.clone());
+    let upstream = Upstream::new(servers, peers, budget, cancel.clone());
     let port = Arc::new(Port { node, upstream, limits: options.limits.clone() });
     accept(Arc::new(move |_, request| answer(port.clone(), request).boxed()), listener, options, cancel)
         .boxed()
@@ -50,7 +52,10 @@ async fn answer(port: Arc<Port>, request: AxumRequest) -> AxumResponse {
     let (head, body) = request.into_parts();
     outgoing(match head.method {
         Method::GET if head.uri.path().starts_with("/v1/") => {
-            port.upstream.read(translate(port.node, &head.uri, &head.headers)).await
+            let request = translate(port.node, &head.uri, &head.headers);
+            let account = port.upstream.account_of(&request);
+            budget::count(&account, None, port.upstream.read(request).await)
+                .unwrap_or_else(app::error::ApiError::into_response)
         }
         Method::GET => {
             Response::text(StatusCode::NOT_FOUND, "Drover answers the reads of Consul's API under /v1/.")

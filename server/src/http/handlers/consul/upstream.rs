@@ -10,9 +10,12 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::last_known::LastKnown;
+use super::last_known::{self, LastKnown};
+use app::access::Team;
+use app::answer_memory::{Account, AnswerMemory};
+use app::error::ApiError;
 use app::forward::{forward_to_any, says_no_leader};
-use app::message::{Request, Response};
+use app::message::{Body, Request, Response};
 use app::peers::Peers;
 
 /// The pause between two questions for a leader.
@@ -21,6 +24,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 pub(super) struct Upstream {
     servers: Box<dyn Fn() -> Vec<String> + Send + Sync>,
     peers: Peers,
+    budget: Arc<AnswerMemory>,
     known: Mutex<LastKnown>,
     /// A server holds a request for seconds before it says that there is no leader, and a proxy that starts makes one
     /// for each service. So only the first waits for that.
@@ -29,22 +33,28 @@ pub(super) struct Upstream {
 }
 
 impl Upstream {
-    pub(super) async fn write(&self, request: &Request) -> Result<Response, app::error::ApiError> {
+    pub(super) async fn write(&self, request: &Request) -> Result<Response, ApiError> {
         forward_to_any(&self.peers, &(self.servers)(), request).await
     }
 
     pub(super) fn new(
         servers: Box<dyn Fn() -> Vec<String> + Send + Sync>,
         peers: Peers,
+        budget: Arc<AnswerMemory>,
         cancel: CancellationToken,
     ) -> Arc<Self> {
         Arc::new(Upstream {
             servers,
             peers,
+            budget,
             known: Mutex::default(),
             is_leaderless: watch::Sender::new(false),
             cancel,
         })
+    }
+
+    pub(super) fn account_of(&self, request: &Request) -> Account {
+        Account::new(&self.budget, Team::of_unchecked_secret(request.secret()))
     }
 
     pub(super) async fn read(self: &Arc<Self>, request: Request) -> Response {
@@ -72,7 +82,7 @@ impl Upstream {
         }
         // The reader may give up sooner than the servers do. Its next request must not wait again.
         let answered = runtime::task::spawn(answering).await;
-        answered.unwrap_or_else(|error| app::error::ApiError::Internal(error.to_string()).into_response())
+        answered.unwrap_or_else(|error| ApiError::Internal(error.to_string()).into_response())
     }
 
     fn stale(&self, request: &Request) -> Option<Response> {
@@ -106,6 +116,13 @@ impl Upstream {
     async fn forward(&self, request: &Request) -> Result<Response, Box<Response>> {
         match forward_to_any(&self.peers, &(self.servers)(), request).await {
             Ok(answer) if says_no_leader(&answer) => Err(Box::new(answer)),
+            Ok(answer) if answer.headers.contains_key(last_known::HEADER) => {
+                match answer.body.counted(&self.account_of(request)).await {
+                    Ok(text) => Ok(Response { body: Body::Full(text.bytes), held: text.held, ..answer }),
+                    Err(broken @ ApiError::Internal(_)) => Err(Box::new(broken.into_response())),
+                    Err(refusal) => Ok(refusal.into_response()),
+                }
+            }
             other => other.map_err(|error| Box::new(error.into_response())),
         }
     }

@@ -38,7 +38,7 @@ pub(crate) async fn write(app: &Arc<HttpApp>, request: &Request, path: &str) -> 
             app.mesh().change_intentions(request, |state| asked.change(state, path, &mut answer)).await?;
         }
     }
-    let response = Response::json(&answer, request.params.pretty());
+    let response = request.respond(&answer);
     Ok(if app.mesh().is_consuls() {
         response.with_header("warning", format!("299 - \"{NOT_IN_FORCE}\""))
     } else {

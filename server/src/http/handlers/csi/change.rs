@@ -63,7 +63,7 @@ async fn define(app: &Arc<HttpApp>, request: &Request, create: bool) -> Result<R
         written.volumes.extend(stored.map(|volume| csi_view::volume(&state, volume)));
     }
     written.warnings = warnings_text(&warnings);
-    Ok(Response::json(&written, request.params.pretty()).with_header("x-nomad-index", written.index))
+    Ok(request.respond(&written).with_header("x-nomad-index", written.index))
 }
 
 pub(crate) async fn deregister(

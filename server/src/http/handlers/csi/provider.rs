@@ -22,10 +22,7 @@ pub(crate) async fn external_volumes(app: &Arc<HttpApp>, request: &Request) -> R
     let Reply::Volumes { mut volumes, next_token } = reply else { return Err(unexpected_reply()) };
     volumes.retain(|volume| app.csi().lists_volume(&request.caller, plugin, &volume.external_id));
     let volumes = Some(volumes.into_iter().map(Into::into).collect());
-    Ok(Response::json(
-        &ExternalVolumes { next_token, volumes, ..Default::default() },
-        request.params.pretty(),
-    ))
+    Ok(request.respond(&ExternalVolumes { next_token, volumes, ..Default::default() }))
 }
 
 pub(crate) async fn snapshots(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
@@ -35,7 +32,7 @@ pub(crate) async fn snapshots(app: &Arc<HttpApp>, request: &Request) -> Result<R
     let Reply::Snapshots { mut snapshots, next_token } = reply else { return Err(unexpected_reply()) };
     snapshots.retain(|snapshot| app.csi().lists_snapshot(&request.caller, plugin, snapshot));
     let snapshots = Some(snapshots.into_iter().map(|snapshot| Snapshot::of(snapshot, plugin)).collect());
-    Ok(Response::json(&Snapshots { next_token, snapshots, ..Default::default() }, request.params.pretty()))
+    Ok(request.respond(&Snapshots { next_token, snapshots, ..Default::default() }))
 }
 
 pub(crate) async fn create_snapshots(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
@@ -68,7 +65,7 @@ pub(crate) async fn create_snapshots(app: &Arc<HttpApp>, request: &Request) -> R
             made.push(Snapshot::of(own, plugin));
         }
     }
-    Ok(Response::json(&Snapshots { snapshots: Some(made), ..Default::default() }, request.params.pretty()))
+    Ok(request.respond(&Snapshots { snapshots: Some(made), ..Default::default() }))
 }
 
 pub(crate) async fn delete_snapshot(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {

@@ -12,11 +12,13 @@ use super::{Subscription, kind};
 use crate::encoded_events::EventKey;
 use crate::http::HttpApp;
 use crate::http::pipeline::budget::{self, UNWRITTEN};
-use crate::json_cache;
+use app::answer_memory::Account;
 use app::events::{CommandEvents, further_groups};
 
 /// An event with more groups than this is not encoded on the threads that answer requests.
 const QUICK_GROUPS: usize = 8;
+/// A user's text cannot contain this, because quotes are escaped there.
+const NO_PAYLOAD: &[u8] = br#""Payload":null"#;
 
 /// What a stream has yet to send of a line, which has the form of [`api::events::Batch`].
 pub(super) struct Batch {
@@ -67,8 +69,9 @@ impl Batch {
             self.before = b",";
             let Some(text) = small else {
                 let (holder, command) = (app.clone(), self.command.clone());
-                let make = move || Ok((encoded(&holder, &command, key), ()));
-                return Ok(Box::pin(budget::piece(app, &subscription.team, make)).await?.0);
+                let account = Account::new(&app.answer_memory, subscription.team.clone());
+                let make = move || Ok(account.hold(encoded(&holder, &command, key))?.into_bytes());
+                return Box::pin(budget::piece(app, &subscription.team, Arc::new(make))).await;
             };
             piece.extend_from_slice(&text);
         }
@@ -93,7 +96,11 @@ fn encoded(app: &HttpApp, command: &CommandEvents, at: EventKey) -> Bytes {
                 kind: kind::of(event, topic, cause, index),
             });
         let text = api::json::to_vec(&shown, false).expect("texts and numbers can be encoded");
-        let payload = line::payload(app, event, at.shows_lock).map(Bytes::from);
-        json_cache::filled(&text, br#""Payload":null"#, payload.as_slice())
+        match line::payload(app, event, at.shows_lock).zip(memchr::memmem::find(&text, NO_PAYLOAD)) {
+            Some((payload, start)) => {
+                [&text[..start], &payload, &text[start + NO_PAYLOAD.len()..]].concat().into()
+            }
+            None => text.into(),
+        }
     })
 }

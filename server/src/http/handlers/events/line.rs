@@ -1,6 +1,7 @@
 //! An event as subscribers see it: the names by which they choose it, and the whole object.
 
 use acl::{Rights, Scope};
+use app::answer_memory::Account;
 use app::error::ApiError;
 use bytes::Bytes;
 use model::condition::Subject;
@@ -9,7 +10,7 @@ use state::Event;
 use crate::csi_view;
 use crate::http::HttpApp;
 use crate::http::handlers::{acl as acl_objects, allocations, variables};
-use crate::json_cache::encoded;
+use crate::json_cache::{by_group, encoded};
 
 /// The names of an event.
 pub(super) struct Line<'a> {
@@ -82,9 +83,12 @@ impl<'a> Line<'a> {
 pub(super) fn payload(app: &HttpApp, event: &Event, shows_lock: bool) -> Option<Vec<u8>> {
     let state = &*app.state();
     let (name, object) = match event {
-        Event::Job { job, .. } => ("Job", app.json_cache.job(job).map(|json| json.text)),
+        Event::Job { job, .. } => ("Job", app.json_cache.job(job, &Account::UNCOUNTED).map(|json| json.text)),
         Event::JobRemoved { job, .. } => {
-            ("Job", encoded(&api::job::Job { stop: Some(true), ..api::job::Job::from(&**job) }))
+            let rest = api::job::Job { stop: Some(true), ..api::job::Job::without_groups(job) };
+            let text =
+                by_group(&rest, job, &Account::UNCOUNTED).and_then(|json| json.whole(&Account::UNCOUNTED));
+            ("Job", text.map(|text| text.bytes))
         }
         Event::Eval(eval) => ("Evaluation", encoded(&api::evaluations::Evaluation::from(&**eval))),
         Event::Alloc { alloc, .. } | Event::AllocRemoved(alloc) => {

@@ -1,6 +1,7 @@
 //! Converts the scheduler's explanation of a job to the API's.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use api::attention::Attention;
 use api::explain::{FailedDeployment, Failure, GroupExplanation, JobExplanation, Nearest, Notice, Rule};
@@ -9,46 +10,77 @@ use model::condition::Subject;
 use scheduler::explain::{self, Progress};
 use state::State;
 
-use super::{Scores, placement, score};
+use super::{NO_PLACEMENTS, by_group, placements, score};
+use app::App;
+use app::answer_memory::{Account, CountedBuffer, LazyJson};
+use app::error::ApiError;
 
 /// Number of failures to list for a group or a deployment. A system job may fail on every node.
 const FAILURES_MAX: usize = 20;
 
-pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
-    let key = job.key();
+/// The groups are encoded one by one, and their placements only as the caller reads them.
+pub(super) fn explanation(
+    app: &App,
+    state: &Arc<State>,
+    job: &Job,
+    account: &Account,
+) -> Result<LazyJson, ApiError> {
     let halted = explain::halted(state, job).unwrap_or_default();
-    let (mut placements, mut failures) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
-    let mut scores = Scores::new();
-    for alloc in state.allocs_of_job(&key).filter(|alloc| !alloc.terminal()) {
-        placements.entry(alloc.task_group.as_str()).or_default().push(placement(state, alloc, &mut scores));
-    }
+    let notices = explain::notices(state, job);
+    let mut untold = Vec::from_iter(&notices);
+    let mut failures = BTreeMap::<_, Vec<_>>::new();
     for failure in explain::failures(state, job) {
         failures.entry(failure.group.clone()).or_default().push(failure);
     }
-    let (groups, notices) = (explain::explain(state, job), explain::notices(state, job));
-    let progress = explain::progress(state, job, &groups, &notices);
-    let groups = groups.into_iter().map(|group| {
-        let placements = placements.remove(group.name.as_str()).unwrap_or_default();
+    let mut groups = CountedBuffer::new(account);
+    let mut are_ready = true;
+    for group in explain::explain_each(state, job) {
+        are_ready &= group.is_ready();
         let failures = listed(failures.get(&group.name).into_iter().flatten());
-        let volumes = explain::missing_host_volumes(job, &group);
-        let mut shown = GroupExplanation { placements, failures, ..of_group(group) };
-        // Free capacity is no explanation for a group that waits.
-        let is_held = halted.is_empty() && job.group(&shown.name).is_some_and(|group| job.holds(group));
-        let hold = if is_held { "The group has to wait." } else { &halted };
-        shown.summary = shown.summarize(hold);
-        if let Some(volumes) = volumes
-            && shown.blames_rule(hold)
-        {
-            shown.summary = format!("{}. {volumes}", shown.summary);
-        }
-        shown
+        let shown = summarized(job, group, failures, &halted);
+        // A summary names a failed evaluation only for a group that lacks allocations.
+        untold.retain(|notice| notice.kind != "evaluation" || !shown.summary.contains(&notice.text));
+        groups.push_item(&shown)?;
+    }
+    let mut waits = Vec::from_iter(untold.into_iter().map(|notice| notice.text.clone()));
+    waits.extend(app.autoscaler_status(state, job));
+    waits.extend(app.mesh().broken_upstreams(state, job));
+    let progress = explain::progress(state, job, are_ready, &notices);
+    let rest = JobExplanation { waits, ..without_groups(state, job, notices, progress) };
+    let mut allocs = by_group(state.allocs_of_job(&job.key()).filter(|alloc| !alloc.terminal()));
+    let lists = job.task_groups.iter().map(|group| {
+        (NO_PLACEMENTS, placements(state, allocs.remove(group.name.as_str()).unwrap_or_default()))
     });
-    let groups: Vec<_> = groups.collect();
-    // A summary names a failed evaluation only for a group that lacks allocations.
-    let is_told = |notice: &explain::Notice| {
-        notice.kind == "evaluation" && groups.iter().any(|group| group.summary.contains(&notice.text))
-    };
-    let waits = notices.iter().filter(|notice| !is_told(notice)).map(|notice| notice.text.clone()).collect();
+    let groups = LazyJson::filled(groups.finish()?, lists)?.in_brackets();
+    LazyJson::filled(account.encode(&rest)?, [(r#""Groups":[]"#, groups)])
+}
+
+fn summarized(
+    job: &Job,
+    group: explain::GroupExplanation,
+    failures: Vec<Failure>,
+    halted: &str,
+) -> GroupExplanation {
+    let volumes = explain::missing_host_volumes(job, &group);
+    let mut shown = GroupExplanation { failures, ..of_group(group) };
+    // Free capacity is no explanation for a group that waits.
+    let is_held = halted.is_empty() && job.group(&shown.name).is_some_and(|group| job.holds(group));
+    let hold = if is_held { "The group has to wait." } else { halted };
+    shown.summary = shown.summarize(hold);
+    if let Some(volumes) = volumes
+        && shown.blames_rule(hold)
+    {
+        shown.summary = format!("{}. {volumes}", shown.summary);
+    }
+    shown
+}
+
+fn without_groups(
+    state: &State,
+    job: &Job,
+    notices: Vec<explain::Notice>,
+    progress: Progress,
+) -> JobExplanation {
     let failed_deployment =
         explain::failed_deployment(state, job).map(|(deployment, failures)| FailedDeployment {
             failures: listed(failures.iter()),
@@ -63,9 +95,8 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
     };
     JobExplanation {
         attention: explain::job_condition(state, job)
-            .map(|condition| Attention::of(&Subject::Job(key), &condition)),
+            .map(|condition| Attention::of(&Subject::Job(job.key()), &condition)),
         failed_deployment,
-        groups,
         settled: Some(progress == Progress::Settled),
         halted: if let Progress::Halted(why) = progress { why } else { String::new() },
         id: job.id.clone(),
@@ -74,7 +105,7 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         status: job.reported_status().into(),
         version: job.version,
         notices: notices.into_iter().map(shown).collect(),
-        waits,
+        ..JobExplanation::default()
     }
 }
 

@@ -60,8 +60,7 @@ pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
         return Ok(answer);
     }
     let index = registered(app, |state| find(state, "*", id).is_none().then(|| state.index())).await?;
-    Ok(Response::json(&HostVolumeDeleted { index }, request.params.pretty())
-        .with_header("x-nomad-index", index))
+    Ok(request.respond(&HostVolumeDeleted { index }).with_header("x-nomad-index", index))
 }
 
 /// Has a reinstalled machine offer the volumes of its `former` node, with their ids. Returns the agent's answer if it
@@ -139,7 +138,7 @@ async fn put(
     })
     .await?;
     let answer = HostVolumeWritten { index, volume, warnings };
-    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", index))
+    Ok(request.respond(&answer).with_header("x-nomad-index", index))
 }
 
 async fn ask(

@@ -8,23 +8,21 @@ use flate2::{Compression, Crc};
 /// RFC 1952: the magic number, the method "deflate", no name, no time, an unknown system.
 const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255];
 
-/// Returns the piece, and the checksum of all text so far. `before` is that of the earlier pieces.
+/// `checksum` is that of the earlier pieces, and takes in this one.
 pub(super) fn compress(
     text: &[u8],
-    before: &Crc,
+    checksum: &mut Crc,
     is_first: bool,
     is_last: bool,
-) -> io::Result<(Vec<u8>, Crc)> {
-    let mut checksum = Crc::new();
-    checksum.combine(before);
+) -> io::Result<Vec<u8>> {
     checksum.update(text);
     let start = if is_first { HEADER.to_vec() } else { Vec::new() };
     let mut encoder = DeflateEncoder::new(start, Compression::fast());
     encoder.write_all(text)?;
     if !is_last {
-        return Ok((encoder.flush_finish()?, checksum));
+        return encoder.flush_finish();
     }
     let mut bytes = encoder.finish()?;
     bytes.extend([checksum.sum(), checksum.amount()].map(u32::to_le_bytes).as_flattened());
-    Ok((bytes, checksum))
+    Ok(bytes)
 }
