@@ -7,17 +7,15 @@ use std::process::{Command, Stdio};
 
 /// Keeps one copy of functions whose code is equal, as many copies of generic code are. GNU ld lacks it.
 const FOLD_EQUAL_CODE: &str = "-Wl,--icf=all";
-/// A program at a random address has to rewrite all its tables of pointers, so each task's supervisor would hold a
-/// private copy of them. `docs/internals/build.md` has the figures and the price.
+/// A program at a random address has to rewrite its tables of pointers when it starts. Those of the quick build are
+/// large, and the tests start it thousands of times. The optimized binary runs as root, so it keeps ASLR.
 const FIXED_ADDRESS: &str = "-no-pie";
 
-/// Passes the options for this profile that the linker takes.
+/// Passes the option for this profile, if the linker takes it.
 pub(crate) fn pass_options() {
-    let mut options = vec![FIXED_ADDRESS];
-    if env::var("PROFILE").is_ok_and(|profile| profile == "release") {
-        options.push(FOLD_EQUAL_CODE);
-    }
-    for option in options.into_iter().filter(|option| links_with(option) == Some(true)) {
+    let is_optimized = env::var("PROFILE").is_ok_and(|profile| profile == "release");
+    let option = if is_optimized { FOLD_EQUAL_CODE } else { FIXED_ADDRESS };
+    if links_with(option) == Some(true) {
         println!("cargo::rustc-link-arg-bins={option}");
     }
 }
