@@ -19,6 +19,10 @@ fn main() -> ExitCode {
         let status = client_agent::supervisor_main(words[1..].to_vec());
         return ExitCode::from(u8::try_from(status).unwrap_or(1));
     }
+    if words.first().is_some_and(|word| word == "agent" || word == model::mesh::PROXY) {
+        // Without huge pages in the kernel there is nothing to forbid.
+        let _ = memory::forbid_huge_pages();
+    }
     if words.first().is_some_and(|word| word == model::mesh::PROXY) {
         return sidecar::run()
             .inspect_err(|error| eprintln!("{error}"))

@@ -10,8 +10,6 @@ const EVERY: Duration = Duration::from_millis(250);
 const IDLE: Duration = Duration::from_secs(10);
 /// Huge pages are requested at this size and after each further step, since the allocator may have mapped a new area.
 const STEP: u64 = 64 << 20;
-/// Minimum size of an area: smaller than the allocator's mappings, larger than a thread's stack.
-const AREA: usize = 64 << 20;
 /// Huge pages and the allocator keep freed memory, which a server with fewer bytes than this cannot spare.
 const SMALL_MACHINE: u64 = 3 << 30;
 /// The default budget of such a machine, in MiB. What huge pages add under a crowd can exceed a smaller one.
@@ -49,7 +47,7 @@ pub(super) async fn watch(server: Arc<server::App>, budget_mb: Option<u32>) {
         let allowed = memory::resident().and_then(|resident| {
             if resident >= next {
                 next = resident + STEP;
-                memory::allow_huge_pages(AREA)?;
+                memory::allow_huge_pages()?;
             }
             Ok(())
         });

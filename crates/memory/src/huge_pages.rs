@@ -1,4 +1,4 @@
-//! Huge pages for a process that has become large.
+//! Huge pages only for a process that has become large.
 
 use std::ffi::c_void;
 use std::fs;
@@ -6,6 +6,9 @@ use std::io;
 use std::ptr;
 
 use rustix::mm::{Advice, madvise};
+
+/// The allocator's areas are larger than this, and a thread's stack is smaller.
+const AREA_MIN: usize = 64 << 20;
 
 /// How many bytes this process has in memory, without its code and other files.
 ///
@@ -18,21 +21,35 @@ pub fn resident() -> io::Result<u64> {
     Ok(all.saturating_sub(of_files) * rustix::param::page_size() as u64)
 }
 
-/// Lets the kernel use huge pages for whatever is touched from now on in areas of at least `least` bytes that belong to no
-/// file: those of the allocator. Where an administrator has turned them off, nothing changes.
+/// Lets the kernel use huge pages for whatever is touched from now on in the allocator's areas. Where an
+/// administrator has turned them off, nothing changes.
 ///
 /// # Errors
 /// `/proc` cannot be read, or the kernel has no huge pages.
-pub fn allow_huge_pages(least: usize) -> io::Result<()> {
+pub fn allow_huge_pages() -> io::Result<()> {
+    advise(Advice::LinuxHugepage)
+}
+
+/// Some kernels use huge pages unasked, and with pages of 16 KiB each has 32 MiB. Unlike the switch for a whole process,
+/// this is not inherited by the programs that it starts.
+///
+/// # Errors
+/// `/proc` cannot be read, or the kernel has no huge pages.
+pub fn forbid_huge_pages() -> io::Result<()> {
+    advise(Advice::LinuxNoHugepage)
+}
+
+/// Takes only the two kinds of advice about huge pages.
+fn advise(advice: Advice) -> io::Result<()> {
     for line in fs::read_to_string("/proc/self/maps")?.lines() {
         let area = Area::parse(line).ok_or_else(|| unreadable("maps"))?;
-        if area.anonymous && area.length >= least {
+        if area.anonymous && area.length >= AREA_MIN {
             let start: *mut c_void = ptr::with_exposed_provenance_mut(area.start);
             // SAFETY: this advice leaves contents and access as they are, wherever it is given. The kernel refuses a range
             // that is not mapped any more.
             #[expect(unsafe_code, reason = "see above")]
             unsafe {
-                madvise(start, area.length, Advice::LinuxHugepage)?;
+                madvise(start, area.length, advice)?;
             }
         }
     }
@@ -85,7 +102,7 @@ mod tests {
     #[test]
     fn a_large_area_is_marked_and_keeps_what_is_in_it() {
         let large = vec![7_u8; LARGE];
-        allow_huge_pages(LARGE).unwrap();
+        allow_huge_pages().unwrap();
         assert!(resident().unwrap() > LARGE as u64 / 2);
         let areas = fs::read_to_string("/proc/self/smaps").unwrap();
         let marked = areas.lines().any(|line| line.starts_with("VmFlags:") && line.contains(" hg"));

@@ -11,5 +11,5 @@ mod huge_pages;
 mod purging;
 
 pub use allocator::{Allocator, Counts, counts};
-pub use huge_pages::{allow_huge_pages, resident};
+pub use huge_pages::{allow_huge_pages, forbid_huge_pages, resident};
 pub use purging::return_freed_at_once;

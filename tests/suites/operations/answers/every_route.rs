@@ -49,6 +49,14 @@ async fn no_route_takes_more_memory_than_the_budget() {
     let areas = fs::read_to_string(process(&large, SERVER) + "/smaps").unwrap();
     let asks_for_huge_pages = |line: &str| line.starts_with("VmFlags:") && line.contains(" hg");
     assert!(!areas.lines().any(asks_for_huge_pages), "huge pages can take more than this budget");
+    // A thread's stack may have the flag too, but the allocator's area has a gigabyte.
+    let mut largest = areas.split("\nSize:").filter(|area| {
+        area.split_whitespace().next().is_some_and(|kib| kib.parse().is_ok_and(|kib: u64| kib >= 1 << 19))
+    });
+    assert!(
+        largest.any(|area| area.contains(" nh")),
+        "some kernels use huge pages unless they are forbidden"
+    );
     large.await_no_answers().await;
     // Printed last, so that the output of a failure begins with its reason.
     println!("{}", trial.lines.join("\n"));
