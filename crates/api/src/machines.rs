@@ -59,6 +59,8 @@ shape! {
     }
     /// Asks for a join token.
     JoinTokenRequest {
+        /// If true, a machine that joins with it is removed an hour after its node was garbage-collected. Only for the role `node`.
+        "Ephemeral" ephemeral: bool,
         /// The pool of the machine's node. The default is `default`.
         "NodePool" node_pool: String,
         /// `node`, `server` or `both`. The default is `node`.
@@ -72,6 +74,8 @@ shape! {
     JoinToken {
         /// The RPC address of a server to join. Only a new token has it.
         "Address" address: String = empty,
+        /// True if its machines are removed when they are gone.
+        "Ephemeral" ephemeral: bool = empty,
         /// When it expires, in RFC 3339.
         "ExpiresAt" expires_at: String,
         /// Its public name.
@@ -101,6 +105,7 @@ impl JoinToken {
             Err(_) => "expired",
         };
         JoinToken {
+            ephemeral: token.is_ephemeral,
             expires_at: time(token.expires_at),
             id: token.id().to_owned(),
             node_pool: token.node_pool.clone(),

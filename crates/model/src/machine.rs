@@ -40,6 +40,8 @@ pub struct Machine {
     pub address: String,
     pub joined_at: i64,
     pub join_index: u64,
+    /// The leader removes it once its node has been garbage-collected.
+    pub is_ephemeral: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,6 +56,8 @@ pub struct JoinToken {
     pub uses_max: u32,
     pub uses: u32,
     pub is_revoked: bool,
+    /// See [`Machine::is_ephemeral`].
+    pub is_ephemeral: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

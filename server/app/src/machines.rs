@@ -2,6 +2,7 @@
 
 mod ca;
 mod enroll;
+pub(crate) mod ephemeral;
 
 mod removal;
 mod roster;

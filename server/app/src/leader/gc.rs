@@ -7,18 +7,23 @@ use controllers::gc::{Ages, candidates};
 use state::Command;
 
 use crate::App;
+use crate::machines::ephemeral::AbsentMachines;
 
 /// Runs until it is dropped with its tenure.
 pub(crate) async fn run(app: Arc<App>, tenure: u64) {
     let mut interval = tokio::time::interval(Duration::from_millis(app.options.gc_interval_ms.max(1_000)));
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut ages = Ages::default();
+    let mut absent = AbsentMachines::default();
     loop {
         interval.tick().await;
         ages.advance(app.state().index(), app.clock.now_ns(), app.clock.ticks().as_ns());
         while collect_once(&app, tenure, ages.clone()).await {}
         if let Err(error) = app.acls().collect_tokens(app.options.token_gc_ns).await {
             tracing::debug!(?error, "failed to delete expired tokens");
+        }
+        if let Err(error) = app.machines().collect_ephemeral(&mut absent).await {
+            tracing::debug!(?error, "failed to remove ephemeral machines");
         }
     }
 }

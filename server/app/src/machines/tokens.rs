@@ -65,6 +65,9 @@ fn checked(asked: &JoinTokenRequest, now: i64) -> Result<JoinToken, String> {
     if role.is_server() && uses_max != 1 {
         return Err("a server's token has one use; only a node's can have more".to_owned());
     }
+    if role.is_server() && asked.ephemeral {
+        return Err("only a token with the role node can be ephemeral".to_owned());
+    }
     let ttl = if asked.ttl.0 == 0 { USUAL_TOKEN_SECONDS } else { asked.ttl.0 / 1_000_000_000 };
     let ttl_max = if role.is_server() { SERVER_TTL_MAX } else { NODE_TTL_MAX };
     if !(1..=ttl_max).contains(&ttl) {
@@ -87,6 +90,7 @@ fn checked(asked: &JoinTokenRequest, now: i64) -> Result<JoinToken, String> {
         node_pool: pool.to_owned(),
         expires_at: now + ttl,
         uses_max,
+        is_ephemeral: asked.ephemeral,
         ..JoinToken::default()
     })
 }

@@ -189,3 +189,19 @@ fn a_removed_only_voter_does_not_lead_again_and_a_node_that_knew_no_other_finds_
     fleet.machines[1].start();
     fleet.await_whole();
 }
+
+#[test]
+fn only_an_ephemeral_machine_is_removed_when_it_is_gone() {
+    let mut fleet = Fleet::of(&["node", "node -ephemeral", "node -ephemeral"]);
+    fails(fleet.attempt("cluster token create -role=both -ephemeral"), "only a token with the role node");
+    fleet.machines[0].configure(
+        "server {\n heartbeat_grace = \"5s\"\n failover_heartbeat_ttl = \"15s\"\n node_gc_threshold = \"3s\"\n \
+         job_gc_interval = \"1s\"\n}",
+    );
+    fleet.machines[1].kill();
+    fleet.machines[2].kill();
+    fleet.machines[0].start();
+    eventually("the removal", || fleet.attempt("cluster machines").is_ok() && fleet.members().len() < 4);
+    let members = fleet.members();
+    assert_eq!(Vec::from_iter(members.iter().map(|member| &member["Name"])), ["m0", "m1", "m3"]);
+}

@@ -22,6 +22,8 @@ flags! {
         ttl: Option<String> = value("duration"),
         /// How many nodes may join with it; 0 allows any number. Default: 1
         uses: Option<u32> = value("number"),
+        /// Remove its machines when their nodes have been garbage-collected, as in an autoscaling group
+        ephemeral: bool,
         /// Print only the token
         quiet: bool,
         format: Format,
@@ -62,7 +64,9 @@ pub(super) fn command() -> Command {
 async fn create(args: &TokenCreate, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
     let ttl = super::duration("ttl", args.ttl.as_deref())?;
-    let body = json!({ "Role": args.role, "NodePool": args.node_pool, "TTL": ttl, "Uses": args.uses });
+    let body = json!({
+        "Role": args.role, "NodePool": args.node_pool, "TTL": ttl, "Uses": args.uses, "Ephemeral": args.ephemeral,
+    });
     let created = client(&args.general)?.put::<_, Whole<JoinToken>>("/v1/cluster/token", &[], &body).await;
     let (token, _) = created.map_err(|error| Failure::because("Error creating the join token", &error))?;
     if let Some(raw) = &raw {

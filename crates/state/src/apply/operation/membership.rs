@@ -69,7 +69,12 @@ impl Tx<'_> {
         if self.state.membership.machines.len() >= MACHINES_MAX && !token.role.is_server() {
             return Err(MachineRefusal::TooManyMachines);
         }
-        self.put_machine(Machine { role: token.role, node_pool: token.node_pool.clone(), ..machine.clone() });
+        self.put_machine(Machine {
+            role: token.role,
+            node_pool: token.node_pool.clone(),
+            is_ephemeral: token.is_ephemeral,
+            ..machine.clone()
+        });
         self.put_join_token(JoinToken { uses: token.uses.saturating_add(1), ..token });
         Ok(())
     }
