@@ -69,11 +69,14 @@ def failing_calls(m: Mesh) -> None:
 
     told = need(listed, "the condition")
     want("from web to api keep failing: denied" in told and "gone" not in told, told)
+    status, told = m.cli("job", "wait", "-timeout=3s", "web")[:2]
+    want(status != 0 and "keep failing" in " ".join(told.split()), told)
     m.nodes[0].kill()
     m.nodes[0].start()
     m.nodes[0].wait_until_up()
     need(lambda: m.cli("intention", "delete", "*", "*")[0] == 0, "the intention's end")
     need(lambda: "well again" in listed(), "the condition's end")
+    want(m.cli("job", "wait", "-timeout=30s", "web")[0] == 0, "job wait does not succeed again")
     want(str(m.stubs("web")).count("Upstream Unavailable") == 1, "the new agent repeats the event")
 
 

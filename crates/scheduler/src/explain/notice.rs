@@ -10,7 +10,7 @@ use model::condition::ConditionKind;
 use model::{Allocation, Job, JobType};
 use state::{Gate, State};
 
-use super::defect::{Defect, lost_disk, missing_data};
+use super::defect::{Defect, failing_upstreams, lost_disk, missing_data};
 use super::reason::first_causes;
 use super::waiting::gate;
 use super::{awaits_promotion, deployment_wait, drain_waits, failed_evaluation, paced, volume_waits};
@@ -77,6 +77,8 @@ pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
     );
     let lost_disks = allocs().filter(|alloc| !alloc.terminal()).filter_map(lost_disk);
     all.extend(lost_disks.take(DEFECTS_MAX).map(of("disk", Outlook::Note)));
+    let running = allocs().filter(|alloc| super::current::runs(alloc));
+    all.extend(failing_upstreams(running).map(of("upstream", Outlook::Attention)));
     all.extend(delayed_attempt(state, job).map(of("reschedule", Outlook::Passing)));
     all.extend(volume_waits(state, allocs()).into_iter().map(of("volume", Outlook::Attention)));
     all.extend(drain_waits(state, allocs()).into_iter().map(of("drain", Outlook::Passing)));
