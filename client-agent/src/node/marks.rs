@@ -130,6 +130,17 @@ mod tests {
     }
 
     #[test]
+    fn a_node_that_has_lost_its_marks_is_told_to_remove_nothing() {
+        let dir = tempfile::tempdir().unwrap();
+        let holder = Marks::renew(dir.path()).claim().as_holder(None, "10.0.0.1");
+        let node = Node { holder: Some(Box::new(holder)), ..Node::default() };
+        std::fs::remove_file(dir.path().join("marks.json")).unwrap();
+        assert_eq!(Marks::renew(dir.path()).claim().verdict(Some(&node)), ClaimVerdict::Copy);
+        assert!(node.copy_advice("10.0.0.1").contains("marks.json is lost: remove nothing"));
+        assert!(!node.copy_advice("10.0.0.2").contains("marks.json"));
+    }
+
+    #[test]
     fn a_copy_stays_refused_by_servers_that_have_forgotten_it() {
         let dir = tempfile::tempdir().unwrap();
         Marks::renew(dir.path()).refused();

@@ -155,14 +155,19 @@ impl Node {
             );
         }
         let holder = self.holder_address();
+        let caution = if holder == address { SAME_MACHINE_ADVICE } else { "" };
         format!(
-            "The agent at {address} is a copy of client {} at {holder}, and starts nothing. {NEW_ID_ADVICE} \
+            "The agent at {address} is a copy of client {} at {holder}, and starts nothing. {caution}{NEW_ID_ADVICE} \
              `drover node copies {}` has the other choices.",
             self.name,
             self.id.short()
         )
     }
 }
+
+/// It comes before [`NEW_ID_ADVICE`], which would remove the real machine's data.
+pub const SAME_MACHINE_ADVICE: &str = "If it is the node's own machine, its disk was rolled back or client/marks.json \
+    is lost: remove nothing, and use `drover node copies -admit`. Otherwise it is a clone. ";
 
 /// How a copy becomes a node of its own.
 pub const NEW_ID_ADVICE: &str = "To give it an id of its own, stop it, run it once with -end-tasks, and remove \

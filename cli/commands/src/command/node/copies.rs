@@ -3,7 +3,7 @@
 use api::actions::NodeCopiesRequest;
 use api::nodes::Node;
 use model::node::firmware::AWAITS_ADMISSION;
-use model::node::holder::NEW_ID_ADVICE;
+use model::node::holder::{NEW_ID_ADVICE, SAME_MACHINE_ADVICE};
 use serde_json::Value;
 
 use crate::args::General;
@@ -67,7 +67,7 @@ async fn run(args: &NodeCopies, console: Console) -> Result<u8, Failure> {
                 console.line(FORMER_MACHINE_ADVICE);
                 return Ok(0);
             }
-            console.line(format!("\nA copy starts nothing. {NEW_ID_ADVICE}"));
+            console.line(format!("\nA copy starts nothing. {SAME_MACHINE_ADVICE}{NEW_ID_ADVICE}"));
             console.line("Then -forget empties this list. If the copy is to be the node, use -admit.");
             return Ok(0);
         }
