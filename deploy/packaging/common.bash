@@ -2,6 +2,10 @@
 # words, and the directory for the package.
 # shellcheck disable=SC2034
 tree=$1 version=$2 architecture=$3 out=$4
+maintainer='The Drover authors'
+# The packages' own changelogs have one entry, which points to the real one.
+change='The changes are in /usr/share/doc/drover/CHANGELOG.md.'
+packaged_at() { LC_ALL=C date --utc --date "@${SOURCE_DATE_EPOCH:-$(date +%s)}" "$1"; }
 summary="cluster scheduler that speaks Nomad's API"
 description='Drover runs containers, processes, Java programs and virtual machines on a
 cluster. This package has the agent, the command line and a systemd unit.'
