@@ -29,7 +29,7 @@
         something t that the there this to via want was way we what when where which will with you your`.split(/\s+/));
 
     // Readers write these as one word or as two.
-    const COMPOUND = /\b(roll|back|set|shut|auto|multi|time)s?[ -](back|up|out|down|scal\w+|region|zone)\b/g;
+    const COMPOUND = /\b(roll|back|set|shut|auto|multi|time|read|clean|non)s?[ -](back|up|out|down|scal\w+|region|zone|only|root)\b/g;
 
     // The stemmer would take this one for a plural.
     const stems = new Map([['https', 'https']]);
