@@ -186,10 +186,12 @@ impl Running {
         } else {
             (None, sockets.http)
         };
+        let budget = memory::budget_of_client(server.as_ref(), &config.limits);
         let client = if config.client.enabled {
             let options = client_agent::Options {
                 transport,
                 consul_beside: beside.clone(),
+                stream_budget: Some(Arc::new(memory::StreamsOfNode(budget.clone()))),
                 machine_id: settings.grant.as_ref().map(|grant| grant.machine.id),
                 ..client::options(settings, &data_dir, &addresses)?
             };
@@ -206,12 +208,7 @@ impl Running {
         } else {
             None
         };
-        let ports = listeners::ClientPorts {
-            options: &http,
-            budget: memory::budget_of_client(server.as_ref(), &config.limits),
-            tasks: &front,
-            cancel: &components,
-        };
+        let ports = listeners::ClientPorts { options: &http, budget, tasks: &front, cancel: &components };
         if let Some(agent) = &client {
             local.set_agent(agent.clone());
             ports.serve_consul(config, &addresses, agent).await;

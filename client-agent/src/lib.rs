@@ -156,8 +156,8 @@ pub use node::devices::devices_in;
 pub use node::identity::IdentityError;
 pub use node::plugin_program::{Printed, RunError, run_program};
 pub use options::{
-    BridgeNetwork, DEFAULT_SERVER_PORT, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options,
-    QemuOptions, QemuSettings, RawExecSettings, UserRules, VolumeSettings,
+    BridgeNetwork, DEFAULT_SERVER_PORT, DockerSettings, ExecSettings, GcLimits, JavaOptions, NoRoom, Options,
+    QemuOptions, QemuSettings, RawExecSettings, StreamBudget, UserRules, VolumeSettings,
 };
 pub use peers::consul::beside::look_for_consul;
 pub use peers::consul::servers::{AgentEntry, ServerDirectory};

@@ -33,6 +33,19 @@ const ENV_DENYLIST: &[&str] = &[
     "GOOGLE_APPLICATION_CREDENTIALS",
 ];
 
+/// The process's memory budget for responses, in which the streams to a server count too.
+pub trait StreamBudget: std::fmt::Debug + Send + Sync {
+    /// Reserves memory until the result is dropped. `namespace` is `None` while ACLs are off.
+    ///
+    /// # Errors
+    /// There is no room.
+    fn reserve(&self, namespace: Option<&str>, bytes: usize) -> Result<Box<dyn Send>, NoRoom>;
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("too many streams at this node; try again, or raise its limits.http_answer_memory_mb")]
+pub struct NoRoom;
+
 #[derive(Debug, Clone)]
 pub struct Options {
     /// Directory for the node identity and client state.
@@ -130,6 +143,8 @@ pub struct Options {
     pub task_log_group: Option<u32>,
     /// What answers at Consul's usual address. `None` if the agent does not look.
     pub consul_beside: Option<tokio::sync::watch::Receiver<config::Beside>>,
+    /// `None` sets no limit.
+    pub stream_budget: Option<std::sync::Arc<dyn StreamBudget>>,
     /// Allow `alloc exec`.
     pub remote_exec: bool,
     pub docker: DockerSettings,
@@ -273,6 +288,7 @@ impl Default for Options {
             cgroup_parent: "nomad.slice".to_owned(),
             task_log_group: None,
             consul_beside: None,
+            stream_budget: None,
             remote_exec: true,
             docker: DockerSettings::default(),
             podman: None,

@@ -257,8 +257,16 @@ impl ApiClient {
                 reason: error.to_string(),
             })?;
         }
-        let (response, call) =
-            self.ask(method, |agent| self.url_at(agent, path, query), headers, bytes.into()).await?;
+        let bytes = bytes::Bytes::from(bytes);
+        let mut backoff = outage::Backoff::default();
+        let (response, call) = loop {
+            let url = |agent: &Agent| self.url_at(agent, path, query);
+            let (response, call) = self.ask(method.clone(), url, headers.clone(), bytes.clone()).await?;
+            match backoff.pause_after(&method, &response) {
+                Some(pause) => tokio::time::sleep(pause).await,
+                None => break (response, call),
+            }
+        };
         let status = response.status();
         if status.is_success() {
             return Ok((response, call));

@@ -4,6 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use client_agent::{NoRoom, StreamBudget};
+use server::{Account, Purpose, Team};
+
 /// Interval between checks while the state changes.
 const EVERY: Duration = Duration::from_millis(250);
 /// Interval between checks without writes, when only reads and sessions take more memory.
@@ -33,6 +36,18 @@ pub(super) fn budget_of_client(
         || server::AnswerMemory::new(budget(limits)),
         |server| server.app().answer_memory.clone(),
     )
+}
+
+/// Gives the streams of each namespace the share of a team.
+#[derive(Debug)]
+pub(super) struct StreamsOfNode(pub(super) Arc<server::AnswerMemory>);
+
+impl StreamBudget for StreamsOfNode {
+    fn reserve(&self, namespace: Option<&str>, bytes: usize) -> Result<Box<dyn Send>, NoRoom> {
+        let team = namespace.map_or(Team::Everyone, |name| Team::Namespaces(vec![name.to_owned()]));
+        let held = Account::new(&self.0, team).reserve(Purpose::Stream, bytes).map_err(|_| NoRoom)?;
+        Ok(Box::new(held))
+    }
 }
 
 /// Monitors the memory use of this process until it is dropped. `budget_mb` is `limits.http_answer_memory_mb`.

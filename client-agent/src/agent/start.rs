@@ -275,6 +275,7 @@ async fn responder(options: &Options, allocs: &AllocContext) -> Responder {
         registry: Arc::clone(&allocs.registry),
         drivers: tasks.drivers.clone(),
         remote_exec: options.remote_exec,
+        stream_budget: options.stream_budget.clone(),
         store: tasks.store.clone(),
         alloc_dir: options.alloc_dir.clone(),
         samples: Default::default(),

@@ -14,9 +14,14 @@ use super::answer::Ways;
 use super::{Outgoing, message, send};
 use crate::api::http::responder::Responder;
 use crate::api::http::{HttpAnswer, answer, csi, open_stream};
+use crate::options::NoRoom;
 
 /// Limit on the concurrent requests of one [`Share`]; further ones are rejected.
 const REQUESTS_MAX: usize = 64;
+/// What the queues and HTTP/2 hold of a stream whose reader has stopped.
+const STREAM_BYTES: usize = 2 << 20;
+/// The routes below `/v1/client/fs/` that stream a file.
+const FILE_STREAMS: [&str; 4] = ["logs/", "cat/", "readat/", "stream/"];
 
 /// The requests of one session. They end with it, but for an answer that has a connection of its own.
 pub(super) struct Requests {
@@ -43,6 +48,21 @@ impl Share {
             None if path == model::csi::call::PATH => Share::Volumes,
             None => Share::Node,
         }
+    }
+
+    /// Counts a log, a file or a shell. A disk that moves to another node is never refused.
+    fn reserve(
+        &self,
+        responder: &Responder,
+        asked: &v1::HttpRequestFrame,
+    ) -> Result<Option<Box<dyn Send>>, NoRoom> {
+        let (Share::Namespace(namespace), Some(budget)) = (self, &responder.stream_budget) else {
+            return Ok(None);
+        };
+        let route = asked.target.strip_prefix("/v1/client/fs/").unwrap_or_default();
+        let is_stream = asked.conversation || FILE_STREAMS.iter().any(|start| route.starts_with(start));
+        let team = responder.access.acls_enabled().then_some(namespace.as_str());
+        is_stream.then(|| budget.reserve(team, STREAM_BYTES)).transpose()
     }
 }
 
@@ -75,6 +95,8 @@ impl Requests {
         }
         let share = Share::of(&self.responder, &frame.target);
         let crowded = open.values().filter(|other| other.share == share).count() >= REQUESTS_MAX;
+        let reservation = share.reserve(&self.responder, &frame);
+        let has_room = reservation.is_ok();
         let cancel = self.responder.cancel.child_token();
         let (sender, said) = mpsc::channel(INPUT_WINDOW);
         let input = frame.conversation.then_some(sender);
@@ -83,11 +105,13 @@ impl Requests {
         let (responder, ways, open) =
             (Arc::clone(&self.responder), Arc::clone(&self.ways), Arc::clone(&self.open));
         runtime::task::spawn(async move {
+            let _until_the_end = reservation;
             let number = frame.request;
             let answering = async {
                 match (crowded, frame.conversation) {
                     _ if !responder.access.accepts(&frame) => HttpAnswer::text(403, "Permission denied"),
                     (true, _) => HttpAnswer::text(429, "too many requests at this client agent"),
+                    _ if !has_room => HttpAnswer::text(429, NoRoom.to_string()),
                     (false, true) => {
                         let input = acknowledged(said, ways.session.clone(), number);
                         open_stream(&responder, &frame.target, input).await

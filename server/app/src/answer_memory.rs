@@ -6,6 +6,7 @@ mod held;
 mod lazy_json;
 
 use std::collections::HashMap;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
@@ -15,8 +16,8 @@ use crate::access::Team;
 use crate::error::ApiError;
 pub use account::Account;
 pub use buffer::{CountedBuffer, CountedText};
-use held::Reservation;
 pub use held::{Held, keeping};
+use held::{Holder, Reservation};
 pub use lazy_json::{JsonCursor, LazyJson};
 
 /// The kernel takes a body of up to this many bytes at once, so it is not counted and never refused.
@@ -38,6 +39,8 @@ pub struct AnswerMemory {
 pub enum Purpose {
     /// The buffers of a stream, which may stay open for days.
     Stream,
+    /// The buffers of a response that is sent in pieces, and has an end.
+    Document,
     /// Text that is being built or sent.
     Text,
     /// A plan or a simulation while it computes.
@@ -69,15 +72,16 @@ impl AnswerMemory {
     /// always finds room.
     fn share(&self, team: &Team, purpose: Purpose, of_others: usize) -> usize {
         // Operators must still be able to look, however many teams there are.
-        let kept_back = if matches!(team, Team::Management | Team::Everyone) { 0 } else { self.total / 8 };
-        let eighths = match (team, purpose) {
-            (Team::Everyone, Purpose::Stream) => 6,
-            (Team::Everyone, _) => 8,
-            (_, Purpose::Stream) => 3,
-            (_, Purpose::Text) => 4,
-            (_, Purpose::Computation) => 6,
+        let kept_back = if *team == Team::Management { 0 } else { self.total / 8 };
+        let sixteenths = match purpose {
+            Purpose::Stream => 6,
+            Purpose::Document => 7,
+            Purpose::Text => 8,
+            Purpose::Computation => 12,
         };
-        (self.total - kept_back).saturating_sub(of_others) / 8 * eighths
+        // Without ACLs there is no next team.
+        let sixteenths = if *team == Team::Everyone { (2 * sixteenths).min(16) } else { sixteenths };
+        (self.total - kept_back).saturating_sub(of_others) / 16 * sixteenths
     }
 
     /// The largest single reservation. Even without ACLs, one text leaves room for a second.
@@ -86,24 +90,28 @@ impl AnswerMemory {
         if purpose == Purpose::Text { share.min(self.total / 2) } else { share }
     }
 
-    /// Changes one reservation of a team from `old` bytes to `new`. Only a growth can fail.
+    /// Changes one reservation of a request from `old` bytes to `new`. Only a growth can fail.
     fn resize(
         &self,
         used: &mut Used,
-        team: &Team,
+        holder: &Holder,
         purpose: Purpose,
         old: usize,
         new: usize,
     ) -> Result<(), ApiError> {
+        let team = &holder.team;
+        let of_request = holder.bytes.load(Ordering::Relaxed) - old + new;
         let of_team = used.by_team.get(team).copied().unwrap_or(0);
         let largest = self.largest(team, purpose);
-        if new > largest {
+        // Waiting does not help a request that is in its own way.
+        if new > old && (new > largest || of_request > self.share(team, purpose, 0)) {
             return Err(too_large(largest));
         }
         let afterwards = of_team - old + new;
         if new > old && afterwards > self.share(team, purpose, used.in_all - of_team) {
-            return Err(self.no_room(of_team));
+            return Err(self.no_room());
         }
+        holder.bytes.store(of_request, Ordering::Relaxed);
         used.in_all = used.in_all - old + new;
         if afterwards == 0 {
             used.by_team.remove(team);
@@ -113,13 +121,12 @@ impl AnswerMemory {
         Ok(())
     }
 
-    fn no_room(&self, of_team: usize) -> ApiError {
+    /// The text fits into the 123 bytes with which a WebSocket closes.
+    fn no_room(&self) -> ApiError {
         REFUSALS.add(1);
         ApiError::try_later(format!(
-            "too many large responses and streams are under way: this agent has {} MiB for them, of which your team \
-             holds {} MiB; try again, or raise limits.http_answer_memory_mb",
-            self.total >> 20,
-            of_team >> 20
+            "too many large responses and streams; try again, or raise limits.http_answer_memory_mb (now {})",
+            self.total >> 20
         ))
     }
 }

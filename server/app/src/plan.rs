@@ -18,7 +18,7 @@ use state::State;
 use super::Jobs;
 use super::admission::require_job;
 use crate::access::Caller;
-use crate::answer_memory::{Account, CountedBuffer, LazyJson, Purpose, SMALL};
+use crate::answer_memory::{Account, CountedBuffer, Held, LazyJson, Purpose, SMALL};
 use crate::error::ApiError;
 use crate::whatif::size::allocs_of;
 
@@ -31,6 +31,8 @@ const PLACEMENT_BYTES: usize = 512;
 pub struct EncodedPlan {
     pub json: LazyJson,
     pub index: u64,
+    /// It holds the text so far.
+    pub account: Account,
 }
 
 /// A plan's request, and what is known before the scheduler runs.
@@ -147,11 +149,7 @@ impl Jobs<'_> {
         let size = groups * GROUP_BYTES + allocs_of(&job, state.nodes().count()) * PLACEMENT_BYTES;
         let memory =
             (size > SMALL).then(|| question.account.reserve(Purpose::Computation, size)).transpose()?;
-        turn.run(move || {
-            let _until_encoded = memory;
-            plan(state, &job, eval, &context, question)
-        })
-        .await
+        turn.run(move || plan(state, &job, eval, &context, question, memory.flatten())).await
     }
 }
 
@@ -162,6 +160,7 @@ fn plan(
     eval: Evaluation,
     context: &Context,
     question: Question,
+    while_it_computes: Option<Held>,
 ) -> Result<EncodedPlan, ApiError> {
     let Question { caller, account, with_diff, mut warnings, mistakes, left_regions } = question;
     let (existing, now_ns) = (state.job(&job.key()).cloned(), context.now_ns);
@@ -180,17 +179,13 @@ fn plan(
         warnings.extend(scheduler::explain::data_warnings(&state, job));
     }
     let updates = decision.eval.plan_annotations.clone().unwrap_or_default();
-    let diff = with_diff.then(|| {
-        let replaced = existing.iter().flat_map(|old| replaced(old, job)).inserted();
-        encoded_diff(existing.as_deref(), job, &account, &|group| annotate(group, &updates, &replaced))
-    });
-    let diff = diff.transpose()?.map(|diff| (r#""Diff":null"#, diff));
+
     let mut warnings = warnings_text(&warnings);
     for text in left_regions.warnings {
         warnings = format!("{}\n\n{text}", warnings.trim_end()).trim_start().to_owned();
     }
     let failed = Some(&decision.eval.failed_tg_allocs).filter(|failed| !failed.is_empty());
-    let index = existing.map_or(0, |job| job.job_modify_index);
+    let index = existing.as_ref().map_or(0, |job| job.job_modify_index);
     let victims = preempted(&state, &decision).count();
     let preempted: Vec<_> = preempted(&state, &decision)
         .filter(|alloc| caller.rights.namespace(&alloc.namespace, &[Capability::ReadJob]))
@@ -219,7 +214,13 @@ fn plan(
         next_periodic_launch: next_launch,
         warnings,
     };
-    Ok(EncodedPlan { json: LazyJson::filled(account.encode(&rest)?, diff)?, index })
+    drop((state, decision, while_it_computes));
+    let diff = with_diff.then(|| {
+        let replaced = existing.iter().flat_map(|old| replaced(old, job)).inserted();
+        encoded_diff(existing.as_deref(), job, &account, &|group| annotate(group, &updates, &replaced))
+    });
+    let diff = diff.transpose()?.map(|diff| (r#""Diff":null"#, diff));
+    Ok(EncodedPlan { json: LazyJson::filled(account.encode(&rest)?, diff)?, index, account })
 }
 
 /// The group and the name of each task whose change replaces allocations.

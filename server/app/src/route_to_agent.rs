@@ -121,6 +121,9 @@ async fn ask_here(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Res
         true => Body::Full(head.body),
         false => Body::Stream(tokio_stream::wrappers::ReceiverStream::new(body).boxed()),
     };
+    if response.status == StatusCode::TOO_MANY_REQUESTS {
+        response = response.with_header("retry-after", 2);
+    }
     response.buffered = crate::answer_memory::RELAYED;
     Ok(response)
 }

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use super::HttpApp;
 use super::blocking::Answer;
 use super::pipeline::{budget, gzip};
-use app::answer_memory::{Account, CountedBuffer, JsonCursor, LazyJson, SMALL};
+use app::answer_memory::{Account, CountedBuffer, JsonCursor, LazyJson, Purpose, SMALL};
 use app::error::ApiError;
 use app::message::{Body, Origin, Request, Response};
 
@@ -40,10 +40,10 @@ struct Pieces {
 }
 
 impl Pieces {
-    fn new(document: LazyJson, request: &Request) -> Pieces {
+    fn new(document: LazyJson, request: &Request, account: Account) -> Pieces {
         Pieces {
             rest: document.cursor(),
-            account: request.account(),
+            account,
             indenter: request.params.pretty().then(Indenter::default),
             text: Vec::new(),
             is_finished: false,
@@ -95,16 +95,28 @@ impl Pieces {
 
 impl Answer for Document {
     fn respond(self, app: &Arc<HttpApp>, request: &Request, is_shared: bool) -> Result<Response, ApiError> {
-        if is_shared && let Some(whole) = Pieces::new(self.0.clone(), request).whole() {
+        if is_shared && let Some(whole) = Pieces::new(self.0.clone(), request, request.account()).whole() {
             return Ok(whole);
         }
-        let mut pieces = Pieces::new(self.0, request);
+        self.send(app, request, request.account())
+    }
+}
+
+impl Document {
+    pub(crate) fn send(
+        self,
+        app: &Arc<HttpApp>,
+        request: &Request,
+        account: Account,
+    ) -> Result<Response, ApiError> {
+        let mut pieces = Pieces::new(self.0, request, account);
         let text = pieces.next_text()?;
         if pieces.is_finished {
             return Ok(pieces.account.hold(text.into())?.into_json_response());
         }
         let mut response = Response::of_json(Bytes::new());
-        response.buffered = pieces.rest.kept() + PIECE + SMALL;
+        let buffers = pieces.rest.kept() + PIECE + SMALL + budget::unsent(request.origin);
+        response.held = pieces.account.reserve(Purpose::Document, buffers)?;
         if matches!(request.origin, Some(Origin::Direct { .. })) && gzip::wanted(&request.headers) {
             response = response.with_header("content-encoding", "gzip");
             pieces.checksum = Some(Crc::new());

@@ -343,11 +343,12 @@ fn head(answer: message::Response) -> (HttpChunk, Body) {
     (HttpChunk { status, headers: headers.collect(), ..HttpChunk::default() }, answer.body)
 }
 
-/// A body stays counted only while it is sent in pieces.
+/// A body stays counted only while it is sent in pieces. Its length tells the receiver how much to reserve.
 fn streamed_if_counted(mut answer: message::Response) -> message::Response {
     if let Body::Full(body) = &answer.body
         && answer.held.is_some()
     {
+        answer.headers.insert(http::header::CONTENT_LENGTH, body.len().into());
         answer.body = Body::Stream(futures::stream::iter([Ok(body.clone())]).boxed());
     }
     answer

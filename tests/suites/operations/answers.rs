@@ -6,7 +6,8 @@ mod every_route;
 mod forwarded;
 mod large;
 
-use std::io::Read;
+use std::io::{BufRead, BufReader, Read};
+use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 use tests::eventually::eventually;
@@ -62,7 +63,7 @@ async fn a_job_is_the_same_in_every_answer_that_has_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn readers_that_have_stopped_take_only_their_teams_share() {
-    let large = Large::start(Size { allocs: 10, budget_mb: 304, ..Size::SMALL }).await;
+    let large = Large::start(Size { allocs: 10, budget_mb: 304, client_budget_mb: 0, ..Size::SMALL }).await;
     let path = format!("/v1/client/fs/cat/{}?path=alloc/logs/main.stdout.0", large.writer);
     // A node serves 64 readers of a namespace.
     let mut stopped = Vec::new();
@@ -184,7 +185,8 @@ async fn stopped_readers_of_a_response_above_their_share_hold_up_no_other_caller
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_agent_gives_each_token_a_share_of_its_own_budget() {
-    let large = Large::start(Size { allocs: 10, budget_mb: 1_024, ..Size::SMALL }).await;
+    let large =
+        Large::start(Size { allocs: 10, budget_mb: 1_024, client_budget_mb: 32, ..Size::SMALL }).await;
     let mut open = Vec::new();
     let mut status = async |caller, target| {
         let mut reader = Reader::ask(&large, CLIENT, caller, &Call::get(target)).await;
@@ -197,6 +199,10 @@ async fn a_client_agent_gives_each_token_a_share_of_its_own_budget() {
         assert_eq!(status("a", events).await, 200);
     }
     assert_eq!(status("a", events).await, 429);
+    // A large job counts by its length, and streams leave room for it.
+    for _ in 0..10 {
+        assert_eq!(status("a", "/v1/job/wide?namespace=a").await, 200);
+    }
     assert_eq!(status("b", events).await, 200);
     assert_eq!(status("a", "/v1/agent/health").await, 200);
 }
@@ -222,4 +228,25 @@ async fn a_read_of_consuls_api_waits_for_a_change_although_its_share_is_full() {
         (status, _) = waiting.head() => assert_eq!(status, 200),
         () = change => {}
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_counts_the_logs_that_a_server_reads_and_a_command_waits_for_room() {
+    let large =
+        Large::start(Size { allocs: 10, budget_mb: 1_024, client_budget_mb: 32, ..Size::SMALL }).await;
+    let path = format!("/v1/client/fs/cat/{}?path=alloc/logs/main.stdout.0", large.writer);
+    let mut stopped = Vec::new();
+    for status in [200, 200, 200, 200, 200, 429] {
+        let mut reader = Reader::get(&large, "a", &path).await;
+        assert_eq!(reader.head().await.0, status);
+        stopped.push(reader);
+    }
+    let mut command = Command::new(crate::operations::bin());
+    command.args(["alloc", "logs", "-namespace=a", "-tail", "-c=4", &large.writer]);
+    command.env("NOMAD_ADDR", large.cluster.address(0)).env("NOMAD_TOKEN", &large.tokens["a"]);
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let said = BufReader::new(child.stderr.as_mut().unwrap()).lines().next().unwrap().unwrap();
+    drop(stopped);
+    let output = child.wait_with_output().unwrap();
+    assert!(said.contains("trying again") && output.stdout == b"y\ny\n", "{said} {output:?}");
 }

@@ -1,7 +1,10 @@
 //! How a command that watches something waits for servers that are away, as during a restart or an election.
+//! Any command also waits a little for an agent that is busy.
 
 use std::time::Duration;
 
+use http::header::RETRY_AFTER;
+use http::{Method, Response, StatusCode};
 use tokio::time::{Instant, sleep};
 
 use super::HttpError;
@@ -39,5 +42,32 @@ impl Outage {
         }
         sleep(PAUSE).await;
         Ok(())
+    }
+}
+
+/// How long one request has waited for an agent that responds with 429.
+#[derive(Default)]
+pub(super) struct Backoff {
+    waited: Duration,
+}
+
+impl Backoff {
+    const LIMIT: Duration = Duration::from_secs(15);
+
+    /// `None` unless the response asks for another attempt of a read. It tells the user of the first pause.
+    pub(super) fn pause_after<B>(&mut self, method: &Method, response: &Response<B>) -> Option<Duration> {
+        if method != Method::GET || response.status() != StatusCode::TOO_MANY_REQUESTS {
+            return None;
+        }
+        let seconds: u32 = response.headers().get(RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
+        let pause = Duration::from_secs(seconds.max(1).into());
+        if self.waited + pause > Backoff::LIMIT {
+            return None;
+        }
+        if self.waited.is_zero() {
+            Console::plain().error(format!("The agent is busy; trying again for up to {:?}", Backoff::LIMIT));
+        }
+        self.waited += pause;
+        Some(pause)
     }
 }

@@ -1,11 +1,11 @@
-//! A team's access to the budget, through which every response is built.
+//! A request's access to the budget, through which its response is built.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use serde::Serialize;
 
-use super::held::Reservation;
+use super::held::{Holder, Reservation};
 use super::{AnswerMemory, CountedBuffer, CountedText, Held, LazyJson, Purpose, SMALL};
 use crate::access::Team;
 use crate::error::ApiError;
@@ -13,26 +13,23 @@ use crate::message::Response;
 
 /// Its methods fail with 429 if the budget has no room now, and with 400 if it never has.
 #[derive(Clone)]
-pub struct Account {
-    memory: Option<Arc<AnswerMemory>>,
-    team: Team,
-}
+pub struct Account(Option<Arc<Holder>>);
 
 impl Account {
     /// For what must not be refused, such as the response to a write.
-    pub const UNCOUNTED: Account = Account { memory: None, team: Team::Everyone };
+    pub const UNCOUNTED: Account = Account(None);
 
     pub fn new(memory: &Arc<AnswerMemory>, team: Team) -> Self {
-        Account { memory: Some(memory.clone()), team }
+        Account(Some(Arc::new(Holder { memory: memory.clone(), team, bytes: 0.into() })))
     }
 
     pub fn team(&self) -> &Team {
-        &self.team
+        self.0.as_ref().map_or(&Team::Everyone, |holder| &holder.team)
     }
 
     /// The length of the largest text that can ever be held.
     pub fn largest_text(&self) -> usize {
-        self.memory.as_ref().map_or(usize::MAX, |memory| memory.largest(&self.team, Purpose::Text))
+        self.0.as_ref().map_or(usize::MAX, |holder| holder.memory.largest(&holder.team, Purpose::Text))
     }
 
     pub fn reserve(&self, purpose: Purpose, size: usize) -> Result<Option<Held>, ApiError> {
@@ -41,8 +38,8 @@ impl Account {
 
     /// Counts a text that exists already, once for all who hold it.
     pub fn hold(&self, bytes: Bytes) -> Result<CountedText, ApiError> {
-        let memory = self.memory.as_ref().filter(|_| bytes.len() > SMALL);
-        let held = memory.map(|memory| Held::shared(memory, &self.team, &bytes)).transpose()?;
+        let holder = self.0.as_ref().filter(|_| bytes.len() > SMALL);
+        let held = holder.map(|holder| Held::shared(holder, &bytes)).transpose()?;
         Ok(CountedText { bytes, held })
     }
 
@@ -66,6 +63,6 @@ impl Account {
     }
 
     pub(super) fn empty_reservation(&self, purpose: Purpose) -> Option<Reservation> {
-        Some(Reservation::empty(self.memory.as_ref()?, &self.team, purpose))
+        Some(Reservation::empty(self.0.as_ref()?, purpose))
     }
 }

@@ -1,6 +1,7 @@
 //! A reservation, which ends when the last byte that it stands for has left the process.
 
 use std::collections::hash_map::Entry;
+use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
@@ -15,9 +16,16 @@ pub struct Held {
     _reservation: Arc<Reservation>,
 }
 
+/// The request that has made a reservation.
+pub(super) struct Holder {
+    pub(super) memory: Arc<AnswerMemory>,
+    pub(super) team: Team,
+    /// The sum of its reservations. It changes only under the budget's lock.
+    pub(super) bytes: AtomicUsize,
+}
+
 pub(super) struct Reservation {
-    memory: Arc<AnswerMemory>,
-    team: Team,
+    holder: Arc<Holder>,
     purpose: Purpose,
     size: usize,
     /// Keeps the address of a shared body from being used for another.
@@ -26,13 +34,13 @@ pub(super) struct Reservation {
 
 impl Held {
     /// Counts a body, unless another response holds the same one already.
-    pub(super) fn shared(memory: &Arc<AnswerMemory>, team: &Team, body: &Bytes) -> Result<Held, ApiError> {
-        let mut used = memory.used.lock();
+    pub(super) fn shared(holder: &Arc<Holder>, body: &Bytes) -> Result<Held, ApiError> {
+        let mut used = holder.memory.used.lock();
         if let Some(shared) = used.bodies.get(&key_of(body)).and_then(Weak::upgrade) {
             return Ok(Held { _reservation: shared });
         }
-        memory.resize(&mut used, team, Purpose::Text, 0, body.len())?;
-        let mut reservation = Reservation::empty(memory, team, Purpose::Text);
+        holder.memory.resize(&mut used, holder, Purpose::Text, 0, body.len())?;
+        let mut reservation = Reservation::empty(holder, Purpose::Text);
         reservation.size = body.len();
         reservation.body = body.clone();
         let reservation = Arc::new(reservation);
@@ -42,12 +50,13 @@ impl Held {
 }
 
 impl Reservation {
-    pub(super) fn empty(memory: &Arc<AnswerMemory>, team: &Team, purpose: Purpose) -> Self {
-        Reservation { memory: memory.clone(), team: team.clone(), purpose, size: 0, body: Bytes::new() }
+    pub(super) fn empty(holder: &Arc<Holder>, purpose: Purpose) -> Self {
+        Reservation { holder: holder.clone(), purpose, size: 0, body: Bytes::new() }
     }
 
     pub(super) fn resize(&mut self, size: usize) -> Result<(), ApiError> {
-        self.memory.resize(&mut self.memory.used.lock(), &self.team, self.purpose, self.size, size)?;
+        let memory = &self.holder.memory;
+        memory.resize(&mut memory.used.lock(), &self.holder, self.purpose, self.size, size)?;
         self.size = size;
         Ok(())
     }
@@ -61,7 +70,7 @@ impl Reservation {
 impl Drop for Reservation {
     fn drop(&mut self) {
         let _cannot_fail = self.resize(0);
-        if let Entry::Occupied(known) = self.memory.used.lock().bodies.entry(key_of(&self.body))
+        if let Entry::Occupied(known) = self.holder.memory.used.lock().bodies.entry(key_of(&self.body))
             && known.get().strong_count() == 0
         {
             known.remove();

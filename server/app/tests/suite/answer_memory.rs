@@ -39,18 +39,30 @@ fn a_shared_body_counts_once_until_its_last_byte_is_gone() {
 }
 
 #[test]
-fn streams_leave_room_for_texts() {
-    let account = account(&AnswerMemory::new(64 * MIB), "a");
-    let _streams = account.reserve(Purpose::Stream, 21 * MIB).unwrap();
-    assert!(account.reserve(Purpose::Stream, 1).is_err());
-    assert!(account.reserve(Purpose::Text, 7 * MIB).is_ok());
+fn streams_leave_room_for_lists_and_both_for_texts() {
+    let memory = AnswerMemory::new(128 * MIB);
+    let _held = [(Purpose::Stream, 42), (Purpose::Document, 7), (Purpose::Text, 7)].map(|(purpose, mib)| {
+        let held = account(&memory, "a").reserve(purpose, mib * MIB).unwrap();
+        assert!(account(&memory, "a").reserve(purpose, 1).is_err());
+        held
+    });
+}
+
+#[test]
+fn a_request_that_is_in_its_own_way_is_not_told_to_try_again() {
+    let memory = AnswerMemory::new(64 * MIB);
+    let own = account(&memory, "a");
+    let _first = own.reserve(Purpose::Text, 20 * MIB).unwrap();
+    let status =
+        |account: &Account| account.reserve(Purpose::Text, 20 * MIB).err().unwrap().into_response().status;
+    assert_eq!([status(&own), status(&account(&memory, "a"))], [400, 429]);
 }
 
 #[test]
 fn a_text_counts_while_it_grows_and_stops_without_room() {
     let memory = AnswerMemory::new(8 * MIB);
-    let account = Account::new(&memory, Team::Everyone);
-    let respond = |kilobytes| account.respond(&vec!["x".repeat(997); kilobytes], false);
+    let respond =
+        |kilobytes| Account::new(&memory, Team::Everyone).respond(&vec!["x".repeat(997); kilobytes], false);
     assert_eq!(respond(5_000).status, 400);
     let held = [respond(4_000), respond(3_000)];
     assert_eq!(memory.used(), 7_000_002);

@@ -14,7 +14,7 @@ use state::Table;
 
 use super::jobs::{key, register_response};
 use crate::http::HttpApp;
-use crate::http::blocking::{self, Answer, Found};
+use crate::http::blocking::{self, Found};
 use crate::http::pieces::Document;
 use crate::http::pipeline::destination;
 use app::dispatch::ChildJob;
@@ -87,8 +87,8 @@ pub(crate) async fn plan(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
     let plan = app.plan_with_left_regions(request, body).await?;
     let response = match request.copy_order() {
         // Another region decodes it as a whole.
-        Some(_) => plan.json.whole(&request.account())?.into_json_response(),
-        None => Document(plan.json).respond(app, request, false)?,
+        Some(_) => plan.json.whole(&plan.account)?.into_json_response(),
+        None => Document(plan.json).send(app, request, plan.account)?,
     };
     Ok(response.with_header("x-nomad-index", plan.index))
 }

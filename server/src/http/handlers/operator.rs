@@ -61,7 +61,11 @@ pub(crate) async fn metrics(app: &Arc<HttpApp>, request: &Request) -> Result<Res
         }
         _ => Format::Json { pretty: request.params.pretty() },
     };
-    let account = budget::account_of(app, request).await;
+    let account = match app.acls_enabled() {
+        true => budget::account_of(app, request).await,
+        // The metrics must be able to show a full budget, and no token can give them a share of their own.
+        false => Account::new(&app.answer_memory, app::access::Team::Management),
+    };
     let scrape = || {
         publish_gauges(app);
         match format {

@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::StreamExt;
 use futures::stream::BoxStream;
+use http::header::CONTENT_LENGTH;
 use tokio::sync::Semaphore;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -43,7 +44,15 @@ pub(crate) fn count(
     if is_uncounted(&response) {
         response.held = match &response.body {
             Body::Full(body) => account.hold(body.clone())?.held,
-            Body::Stream(_) => account.reserve(Purpose::Stream, response.buffered + unsent(origin))?,
+            Body::Stream(_) => {
+                let headers = &response.headers;
+                let length =
+                    headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse().ok());
+                // Only a read of the state has an index.
+                let has_end = length.is_some() || headers.contains_key("x-nomad-index");
+                let buffers = (response.buffered + unsent(origin)).min(length.unwrap_or(usize::MAX));
+                account.reserve(if has_end { Purpose::Document } else { Purpose::Stream }, buffers)?
+            }
         };
     }
     Ok(response)
@@ -69,7 +78,7 @@ pub(crate) async fn account_of(app: &HttpApp, request: &Request) -> Account {
     Account::new(&app.answer_memory, app.access().team(&ui::secret(app, request).await))
 }
 
-fn unsent(origin: Option<Origin>) -> usize {
+pub(crate) fn unsent(origin: Option<Origin>) -> usize {
     if matches!(origin, Some(Origin::ClientAgent(_))) { UNSENT_TO_AGENT } else { 3 * UNWRITTEN }
 }
 

@@ -5,7 +5,7 @@ use std::io::Write;
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, VARY};
+use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_LENGTH, VARY};
 use http::{HeaderMap, HeaderValue};
 
 use app::message::{Body, Response};
@@ -41,6 +41,7 @@ pub fn compressed(mut answer: Response, gzip: bool) -> Response {
     let bytes = if body.len() > LONG { runtime::blocking::in_place(compressed) } else { compressed() };
     let Some(bytes) = bytes else { return answer };
     answer.body = Body::Full(bytes);
+    answer.headers.remove(CONTENT_LENGTH);
     answer.headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     answer
 }

@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::time::{Duration, Instant};
 
+use tests::eventually::eventually;
+
 use super::calls::{self, Call};
 use super::crowd::{self, Reader};
-use super::large::{CLIENT, CLIENT_BUDGET_MB, Large, SERVER, Size};
+use super::large::{CLIENT, Large, SERVER, Size};
 
 /// A health check that takes longer counts as unanswered.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -41,7 +43,7 @@ async fn no_route_takes_more_memory_than_the_budget() {
         assert!(groups.contains("drover-capped"), "run this through tests/runs/with-capped-server");
         await_tables(&large).await;
     }
-    let mut trial = Trial::new(&large, size.budget_mb, count);
+    let mut trial = Trial::new(&large, size, count);
     for call in &calls {
         trial.try_route(call).await;
     }
@@ -68,7 +70,7 @@ async fn the_crowds_find_a_server_whose_budget_is_turned_off() {
     let large = Large::start(size).await;
     large.fill_the_catalog(size).await;
     let calls = calls::of_all_routes(&large, size).await;
-    let mut trial = Trial::new(&large, Size::SMALL.budget_mb, 15);
+    let mut trial = Trial::new(&large, Size::SMALL, 15);
     trial.try_route(calls.iter().find(|call| call.target.contains("/match?")).unwrap()).await;
     assert!(trial.faults.iter().any(|fault| fault.starts_with("above the limit")), "{:#?}", trial.lines);
 }
@@ -84,13 +86,13 @@ struct Trial<'a> {
 }
 
 impl<'a> Trial<'a> {
-    fn new(large: &'a Large, budget_mb: usize, count: usize) -> Self {
+    fn new(large: &'a Large, size: Size, count: usize) -> Self {
         let before = [SERVER, CLIENT].map(|agent| peak_mib(&process(large, agent)));
         let lines = vec![format!("{before:?} MiB before the first crowd")];
         Trial {
             large,
             count,
-            limits_mib: [(before[SERVER] + budget_mb).min(512), before[CLIENT] + CLIENT_BUDGET_MB],
+            limits_mib: [(before[SERVER] + size.budget_mb).min(512), before[CLIENT] + size.client_budget_mb],
             lines,
             faults: Vec::new(),
         }
@@ -115,9 +117,15 @@ impl<'a> Trial<'a> {
 
     /// The status and the length of the response, which for a stream is `usize::MAX`.
     async fn alone(&mut self, caller: &str, call: &Call) -> (u16, usize) {
-        let (status, head) = Reader::ask(self.large, SERVER, caller, call).await.head().await;
+        // A node has no metric that says when the readers before this one have given their memory back.
+        let large = self.large;
+        let ask = async || {
+            Some(Reader::ask(large, SERVER, caller, call).await.head().await)
+                .filter(|(status, _)| *status != 429)
+        };
+        let (status, head) = eventually(&format!("room for {call}"), ask).await;
         // Nomad's API has 500 for many mistakes of the caller, and 501 for what it lacks.
-        if status == 429 || status > 501 {
+        if status > 501 {
             self.faults.push(format!("status {status} for {caller} alone: {call}"));
         }
         let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());

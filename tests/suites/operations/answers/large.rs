@@ -13,7 +13,6 @@ use tests::swarm::{Options, Swarm};
 /// The numbers of the two agents.
 pub(super) const SERVER: usize = 0;
 pub(super) const CLIENT: usize = 1;
-pub(super) const CLIENT_BUDGET_MB: usize = 32;
 pub(super) const LOG_BYTES: usize = 20_000_000;
 const READS_ALL: &str = r#"
 namespace "*" {
@@ -31,12 +30,14 @@ pub(super) struct Size {
     /// Of the job `wide`.
     pub(super) groups: usize,
     pub(super) budget_mb: usize,
+    pub(super) client_budget_mb: usize,
 }
 
 impl Size {
-    pub(super) const SMALL: Size = Size { allocs: 500, groups: 50, budget_mb: 64 };
+    pub(super) const SMALL: Size = Size { allocs: 500, groups: 50, budget_mb: 64, client_budget_mb: 64 };
     /// The budget is the default of a server with 512 MiB.
-    pub(super) const FULL: Size = Size { allocs: 20_000, groups: 2_500, budget_mb: 128 };
+    pub(super) const FULL: Size =
+        Size { allocs: 20_000, groups: 2_500, budget_mb: 128, client_budget_mb: 64 };
 }
 
 pub(super) struct Large {
@@ -81,7 +82,7 @@ impl Large {
             limits(size.budget_mb)
         );
         cluster.restart_with(0, &lines).await.unwrap();
-        cluster.restart_with(CLIENT, &limits(CLIENT_BUDGET_MB)).await.unwrap();
+        cluster.restart_with(CLIENT, &limits(size.client_budget_mb)).await.unwrap();
         let tokens = tokens(&mut cluster).await;
         let (servers, agents) =
             (vec![cluster.rpc_listens(0).to_string()], 1 + (size.allocs + size.groups) / 150);
