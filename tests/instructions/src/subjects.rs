@@ -56,9 +56,11 @@ fn register(server: &mut Server, body: &str, prefix: &str) -> anyhow::Result<usi
 
 /// These are first reads. A server answers later ones from its cache.
 fn read_jobs(server: &Server) -> anyhow::Result<usize> {
+    let cache = ::server::json_cache::JsonCache::default();
     let mut reads = 0;
     for (_, job, _) in server.state.jobs() {
-        black_box(api::json::to_vec(&api::job::Job::from(&**job), false)?);
+        let read = cache.job(job, &app::answer_memory::Account::UNCOUNTED);
+        black_box(read.map_err(|error| anyhow::anyhow!(error.text()))?);
         reads += 1;
     }
     Ok(reads)
