@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use model::condition::{Clears, ConditionKind, Delay};
-use model::{Allocation, ClientStatus, FeatureLevel, Job, JobStatus, NodeId, TaskGroup};
+use model::{
+    Allocation, ClientStatus, Deployment, DeploymentStatus, FeatureLevel, Job, JobStatus, NodeId, TaskGroup,
+};
 use state::State;
 
 use super::defect::{Defect, failing_upstreams, lost_disk, missing_data};
@@ -116,9 +118,11 @@ fn add_gaps<'a>(
     };
     let mut working: BTreeMap<&str, Vec<_>> = BTreeMap::new();
     let mut all_work = true;
-    // A closed gate is as the job has asked, unless something is wrong with its update.
-    let is_stuck =
-        !signs.is_empty() || state.open_deployment(job).is_some_and(model::Deployment::has_unhealthy);
+    // A closed gate is as the job has asked, unless something is wrong with its update or was with the last.
+    let is_stuck = !signs.is_empty()
+        || state
+            .open_deployment(job)
+            .is_some_and(|open| open.has_unhealthy() || follows_a_failure(state, open));
     for alloc in allocs.iter().filter(|alloc| !alloc.terminal()) {
         match Defect::of(state, alloc) {
             // A canary often gets no requests, so it does not stand in for the allocation beside it.
@@ -157,6 +161,17 @@ fn add_gaps<'a>(
             signs.extend(sign.map(|sign| Sign { timer: Timer::Place(number, index, node), ..sign }));
         }
     }
+}
+
+fn follows_a_failure(state: &State, open: &Deployment) -> bool {
+    let key = open.job_key();
+    // A version that was replaced before its verdict has mended nothing.
+    let earlier = state.deployments_of_job(&key).filter(|other| {
+        other.job_create_index == open.job_create_index
+            && other.create_index < open.create_index
+            && other.status != DeploymentStatus::Cancelled
+    });
+    earlier.max_by_key(|other| other.create_index).is_some_and(|last| last.status == DeploymentStatus::Failed)
 }
 
 fn is_owed(place: &Place, is_stuck: bool) -> bool {

@@ -181,3 +181,15 @@ fn a_failed_change_of_count_needs_no_attention_once_all_work() {
     let web = story.see("web");
     assert_eq!((web.live().len(), &web.condition), (3, &None));
 }
+
+#[test]
+fn canaries_after_a_failed_deployment_do_not_end_the_shortfall() {
+    let mut story = with_ports();
+    story.deploy("web count=2 checked");
+    story.step("job web count=4 canary=1 run=deaf checked");
+    story.step("wait 120");
+    story.step("job web count=4 canary=1 run=deaf-on-n1 checked");
+    story.step("wait 4");
+    let condition = story.see("web").condition.unwrap();
+    assert_eq!((condition.kind, condition.well_since_ns), (ConditionKind::NotRunning, 0));
+}
