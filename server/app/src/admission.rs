@@ -4,6 +4,7 @@
 //! itself are in `model::job::validate` and are called from here. Sentinel policies come last; see `policies`.
 
 pub(crate) mod agent_keys;
+mod hosts;
 mod review;
 pub(crate) mod services;
 pub(crate) mod stopping;
@@ -344,6 +345,7 @@ impl Jobs<'_> {
         let mut warnings = job.warnings(self.oversubscribes());
         warnings.extend(former_version_warning(job, runtime::COMPAT_VERSION));
         warnings.extend(api::ingress::warnings(job));
+        warnings.extend(hosts::warnings(self.app, job));
         warnings.extend(crate::job_ids::warning(&job.id));
         warnings.extend(services::warnings(job, self.app.mesh().is_consuls()));
         warnings.extend(stopping::cut_timeouts(&self.app.state(), job));

@@ -76,6 +76,12 @@ fn setup_keeps_the_hosts_in_use(agent: &Agent) {
     run(agent, "namespace apply ingress").ok();
     let list = "list=default staging=*.staging.test absent=absent.test";
     agent.run(&["var", "put", "-token", TOKEN, "-namespace", "ingress", "allow", list]).ok();
+    write_site(agent, "new", "new.test new.staging.test", json!({}));
+    let said = run(agent, "job validate job.json").ok();
+    assert!(
+        said.contains(r#""new.staging.test" gets no route"#) && !said.contains(r#""new.test""#),
+        "{said}"
+    );
     for (flags, why) in [
         ("-allow default", "offline: own.staging.test, shop.staging.test\n"),
         ("-allow staging=*.staging.test", "offline: free.test, shop.test, sick.test"),

@@ -1,0 +1,32 @@
+//! Warns of the tags `https=HOST` that the ingress's allow list does not give to a job's namespace.
+
+use std::collections::BTreeSet;
+
+use api::ingress::{self, AllowList};
+use model::Job;
+use sorting::Inserted;
+
+use crate::App;
+
+/// It does not say who has a host, because the caller may not be allowed to read the list.
+pub(super) fn warnings(app: &App, job: &Job) -> Vec<String> {
+    let tags =
+        ingress::services(job).flat_map(|service| service.tags.iter().chain(service.canary_tags.iter()));
+    let hosts: BTreeSet<_> =
+        tags.filter_map(|tag| ingress::asked_host(tag)).filter(|host| ingress::is_host(host)).inserted();
+    let Some(allowed) = hosts.first().and_then(|_| allow_list(app)) else { return Vec::new() };
+    let namespace = job.namespace.as_str();
+    let refused = hosts.into_iter().filter(|host| allowed.namespace_of(host) != Some(namespace));
+    Vec::from_iter(refused.map(|host| {
+        format!(
+            "the host {host:?} gets no route, because the ingress's allow list does not give it to the namespace \
+             {namespace:?}; an operator can add it with `drover setup ingress -allow`"
+        )
+    }))
+}
+
+/// What `drover setup ingress` has stored.
+fn allow_list(app: &App) -> Option<AllowList> {
+    let items = app.variables().open(app.state().variable("ingress", "allow")?).ok()?;
+    items.get("list")?.parse().ok()
+}
