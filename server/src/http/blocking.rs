@@ -16,6 +16,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::pieces::Document;
+use super::pipeline::budget;
 use super::pipeline::router::NO_LEADER_LIMIT;
 use crate::equal_queries::Unchanged;
 use crate::http::HttpApp;
@@ -117,7 +118,10 @@ pub async fn read<T: Answer>(
     // The state and the result are dropped before waiting: thousands of queries may wait for minutes.
     let run = |must_answer: bool, is_shared: bool| {
         let state = app.state();
-        let found = query(&state, &options);
+        let found = match budget::reserve_for_filter(&state, request) {
+            Ok(_until_the_filter_has_run) => query(&state, &options),
+            Err(refusal) => Found::of(Err(refusal)),
+        };
         // Restored objects keep their old index, but count as changed for clients that saw the earlier state.
         // A client that got 0 would send it back, and not wait.
         let index =

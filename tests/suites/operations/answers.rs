@@ -250,3 +250,12 @@ async fn a_node_counts_the_logs_that_a_server_reads_and_a_command_waits_for_room
     let output = child.wait_with_output().unwrap();
     assert!(said.contains("trying again") && output.stdout == b"y\ny\n", "{said} {output:?}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_filter_on_many_groups_leaves_room_for_its_own_response() {
+    let large = Large::start(Size { allocs: 10, budget_mb: 32, ..Size::SMALL }).await;
+    assert_eq!(large.put("a", "/v1/jobs?namespace=a", &wide_job("wider", "batch", 800)).await.0, 200);
+    let response =
+        large.request("a", "/v1/jobs?namespace=a&filter=TaskGroups+is+not+empty").send().await.unwrap();
+    assert!(response.status() == 200 && response.content_length() > Some(64 << 10), "{response:?}");
+}

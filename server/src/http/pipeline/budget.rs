@@ -10,10 +10,12 @@ use bytes::Bytes;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use http::header::CONTENT_LENGTH;
+use state::State;
 use tokio::sync::Semaphore;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::http::HttpApp;
+use crate::http::filter_types::GROUPS;
 use crate::http::handlers::ui;
 use app::access::Team;
 use app::answer_memory::{Account, Held, Purpose, RELAYED, SMALL, keeping};
@@ -121,4 +123,15 @@ pub(crate) fn paced(
         });
         Some((piece, (pieces, room, held)))
     })
+}
+
+/// A filter sees each item as a tree of JSON values, which is large only for the groups of a job.
+pub(crate) fn reserve_for_filter(state: &State, request: &Request) -> Result<Option<Held>, ApiError> {
+    const GROUP_BYTES: usize = 24 << 10;
+    if !request.param("filter").contains(GROUPS) {
+        return Ok(None);
+    }
+    let jobs = state.jobs().filter(|(key, ..)| request.allows(key.namespace()));
+    let groups = jobs.map(|(_, job, _)| job.task_groups.len()).max().unwrap_or(0);
+    request.account().reserve(Purpose::Computation, groups * GROUP_BYTES)
 }

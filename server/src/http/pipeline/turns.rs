@@ -9,9 +9,7 @@ use tokio_util::task::AbortOnDropHandle;
 use tracing::Instrument;
 
 use crate::http::HttpApp;
-use crate::http::filter_types::GROUPS;
 use crate::http::routes::Route;
-use app::answer_memory::{Held, Purpose};
 use app::error::ApiError;
 use app::message::{Request, Response};
 
@@ -42,24 +40,10 @@ async fn filtered(app: Arc<HttpApp>, request: Request, route: Route) -> Result<R
     let _ends_the_filter = cancel.on_drop();
     let work = async move {
         let mut answering = (route.row.handler)(&app, &request, &route.args);
-        let limited = poll_fn(|context| {
-            let _while_it_runs = reserve_for_filter(&app, &request)?;
-            filter::for_one_list(Some(&cancel), || answering.poll_unpin(context))
-        });
+        let limited =
+            poll_fn(|context| filter::for_one_list(Some(&cancel), || answering.poll_unpin(context)));
         app.long_work.in_turns(&request.caller.team(), limited).await
     };
     let answered = AbortOnDropHandle::new(runtime::task::spawn(work.in_current_span())).await;
     answered.map_err(|error| ApiError::Internal(error.to_string()))?
-}
-
-/// A filter sees each item as a tree of JSON values, which is large only for the groups of a job.
-fn reserve_for_filter(app: &HttpApp, request: &Request) -> Result<Option<Held>, ApiError> {
-    const GROUP_BYTES: usize = 24 << 10;
-    if !request.param("filter").contains(GROUPS) {
-        return Ok(None);
-    }
-    let state = app.state();
-    let jobs = state.jobs().filter(|(key, ..)| request.allows(key.namespace()));
-    let groups = jobs.map(|(_, job, _)| job.task_groups.len()).max().unwrap_or(0);
-    request.account().reserve(Purpose::Computation, groups * GROUP_BYTES)
 }
