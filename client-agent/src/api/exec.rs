@@ -186,6 +186,8 @@ async fn feed(mut input: Input, mut process: Box<dyn Inlet>) {
             process.close().await;
         }
     }
+    // The caller is gone. If the command saw its input end before it is killed, it would take half of it for all.
+    std::future::pending().await
 }
 
 async fn relay(
@@ -195,8 +197,10 @@ async fn relay(
     input: Input,
     to: mpsc::Sender<Bytes>,
 ) {
-    let ExecProcess { mut child, inlet, stdout, stderr } = process;
+    let ExecProcess { child, inlet, stdout, stderr } = process;
     let _feeding = AbortOnDropHandle::new(runtime::task::spawn(feed(input, inlet)));
+    // A cancellation drops this first, so the command is killed before its input closes.
+    let mut child = child;
     let mut pumps = vec![runtime::task::spawn(pump(stdout, "stdout", to.clone()))];
     pumps.extend(stderr.map(|stderr| runtime::task::spawn(pump(stderr, "stderr", to.clone()))));
     let mut state = listing.update.clone();
@@ -225,4 +229,42 @@ async fn relay(
     pumps.iter().for_each(tokio::task::JoinHandle::abort);
     // The caller may have gone.
     let _ = to.send(proto::exec_exit::message(code).into()).await;
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+    use futures::future::BoxFuture;
+
+    use super::*;
+
+    /// Open for as long as it has its clone.
+    struct Watched(Option<Arc<()>>);
+
+    impl Inlet for Watched {
+        fn write_all<'a>(&'a mut self, _: &'a [u8]) -> BoxFuture<'a, std::io::Result<()>> {
+            async { Ok(()) }.boxed()
+        }
+
+        fn close(&mut self) -> BoxFuture<'_, ()> {
+            async { drop(self.0.take()) }.boxed()
+        }
+
+        fn resize(&mut self, _: u16, _: u16) -> BoxFuture<'_, ()> {
+            async {}.boxed()
+        }
+    }
+
+    #[test]
+    fn a_commands_input_ends_when_the_caller_says_so_and_not_when_it_vanishes() {
+        for close in [true, false] {
+            let open = Arc::new(());
+            let (sender, input) = mpsc::channel(1);
+            sender.try_send(json!({ "stdin": { "close": close } }).to_string().into()).unwrap();
+            drop(sender);
+            let mut feeding = feed(input, Box::new(Watched(Some(open.clone())))).boxed();
+            (&mut feeding).now_or_never();
+            assert_eq!(Arc::strong_count(&open) == 1, close);
+        }
+    }
 }
