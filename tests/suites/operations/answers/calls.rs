@@ -8,6 +8,8 @@ use super::large::{Large, Size, wide_job};
 
 /// The first is below the limits on lists of parameters, and the second is above them.
 const REPEATS: [usize; 2] = [60, 1_500];
+/// Most routes have these parameters. To save time, the small size varies them on one path.
+const COMMON: [&str; 6] = ["region", "pretty", "namespace", "stale", "index", "wait"];
 /// A URL may have 64 KiB.
 const LONG: usize = 40_000;
 /// The document has one path for all of Consul's API. These are the reads that grow, with their parameters.
@@ -140,6 +142,11 @@ pub(super) async fn of_all_routes(large: &Large, size: Size) -> Vec<Call> {
         }
     }
     requests.dedup();
+    if size.allocs < Size::FULL.allocs {
+        for call in requests.iter_mut().filter(|call| !call.target.starts_with("/v1/jobs?")) {
+            call.parameters.retain(|(name, _)| !COMMON.contains(&name.as_str()));
+        }
+    }
     requests.push(Call::get("/v1/jobs?namespace=a&filter=TaskGroups+is+not+empty"));
     requests.extend(CONSUL_READS.map(|(target, names)| Call {
         parameters: names.iter().map(|name| ((*name).to_owned(), "string".to_owned())).collect(),

@@ -47,7 +47,7 @@ async fn no_route_takes_more_memory_than_the_budget() {
     for call in &calls {
         trial.try_route(call).await;
     }
-    assert!(trial.faults.is_empty(), "{:#?}", trial.faults);
+    assert!(trial.faults.is_empty(), "{:#?}\n{}", trial.faults, trial.lines.join("\n"));
     let areas = fs::read_to_string(process(&large, SERVER) + "/smaps").unwrap();
     let asks_for_huge_pages = |line: &str| line.starts_with("VmFlags:") && line.contains(" hg");
     assert!(!areas.lines().any(asks_for_huge_pages), "huge pages can take more than this budget");
