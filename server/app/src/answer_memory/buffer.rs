@@ -87,7 +87,22 @@ impl<'a> CountedBuffer<'a> {
         self.refusal.clone().unwrap_or_else(|| ApiError::Internal(format!("encoding the answer: {error}")))
     }
 
+    /// For bytes that do not fit into the last chunk's capacity, which never exceeds what is allowed.
     #[cold]
+    fn grow_and_write(&mut self, mut bytes: &[u8]) -> io::Result<()> {
+        let length = self.last_chunk.len();
+        let capacity = (length + bytes.len()).next_power_of_two().min(self.allowed);
+        self.last_chunk.reserve_exact(capacity - length);
+        let room = self.allowed - length;
+        if bytes.len() > room {
+            self.last_chunk.extend_from_slice(&bytes[..room]);
+            bytes = &bytes[room..];
+            self.begin_chunk(bytes.len())?;
+        }
+        self.last_chunk.extend_from_slice(bytes);
+        Ok(())
+    }
+
     fn begin_chunk(&mut self, needed: usize) -> io::Result<()> {
         let length = self.length();
         let until_largest = self.account.largest_text().saturating_sub(length);
@@ -109,14 +124,16 @@ impl io::Write for CountedBuffer<'_> {
         self.write_all(bytes).map(|()| bytes.len())
     }
 
-    fn write_all(&mut self, mut bytes: &[u8]) -> io::Result<()> {
-        let room = self.allowed - self.last_chunk.len();
-        if bytes.len() > room {
-            self.last_chunk.extend_from_slice(&bytes[..room]);
-            bytes = &bytes[room..];
-            self.begin_chunk(bytes.len())?;
+    // An encoder writes each quote and comma on its own.
+    #[inline(always)]
+    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        if bytes.len() > self.last_chunk.capacity() - self.last_chunk.len() {
+            return self.grow_and_write(bytes);
         }
-        self.last_chunk.extend_from_slice(bytes);
+        match bytes {
+            [byte] => self.last_chunk.push(*byte),
+            _ => self.last_chunk.extend_from_slice(bytes),
+        }
         Ok(())
     }
 
