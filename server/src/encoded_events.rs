@@ -7,9 +7,6 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use runtime::metrics::Events;
 
-/// The oldest entries go beyond this many bytes. The two newest stay, whatever their size.
-const BYTES_MAX: usize = 8 << 20;
-
 static ENCODED: Events = Events::new("nomad.http.events.encoded");
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -22,7 +19,6 @@ pub(crate) struct EventKey {
     pub(crate) shows_lock: bool,
 }
 
-#[derive(Default)]
 pub(crate) struct EncodedEvents(Mutex<Kept>);
 
 #[derive(Default)]
@@ -31,9 +27,15 @@ struct Kept {
     /// With their lengths.
     oldest_first: VecDeque<(EventKey, usize)>,
     bytes: usize,
+    bytes_max: usize,
 }
 
 impl EncodedEvents {
+    /// The oldest entries go beyond this many bytes. The two newest stay, whatever their size.
+    pub(crate) fn new(bytes_max: usize) -> Self {
+        EncodedEvents(Mutex::new(Kept { bytes_max, ..Kept::default() }))
+    }
+
     /// The kept text, or else that of `encode`. It blocks while another thread encodes the same event.
     pub(crate) fn get(&self, key: EventKey, encode: impl FnOnce() -> Bytes) -> Bytes {
         let place = self.0.lock().texts.entry(key).or_default().clone();
@@ -51,7 +53,7 @@ impl Kept {
     fn count(&mut self, key: EventKey, length: usize) {
         self.oldest_first.push_back((key, length));
         self.bytes += length;
-        while self.bytes > BYTES_MAX
+        while self.bytes > self.bytes_max
             && self.oldest_first.len() > 2
             && let Some((oldest, length)) = self.oldest_first.pop_front()
         {

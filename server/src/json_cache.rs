@@ -16,8 +16,8 @@ use app::error::ApiError;
 use app::job_summary::summary_of;
 use app::message::SharedGzip;
 
-/// Capacity of each of the two generations, in bytes.
-pub const GENERATION_BYTES: usize = 16 << 20;
+/// A job with up to this many groups is converted as a whole, which is faster.
+const GROUPS_AT_ONCE: usize = 8;
 /// Stale entries are not pruned until the young generation holds this many bytes.
 pub const PRUNE_MIN_BYTES: usize = 1 << 20;
 /// The size of an entry, not counting its JSON.
@@ -65,13 +65,14 @@ impl Fragment {
 
 /// A two-generation cache: when the young generation is full, it replaces the old one. Stale entries are also pruned
 /// whenever the young generation has doubled since the last pruning.
-#[derive(Default)]
 pub struct JsonCache(Mutex<Generations>);
 
 #[derive(Default)]
 struct Generations {
     young: HashMap<CacheKey, Fragment>,
     old: HashMap<CacheKey, Fragment>,
+    /// The bytes that each generation may have. It takes one entry of any size.
+    capacity: usize,
     /// Size of the young generation.
     bytes: usize,
     /// The value of `bytes` after the last pruning.
@@ -96,9 +97,19 @@ impl CacheKey {
 }
 
 impl JsonCache {
+    pub fn new(bytes_max: usize) -> Self {
+        JsonCache(Mutex::new(Generations { capacity: bytes_max / 2, ..Generations::default() }))
+    }
+
     /// A job as `GET /v1/job/:id` shows it.
     pub fn job(&self, job: &Arc<model::Job>, account: &Account) -> Result<Encoded, ApiError> {
-        self.job_or(job, || Ok(by_group(&Job::without_groups(job), job, account)?.whole(account)?.bytes))
+        self.job_or(job, || {
+            let text = match job.task_groups.len() <= GROUPS_AT_ONCE {
+                true => account.encode(&Job::from(&**job)),
+                false => by_group(&Job::without_groups(job), job, account)?.whole(account),
+            };
+            Ok(text?.bytes)
+        })
     }
 
     /// The same as a part of another response. All that hold the text share one reservation.
@@ -176,7 +187,7 @@ impl Generations {
             self.bytes = self.young.values().map(Fragment::size).sum();
             self.pruned_bytes = self.bytes;
         }
-        if self.bytes > GENERATION_BYTES {
+        if self.bytes + fragment.size() > self.capacity {
             self.old = std::mem::take(&mut self.young);
             self.old.retain(|_, fragment| fragment.is_live());
             (self.bytes, self.pruned_bytes) = (0, 0);

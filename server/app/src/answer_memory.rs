@@ -25,12 +25,17 @@ pub const SMALL: usize = 64 << 10;
 /// The bytes of a stream from another agent that may wait here: HTTP/2's window, and a few frames in queues.
 pub const RELAYED: usize = transport::STREAM_WINDOW as usize + (512 << 10);
 
+/// The most that a server sets aside for its caches of encoded jobs and events.
+const FOR_CACHES_MAX: usize = 40 << 20;
+
 static REFUSALS: Events = Events::new("nomad.http.answers.refused");
 
 /// The budget of one agent. All sizes are in bytes.
 #[derive(Debug)]
 pub struct AnswerMemory {
     total: usize,
+    /// The part of the total that no request can reserve.
+    for_caches: usize,
     used: Mutex<Used>,
 }
 
@@ -57,7 +62,16 @@ struct Used {
 
 impl AnswerMemory {
     pub fn new(total: usize) -> Arc<Self> {
-        Arc::new(AnswerMemory { total, used: Mutex::default() })
+        Arc::new(AnswerMemory { total, for_caches: 0, used: Mutex::default() })
+    }
+
+    /// The budget of a server, which keeps some texts after they were sent.
+    pub fn with_caches(total: usize) -> Arc<Self> {
+        Arc::new(AnswerMemory { total, for_caches: (total / 8).min(FOR_CACHES_MAX), used: Mutex::default() })
+    }
+
+    pub fn for_caches(&self) -> usize {
+        self.for_caches
     }
 
     pub fn total(&self) -> usize {
@@ -81,13 +95,13 @@ impl AnswerMemory {
         };
         // Without ACLs there is no next team.
         let sixteenths = if *team == Team::Everyone { (2 * sixteenths).min(16) } else { sixteenths };
-        (self.total - kept_back).saturating_sub(of_others) / 16 * sixteenths
+        (self.total - self.for_caches - kept_back).saturating_sub(of_others) / 16 * sixteenths
     }
 
     /// The largest single reservation. Even without ACLs, one text leaves room for a second.
     fn largest(&self, team: &Team, purpose: Purpose) -> usize {
         let share = self.share(team, purpose, 0);
-        if purpose == Purpose::Text { share.min(self.total / 2) } else { share }
+        if purpose == Purpose::Text { share.min((self.total - self.for_caches) / 2) } else { share }
     }
 
     /// Changes one reservation of a request from `old` bytes to `new`. Only a growth can fail.

@@ -205,7 +205,7 @@ impl App {
             freshness: access::Freshness::default(),
             parsed_policies: Arc::default(),
             long_work: long_work::LongWork::for_this_machine(options.acl.enabled),
-            answer_memory: answer_memory::AnswerMemory::new(options.limits.answer_memory),
+            answer_memory: answer_memory::AnswerMemory::with_caches(options.limits.answer_memory),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
             leader: LeaderState {

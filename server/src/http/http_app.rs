@@ -33,16 +33,18 @@ pub struct HttpApp {
 
 impl HttpApp {
     pub fn new(app: Arc<App>, http_options: HttpOptions) -> Arc<HttpApp> {
+        let for_caches = app.answer_memory.for_caches();
+        let for_events = for_caches / 5;
         Arc::new(HttpApp {
             encoding: LongWork::for_this_machine(app.acls_enabled()),
             reports: LongWork::for_this_machine(app.acls_enabled()),
-            encoded_events: EncodedEvents::default(),
+            encoded_events: EncodedEvents::new(for_events),
             event_streams: Arc::default(),
             scrapes: Scrapes::default(),
             request_times: app.metrics.summary("nomad.http.request", &[]),
             app,
             http_options,
-            json_cache: JsonCache::default(),
+            json_cache: JsonCache::new(for_caches - for_events),
             equal_queries: EqualQueries::default(),
             pages: OpenPages::default(),
         })

@@ -56,7 +56,7 @@ fn register(server: &mut Server, body: &str, prefix: &str) -> anyhow::Result<usi
 
 /// These are first reads. A server answers later ones from its cache.
 fn read_jobs(server: &Server) -> anyhow::Result<usize> {
-    let cache = ::server::json_cache::JsonCache::default();
+    let cache = ::server::json_cache::JsonCache::new(32 << 20);
     let mut reads = 0;
     for (_, job, _) in server.state.jobs() {
         let read = cache.job(job, &app::answer_memory::Account::UNCOUNTED);

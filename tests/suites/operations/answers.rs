@@ -63,7 +63,7 @@ async fn a_job_is_the_same_in_every_answer_that_has_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn readers_that_have_stopped_take_only_their_teams_share() {
-    let large = Large::start(Size { allocs: 10, budget_mb: 304, client_budget_mb: 0, ..Size::SMALL }).await;
+    let large = Large::start(Size { allocs: 10, budget_mb: 350, client_budget_mb: 0, ..Size::SMALL }).await;
     let path = format!("/v1/client/fs/cat/{}?path=alloc/logs/main.stdout.0", large.writer);
     // A node serves 64 readers of a namespace.
     let mut stopped = Vec::new();
@@ -153,7 +153,7 @@ async fn filters_simulations_and_backups_have_their_limits() {
 async fn a_match_of_intentions_ends_at_its_limit_of_names_and_at_the_budget() {
     let large = Large::start(Size { allocs: 10, budget_mb: 32, ..Size::SMALL }).await;
     large.fill_the_catalog(Size::SMALL).await;
-    for (names, status, words) in [(3, 200, "s99"), (60, 400, "more than 14 MiB"), (500, 400, "64 names")] {
+    for (names, status, words) in [(3, 200, "s99"), (60, 400, "more than 12 MiB"), (500, 400, "64 names")] {
         let names: String = (0..names).map(|number| format!("&name=d{number}")).collect();
         let path = format!("/v1/consul/v1/connect/intentions/match?by=destination{names}");
         let response = large.request("b", &path).send().await.unwrap();
@@ -254,7 +254,7 @@ async fn a_node_counts_the_logs_that_a_server_reads_and_a_command_waits_for_room
 #[tokio::test(flavor = "multi_thread")]
 async fn a_filter_on_many_groups_leaves_room_for_its_own_response() {
     let large = Large::start(Size { allocs: 10, budget_mb: 32, ..Size::SMALL }).await;
-    assert_eq!(large.put("a", "/v1/jobs?namespace=a", &wide_job("wider", "batch", 800)).await.0, 200);
+    assert_eq!(large.put("a", "/v1/jobs?namespace=a", &wide_job("wider", "batch", 700)).await.0, 200);
     let response =
         large.request("a", "/v1/jobs?namespace=a&filter=TaskGroups+is+not+empty").send().await.unwrap();
     assert!(response.status() == 200 && response.content_length() > Some(64 << 10), "{response:?}");

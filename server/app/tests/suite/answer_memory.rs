@@ -91,3 +91,11 @@ fn a_lazy_document_goes_on_with_the_item_that_found_no_room() {
     }
     assert!(in_the_way.is_none() && text == expected.as_bytes());
 }
+
+#[test]
+fn no_request_gets_what_a_server_keeps_for_its_caches() {
+    let memory = AnswerMemory::with_caches(64 * MIB);
+    let account = Account::new(&memory, Team::Everyone);
+    let held = Vec::from_iter(std::iter::from_fn(|| account.reserve(Purpose::Text, MIB).ok()));
+    assert_eq!((held.len(), memory.for_caches()), (48, 8 * MIB));
+}
