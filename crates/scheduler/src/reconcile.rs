@@ -93,6 +93,11 @@ impl GroupChanges {
         self.stops.push(PlannedStop::new(alloc, why, None));
     }
 
+    pub(crate) fn update_in_place(&mut self, alloc: &Allocation) {
+        self.in_place.push(alloc.id);
+        self.updates.in_place_update += 1;
+    }
+
     /// Stops an allocation that gets no replacement.
     pub(crate) fn stop_needless(&mut self, input: &ReconcileInput<'_>, alloc: &Allocation, why: Leaving) {
         self.stops.push(input.stop_of(alloc, why));

@@ -281,7 +281,7 @@ impl Author {
             0 => line += &format!(" avoid=n{}", self.random.between(1, self.nodes)),
             1 if counted => line += &format!(" count={}", self.random.between(1, 4)),
             2 if counted => line += " distinct_racks",
-            3 => line += " priority=51",
+            3 => line += " priority=51 check=/other",
             _ => {}
         }
         line

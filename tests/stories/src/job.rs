@@ -143,6 +143,10 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
             let dynamic_ports = vec![PortAsk { label: "p".into(), ..PortAsk::default() }];
             group.networks.push(NetworkAsk { dynamic_ports, ..NetworkAsk::default() });
         }
+        "check" => {
+            let checks = vec![ServiceCheck { path: value.into(), ..ServiceCheck::default() }].into();
+            group.tasks[0].services = vec![Service { name: "x".into(), checks, ..Service::default() }].into();
+        }
         "sticky" => group.ephemeral_disk.sticky = true,
         "cpu" => group.tasks[0].resources.cpu = number(value),
         "release" | "run" | "shutdown" => drop(group.tasks[0].env.insert(key.into(), value.into())),

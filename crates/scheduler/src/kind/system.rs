@@ -45,6 +45,8 @@ pub(crate) struct Survey<'a> {
     /// The allocation that last held each slot and has ended, or is being stopped.
     before: BTreeMap<Slot, &'a Allocation>,
     outdated: Vec<&'a Allocation>,
+    /// Allocations that are updated in place when their turn comes.
+    paced: Vec<&'a Allocation>,
     /// Allocations of older versions on nodes that the new one rules out.
     excluded: Vec<&'a Allocation>,
     /// Allocations beyond the count, which stay while the version may still be given up.
@@ -71,6 +73,7 @@ impl<'a> Survey<'a> {
             held: BTreeSet::new(),
             before: BTreeMap::new(),
             outdated: Vec::new(),
+            paced: Vec::new(),
             excluded: Vec::new(),
             surplus: Vec::new(),
             is_first: stage != Stage::Begun && !allocs.iter().any(|alloc| alloc.is_of(job)),
@@ -102,11 +105,13 @@ impl<'a> Survey<'a> {
             }
         }
         let rollout = Rollout::new(self.outset, self.changes.canaries);
-        let changed = !self.outdated.is_empty() || !self.changes.in_place.is_empty();
+        let changed =
+            !self.outdated.is_empty() || !self.paced.is_empty() || !self.changes.in_place.is_empty();
         let settled = self.changes.places.len();
         self.fill(rollout.gate, changed && !rollout.gate.is_halted(), staying);
         let filled = self.changes.places.len() - settled;
         self.replace(&rollout);
+        self.update_paced(&rollout);
         // The replacements get their room first.
         self.changes.places[settled..].rotate_left(filled);
         let has_work = changed || self.is_first && self.changes.wanted().next().is_some();

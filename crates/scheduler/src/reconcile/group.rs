@@ -28,9 +28,11 @@ struct GroupReconciler<'a> {
     /// An allocation of the new version is healthy.
     trusted: bool,
     in_place: BTreeSet<AllocId>,
+    /// Those of the outdated allocations that are updated in place when their turn comes.
+    paced: BTreeSet<AllocId>,
 }
 
-/// Allocations that an update has to replace, each with its place's index, in the order in which it does.
+/// Allocations that an update takes in turns, each with its place's index, in the order in which it does.
 type Outdated<'a> = Vec<(u64, &'a Allocation)>;
 
 impl<'a> Survey<'a> {
@@ -46,9 +48,16 @@ impl<'a> Survey<'a> {
         changes.canaries = canaries;
         outset.note_work(&mut changes, has_work);
         let rollout = Rollout::new(outset, canaries);
-        let mut work = GroupReconciler { outset, rollout, changes, trusted, in_place: BTreeSet::new() };
+        let mut work = GroupReconciler {
+            outset,
+            rollout,
+            changes,
+            trusted,
+            in_place: BTreeSet::new(),
+            paced: BTreeSet::new(),
+        };
 
-        let outdated = work.update_in_place(&slots.counted);
+        let outdated = work.find_outdated(&slots.counted, staying);
         work.tend_canaries(slots.canaries, &outdated, canaries_max);
         work.tend_counted(slots.counted, outdated);
         for entry in surplus {
@@ -78,25 +87,30 @@ impl<'a> Survey<'a> {
 }
 
 impl<'a> GroupReconciler<'a> {
-    /// Updates in place what can be, and returns what has to be replaced.
-    fn update_in_place(&mut self, counted: &[Entry<'a>]) -> Outdated<'a> {
+    fn update_in_place(&mut self, alloc: &Allocation) {
+        self.changes.update_in_place(alloc);
+        self.in_place.insert(alloc.id);
+    }
+
+    /// Updates at once what that cannot harm, and returns the rest.
+    fn find_outdated(&mut self, counted: &[Entry<'a>], staying: &mut Staying<'a>) -> Outdated<'a> {
         let mut outdated = Outdated::new();
         for (index, entry) in (0..).zip(counted) {
             let Some((alloc, Outlook::Stays)) = entry.occupant.outlook() else { continue };
+            let can_stay = matches!(entry.difference, Some(Difference::OtherNodes | Difference::Harmless));
             match entry.difference {
                 _ if alloc.surges() => {}
                 // An earlier deployment of this version has answered for it.
                 None => self.changes.total -= i64::from(!self.outset.owns(alloc)),
-                Some(Difference::OtherNodes | Difference::Harmless) if self.rollout.gate.is_halted() => {}
-                Some(Difference::OtherNodes | Difference::Harmless) => {
-                    self.changes.in_place.push(alloc.id);
-                    self.in_place.insert(alloc.id);
-                }
+                Some(_) if can_stay && self.rollout.gate.is_halted() => {}
+                Some(_) if can_stay && !staying.is_paced(&self.outset, alloc) => self.update_in_place(alloc),
                 Some(_) if matches!(entry.occupant, Occupant::Awaited(_)) => {}
-                Some(_) => outdated.push((index, alloc)),
+                Some(_) => {
+                    self.paced.extend(can_stay.then_some(alloc.id));
+                    outdated.push((index, alloc));
+                }
             }
         }
-        self.changes.updates.in_place_update = self.changes.in_place.len() as u64;
         outdated.order_by_key(|(index, _)| counted[*index as usize].occupant.reliance());
         outdated
     }
@@ -108,7 +122,8 @@ impl<'a> GroupReconciler<'a> {
         for entry in entries {
             slots.insert(entry.index, entry.settle(&mut self.changes));
         }
-        let mut names = outdated.iter().map(|(index, _)| *index).chain(0..);
+        let replaced = outdated.iter().filter(|(_, alloc)| !self.paced.contains(&alloc.id));
+        let mut names = replaced.map(|(index, _)| *index).chain(0..);
         while (slots.len() as i64) < wanted {
             slots
                 .extend(names.find(|index| !slots.contains_key(index)).map(|index| (index, Occupant::Empty)));
@@ -131,6 +146,11 @@ impl<'a> GroupReconciler<'a> {
             self.tend(index, occupants[index as usize], Role::Counted);
         }
         for (index, alloc) in outdated {
+            if self.paced.contains(&alloc.id) {
+                self.update_in_place(alloc);
+                self.tend(index, occupants[index as usize], Role::Counted);
+                continue;
+            }
             self.keep_stand_in_timer(occupants[index as usize]);
             let course = Course::starts(self.update(index, alloc));
             self.changes

@@ -24,6 +24,20 @@ pub(crate) fn has_other_nodes(alloc: &Allocation, job: &Job, group: &TaskGroup) 
         || alloc.group().is_none_or(|old| constraints(&alloc.job, old).ne(constraints(job, group)))
 }
 
+/// True if this version has a check that the allocation does not run yet. That needs no restart, but can take the
+/// allocation out of service just the same.
+pub(crate) fn has_new_checks(alloc: &Allocation, group: &TaskGroup) -> bool {
+    fn checks(group: &TaskGroup) -> impl Iterator<Item = impl PartialEq> {
+        let of_tasks = group.tasks.iter().flat_map(|task| &task.services);
+        group.services.iter().chain(of_tasks).flat_map(|service| {
+            let target = (&service.name, &service.port_label, &service.address, &service.address_mode);
+            service.checks.iter().map(move |check| (target, check))
+        })
+    }
+    let mut running = alloc.group().into_iter().flat_map(checks);
+    !checks(group).all(|new| running.any(|old| old == new))
+}
+
 /// True if the group's allocations must be replaced.
 pub fn destructive(old_job: &Job, old: &TaskGroup, new_job: &Job, new: &TaskGroup) -> bool {
     old_job.forced_ns != new_job.forced_ns

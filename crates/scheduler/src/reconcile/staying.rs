@@ -6,7 +6,8 @@ use model::{Allocation, Job, TaskGroup};
 use state::State;
 
 use super::canaries::Difference;
-use super::in_place_update::{has_other_nodes, needs_replacing};
+use super::in_place_update::{has_new_checks, has_other_nodes, needs_replacing};
+use super::rollout::Outset;
 use crate::feasible::NodeFilter;
 use crate::feasible::distinct::Tally;
 
@@ -19,14 +20,23 @@ pub(crate) struct Staying<'a> {
     pub(crate) properties: Tally<'a>,
     /// By group, incarnation and version, so that two versions are not compared again for each allocation.
     differences: BTreeMap<(&'a str, u64, u64), Difference>,
+    new_checks: BTreeMap<(&'a str, u64, u64), bool>,
     /// Whether an incarnation's version is the same revision as the new one.
     same_revisions: BTreeMap<(u64, u64), bool>,
 }
 
 impl<'a> Staying<'a> {
     pub(crate) fn new(state: &'a State, job: &'a Job) -> Self {
-        let (filters, differences, same_revisions) = Default::default();
-        Staying { state, job, filters, properties: Tally::new(state, job), differences, same_revisions }
+        let (filters, differences, new_checks, same_revisions) = Default::default();
+        Staying {
+            state,
+            job,
+            filters,
+            properties: Tally::new(state, job),
+            differences,
+            new_checks,
+            same_revisions,
+        }
     }
 
     /// How the allocation's version differs from the new one, on whatever node.
@@ -37,6 +47,13 @@ impl<'a> Staying<'a> {
             () if has_other_nodes(alloc, self.job, group) => Difference::OtherNodes,
             () => Difference::Harmless,
         })
+    }
+
+    /// True if the allocation's update in place has to keep to `max_parallel`.
+    pub(crate) fn is_paced(&mut self, outset: &Outset<'a>, alloc: &Allocation) -> bool {
+        let version = (outset.group.name.as_str(), alloc.job_create_index, alloc.job_version);
+        outset.max_parallel.is_some()
+            && *self.new_checks.entry(version).or_insert_with(|| has_new_checks(alloc, outset.group))
     }
 
     pub(crate) fn filter(&mut self, group: &'a TaskGroup) -> &NodeFilter<'a> {

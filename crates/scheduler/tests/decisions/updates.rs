@@ -13,7 +13,8 @@ use crate::fixtures::{job, one_node, with_one_node};
 const CASES: &str = include_str!("../../../../tests/vectors/jobdiff.json");
 
 /// Cases in which Drover differs, with the reason.
-const DIFFERENT: [(&str, &str); 3] = [
+const DIFFERENT: [(&str, &str); 4] = [
+    ("nomad check: add", "a new check keeps to max_parallel"),
     ("update canary, env and count down", "a lower count waits for the promotion of its canaries"),
     ("update canary more than count", "one placement more is counted there than is made"),
     ("sysbatch constraint away", "the count there falls below zero"),
@@ -99,4 +100,56 @@ fn a_new_count_gets_no_canaries_for_a_node_that_has_changed() {
     cluster.add_node(one_node());
     let moved = [("DestructiveUpdate".into(), 1), ("Stop".into(), 1)];
     assert_eq!(annotations(&mut cluster, web(1, "r1"))["g"], moved.into());
+}
+
+#[test]
+fn new_checks_reach_the_allocations_in_turns_and_without_a_restart() {
+    for kind in ["service", "system"] {
+        let web = |path: &str, tag: &str| {
+            let seconds = 5_000_000_000_i64;
+            let check = json!({"Type": "http", "Path": path, "Interval": seconds, "Timeout": seconds});
+            let service = json!({"Name": "web", "PortLabel": "http", "Tags": [tag], "Checks": [check], "Provider": "nomad"});
+            let group = json!({
+                "Name": "g",
+                "Count": if kind == "service" { 3 } else { 1 },
+                "Update": {"MaxParallel": 1},
+                "Networks": [{"DynamicPorts": [{"Label": "http"}]}],
+                "Services": [service],
+                "Tasks": [{"Name": "t", "Driver": "raw_exec"}],
+            });
+            job(&json!({"ID": "web", "Type": kind, "TaskGroups": [group]})).unwrap()
+        };
+        let mut cluster = with_one_node();
+        cluster.add_node(one_node());
+        cluster.add_node(one_node());
+        let key = cluster.register(web("/health", "a"));
+        cluster.settle();
+        assert_eq!(annotations(&mut cluster, web("/health", "b"))["g"]["InPlaceUpdate"], 3, "{kind}");
+
+        let updated = |cluster: &Cluster| {
+            cluster.state.allocs_of_job(&key).filter(|alloc| alloc.job_version == 1).count()
+        };
+        // The second evaluation finds the first allocation unproven.
+        for _ in 0..2 {
+            cluster.register(web("/ready", "a"));
+            assert_eq!(updated(&cluster), 1, "{kind}");
+        }
+        for expected in [2, 3] {
+            let new = Vec::from_iter(
+                cluster.state.allocs_of_job(&key).filter(|alloc| alloc.job_version == 1).cloned(),
+            );
+            for alloc in new {
+                cluster.report(model::AllocUpdate {
+                    id: alloc.id,
+                    client_status: alloc.client_status,
+                    healthy: Some(true),
+                    deployment_id: alloc.deployment_id,
+                    ..Default::default()
+                });
+            }
+            cluster.register(web("/ready", "a"));
+            assert_eq!(updated(&cluster), expected, "{kind}");
+        }
+        assert_eq!(cluster.state.allocs_of_job(&key).count(), 3, "{kind}");
+    }
 }

@@ -3,6 +3,7 @@
 use model::alloc::Leaving;
 use model::injected_faults::{self, Bug};
 use model::{Allocation, JobType, Node, Trigger};
+use sorting::SliceOrder;
 use state::Gate;
 
 use super::{Survey, place_of};
@@ -10,7 +11,7 @@ use crate::feasible::in_reach;
 use crate::reconcile::canaries::Difference;
 use crate::reconcile::place::{Course, NoAttempt, Place};
 use crate::reconcile::presence::{self, Presence};
-use crate::reconcile::rollout::reliance;
+use crate::reconcile::rollout::{Rollout, reliance};
 use crate::reconcile::staying::Staying;
 
 impl<'a> Survey<'a> {
@@ -160,9 +161,27 @@ impl<'a> Survey<'a> {
             self.leave(alloc, Course::Serves, false);
         } else {
             self.updated += 1;
-            self.changes.in_place.push(alloc.id);
-            self.changes.updates.in_place_update += 1;
-            self.changes.add(Place { is_unproven: !alloc.serves(), ..place_of(alloc, Course::Serves) });
+            match staying.is_paced(&self.outset, alloc) {
+                true => self.paced.push(alloc),
+                false => self.update_in_place(alloc),
+            }
+        }
+    }
+
+    fn update_in_place(&mut self, alloc: &Allocation) {
+        self.changes.update_in_place(alloc);
+        self.changes.add(Place { is_unproven: !alloc.serves(), ..place_of(alloc, Course::Serves) });
+    }
+
+    /// Gives new checks to as many allocations as the replacements have left room for.
+    pub(super) fn update_paced(&mut self, rollout: &Rollout<'a>) {
+        let room = if rollout.gate.advances() { rollout.room(&self.changes.places, |_| true) } else { 0 };
+        self.paced.order_by_key(|alloc| reliance(alloc));
+        for (turn, alloc) in std::mem::take(&mut self.paced).into_iter().enumerate() {
+            match turn < room {
+                true => self.update_in_place(alloc),
+                false => self.leave(alloc, Course::Serves, false),
+            }
         }
     }
 }

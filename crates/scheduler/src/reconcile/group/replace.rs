@@ -7,7 +7,7 @@ use model::{Allocation, ClientStatus, EvalStatus, JobType, Trigger};
 use state::Gate;
 
 use super::GroupReconciler;
-use crate::reconcile::in_place_update::needs_replacing;
+use crate::reconcile::in_place_update::{has_new_checks, needs_replacing};
 use crate::reconcile::place::{Course, NoAttempt, Place, Role, Wait};
 use crate::reconcile::reschedule::{self, BATCH_NS, RescheduleTime};
 use crate::reconcile::slot::Occupant;
@@ -135,7 +135,9 @@ impl<'a> GroupReconciler<'a> {
         let mut wanted = PlacementRequest { urgency: Urgency::Migration, ..self.successor(at, alloc) };
         wanted.instead_of = is_spared.then(|| input.stop_of(alloc, Leaving::Drain));
         wanted.prefer = alloc.asked_move().map(|asked| asked.to).or(wanted.prefer);
-        if self.outset.max_parallel.is_some() && !self.trusted && needs_replacing(alloc, job, group) {
+        let may_break =
+            || needs_replacing(alloc, job, group) || !alloc.is_of(job) && has_new_checks(alloc, group);
+        if self.outset.max_parallel.is_some() && !self.trusted && may_break() {
             wanted.older_version = self.version_of(alloc);
             // The update may have waited for room for this very place, and then nothing else would take it up again.
             if at.gate.advances() {
