@@ -66,11 +66,13 @@ async fn a_bridge_has_the_tasks_names_and_outlives_its_holder() {
         events.map(|event| event.display_message.clone()).filter(|text| text.contains("no effect")).collect();
     assert!(warnings.len() == 1 && warnings[0].contains("mac_address"), "{warnings:?}");
 
-    // First the task dies with its holder, and then the holder dies alone.
+    // First the task dies with its holder, then the holder dies alone, and then it is restarted by hand.
     let (holder, container) = (format!("nomad_init_{id}"), format!("t-{id}"));
-    for (restarts, victims) in [(1, vec![&holder, &container]), (2, vec![&holder])] {
+    let commands =
+        [vec!["kill", &holder, &container], vec!["kill", &holder], vec!["restart", "-t0", &holder]];
+    for (restarts, command) in (1..).zip(commands) {
         // The agent may be quicker than the second signal, so the engine's answer does not count.
-        Command::new("docker").arg("kill").args(victims).output().unwrap();
+        Command::new("docker").args(command).output().unwrap();
         let again = || {
             let task = server.task(id, "t")?;
             let ready = output(&home, id, "stdout").matches("ready").count() as u64;

@@ -145,27 +145,39 @@ impl Engine {
 
     /// Waits until a container does not run, across restarts of the engine.
     pub(super) async fn ended(&self, container: &str) -> End {
+        self.wait_while(container, runs).await
+    }
+
+    /// The same with another test, which is made whenever the container may have stopped.
+    pub(super) async fn wait_while(
+        &self,
+        container: &str,
+        lasts: fn(&ContainerInspectResponse) -> bool,
+    ) -> End {
         let mut unseen = false;
         loop {
             match self.wait_once(container).await {
-                Ok(Some(found)) => return End { container: Some(found), unseen },
+                Ok(found) if lasts(&found) => {}
+                Ok(found) => return End { container: Some(found), unseen },
                 Err(error) if status(&error) == Some(404) => return End::default(),
-                Ok(None) => {}
                 Err(error) => {
                     tracing::debug!(container, error = explain(&error), "the Docker engine is unreachable");
-                    unseen = !self.runs_again(container).await;
+                    match self.when_reachable(container).await {
+                        Some(found) if !lasts(&found) => return End { container: Some(found), unseen: true },
+                        found => unseen = found.is_none(),
+                    }
                 }
             }
         }
     }
 
-    /// Waits until the engine is reachable and returns whether the container is still running.
-    async fn runs_again(&self, container: &str) -> bool {
+    /// Waits until the engine is reachable. `None` if it then refuses to show the container.
+    async fn when_reachable(&self, container: &str) -> Option<ContainerInspectResponse> {
         loop {
             tokio::time::sleep(RETRY_PAUSE).await;
             match self.inspect(container).await {
-                Ok(found) => return runs(&found),
-                Err(error) if status(&error).is_some() => return false,
+                Ok(found) => return Some(found),
+                Err(error) if status(&error).is_some() => return None,
                 Err(_) => {}
             }
         }
@@ -178,8 +190,8 @@ impl Engine {
             .or_else(in_dockers_words)
     }
 
-    /// Waits until the container exits or the connection closes. Returns the container's state if it has stopped.
-    async fn wait_once(&self, container: &str) -> Result<Option<ContainerInspectResponse>, Error> {
+    /// Waits until the container exits or the connection closes. Returns the container's state after that.
+    async fn wait_once(&self, container: &str) -> Result<ContainerInspectResponse, Error> {
         let options = WaitContainerOptions { condition: "not-running".to_owned() };
         let long_poll_client = self.long_poll_client()?;
         let mut waiting = Box::pin(long_poll_client.wait_container(container, Some(options)));
@@ -191,8 +203,7 @@ impl Engine {
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
         }
-        let found = self.inspect(container).await?;
-        Ok((!runs(&found)).then_some(found))
+        self.inspect(container).await
     }
 }
 

@@ -21,6 +21,13 @@ fn name(alloc: AllocId) -> String {
     format!("nomad_init_{alloc}")
 }
 
+/// A holder that has stopped once has lost its namespace. After `docker restart` it has another, without the tasks.
+fn is_intact(holder: &ContainerInspectResponse) -> bool {
+    let finished = holder.state.as_ref().and_then(|state| state.finished_at.as_deref());
+    let finished = finished.and_then(|time| time.parse::<jiff::Timestamp>().ok());
+    runs(holder) && finished.is_none_or(|time| time <= jiff::Timestamp::UNIX_EPOCH)
+}
+
 impl Docker {
     /// Creates an allocation's network, or finds the existing one. The flag is true for a new one.
     pub async fn provide_network(
@@ -39,16 +46,18 @@ impl Docker {
         with_retry(|| self.try_network(alloc, plan)).await.map_err(|error| explain(&error))
     }
 
-    /// False if the engine says that the container does not run.
+    /// False if the engine says that the container has lost its namespace.
     pub async fn holder_runs(&self, container: &str) -> bool {
         match self.engine.inspect(container).await {
-            Ok(found) => runs(&found),
+            Ok(found) => is_intact(&found),
             Err(error) => status(&error) != Some(404),
         }
     }
 
     pub async fn holder_ended(&self, container: &str) {
-        self.engine.ended(container).await;
+        if self.holder_runs(container).await {
+            self.engine.wait_while(container, is_intact).await;
+        }
     }
 
     async fn try_network(
@@ -60,8 +69,7 @@ impl Docker {
         match client.inspect_container(&name, None).await {
             // The engine then refuses the name.
             Ok(found) if !self.owns(&found) => {}
-            Ok(found) if runs(&found) => return Ok((network(&found), false)),
-            // A stopped container has lost its network.
+            Ok(found) if is_intact(&found) => return Ok((network(&found), false)),
             Ok(_) => self.engine.remove(&name).await?,
             Err(error) if status(&error) == Some(404) => {}
             Err(error) => return Err(error),
