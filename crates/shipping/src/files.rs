@@ -1,6 +1,6 @@
 //! What the looks at a stream's log files have shown: where they end, and when they were that long.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{File, Metadata};
 use std::io;
 use std::os::unix::fs::{FileExt, MetadataExt};
@@ -12,6 +12,8 @@ use crate::stream::Stream;
 const TIMES_MAX: usize = 512;
 /// So many bytes at a file's start tell it from another with its name.
 const HEAD_BYTES: usize = 64;
+/// Someone who deletes a file wants its space, so it is closed when the next one has lines that are this much newer.
+const DELETED_GRACE_NS: i64 = 5_000_000_000;
 
 /// The number of a file, and an offset in it.
 pub(crate) type Place = (u64, u64);
@@ -19,6 +21,8 @@ pub(crate) type Place = (u64, u64);
 #[derive(Default)]
 pub(crate) struct Files {
     pub(crate) by_number: BTreeMap<u64, LogFile>,
+    /// Where the last file ended that was closed after its removal.
+    pub(crate) end_of_removed: Option<Place>,
     /// All before a place was written by that time, in nanoseconds since 1970.
     times: BTreeMap<Place, i64>,
 }
@@ -30,7 +34,8 @@ pub(crate) struct LogFile {
     pub(crate) emptied_bytes: u64,
     modified_ns: i64,
     head: Vec<u8>,
-    /// With `max_files = 1`, the rotation removes a file right after its last write. This keeps it readable.
+    has_name: bool,
+    /// Keeps the file readable if it is removed right after a write: by hand, or by the rotation of `max_files = 1`.
     handle: Option<Arc<File>>,
 }
 
@@ -41,17 +46,19 @@ impl Files {
         let start = stream.file_name("");
         // The names come before the sizes, so the size of a file with a successor is final.
         let number_in = |name: &str| name.strip_prefix(&start)?.parse::<u32>().ok().map(u64::from);
-        let mut numbers = Vec::from_iter(dir.names()?.filter_map(|name| number_in(name.to_str()?)));
-        let oldest = numbers.iter().min().copied().unwrap_or(u64::MAX);
-        let rotated = self.by_number.range(..oldest).next_back().filter(|(_, file)| file.handle.is_some());
-        numbers.extend(rotated.map(|(number, _)| *number));
+        let mut numbers: BTreeSet<u64> = dir.names()?.filter_map(|name| number_in(name.to_str()?)).collect();
+        numbers.extend(
+            self.by_number.iter().filter(|(_, file)| file.handle.is_some()).map(|(number, _)| *number),
+        );
 
+        let newest = numbers.last().copied().unwrap_or(0);
         let mut before = std::mem::take(&mut self.by_number);
         let mut has_changed = false;
         for number in numbers {
             let name = stream.file_name(number);
             let named = dir.entry(&name).ok().map(|entry| entry.metadata().clone());
-            let held = before.get(&number).and_then(|file| file.handle.clone()).filter(|_| named.is_none());
+            let has_name = named.is_some();
+            let held = before.get(&number).and_then(|file| file.handle.clone()).filter(|_| !has_name);
             let Some(metadata) = named.or_else(|| held.as_ref()?.metadata().ok()).filter(Metadata::is_file)
             else {
                 continue;
@@ -73,14 +80,16 @@ impl Files {
                     emptied_bytes: file.emptied_bytes.saturating_add(if was_emptied { file.size } else { 0 }),
                     modified_ns,
                     head,
-                    handle: open.filter(|_| stream.task.keeps_one_file),
+                    has_name,
+                    handle: open.filter(|_| number + 1 >= newest),
                 };
                 self.times.insert((number, file.size), modified_ns.saturating_add(correction_ns));
                 has_changed = true;
             }
-            self.by_number.insert(number, file);
+            self.by_number.insert(number, LogFile { has_name, ..file });
         }
-        self.let_go();
+        self.close_old(stream.task.keeps_one_file);
+        self.thin_out_times();
         Ok(has_changed || !before.is_empty())
     }
 
@@ -89,9 +98,28 @@ impl Files {
         self.times.range(place..).next().map(|(_, time_ns)| *time_ns)
     }
 
-    /// Bounds the handles and the times, whatever files a task makes.
-    fn let_go(&mut self) {
-        self.by_number.values_mut().rev().skip(2).for_each(|file| file.handle = None);
+    /// At most the two newest files stay open.
+    fn close_old(&mut self, keeps_one_file: bool) {
+        // A task that starts after its files were deleted begins with a lower number.
+        let last_write_ns =
+            self.by_number.values().filter(|file| file.has_name).map(|file| file.modified_ns).max();
+        let mut files = self.by_number.iter();
+        let newest = files.rfind(|(_, file)| file.has_name || Some(file.modified_ns) >= last_write_ns);
+        let Some((&newest, &LogFile { modified_ns, .. })) = newest else { return };
+        self.by_number.retain(|&number, file| {
+            let has_grace = !file.has_name && modified_ns.saturating_sub(file.modified_ns) < DELETED_GRACE_NS;
+            if number == newest || number + 1 == newest && (keeps_one_file || has_grace) {
+                return true;
+            }
+            file.handle = None;
+            if !file.has_name {
+                self.end_of_removed = Some((number, file.size));
+            }
+            file.has_name
+        });
+    }
+
+    fn thin_out_times(&mut self) {
         if self.times.len() > TIMES_MAX + 2 * self.by_number.len() {
             let mut stays = true;
             self.times.retain(|(number, offset), _| {

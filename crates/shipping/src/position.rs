@@ -100,10 +100,18 @@ impl Position {
         let (&number, file) = files.range(self.file..).next().or(files.first_key_value())?;
         let emptied = file.emptied_bytes.saturating_sub(self.emptied_bytes);
         let loss = if number != self.file {
-            // A file can end a little beyond its size, so the loss is never certain to be empty.
-            let removed = number.saturating_sub(self.file).saturating_mul(stream.task.file_bytes);
+            let bytes = match seen.files.end_of_removed {
+                Some((removed, size)) if removed == self.file && number <= removed + 1 => {
+                    size.saturating_sub(self.offset)
+                }
+                // A file can end a little beyond its size, so the loss is not certain to be empty.
+                _ => {
+                    let removed = number.saturating_sub(self.file).saturating_mul(stream.task.file_bytes);
+                    removed.saturating_sub(self.offset).max(1)
+                }
+            };
             self.emptied_bytes = 0;
-            (removed.saturating_sub(self.offset).max(1), "their files were removed before the sink took them")
+            (bytes, "their files were removed before the sink took them")
         } else if emptied > 0 {
             self.emptied_bytes = file.emptied_bytes;
             (emptied.saturating_sub(self.offset), "their file was emptied before the sink took them")

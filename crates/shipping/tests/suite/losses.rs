@@ -129,3 +129,23 @@ async fn a_sink_is_new_only_once_although_it_has_never_taken_a_line() {
     node.restart().await;
     assert_eq!(after_loss(&loki, &mut node, "files were removed").await, ["kept"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn deleting_the_newest_file_loses_nothing_whether_it_is_idle_or_busy() {
+    // In the last case the task has restarted, and found no file.
+    for (minutes_ago, unnoticed, next) in [(60, "", 4), (0, "unnoticed\n", 4), (60, "", 0)] {
+        let loki = Loki::start().await;
+        let mut node = Node::stopped(Loki::sink(&loki));
+        node.write_old_file(0, "task.stdout.3", "first\n", minutes_ago);
+        node.restart().await;
+        node.until_shipped(0).await;
+        let path = node.logs(0).join("task.stdout.3");
+        let mut deleted = std::fs::File::options().append(true).open(&path).unwrap();
+        std::fs::remove_file(path).unwrap();
+        std::io::Write::write_all(&mut deleted, unnoticed.as_bytes()).unwrap();
+        node.write_old_file(0, &format!("task.stdout.{next}"), "last\n", 0);
+        node.end().await;
+        assert_eq!(loki.lock().texts.join("\n"), format!("first\n{unnoticed}last"));
+        assert_eq!(node.trouble(), "");
+    }
+}
