@@ -62,3 +62,15 @@ async fn whatif_simulates_a_lost_node_without_changing_state() {
     let after = allocs(&cluster, "web", "running", 1).await;
     assert_eq!(after[0]["ID"], running[0]["ID"]);
 }
+
+#[tokio::test]
+async fn a_job_says_that_it_waits_for_a_paused_scheduler() {
+    let cluster = cluster(1, 1).await;
+    let path = "/v1/operator/scheduler/configuration";
+    cluster.put(0, path, &json!({ "PauseEvalBroker": true })).await.unwrap();
+    cluster.put(0, "/v1/jobs", &raw_exec("web", "service", 1, "/bin/sleep", &["600"])).await.unwrap();
+    let waits = async || cluster.get(0, "/v1/job/web/explain").await.unwrap()["Waits"].to_string();
+    assert!(waits().await.contains("-pause-eval-broker=false"));
+    cluster.put(0, path, &json!({ "PauseEvalBroker": false })).await.unwrap();
+    assert!(!waits().await.contains("paused"));
+}

@@ -7,7 +7,7 @@ use std::cell::OnceCell;
 use std::time::Duration;
 
 use model::condition::ConditionKind;
-use model::{Allocation, Job, JobType};
+use model::{Allocation, EvalStatus, Job, JobType};
 use state::{Gate, State};
 
 use super::defect::{Defect, failing_upstreams, lost_disk, missing_data};
@@ -69,6 +69,7 @@ pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
     let allocs = || state.allocs_of_job(&key).map(|alloc| &**alloc);
     let of = |kind, outlook| move |text| Notice::new(kind, outlook, text);
     let mut all = paced(state, job);
+    all.extend(paused_scheduler(state, job).map(of("scheduler", Outlook::Attention)));
     all.extend(failed_evaluation(state, job).map(of("evaluation", Outlook::Stopped)));
     all.extend(first_causes(state, job).into_iter().map(of("placement", Outlook::Note)));
     all.extend(deployment(state, job));
@@ -83,6 +84,14 @@ pub fn notices(state: &State, job: &Job) -> Vec<Notice> {
     all.extend(volume_waits(state, allocs()).into_iter().map(of("volume", Outlook::Attention)));
     all.extend(drain_waits(state, allocs()).into_iter().map(of("drain", Outlook::Passing)));
     all
+}
+
+fn paused_scheduler(state: &State, job: &Job) -> Option<String> {
+    let waits = state.scheduler_configuration().pause_eval_broker
+        && state.evals_of_job(&job.key()).any(|eval| eval.status == EvalStatus::Pending);
+    let text = "The job waits for the scheduler, which an operator has paused. \
+                `drover operator scheduler set-config -pause-eval-broker=false` resumes it.";
+    waits.then(|| text.to_owned())
 }
 
 /// What keeps a live allocation from its work, unless that is a failure or an ordinary start.
