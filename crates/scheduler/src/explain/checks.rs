@@ -28,7 +28,10 @@ impl FailingCheck<'_> {
                 format!("fails its check “{}”: {}", quoted(&check.name), quoted(&check.output))
             }
             Self::Unregistered(service) => {
-                format!("has not passed the checks of its service “{}”", quoted(&service.name))
+                format!(
+                    "has not passed the checks of its service “{}”, or its registration was deleted",
+                    quoted(&service.name)
+                )
             }
         }
     }
