@@ -7,10 +7,10 @@ use crate::promises::site::Site;
 #[tokio::test]
 async fn the_next_instance_restarts_only_when_the_last_passes_its_check() {
     let site = Site::start(1).await;
-    let steps = site.file("steps");
+    let (steps, sick) = (site.file("steps"), site.file("sick"));
     let script = format!(
         "cd $NOMAD_TASK_DIR; trap 'rm ready; exit' INT TERM; echo start >>{steps}; sleep 3; echo ready >>{steps}; \
-         touch ready; while sleep 0.2; do :; done"
+         touch ready; while sleep 0.2; do rm {sick}-$NOMAD_ALLOC_INDEX 2>/dev/null && rm ready; done"
     );
     let check = r#"service {
       name = "web"
@@ -29,6 +29,21 @@ async fn the_next_instance_restarts_only_when_the_last_passes_its_check() {
         site.prints(&format!("job restart {flags} web"), 0, "successfully").await;
         await_lines(&site, "steps", &["start", "ready", "start", "ready"]).await;
     }
+
+    // The instance that would be restarted last is the unhealthy one.
+    site.prints("job wait web", 0, "").await;
+    let allocs = site.cluster.get(0, "/v1/job/web/allocations").await.unwrap();
+    let is_last = |alloc: &&serde_json::Value| {
+        alloc["ClientStatus"] == "running" && alloc["Name"].as_str().unwrap().ends_with("[1]")
+    };
+    let id = allocs.as_array().unwrap().iter().find(is_last).unwrap()["ID"].as_str().unwrap();
+    site.write("steps", "");
+    site.write("sick-1", "");
+    let checks = format!("/v1/client/allocation/{id}/checks");
+    site.cluster.until(0, &checks, |checks| !checks.to_string().contains("success")).await;
+    site.prints("job restart -yes web", 0, &format!("Waiting for the checks of allocation \"{}", &id[..8]))
+        .await;
+    await_lines(&site, "steps", &["start", "ready", "start", "ready"]).await;
 }
 
 #[tokio::test]

@@ -4,6 +4,8 @@ mod task;
 
 pub use task::{Usage, section};
 
+pub(crate) use task::group;
+
 use crate::output;
 use api::allocations::{AllocStub, Allocation};
 use sorting::SliceOrder;
@@ -151,7 +153,7 @@ pub fn addresses(alloc: &Allocation) -> Option<String> {
 }
 
 fn network_mode(alloc: &Allocation) -> String {
-    task::group(alloc)
+    group(alloc)
         .and_then(|group| group.networks.first().map(|network| network.mode.clone()))
         .unwrap_or_default()
 }

@@ -19,6 +19,7 @@ use batching::{Batching, Pause};
 use model::{ClientStatus, DesiredStatus, JobType, TaskRunState};
 use serde_json::Value;
 use sorting::SliceOrder;
+use std::collections::BTreeMap;
 use std::io::BufRead;
 use std::time::Duration;
 
@@ -69,12 +70,14 @@ async fn run(args: &JobRestart, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new("Jobs of type \"sysbatch\" are not allowed to be rescheduled."));
     }
     let client = client.in_namespace(&stub.namespace).patient(true);
-    let allocs = select_allocs(&client, &stub.id, args).await?;
+    let mut allocs = select_allocs(&client, &stub.id, args).await?;
     if allocs.is_empty() {
         console.line("No allocations to restart");
         return Ok(0);
     }
-    let mut restart = Restart { client: &client, console, args, pause: batching.pause, failed: 0 };
+    let best_checks = checks::put_unhealthy_first(&client, &mut allocs).await;
+    let mut restart =
+        Restart { client: &client, best_checks, console, args, pause: batching.pause, failed: 0 };
     restart.say(true, &format!("Restarting {}", allocation_count(allocs.len())));
     let size = batching.size.of(allocs.len());
     if !restart.batches(&allocs, size).await? {
@@ -137,6 +140,8 @@ struct Restart<'a> {
     args: &'a JobRestart,
     pause: Pause,
     failed: usize,
+    /// By allocation, the most checks that one of its group and version passed at the start.
+    best_checks: BTreeMap<String, usize>,
 }
 
 impl Restart<'_> {
@@ -171,7 +176,9 @@ impl Restart<'_> {
     }
 
     async fn one(&self, alloc: &Allocation, is_last_batch: bool) -> Result<(), Failure> {
-        let passed = if is_last_batch { 0 } else { self.passing_checks(alloc).await };
+        let best = self.best_checks.get(&alloc.id).copied().unwrap_or(0);
+        let passed =
+            if is_last_batch { 0 } else { self.passing_checks(alloc).await.map_or(0, |own| own.max(best)) };
         let id = self.restart_or_replace(alloc).await?;
         if passed == 0 {
             return Ok(());
@@ -184,14 +191,14 @@ impl Restart<'_> {
     }
 
     /// Checks that cannot be read hold nothing up, because `-reschedule` has to work without the node.
-    async fn passing_checks(&self, alloc: &Allocation) -> usize {
-        checks::passing(self.client, &alloc.id).await.unwrap_or_else(|error| {
+    async fn passing_checks(&self, alloc: &Allocation) -> Option<usize> {
+        let passing = checks::passing(self.client, &alloc.id).await.inspect_err(|error| {
             let id = output::id(&alloc.id, self.args.verbose);
             self.console.error(format!(
                 "Cannot read the checks of allocation {id:?}, so the next batch will not wait for them: {error}"
             ));
-            0
-        })
+        });
+        passing.ok()
     }
 
     /// Returns the id of the allocation that runs afterwards.

@@ -68,9 +68,7 @@ async fn of_job(client: &ApiClient, prefix: &str, group: &str) -> Result<AllocSt
 
 /// Names of the tasks of an allocation's group, in the order of the job.
 pub(crate) fn tasks(alloc: &Allocation) -> Vec<&str> {
-    let groups = alloc.job.as_ref().and_then(|job| job.task_groups.as_ref());
-    let group = groups.into_iter().flatten().find(|group| group.name.as_deref() == Some(&alloc.task_group));
-    let tasks = group.and_then(|group| group.tasks.as_ref());
+    let tasks = crate::view::alloc::group(alloc).and_then(|group| group.tasks.as_ref());
     tasks.into_iter().flatten().filter_map(|task| task.name.as_deref()).collect()
 }
 

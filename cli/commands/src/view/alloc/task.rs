@@ -30,7 +30,7 @@ pub fn section(alloc: &Allocation, name: &str, state: &TaskState, usage: Option<
 }
 
 /// The allocation's task group in its job.
-pub(super) fn group(alloc: &Allocation) -> Option<&TaskGroup> {
+pub(crate) fn group(alloc: &Allocation) -> Option<&TaskGroup> {
     let groups = alloc.job.as_ref()?.task_groups.as_ref()?;
     groups.iter().find(|group| group.name.as_deref() == Some(&alloc.task_group))
 }

@@ -3,13 +3,17 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use api::allocations::Allocation;
 use api::client::CheckStatus;
+use model::job::HealthCheck;
+use sorting::{Inserted, SliceOrder};
 
 use super::PAUSE;
 use crate::command::shared::alloc_target::fetch_alloc;
 use crate::console::Failure;
 use crate::http::{ApiClient, HttpError, path_segment};
 use crate::output;
+use crate::view::alloc::group;
 
 /// The default of `healthy_deadline`.
 const WAIT_MAX: Duration = Duration::from_mins(5);
@@ -31,7 +35,37 @@ pub(super) async fn passing(client: &ApiClient, id: &str) -> Result<usize, HttpE
     passing_since(client, id, 0).await
 }
 
-/// `wanted` is how many passed before the restart. An allocation that was unhealthy already holds nothing up.
+/// Moves the allocations that pass fewer checks than their peers to the front of their group. Returns for each how many
+/// the best peer passes, which it has to reach before a better one is stopped.
+pub(super) async fn put_unhealthy_first(
+    client: &ApiClient,
+    allocs: &mut [Allocation],
+) -> BTreeMap<String, usize> {
+    let (mut of_alloc, mut best) = (BTreeMap::new(), BTreeMap::new());
+    // Another version may have more checks.
+    let peers =
+        |alloc: &Allocation| (alloc.task_group.clone(), alloc.job.as_ref().and_then(|job| job.version));
+    for alloc in allocs.iter().filter(|alloc| is_judged_by_checks(alloc)) {
+        // The restart itself reports checks that cannot be read.
+        let Ok(count) = passing(client, &alloc.id).await else { continue };
+        of_alloc.insert(alloc.id.clone(), count);
+        let most = best.entry(peers(alloc)).or_insert(0);
+        *most = count.max(*most);
+    }
+    allocs.order_by_key(|alloc| {
+        let is_healthy = of_alloc.get(&alloc.id).is_none_or(|count| *count == best[&peers(alloc)]);
+        (alloc.task_group.clone(), is_healthy)
+    });
+    allocs.iter().filter_map(|alloc| Some((alloc.id.clone(), *best.get(&peers(alloc))?))).inserted()
+}
+
+/// In other groups, a standby may fail a check by design.
+fn is_judged_by_checks(alloc: &Allocation) -> bool {
+    let update = group(alloc).and_then(|group| group.update.as_ref());
+    let kind = update.and_then(|update| update.health_check.as_ref());
+    !matches!(kind, Some(HealthCheck::TaskStates | HealthCheck::Manual))
+}
+
 pub(super) async fn until_passing(
     client: &ApiClient,
     id: &str,
