@@ -18,6 +18,11 @@ pub fn asked_host(tag: &str) -> Option<&str> {
     tag.strip_prefix("https=")
 }
 
+/// The well-formed hosts that these tags ask for.
+pub fn hosts(tags: &[String]) -> impl Iterator<Item = &str> {
+    tags.iter().filter_map(|tag| asked_host(tag)).filter(|host| is_host(host))
+}
+
 pub fn is_host(text: &str) -> bool {
     text.contains('.') && is_domain(text)
 }

@@ -115,7 +115,7 @@ fn claims<'a>(state: &'a State, namespaces: &BTreeSet<&'a str>) -> BTreeMap<Rank
     };
     let jobs = namespaces.iter().flat_map(|namespace| state.jobs_with_prefix(namespace, ""));
     for (job, _) in jobs.filter(|(job, _)| !job.kind.runs_to_completion()) {
-        for host in ingress::services(job).flat_map(|service| hosts(&service.tags)) {
+        for host in ingress::services(job).flat_map(|service| ingress::hosts(&service.tags)) {
             add(host, job, None);
         }
     }
@@ -124,15 +124,11 @@ fn claims<'a>(state: &'a State, namespaces: &BTreeSet<&'a str>) -> BTreeMap<Rank
         if matches!(service.entrance(), Some((_, Entrance::Sidecar { .. }))) {
             continue;
         }
-        for host in hosts(&service.tags) {
+        for host in ingress::hosts(&service.tags) {
             if let Some(job) = state.job(&JobKey::new(&service.namespace, &service.job_id)) {
                 add(host, job, Some(service));
             }
         }
     }
     claims
-}
-
-fn hosts(tags: &[String]) -> impl Iterator<Item = &str> {
-    tags.iter().filter_map(|tag| ingress::asked_host(tag)).filter(|host| ingress::is_host(host))
 }

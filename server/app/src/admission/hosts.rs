@@ -10,10 +10,8 @@ use crate::App;
 
 /// It does not say who has a host, because the caller may not be allowed to read the list.
 pub(super) fn warnings(app: &App, job: &Job) -> Vec<String> {
-    let tags =
-        ingress::services(job).flat_map(|service| service.tags.iter().chain(service.canary_tags.iter()));
-    let hosts: BTreeSet<_> =
-        tags.filter_map(|tag| ingress::asked_host(tag)).filter(|host| ingress::is_host(host)).inserted();
+    let tags = ingress::services(job).flat_map(|service| [&service.tags, &service.canary_tags]);
+    let hosts: BTreeSet<_> = tags.flat_map(|tags| ingress::hosts(tags)).inserted();
     let Some(allowed) = hosts.first().and_then(|_| allow_list(app)) else { return Vec::new() };
     let namespace = job.namespace.as_str();
     let refused = hosts.into_iter().filter(|host| allowed.namespace_of(host) != Some(namespace));
