@@ -3,6 +3,7 @@
 //!
 //! `DROVER_FIXTURE=write` adds the fixture of a release; see [`write`].
 
+mod fifth;
 mod fourth;
 mod later;
 mod replay;
@@ -19,6 +20,7 @@ use tests::eventually::eventually;
 use tests::job::raw_exec;
 
 use super::bin;
+pub(super) use write::{is_asked_to_write, pack};
 
 const ARCHIVE: &str = "data.tar.gz";
 const EXPECTED: &str = "expected.json";
@@ -28,7 +30,7 @@ const CLIENT: &str = "client1";
 /// A backup of the server's last state, in the archives since the second release.
 const BACKUP: &str = "last.snap";
 
-fn fixtures() -> PathBuf {
+pub(super) fn fixtures() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures")
 }
 
@@ -88,6 +90,9 @@ async fn open(fixture: &Path) {
     if expected.get(fourth::MARK).is_some() {
         found[fourth::MARK] = fourth::contents(&cluster).await;
     }
+    if expected.get(fifth::MARK).is_some() {
+        found[fifth::MARK] = fifth::contents(&cluster).await;
+    }
     for (what, wanted) in expected.as_object().unwrap() {
         assert_eq!(&found[what], wanted, "{name}: {what}");
     }
@@ -129,7 +134,7 @@ async fn open(fixture: &Path) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn data_of_every_release_opens() {
-    if std::env::var("DROVER_FIXTURE").is_ok_and(|what| what == "write") {
+    if is_asked_to_write() {
         write::write().await;
     }
     let mut count = 0;

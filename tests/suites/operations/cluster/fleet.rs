@@ -25,17 +25,22 @@ impl Fleet {
         Fleet::on(Machine::new("m0"), "720h", roles)
     }
 
-    pub(super) fn on(mut first: Machine, lifetime: &str, roles: &[&str]) -> Fleet {
+    pub(super) fn on(first: Machine, lifetime: &str, roles: &[&str]) -> Fleet {
         let output =
             first.set_up("init").args(["-json", "-certificate-lifetime", lifetime]).output().unwrap();
         text_of(&output).unwrap();
+        let mut fleet = Fleet::founded_by(first, serde_json::from_slice(&output.stdout).unwrap());
+        roles.iter().for_each(|role| fleet.add(role));
+        fleet.await_whole();
+        fleet
+    }
+
+    /// Starts a machine on which `cluster init` has run.
+    pub(super) fn founded_by(mut first: Machine, founded: Value) -> Fleet {
         let desk = tempfile::tempdir().unwrap();
         fs::copy(first.dir().ca_file(), desk.path().join("ca.pem")).unwrap();
         first.start();
-        let mut fleet =
-            Fleet { machines: vec![first], founded: serde_json::from_slice(&output.stdout).unwrap(), desk };
-        fleet.await_whole();
-        roles.iter().for_each(|role| fleet.add(role));
+        let fleet = Fleet { machines: vec![first], founded, desk };
         fleet.await_whole();
         fleet
     }
