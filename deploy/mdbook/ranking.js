@@ -28,7 +28,8 @@
     const SATURATION = 1.8, LENGTH_PENALTY = 0.7;
     const FILLERS = new Set(`a an and any are as at be being between by can could did do does drover equivalent for from get
         goes has have how i if in into is it its just know like make me much my of on or our possible s should so some
-        something t that the there this to together via want was way we what when where which will with you your`.split(/\s+/));
+        something t that the there this to together via want was way we what when where which will with you your
+        about again also another best easy good here please really still then these those very would`.split(/\s+/));
 
     // Readers write these as one word or as two.
     const COMPOUND = /\b(roll|back|set|shut|auto|multi|time|read|clean|non|host)s?[ -](name|back|up|out|down|scal\w+|region|zone|only|root)\b/g;
