@@ -219,13 +219,15 @@ impl Running {
         let telemetry = config.telemetry.clone();
         until_stop(restarting("metric-sinks", move || metric_sinks::push(telemetry.clone())));
         if let Some(server) = &server {
-            let budget_mb = config.limits.http_answer_memory_mb;
             let (config, app, cancel) = (config.clone(), server.app().clone(), components.child_token());
             front.spawn(restarting("seeds", move || {
                 seeds::watch(config.clone(), app.clone(), cancel.clone())
             }));
-            let app = server.app().clone();
-            until_stop(restarting("memory", move || memory::watch(app.clone(), budget_mb)));
+        }
+        if memory::is_scarce(&config.limits) {
+            ::memory::return_freed_at_once();
+        } else if let Some(app) = server.as_ref().map(|server| server.app().clone()) {
+            until_stop(restarting("memory", move || memory::watch(app.clone())));
         }
         let named_servers = watch::Sender::new(client::servers(config, &addresses));
         let app = server.as_ref().map(|server| server.app().clone());

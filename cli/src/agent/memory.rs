@@ -1,5 +1,5 @@
 //! Enables huge pages once a server has grown large, so that a small server stays small. On a small machine, or
-//! with a small budget for answers, it saves memory instead.
+//! with a small budget for answers, any agent saves memory instead.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -50,11 +50,14 @@ impl StreamBudget for StreamsOfNode {
     }
 }
 
-/// Monitors the memory use of this process until it is dropped. `budget_mb` is `limits.http_answer_memory_mb`.
-pub(super) async fn watch(server: Arc<server::App>, budget_mb: Option<u32>) {
-    if runtime::machine::own_memory() < SMALL_MACHINE || matches!(budget_mb, Some(1..SMALL_BUDGET_MB)) {
-        return memory::return_freed_at_once();
-    }
+/// Whether the agent has to return freed memory at once to keep its budget.
+pub(super) fn is_scarce(limits: &config::Limits) -> bool {
+    runtime::machine::own_memory() < SMALL_MACHINE
+        || matches!(limits.http_answer_memory_mb, Some(1..SMALL_BUDGET_MB))
+}
+
+/// Monitors the memory use of this process until it is dropped.
+pub(super) async fn watch(server: Arc<server::App>) {
     let mut next = STEP;
     loop {
         let index = server.state().index();
