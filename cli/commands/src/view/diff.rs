@@ -144,7 +144,7 @@ impl Lines {
     }
 }
 
-/// Quotes a value. As in Nomad, quotes and backslashes in it stay as they are.
+/// Quotes a value. Quotes and backslashes in it stay as they are, where Nomad 1.11 escapes them.
 fn quoted(text: &str) -> String {
     format!("\"{}\"", visible(text))
 }
