@@ -145,7 +145,17 @@ async fn podman_publishes_ports_and_joins_the_network_of_a_task() {
         ..Default::default()
     };
     let id = server.place_with(&job, |alloc| alloc.resources.ports = vec![port].into()).await;
-    until_says(&home, id, "stdout", "served").await;
+    eventually("the second task reaches the first", || {
+        match output(&home, id, "stdout").contains("served") {
+            true => Ok(()),
+            false => Err(format!(
+                "{:?} {}",
+                ["web", "t"].map(|name| server.task(id, name)),
+                output(&home, id, "stderr")
+            )),
+        }
+    })
+    .await;
     let mut answer = String::new();
     TcpStream::connect("127.0.0.1:28080").unwrap().read_to_string(&mut answer).unwrap();
     assert_eq!(answer, "served\n");
