@@ -6,6 +6,7 @@ use model::job::Reconcile;
 use model::{Allocation, ClientStatus, Plan};
 use state::State;
 
+use super::newer_data::same_tasks;
 use super::{Checker, describe, is_canary, is_of, is_surplus, is_wanted, on_every_node, runs, verdict};
 use crate::SECOND_NS;
 use crate::job::RESCHEDULE_DELAY_NS;
@@ -70,8 +71,8 @@ impl Checker {
             let started =
                 |alloc: &Allocation| alloc.task_states.values().map(|task| task.started_at_ns).max();
             let first_stays = match group.disconnect.as_ref().and_then(|block| block.reconcile.as_ref()) {
-                _ if first.job.task_groups[0].tasks != group.tasks && verdict(second).is_none() => continue,
-                _ if first.job.task_groups[0].tasks != group.tasks => false,
+                _ if !same_tasks(&first.job, job) && verdict(second).is_none() => continue,
+                _ if !same_tasks(&first.job, job) => false,
                 _ if !is_of(job, first) => continue,
                 Some(Reconcile::KeepOriginal) => true,
                 Some(Reconcile::KeepReplacement) => false,

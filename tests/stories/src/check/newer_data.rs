@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::alloc::alloc_name;
-use model::{FeatureLevel, Job, JobType, Plan};
+use model::{FeatureLevel, Job, JobType, Plan, Task};
 use state::State;
 
 use super::{Checker, is_canary, is_wanted};
@@ -59,8 +59,10 @@ impl Checker {
     }
 }
 
-fn same_tasks(one: &Job, other: &Job) -> bool {
-    one.task_groups[0].tasks == other.task_groups[0].tasks
+/// A change of checks leaves the process as it is, and so its data too.
+pub(super) fn same_tasks(one: &Job, other: &Job) -> bool {
+    let process = |job: &Job| Task { services: Default::default(), ..job.task_groups[0].tasks[0].clone() };
+    process(one) == process(other)
 }
 
 fn is_older(saved: &Job, running: &Job) -> bool {

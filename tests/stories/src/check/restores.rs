@@ -7,6 +7,7 @@ use model::alloc::{Leaving, alloc_name};
 use model::{AllocId, Allocation, Job, JobType, NodeId, Plan};
 use state::State;
 
+use super::newer_data::same_tasks;
 use super::{Checker, Excuse, Place, describe, is_canary, is_wanted, on_every_node, place, verdict};
 use crate::machine::Machine;
 
@@ -125,7 +126,7 @@ impl Checker {
             if (group.ephemeral_disk.sticky || !group.volumes.is_empty())
                 && matches!(saved.kind, JobType::Service | JobType::System)
                 && alloc.job.job_modify_index > saved.job_modify_index
-                && group.tasks != saved.task_groups[0].tasks
+                && !same_tasks(&alloc.job, saved)
                 && !is_canary(alloc)
             {
                 ledger.precious.insert(alloc.id);
@@ -176,7 +177,7 @@ impl Checker {
                         .get(&job.id)
                         .into_iter()
                         .chain([job])
-                        .any(|own| version.task_groups[0].tasks == own.task_groups[0].tasks)
+                        .any(|own| same_tasks(&version, own))
             });
             if self.restores.precious.contains(&alloc.id)
                 && !Excuse::SecondOfItsName.covers(has_double)
