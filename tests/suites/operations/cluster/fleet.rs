@@ -93,7 +93,11 @@ impl Fleet {
 
     /// Waits for a leader if there is none.
     pub(super) fn list(&self, line: &str) -> Vec<Value> {
-        serde_json::from_str(&eventually(line, || self.attempt(&format!("{line} -json")))).unwrap()
+        let output = eventually(line, || {
+            let output = self.command(&format!("{line} -json")).output().unwrap();
+            text_of(&output).map(|_| output)
+        });
+        serde_json::from_slice(&output.stdout).unwrap()
     }
 
     pub(super) fn members(&self) -> Vec<Value> {
