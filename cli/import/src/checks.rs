@@ -6,7 +6,7 @@ use model::JobType;
 use model::job::{HealthCheck, ServiceProvider};
 use std::collections::BTreeMap;
 
-use super::cluster::{items, text};
+use super::cluster::text;
 use super::job;
 
 /// Where the state of a group's checks is found outside of a deployment.
@@ -24,8 +24,7 @@ pub(super) enum Evidence {
 
 /// `cluster` is `Nomad` or `Drover`. Drover's nodes list the checks of every provider.
 pub(super) fn evidence(cluster: &str, job: &Job, group: &TaskGroup) -> Evidence {
-    let services = items(&group.tasks).iter().flat_map(|task| &task.services).chain(&group.services);
-    let checked = Vec::from_iter(services.filter(|service| !service.checks.is_empty()));
+    let checked = Vec::from_iter(group.all_services().filter(|service| !service.checks.is_empty()));
     if checked.is_empty() {
         Evidence::Needless
     } else if cluster != "Nomad" || checked.iter().all(|service| service.provider == ServiceProvider::Nomad) {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::job::{HealthCheck, UpdateStrategy};
+use model::job::UpdateStrategy;
 use model::{Allocation, go_duration};
 
 use super::checks::{CheckHealth, Results};
@@ -93,7 +93,7 @@ impl RollingRestart {
         if tasks.roles().iter().any(|role| tasks.standing(&role.name) == Standing::Leaving) {
             return CheckHealth::NotPassing;
         }
-        if matches!(update.health_check, HealthCheck::TaskStates | HealthCheck::Manual) {
+        if update.health_check.ignores_checks() {
             return CheckHealth::PassingSince(0);
         }
         // A group's checks go on through the restart of one of its tasks, with the status that the old process earned.

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
-use model::Job;
 use model::job::Service;
+use model::{Job, TaskGroup};
 use sorting::Inserted;
 
 /// A host is part of the paths of variables, which have at most 128 bytes.
@@ -39,8 +39,7 @@ fn is_domain(text: &str) -> bool {
 
 /// The services of a job's groups and tasks.
 pub fn services(job: &Job) -> impl Iterator<Item = &Service> {
-    let groups = job.task_groups.iter();
-    groups.flat_map(|group| group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services)))
+    job.task_groups.iter().flat_map(TaskGroup::all_services)
 }
 
 /// Names the tags that will get no route. Only a node knows the value of an interpolated one.

@@ -128,6 +128,11 @@ pub(super) struct JobDefaults {
 }
 
 impl TaskGroup {
+    /// The group's own services, and then those of its tasks.
+    pub fn all_services(&self) -> impl Iterator<Item = &Service> {
+        self.services.iter().chain(self.tasks.iter().flatten().flat_map(|task| &task.services))
+    }
+
     pub(super) fn into_model(self, kind: &JobType, of_job: &JobDefaults) -> model::TaskGroup {
         let job_update = of_job.update.as_ref();
         let reschedule = Reschedule::merged(self.reschedule_policy, of_job.reschedule.as_ref());

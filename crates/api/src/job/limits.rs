@@ -1,8 +1,8 @@
 //! Checks a job against `model::job::limits`. This comes before its defaults are filled in, because they copy names
 //! and other texts into every block below.
 
+use model::job::HealthCheck;
 use model::job::limits::{GROUPS_MAX, NAME_MAX, OF_GROUP_MAX, OF_JOB_MAX};
-use model::job::{HealthCheck, Service};
 
 use super::block::{Migrate, Reschedule, Update};
 use super::group::Network;
@@ -19,7 +19,7 @@ impl Job {
             .flat_map(networks)
             .map(|network| network.dynamic_ports.len() + network.reserved_ports.len());
         count("the job", "ports", ports.sum(), OF_JOB_MAX)?;
-        let all_services = || groups.iter().flat_map(services);
+        let all_services = || groups.iter().flat_map(TaskGroup::all_services);
         count("the job", "services", all_services().count(), OF_JOB_MAX)?;
         count("the job", "checks", all_services().map(|service| service.checks.len()).sum(), OF_JOB_MAX)?;
         text("the job's ID", self.id.as_deref())?;
@@ -33,7 +33,7 @@ impl Job {
 
 fn check_group(group: &TaskGroup) -> Result<(), String> {
     count("a group", "tasks", tasks(group).len(), OF_GROUP_MAX)?;
-    count("a group", "services", services(group).count(), OF_GROUP_MAX)?;
+    count("a group", "services", group.all_services().count(), OF_GROUP_MAX)?;
     count("a group", "volume blocks", group.volumes.len(), OF_GROUP_MAX)?;
     text("a group's name", group.name.as_deref())?;
     text("a restart mode", group.restart_policy.as_ref().and_then(|policy| policy.mode.as_deref()))?;
@@ -42,7 +42,7 @@ fn check_group(group: &TaskGroup) -> Result<(), String> {
     let mut ports =
         networks(group).flat_map(|network| network.reserved_ports.iter().chain(&network.dynamic_ports));
     ports.try_for_each(|port| text("a port's label", Some(&port.label)))?;
-    services(group).try_for_each(|service| {
+    group.all_services().try_for_each(|service| {
         text("a service's name", Some(&service.name))?;
         text("a service's port", Some(&service.port_label))?;
         text("a service's task", Some(&service.task_name))?;
@@ -71,10 +71,6 @@ fn networks(group: &TaskGroup) -> impl Iterator<Item = &Network> {
     let of_tasks =
         tasks(group).iter().flat_map(|task| &task.resources).flat_map(|resources| &resources.networks);
     group.networks.iter().chain(of_tasks)
-}
-
-fn services(group: &TaskGroup) -> impl Iterator<Item = &Service> {
-    group.services.iter().chain(tasks(group).iter().flat_map(|task| &task.services))
 }
 
 fn count(owner: &str, what: &str, count: usize, max: usize) -> Result<(), String> {

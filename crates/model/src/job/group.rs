@@ -60,6 +60,11 @@ pub struct TaskGroup {
 }
 
 impl TaskGroup {
+    /// The group's own services, and then those of its tasks.
+    pub fn all_services(&self) -> impl Iterator<Item = &Service> {
+        self.services.iter().chain(self.tasks.iter().flat_map(|task| &task.services))
+    }
+
     /// How long the group's allocations may stay disconnected before they are lost.
     pub fn lost_after_ns(&self) -> Option<i64> {
         let block = self.disconnect.as_ref().and_then(|block| block.lost_after);

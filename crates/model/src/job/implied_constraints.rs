@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use sorting::Inserted;
 
 use super::identity::{DEFAULT_AUDIENCE, DEFAULT_IDENTITY};
-use super::{ChangeMode, Constraint, Job, Service, ServiceProvider, TaskGroup};
+use super::{ChangeMode, Constraint, Job, ServiceProvider, TaskGroup};
 use crate::FeatureLevel;
 
 /// The CNI plugins that a bridge network needs.
@@ -61,7 +61,7 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
         wanted.push(constraint("${attr.os.signals}", "set_contains", signals.join(",")));
     }
     let of_provider =
-        |provider| services(group).filter(|service| service.provider == provider).collect::<Vec<_>>();
+        |provider| group.all_services().filter(|service| service.provider == provider).collect::<Vec<_>>();
     let native = of_provider(ServiceProvider::Nomad);
     if !native.is_empty() {
         wanted.push(constraint("${attr.nomad.service_discovery}", "=", "true"));
@@ -99,11 +99,6 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
         wanted.push(constraint("${attr.drover.feature_level}", ">=", FeatureLevel::RELEASE_0_4.to_string()));
     }
     wanted
-}
-
-/// Services of a group and of its tasks.
-pub(super) fn services(group: &TaskGroup) -> impl Iterator<Item = &Service> {
-    group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services))
 }
 
 fn signals(group: &TaskGroup) -> BTreeSet<&str> {

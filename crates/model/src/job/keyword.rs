@@ -109,3 +109,10 @@ impl CheckKind {
         }
     }
 }
+
+impl HealthCheck {
+    /// True if checks do not count for an allocation's health, so that a standby may fail one by design.
+    pub fn ignores_checks(&self) -> bool {
+        matches!(self, HealthCheck::TaskStates | HealthCheck::Manual)
+    }
+}

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::injected_faults::{self, Bug};
-use model::job::{HealthCheck, OnUpdate, Service};
+use model::job::{OnUpdate, Service};
 use model::service_registration::{CheckState, Health, registration_id};
 use model::{Allocation, FeatureLevel, ServiceRegistration, TaskRunState};
 use sorting::Inserted;
@@ -40,7 +40,7 @@ impl FailingCheck<'_> {
 /// False if the group's deployments look at no check.
 pub(super) fn is_judged_by_checks(alloc: &Allocation) -> bool {
     let update = alloc.group().and_then(|group| group.update.as_ref());
-    update.is_none_or(|update| !matches!(update.health_check, HealthCheck::TaskStates | HealthCheck::Manual))
+    update.is_none_or(|update| !update.health_check.ignores_checks())
 }
 
 pub(super) fn failing_checks<'a>(state: &'a State, alloc: &'a Allocation) -> Vec<FailingCheck<'a>> {

@@ -25,11 +25,10 @@ pub(crate) fn has_other_nodes(alloc: &Allocation, job: &Job, group: &TaskGroup) 
 }
 
 /// True if this version has a check that the allocation does not run yet. That needs no restart, but can take the
-/// allocation out of service just the same.
+/// allocation out of service just the same. Reordered checks count as new, which keeps the comparison linear.
 pub(crate) fn has_new_checks(alloc: &Allocation, group: &TaskGroup) -> bool {
     fn checks(group: &TaskGroup) -> impl Iterator<Item = impl PartialEq> {
-        let of_tasks = group.tasks.iter().flat_map(|task| &task.services);
-        group.services.iter().chain(of_tasks).flat_map(|service| {
+        group.all_services().flat_map(|service| {
             let target = (&service.name, &service.port_label, &service.address, &service.address_mode);
             service.checks.iter().map(move |check| (target, check))
         })

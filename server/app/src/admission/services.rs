@@ -64,8 +64,7 @@ pub(super) fn warnings(job: &Job, uses_consul: bool) -> Vec<String> {
             matches!(mode, AddressMode::Unset | AddressMode::Auto)
                 && label.parse().is_ok_and(|port| !fixed.contains(&port))
         };
-        let services = group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services));
-        for service in services.filter(|service| service.address.is_empty()) {
+        for service in group.all_services().filter(|service| service.address.is_empty()) {
             let (name, port) = (&service.name, &service.port_label);
             for check in service.checks.iter().filter(|check| check.kind.ignoring_case() != CheckKind::Script)
             {

@@ -7,8 +7,7 @@ use sorting::Inserted;
 
 use super::Faults;
 use crate::job::defaults::DEFAULT_CLUSTER;
-use crate::job::implied_constraints::services;
-use crate::job::{Job, ServiceProvider, Task};
+use crate::job::{Job, ServiceProvider, Task, TaskGroup};
 
 /// Prefix of the identity that signs in to a Vault cluster.
 const VAULT_IDENTITY: &str = "vault_";
@@ -51,7 +50,7 @@ impl Job {
         let mut clusters = consuls.map(|consul| &consul.cluster).chain(
             self.task_groups
                 .iter()
-                .flat_map(services)
+                .flat_map(TaskGroup::all_services)
                 .filter(|service| service.provider == ServiceProvider::Consul)
                 .map(|service| &service.cluster),
         );

@@ -7,7 +7,6 @@ use sorting::Inserted;
 use super::Faults;
 use crate::go_duration::format as go;
 use crate::job::defaults::SECOND_NS;
-use crate::job::implied_constraints::services;
 use crate::job::{
     AddressMode, CheckKind, CheckRestart, OnUpdate, Service, ServiceCheck, ServiceProvider, TaskGroup, limits,
 };
@@ -48,7 +47,7 @@ pub(super) fn of_group(group: &TaskGroup, faults: &mut Faults) {
     if !twice.is_empty() {
         inner.add(format!("Services are not unique: [{}]", twice.join(" ")));
     }
-    if services(group).map(|service| &service.provider).inserted::<BTreeSet<_>>().len() > 1 {
+    if group.all_services().map(|service| &service.provider).inserted::<BTreeSet<_>>().len() > 1 {
         inner.add("Multiple service providers used: task group services must use the same provider");
     }
     for task in &group.tasks {
