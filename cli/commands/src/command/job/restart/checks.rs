@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use api::allocations::Allocation;
 use api::client::CheckStatus;
-use model::job::HealthCheck;
+use model::job::{HealthCheck, OnUpdate};
 use sorting::{Inserted, SliceOrder};
 
 use super::PAUSE;
@@ -35,35 +35,39 @@ pub(super) async fn passing(client: &ApiClient, id: &str) -> Result<usize, HttpE
     passing_since(client, id, 0).await
 }
 
-/// Moves the allocations that pass fewer checks than their peers to the front of their group. Returns for each how many
-/// the best peer passes, which it has to reach before a better one is stopped.
+/// Moves the allocations that miss more checks than their peers to the front of their group. Returns for each how many it
+/// has to pass to be as healthy as the best peer. Missed checks are compared, because versions may differ in their number.
 pub(super) async fn put_unhealthy_first(
     client: &ApiClient,
     allocs: &mut [Allocation],
 ) -> BTreeMap<String, usize> {
-    let (mut of_alloc, mut best) = (BTreeMap::new(), BTreeMap::new());
-    // Another version may have more checks.
-    let peers =
-        |alloc: &Allocation| (alloc.task_group.clone(), alloc.job.as_ref().and_then(|job| job.version));
-    for alloc in allocs.iter().filter(|alloc| is_judged_by_checks(alloc)) {
+    let (mut missed_by_alloc, mut fewest_in_group) = (BTreeMap::new(), BTreeMap::new());
+    for alloc in &*allocs {
         // The restart itself reports checks that cannot be read.
         let Ok(count) = passing(client, &alloc.id).await else { continue };
-        of_alloc.insert(alloc.id.clone(), count);
-        let most = best.entry(peers(alloc)).or_insert(0);
-        *most = count.max(*most);
+        let missed = required_checks(alloc).saturating_sub(count);
+        missed_by_alloc.insert(alloc.id.clone(), missed);
+        let fewest = fewest_in_group.entry(alloc.task_group.clone()).or_insert(missed);
+        *fewest = missed.min(*fewest);
     }
     allocs.order_by_key(|alloc| {
-        let is_healthy = of_alloc.get(&alloc.id).is_none_or(|count| *count == best[&peers(alloc)]);
-        (alloc.task_group.clone(), is_healthy)
+        let missed = missed_by_alloc.get(&alloc.id);
+        (alloc.task_group.clone(), missed.is_none_or(|missed| *missed == fewest_in_group[&alloc.task_group]))
     });
-    allocs.iter().filter_map(|alloc| Some((alloc.id.clone(), *best.get(&peers(alloc))?))).inserted()
+    let wanted =
+        |alloc: &Allocation| required_checks(alloc).checked_sub(*fewest_in_group.get(&alloc.task_group)?);
+    allocs.iter().filter_map(|alloc| Some((alloc.id.clone(), wanted(alloc)?))).inserted()
 }
 
-/// In other groups, a standby may fail a check by design.
-fn is_judged_by_checks(alloc: &Allocation) -> bool {
-    let update = group(alloc).and_then(|group| group.update.as_ref());
-    let kind = update.and_then(|update| update.health_check.as_ref());
-    !matches!(kind, Some(HealthCheck::TaskStates | HealthCheck::Manual))
+/// How many checks a deployment of the allocation's version waits for.
+fn required_checks(alloc: &Allocation) -> usize {
+    let Some(group) = group(alloc) else { return 0 };
+    let kind = group.update.as_ref().and_then(|update| update.health_check.as_ref());
+    if kind.is_some_and(HealthCheck::ignores_checks) {
+        return 0;
+    }
+    let checks = group.all_services().flat_map(|service| &service.checks);
+    checks.filter(|check| check.on_update != OnUpdate::Ignore).count()
 }
 
 pub(super) async fn until_passing(
