@@ -47,11 +47,12 @@ impl Files {
         // The names come before the sizes, so the size of a file with a successor is final.
         let number_in = |name: &str| name.strip_prefix(&start)?.parse::<u32>().ok().map(u64::from);
         let mut numbers: BTreeSet<u64> = dir.names()?.filter_map(|name| number_in(name.to_str()?)).collect();
+        // `close_old` keeps no file open below these two, and a task may have thousands.
+        let first_kept_open = numbers.last().map_or(0, |highest| highest.saturating_sub(1));
         numbers.extend(
             self.by_number.iter().filter(|(_, file)| file.handle.is_some()).map(|(number, _)| *number),
         );
 
-        let newest = numbers.last().copied().unwrap_or(0);
         let mut before = std::mem::take(&mut self.by_number);
         let mut has_changed = false;
         for number in numbers {
@@ -81,7 +82,7 @@ impl Files {
                     modified_ns,
                     head,
                     has_name,
-                    handle: open.filter(|_| number + 1 >= newest),
+                    handle: open.filter(|_| number >= first_kept_open),
                 };
                 self.times.insert((number, file.size), modified_ns.saturating_add(correction_ns));
                 has_changed = true;

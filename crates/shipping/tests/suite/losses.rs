@@ -149,3 +149,22 @@ async fn deleting_the_newest_file_loses_nothing_whether_it_is_idle_or_busy() {
         assert_eq!(node.trouble(), "");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_file_that_began_again_at_zero_can_be_deleted_too() {
+    let loki = Loki::start().await;
+    let mut node = Node::stopped(Loki::sink(&loki));
+    node.write_old_file(0, "task.stdout.3", "first\n", 60);
+    node.restart().await;
+    node.until_shipped(0).await;
+    std::fs::remove_file(node.logs(0).join("task.stdout.3")).unwrap();
+    node.write_old_file(0, "task.stdout.0", "second\n", 0);
+    eventually::eventually("the second line", async || loki.lock().texts.len() == 2).await;
+
+    let path = node.logs(0).join("task.stdout.0");
+    let mut deleted = std::fs::File::options().append(true).open(&path).unwrap();
+    std::fs::remove_file(path).unwrap();
+    std::io::Write::write_all(&mut deleted, b"unnoticed\n").unwrap();
+    node.end().await;
+    assert_eq!(loki.lock().texts, ["first", "second", "unnoticed"]);
+}
