@@ -104,7 +104,9 @@ def live_registrations_are_deleted_as_stale(shop: Shop) -> Iterator[None]:
     for entry in json.loads(shop.sh("drover service info -json web")):
         shop.sh(f"drover service delete web {entry['ID']}")
     yield
+    explanation = shop.sh("drover job explain shop || true")
     shop.sh("timeout 120 drover job restart -group web -on-error fail shop")
+    assert "registration was deleted" in explanation, f"job explain blames only the checks: {explanation}"
 
 
 @accident(job="ingress-proxy")
