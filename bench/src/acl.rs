@@ -71,7 +71,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         let [off, on] = [0, 1].map(|side| {
             format!("{:.1} µs, {:.0}/s", median(&|runs| runs[side].cpu_us), median(&|runs| runs[side].rate))
         });
-        let what = format!("processor time of a job read with ACLs, {count} tokens in use");
+        let what = format!("CPU time of a job read with ACLs, {count} tokens in use");
         let share = median(&|[off, on]| 100.0 * on.cpu_us / off.cpu_us);
         figures.push(Figure::cost(what, share, "% of that without").beside(format!("off {off}; on {on}")));
     }

@@ -60,7 +60,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         let figure = Figure::rate(format!("lines of 100 bytes by {}", sink.0), rate, "/s");
         figures.push(
             figure
-                .beside(format!("{} for each second of the agent's processor", short(LINES as f64 / used)))
+                .beside(format!("{} for each second of the agent's CPU", short(LINES as f64 / used)))
                 .beside(format!("a plain copy {}/s", short(limit))),
         );
     }

@@ -152,17 +152,17 @@ enum Benchmark {
     },
     /// The web interface: page times, page sizes and many open pages, on simulated client agents.
     Ui(swarm::ui::Plan),
-    /// Access control: processor time per request with ACLs on and off.
+    /// Access control: CPU time per request with ACLs on and off.
     Acl(acl::Plan),
     /// Log shipping: lines a second, and the cost of silent tasks.
     Logs(logs::Plan),
     /// The service mesh: latency, throughput and memory of two proxies, beside HAProxy and Consul.
     Mesh(mesh::Plan),
-    /// Answers: processor time for reads, event streams and registrations, beside another build.
+    /// Answers: CPU time for reads, event streams and registrations, beside another build.
     Answers(answers::Plan),
     /// Regions: the round trips of a request through another region, and the delay of replication.
     Regions(regions::Plan),
-    /// Sentinel policies: processor time per registration with twenty policies and with none.
+    /// Sentinel policies: CPU time per registration with twenty policies and with none.
     Policies(policies::Plan),
     /// CSI volumes: the start of a task, the loss of a node, and the cost of idle volumes.
     Volumes(volumes::Plan),

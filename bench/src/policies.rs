@@ -97,7 +97,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
     // The first turn parses the policies and compiles their patterns.
     let median = |of: &dyn Fn(&[f64; 3]) -> f64| median(turns[1..].iter().map(of));
     let share = |what: &str, unit, side: usize, base: usize| {
-        let what = format!("processor time of a registration {what}");
+        let what = format!("CPU time of a registration {what}");
         let beside = format!("{:.0} µs against {:.0} µs", median(&|us| us[side]), median(&|us| us[base]));
         Figure::cost(what, median(&|us| 100.0 * us[side] / us[base]), unit).beside(beside)
     };

@@ -65,7 +65,7 @@ pub(crate) async fn run(
     let share = rate / limit;
     Ok(vec![
         Figure::rate(what, rate, "/s")
-            .beside(format!("{share:.2} x what the processors can decode and apply, {limit:.0}/s"))
+            .beside(format!("{share:.2} x what the CPUs can decode and apply, {limit:.0}/s"))
             .beside(format!("{} failed", failed.load(Ordering::Relaxed))),
         Figure::cost(format!("a registration among {connections} connections, p99"), p99, "ms")
             .beside(format!("p50 {}", ms(times.quantile(0.5)))),

@@ -123,7 +123,7 @@ impl Bench {
                 .beside(format!("{own:.1} s, bare {bare:.1} s")),
             Figure::cost(named("memory of the machine for each, idle"), own_mb, "MB")
                 .beside(format!("bare {bare_mb:.1} MB")),
-            Figure::cost(named("processor for each, idle"), own_busy.max(0.0), "% of a core")
+            Figure::cost(named("CPU for each, idle"), own_busy.max(0.0), "% of a core")
                 .beside(format!("bare {bare_busy:.3} %")),
         ])
     }

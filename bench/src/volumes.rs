@@ -132,7 +132,7 @@ async fn idle_volumes(cluster: &Cluster, plan: &Plan) -> anyhow::Result<Figure> 
     }))
     .await?;
     let with = idle_ms_per_second(cluster, plan.seconds).await?;
-    let what = format!("processor time of an idle leader with {} volumes", plan.volumes);
+    let what = format!("CPU time of an idle leader with {} volumes", plan.volumes);
     Ok(Figure::cost(what, with, "ms/s").beside(format!("{without:.2} ms/s without them")))
 }
 

@@ -28,8 +28,8 @@ pub(super) async fn run(single: &Cluster, three: &Cluster) -> anyhow::Result<Vec
         anyhow::Ok(100.0 * used.div_duration_f64(start.elapsed()) / cluster.addresses().len() as f64)
     };
     Ok(vec![
-        Figure::cost("processor of an idle server, alone", share(single, &before[0])?, "% of a core"),
-        Figure::cost("processor of an idle server, mean of three", share(three, &before[1])?, "% of a core"),
+        Figure::cost("CPU of an idle server, alone", share(single, &before[0])?, "% of a core"),
+        Figure::cost("CPU of an idle server, mean of three", share(three, &before[1])?, "% of a core"),
         Figure::cost("memory of an idle server, largest of three", three.largest_memory_mib(), "MiB"),
     ])
 }

@@ -95,7 +95,7 @@ impl Plan {
             let before = fleet.server_cpu();
             tokio::time::sleep(time).await;
             let share = 100.0 * (fleet.server_cpu() - before) / time.as_secs_f64();
-            report.add([Figure::cost("processor of all servers at rest", share, "% of a core")]);
+            report.add([Figure::cost("CPU of all servers at rest", share, "% of a core")]);
             return Ok(());
         }
         report.add(moves::drain(&fleet, &mut work).await?);
@@ -166,6 +166,6 @@ pub(crate) async fn run(fleet: &Fleet, load: &Load) -> anyhow::Result<Vec<Figure
             .beside(format!("{} allocations/s", short(rate))),
         figure("running, and the servers know", running)
             .beside(format!("{} living nodes marked down", fleet.cluster.nodes_marked_down())),
-        Figure::cost("processor time of all servers for each allocation", cpu, "ms"),
+        Figure::cost("CPU time of all servers for each allocation", cpu, "ms"),
     ])
 }

@@ -50,7 +50,7 @@ pub(crate) async fn run(bin: &Path, dir: &Path, agents: usize) -> anyhow::Result
             .beside(format!("p50 {}", ms(delivery.quantile(0.5))))
             .beside("placing all of them included"),
         Figure::cost(
-            format!("{agents} agents, a heartbeat each third of a second: processor"),
+            format!("{agents} agents, a heartbeat each third of a second: CPU"),
             idle,
             "% of a core",
         )

@@ -191,7 +191,7 @@ shape! {
     }
     /// The resources assigned to a task.
     AllocatedTask {
-        /// Its processor time and cores.
+        /// Its CPU time and cores.
         "Cpu" cpu: Cpu,
         /// Its devices.
         "Devices" devices: Option<Vec<AllocatedDevice>>,
@@ -217,7 +217,7 @@ shape! {
     }
     /// CPU of a task.
     Cpu as "AllocatedCpu" {
-        /// Processor time, in MHz.
+        /// CPU time, in MHz.
         "CpuShares" cpu_shares: i64,
         /// The numbers of the cores that only this task uses.
         "ReservedCores" reserved_cores: Option<Vec<u16>>,

@@ -112,7 +112,7 @@ shape! {
         "Memory" memory: u64,
         /// The time, in nanoseconds since 1970.
         "Timestamp" timestamp: i64,
-        /// The mean processor use since the sample before, in MHz.
+        /// The mean CPU use since the sample before, in MHz.
         "TotalTicks" total_ticks: f64,
     }
     /// The resources that an allocation uses.
@@ -134,16 +134,16 @@ shape! {
         "ResourceUsage" resource_usage: Usage,
         "Timestamp" timestamp: i64,
     }
-    /// Processor time and memory in use.
+    /// CPU time and memory in use.
     Usage as "ResourceUsage" {
-        /// The processor time.
+        /// The CPU time.
         "CpuStats" cpu: CpuUsage,
         /// Always empty.
         "DeviceStats" devices: Vec<()>,
         /// The memory.
         "MemoryStats" memory: MemoryUsage,
     }
-    /// Processor time in use.
+    /// CPU time in use.
     CpuUsage {
         /// The names of the figures that the driver measures. The others are 0.
         "Measured" measured: Option<Vec<String>>,
@@ -184,9 +184,9 @@ shape! {
     HostStats like AllocUsage {
         /// The file system that holds the allocations.
         "AllocDirStats" alloc_dir: DiskStats,
-        /// The use of each processor.
+        /// The use of each CPU.
         "CPU" cpu: Vec<CpuStats>,
-        /// The use of all processors, in MHz.
+        /// The use of all CPUs, in MHz.
         "CPUTicksConsumed" ticks: f64,
         /// Always empty.
         "DeviceStats" devices: Vec<()>,
@@ -210,9 +210,9 @@ shape! {
         /// What is in use, in bytes.
         "Used" used: u64,
     }
-    /// The use of one processor.
+    /// The use of one CPU.
     CpuStats as "HostCpuStats" {
-        /// The name of the processor.
+        /// The name of the CPU.
         "CPU" cpu: String,
         /// The idle time, in percent.
         "Idle" idle: f64,

@@ -34,7 +34,7 @@ shape! {
     }
     /// Amounts in a quota. As a limit, 0 or null means unlimited, and -1 allows nothing.
     QuotaResources {
-        /// Processor time, in MHz, including reserved cores.
+        /// CPU time, in MHz, including reserved cores.
         "CPU" cpu: Option<i64>,
         /// Reserved cores.
         "Cores" cores: Option<i64>,

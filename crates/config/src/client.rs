@@ -129,7 +129,7 @@ pub struct Client {
     /// Resource limits of `exec`, `raw_exec`, `java` and `qemu` tasks, by name, as `"SOFT:HARD"` or one value for both.
     /// [Processes](processes.md#what-a-task-inherits) has the names and defaults.
     pub task_rlimits: BTreeMap<String, String>,
-    /// Do not ask the firmware for the processor's speed.
+    /// Do not ask the firmware for the CPU's speed.
     pub cpu_disable_dmidecode: bool,
     /// Where dynamic host volumes are made. Default `<data_dir>/host_volumes`.
     pub host_volumes_dir: String,
@@ -229,7 +229,7 @@ impl Default for DrainOnShutdown {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Reserved {
-    /// Processor time in MHz.
+    /// CPU time in MHz.
     #[serde(rename(serialize = "CPU"))]
     pub cpu: u32,
     /// Memory in MB.

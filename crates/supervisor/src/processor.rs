@@ -19,6 +19,6 @@ pub(crate) fn of_program(header: &[u8]) -> Option<&'static str> {
         [62, 0] => "amd64",
         [183, 0] => "arm64",
         [243, 0] => "riscv64",
-        _ => "another processor",
+        _ => "another CPU architecture",
     })
 }

@@ -57,7 +57,7 @@ fn a_program_for_another_processor_is_named_as_such() {
     agent.submit(&with("foreign", "", "Config", json!({ "command": program })));
     eventually("the cause", || {
         let explained = agent.run(&["job", "explain", "foreign"]).text();
-        explained.contains("it is for another processor, and this node has").then_some(())
+        explained.contains("it is for another CPU architecture, and this node has").then_some(())
     });
 }
 

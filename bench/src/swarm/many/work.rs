@@ -49,8 +49,7 @@ impl Work {
         let before = std::mem::replace(&mut self.counts, counts(fleet, self.leader).await?);
         self.used = Used::now(fleet, self.leader);
 
-        let figure =
-            Figure::cost(format!("the leader's processor time for each {how} allocation"), times[0], "µs");
+        let figure = Figure::cost(format!("the leader's CPU time for each {how} allocation"), times[0], "µs");
         let followers = times[1..].iter().map(|time| format!("a follower {} µs", short(*time)));
         let counts = COUNTS.iter().zip(self.counts).zip(before).map(|((name, after), before)| {
             let each = (after - before) / allocs;

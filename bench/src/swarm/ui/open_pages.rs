@@ -37,7 +37,7 @@ pub(super) async fn measure(fleet: &Fleet, plan: &Plan, paths: &[&str]) -> anyho
     let range =
         format!("{PAIRS} pairs from {:.1} to {:.1} %; {sent} updates sent", shares[0], shares[PAIRS - 1]);
     Ok(vec![
-        Figure::cost(what("processor"), shares[PAIRS / 2], "% of a core").beside(range),
+        Figure::cost(what("CPU"), shares[PAIRS / 2], "% of a core").beside(range),
         Figure::cost(what("memory"), memory_mib.unwrap_or_default(), "MiB"),
     ])
 }

@@ -41,7 +41,7 @@ pub(super) fn of_machine(kernel: &str, processor: &str) -> Option<Finding> {
     let problem = match (kernel, processor) {
         ("linux", "amd64" | "arm64") => return None,
         ("", _) | (_, "") => {
-            let text = "Nomad does not show its kernel and processor; Drover needs Linux on amd64 or arm64";
+            let text = "Nomad does not show its kernel and CPU; Drover needs Linux on amd64 or arm64";
             return Some(Finding::unread(text.to_owned()));
         }
         ("linux", _) => format!("Drover is not built for {processor}"),

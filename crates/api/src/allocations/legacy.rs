@@ -11,7 +11,7 @@ use crate::shape::shape;
 shape! {
     /// Resources of a task or of a whole allocation, in the form that older clients read.
     Resources as "LegacyResources" {
-        /// Processor time, in MHz.
+        /// CPU time, in MHz.
         "CPU" cpu: i64,
         /// The number of whole cores.
         "Cores" cores: i64,

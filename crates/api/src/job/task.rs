@@ -93,7 +93,7 @@ shape! {
     }
     /// What the scheduler reserves for a task.
     TaskResources {
-        /// Processor time, in MHz. A task sets either this or `Cores`.
+        /// CPU time, in MHz. A task sets either this or `Cores`.
         "CPU" cpu: Option<i64>,
         /// The number of cores that only this task uses.
         "Cores" cores: Option<i64>,

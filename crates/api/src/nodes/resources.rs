@@ -10,7 +10,7 @@ use crate::shape::shape;
 shape! {
     /// What a node has, including what it keeps from allocations.
     NodeResources {
-        /// Its processors.
+        /// Its CPUs.
         "Cpu" cpu: NodeCpu,
         /// Its devices.
         "Devices" devices: Option<Vec<NodeDevice>>,
@@ -29,9 +29,9 @@ shape! {
         /// Present for Nomad's clients.
         "Processors" processors: Processors,
     }
-    /// The processors of a node.
+    /// The CPUs of a node.
     NodeCpu {
-        /// The processor time of all cores, in MHz.
+        /// The CPU time of all cores, in MHz.
         "CpuShares" cpu_shares: i64,
         /// The numbers of the cores that tasks may reserve.
         "ReservableCpuCores" reservable_cpu_cores: Vec<u16>,
@@ -121,7 +121,7 @@ shape! {
     }
     /// Resources that are not available to allocations.
     ReservedResources {
-        /// The processor time and cores.
+        /// The CPU time and cores.
         "Cpu" cpu: ReservedCpu,
         /// The disk space.
         "Disk" disk: Disk,
@@ -130,7 +130,7 @@ shape! {
         /// The ports.
         "Networks" networks: ReservedNetworks,
     }
-    /// Processor time that is not available to allocations.
+    /// CPU time that is not available to allocations.
     ReservedCpu {
         /// The amount, in MHz.
         "CpuShares" cpu_shares: i64,

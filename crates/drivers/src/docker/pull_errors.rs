@@ -8,7 +8,7 @@ const ADVICE: &[(&[&str], &str)] = &[
     ),
     (
         &["no matching manifest", "no match for platform", "no image found in"],
-        "the image is not built for this node's processor; give the task a constraint on ${attr.cpu.arch}",
+        "the image is not built for this node's CPU architecture; give the task a constraint on ${attr.cpu.arch}",
     ),
     (&["no space left"], "the disk of the Docker engine is full; `docker system df` shows what takes it"),
     (

@@ -69,7 +69,7 @@ wire! {
     }
     /// What is reserved for a sidecar proxy.
     SidecarResources {
-        /// Processor time, in MHz.
+        /// CPU time, in MHz.
         "CPU" cpu: Option<i64>,
         /// The number of whole cores.
         "Cores" cores: Option<i64>,

@@ -19,7 +19,7 @@ flags! {
         general: General,
         /// Display short output: the newest event of each task only
         short: bool,
-        /// Display the details of each running task's use of memory and processors
+        /// Display the details of each running task's use of memory and CPUs
         stats: bool,
         /// Display full information
         verbose: bool,

@@ -20,7 +20,7 @@ flags! {
         general: General,
         /// Display the node of the queried agent
         own: bool = named("self"),
-        /// Display the use of one node's processors, memory and disks
+        /// Display the use of one node's CPUs, memory and disks
         stats: bool,
         /// Display the number of running allocations of each node
         allocs: bool,
