@@ -143,6 +143,11 @@ impl Log {
                     place.offset += bytes.len() as u64;
                     return Some((bytes, place.number));
                 }
+                let was_truncated = file.metadata().is_ok_and(|metadata| metadata.len() < place.offset);
+                if was_truncated {
+                    *place = LogPosition { number: place.number, offset: 0, file: None };
+                    continue;
+                }
             }
             // Only a file that has a successor is finished. It is read once more, because the writer may have added its
             // last lines between the read and the listing.
@@ -234,6 +239,20 @@ mod tests {
             text.push_str(std::str::from_utf8(&bytes).unwrap());
         }
         text
+    }
+
+    #[test]
+    fn a_reader_begins_again_in_a_truncated_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let logs = dir.path().join("alloc/logs");
+        std::fs::create_dir_all(&logs).unwrap();
+        let log = log(dir.path(), false, 0, true);
+        let mut place = log.begin();
+        for text in ["before the truncation", "after"] {
+            std::fs::write(logs.join("t.stdout.0"), text).unwrap();
+            assert_eq!(log.read(&mut place), Some((text.into(), 0)));
+            assert_eq!(log.read(&mut place), None);
+        }
     }
 
     #[tokio::test]
