@@ -45,6 +45,16 @@ impl Context {
         self.addresses.iter().chain(others).map(String::as_str).take(crate::http::ADDRESSES_MAX).collect()
     }
 
+    /// Also drops a given address that was a server's and no longer is, or every command would wait for it first.
+    fn replace_servers(&mut self, servers: Vec<String>) {
+        let Some(first) = servers.first() else { return };
+        self.addresses.retain(|address| servers.contains(address) || !self.servers.contains(address));
+        if self.addresses.is_empty() {
+            self.addresses.push(first.clone());
+        }
+        self.servers = servers;
+    }
+
     fn connection(&self, ca_file: &std::path::Path) -> Connection {
         let tls = ClientTls {
             ca_cert: if self.has_ca { ca_file.display().to_string() } else { String::new() },
@@ -60,4 +70,21 @@ impl Context {
 /// The name that the certificates of a region's servers have, and those of its nodes lack.
 pub fn server_name(region: &str) -> String {
     transport::Role::Server.name_in(region)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_former_server_is_forgotten_and_a_tunnel_is_kept() {
+        let list = |text: &str| text.split(' ').map(str::to_owned).collect();
+        for (given, tried) in [("a", "b c"), ("c", "c b"), ("a tunnel", "tunnel b c")] {
+            let mut context =
+                Context { addresses: list(given), servers: list("a b c"), ..Context::default() };
+            context.replace_servers(list("b c"));
+            assert_eq!(context.urls().join(" "), tried);
+            assert!(!context.addresses.is_empty(), "the store would take it for damaged");
+        }
+    }
 }

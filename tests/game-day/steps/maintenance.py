@@ -76,6 +76,24 @@ def replace_a_server(shop):
 
 
 @chore()
+def move_a_server_to_another_address(shop):
+    """Follows the manual, and then moves back. The context has the server's address as the one that the user gave."""
+    host = shop.web_host()
+    shop.sh(f"drover context refresh -address {host.private}; drover node drain -enable -yes {host.name}")
+    for address in (f"10.0.0.{host.number + 100}", host.private):
+        former, host.private = host.private, address
+        host.sh(f"ip address del {former}/24 dev eth1; ip address add {address}/24 dev eth1")
+        host.sh(rf"sed -i 's/{former}\b/{address}/g' /etc/drover/agent.hcl")
+        host.systemctl("restart")
+        shop.monitor.watch([member.private for member in shop.members])
+        shop.await_output("drover operator raft list-peers", rf"{address}:4647 \w+ true")
+        shop.await_servers()
+        shop.await_output("drover context refresh", f"{address}:4646")
+        assert f"{former}:4646" not in shop.sh("drover context list"), "the context keeps the former address"
+    shop.sh(f"drover node eligibility -enable {host.name}; drover operator rebalance -yes")
+
+
+@chore()
 def move_the_database(shop):
     source, old = shop.volume("db")
     target = shop.web_host()

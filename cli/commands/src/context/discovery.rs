@@ -64,8 +64,9 @@ impl Draft {
                 if self.context.has_ca && self.context.server_name == server_name(&cluster.region) =>
             {
                 self.ca_pem = cluster.certificates;
-                self.context.servers =
-                    cluster.servers.iter().map(|server| format!("https://{server}")).collect();
+                self.context.replace_servers(
+                    cluster.servers.iter().map(|server| format!("https://{server}")).collect(),
+                );
                 Ok(())
             }
             // A proxy has a CA of its own, and a cluster with its own certificates publishes none.

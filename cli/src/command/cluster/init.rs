@@ -66,8 +66,10 @@ async fn init(args: &ClusterInit, console: Console) -> Result<(), SetupError> {
     let grant = setup.machine.grant()?.expect("a founder has a grant");
     // The agent's first start takes the management token out of the data directory, so it is saved before that.
     if let Some(founded) = &founded {
+        let url = format!("https://{}", config.http_advertise(config.ports.http)?);
         let context = Context {
-            addresses: vec![format!("https://{}", config.http_advertise(config.ports.http)?)],
+            addresses: vec![url.clone()],
+            servers: vec![url],
             server_name: server_name(&grant.region),
             has_ca: true,
             token: founded.management_token.clone(),
