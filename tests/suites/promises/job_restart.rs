@@ -51,7 +51,11 @@ async fn the_next_instance_restarts_only_when_the_last_passes_its_check() {
         site.prints("job wait web", 0, "").await;
         site.write("steps", "");
         site.prints(&format!("job restart {flags} web"), 0, "successfully").await;
-        await_lines(&site, "steps", &["start", "ready", "start", "ready"]).await;
+        assert_eq!(
+            site.words("steps"),
+            ["start", "ready", "start", "ready"],
+            "the last instance is ready too"
+        );
     }
 
     // The instance that would be restarted last is the unhealthy one.

@@ -177,8 +177,11 @@ impl Restart<'_> {
 
     async fn one(&self, alloc: &Allocation, is_last_batch: bool) -> Result<(), Failure> {
         let best = self.best_checks.get(&alloc.id).copied().unwrap_or(0);
-        let passed =
-            if is_last_batch { 0 } else { self.passing_checks(alloc).await.map_or(0, |own| own.max(best)) };
+        let passed = if is_last_batch {
+            best
+        } else {
+            self.passing_checks(alloc).await.map_or(0, |own| own.max(best))
+        };
         let id = self.restart_or_replace(alloc).await?;
         if passed == 0 {
             return Ok(());
