@@ -58,6 +58,7 @@ impl State {
         }
         if let Err(Some(trouble)) = self.may_mount(alloc, claim)
             && !alloc.terminal()
+            && !self.runs_beside_release(alloc, claim)
         {
             return Some(trouble.about(&claim.source));
         }

@@ -4,7 +4,7 @@ use model::csi::{Access, Attachment, Claim, Sharing, Trouble, Volume, VolumeKey}
 use model::id::NodeId;
 use model::injected_faults::{self, Bug};
 use model::job::MountOptions;
-use model::{Allocation, Node};
+use model::{Allocation, ClientStatus, Node};
 
 use crate::State;
 
@@ -63,6 +63,20 @@ impl State {
         !attachment.releasing
             && self.admitted_claims(key, node).any(|(alloc, claim)| {
                 attachment.suits(&claim) && self.writer_ahead(alloc, &claim, attachment).is_none()
+            })
+    }
+
+    /// True if the allocation has its volume already, while another node is still giving it back. That happens when
+    /// a node reports an old mount late after a restore.
+    pub(super) fn runs_beside_release(&self, alloc: &Allocation, claim: &Claim<'_>) -> bool {
+        let key = claim.key(&alloc.namespace);
+        alloc.client_status == ClientStatus::Running
+            && self
+                .attachment(&key, alloc.node_id)
+                .is_some_and(|own| self.is_needed(&key, alloc.node_id, own))
+            && self.attachments_of(&key).any(|(node, other)| {
+                !self.is_needed(&key, node, other)
+                    && other.trouble.as_ref().is_none_or(|trouble| !trouble.permanent)
             })
     }
 
