@@ -53,6 +53,9 @@ def restart_is_repeated_after_a_wrong_password(shop: Shop) -> None:
     assert done.returncode, "the restart has succeeded with a wrong password"
     shop.sh("drover var put -force -in json - <right.json >/dev/null")
     shop.sh("timeout 120 drover job restart -group web -on-error fail shop")
+    for alloc in shop.allocs("web"):
+        checks = shop.get(f"/v1/client/allocation/{alloc['ID']}/checks").values()
+        assert {check["Status"] for check in checks} == {"success"}, "the proxy's check has counted for the service's"
 
 
 @chore()

@@ -20,19 +20,21 @@ const WAIT_MAX: Duration = Duration::from_mins(5);
 /// Time for the proxies to hear that the instance is back.
 const SETTLE: Duration = Duration::from_secs(1);
 
-/// How many checks that count in a deployment have passed at this time or later.
-async fn passing_since(client: &ApiClient, id: &str, since_seconds: i64) -> Result<usize, HttpError> {
+/// The checks that count in a deployment.
+async fn counted_checks(client: &ApiClient, id: &str) -> Result<Vec<CheckStatus>, HttpError> {
     let path = format!("/v1/client/allocation/{}/checks", path_segment(id));
     let (checks, _) =
         client.patient(false).get_typed::<Option<BTreeMap<String, CheckStatus>>>(&path, &[]).await?;
-    let checks = checks.unwrap_or_default();
-    let counted =
-        checks.values().filter(|check| check.mode == "healthiness" && check.timestamp >= since_seconds);
-    Ok(counted.filter(|check| check.status == "success").count())
+    Ok(checks.unwrap_or_default().into_values().filter(|check| check.mode == "healthiness").collect())
+}
+
+/// How many of the checks have passed at this time or later.
+fn passing_since(checks: &[CheckStatus], since_seconds: i64) -> usize {
+    checks.iter().filter(|check| check.status == "success" && check.timestamp >= since_seconds).count()
 }
 
 pub(super) async fn passing(client: &ApiClient, id: &str) -> Result<usize, HttpError> {
-    passing_since(client, id, 0).await
+    Ok(passing_since(&counted_checks(client, id).await?, 0))
 }
 
 /// Moves the allocations that miss more checks than their peers to the front of their group. Returns for each how many it
@@ -41,33 +43,43 @@ pub(super) async fn put_unhealthy_first(
     client: &ApiClient,
     allocs: &mut [Allocation],
 ) -> BTreeMap<String, usize> {
-    let (mut missed_by_alloc, mut fewest_in_group) = (BTreeMap::new(), BTreeMap::new());
+    let (mut scores, mut fewest_in_group) = (BTreeMap::new(), BTreeMap::new());
     for alloc in &*allocs {
-        // The restart itself reports checks that cannot be read.
-        let Ok(count) = passing(client, &alloc.id).await else { continue };
-        let missed = required_checks(alloc).saturating_sub(count);
-        missed_by_alloc.insert(alloc.id.clone(), missed);
-        let fewest = fewest_in_group.entry(alloc.task_group.clone()).or_insert(missed);
-        *fewest = missed.min(*fewest);
+        let Some(score) = Score::read(client, alloc).await else { continue };
+        let fewest = fewest_in_group.entry(alloc.task_group.clone()).or_insert(score.missed);
+        *fewest = score.missed.min(*fewest);
+        scores.insert(alloc.id.clone(), score);
     }
+    let fewest = |alloc: &Allocation| fewest_in_group[&alloc.task_group];
     allocs.order_by_key(|alloc| {
-        let missed = missed_by_alloc.get(&alloc.id);
-        (alloc.task_group.clone(), missed.is_none_or(|missed| *missed == fewest_in_group[&alloc.task_group]))
+        (alloc.task_group.clone(), scores.get(&alloc.id).is_none_or(|score| score.missed == fewest(alloc)))
     });
-    let wanted =
-        |alloc: &Allocation| required_checks(alloc).checked_sub(*fewest_in_group.get(&alloc.task_group)?);
-    allocs.iter().filter_map(|alloc| Some((alloc.id.clone(), wanted(alloc)?))).inserted()
+    allocs
+        .iter()
+        .filter_map(|alloc| Some((alloc.id.clone(), scores.get(&alloc.id)?.total - fewest(alloc))))
+        .inserted()
 }
 
-/// How many checks a deployment of the allocation's version waits for.
-fn required_checks(alloc: &Allocation) -> usize {
-    let Some(group) = group(alloc) else { return 0 };
-    let kind = group.update.as_ref().and_then(|update| update.health_check.as_ref());
-    if kind.is_some_and(HealthCheck::ignores_checks) {
-        return 0;
+/// How many checks an allocation has, and how many of them it does not pass.
+struct Score {
+    total: usize,
+    missed: usize,
+}
+
+impl Score {
+    /// `None` if the group's deployments ignore checks, or if they cannot be read, which the restart itself reports.
+    async fn read(client: &ApiClient, alloc: &Allocation) -> Option<Score> {
+        let group = group(alloc)?;
+        let kind = group.update.as_ref().and_then(|update| update.health_check.as_ref());
+        if kind.is_some_and(HealthCheck::ignores_checks) {
+            return None;
+        }
+        let listed = counted_checks(client, &alloc.id).await.ok()?;
+        // The node adds checks for a mesh proxy, and may list none for a task that does not run.
+        let written = group.all_services().flat_map(|service| &service.checks);
+        let total = written.filter(|check| check.on_update != OnUpdate::Ignore).count().max(listed.len());
+        Some(Score { total, missed: total - passing_since(&listed, 0) })
     }
-    let checks = group.all_services().flat_map(|service| &service.checks);
-    checks.filter(|check| check.on_update != OnUpdate::Ignore).count()
 }
 
 pub(super) async fn until_passing(
@@ -87,8 +99,8 @@ pub(super) async fn until_passing(
         let starts = alloc.task_states.iter().flatten().filter_map(|(_, task)| task.started_at.as_deref());
         let started_ns = starts.filter_map(api::time::parse_rfc3339).max().unwrap_or(0);
         // A node does not know a replacement at once, so a failed read is repeated.
-        if passing_since(client, id, started_ns / 1_000_000_000).await.is_ok_and(|passing| passing >= wanted)
-        {
+        let checks = counted_checks(client, id).await;
+        if checks.is_ok_and(|checks| passing_since(&checks, started_ns / 1_000_000_000) >= wanted) {
             tokio::time::sleep(SETTLE).await;
             return Ok(());
         }
