@@ -246,7 +246,7 @@ impl Networks {
     /// Removes the network of an allocation whose tasks have ended.
     pub async fn remove(&self, alloc: &Allocation, root: &AllocDir) {
         self.clear(alloc.id, root).await;
-        if let Some(docker) = self.docker.as_ref().filter(|_| needed(alloc)) {
+        if let Some(docker) = self.docker.as_ref().filter(|docker| needed(alloc) && docker.is_installed()) {
             docker.remove_network(alloc).await;
         }
     }

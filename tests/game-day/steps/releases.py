@@ -33,6 +33,9 @@ def dump(shop):
 def release(shop):
     shop.release()
     assert titles(shop) == {f"v{shop.releases}"}
+    if shop.driver == "exec":
+        logs = "".join((host.dir / "agent.log").read_text(errors="replace") for host in shop.members)
+        assert "cannot remove the allocation's network" not in logs, "a node without Docker warns about Docker"
 
 
 @chore()
