@@ -62,6 +62,12 @@ def team_floods_its_log(shop):
     yield
     shop.sh("drover job stop -purge -namespace other flood")
 
+    def reports_no_loss():
+        return "lines were lost" not in shop.sh("drover operator attention || true")
+
+    # The flood can outrun the sink. A node reports that for ten minutes, which is longer than the judge waits.
+    eventually("the end of the reports of lost lines", reports_no_loss, 720)
+
 
 @accident()
 def team_takes_all_memory(shop):
