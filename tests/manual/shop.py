@@ -113,7 +113,7 @@ def an_update_fails_no_request(site: Site) -> None:
 
 
 def the_dump_has_the_migrated_table(site: Site) -> None:
-    site.follow("add-a-migration-and-a-nightly-dump")
+    site.follow("add-a-migration-and-a-nightly-database-backup")
     dumps = site.volume("dumps")
     dump = eventually("a dump", lambda: next(dumps.glob("*.sql"), None))
     assert "(number, placed)" in dump.read_text()
@@ -121,9 +121,9 @@ def the_dump_has_the_migrated_table(site: Site) -> None:
 
 
 def staging_and_a_tenant_get_no_production_traffic(site: Site) -> None:
-    site.follow("run-the-same-files-as-staging")
+    site.follow("run-the-same-files-as-a-staging-environment")
     # The tenant runs the same services, and claims production's host too.
-    block = next(block for block in BLOCKS if block.section == "run-the-same-files-as-staging")
+    block = next(block for block in BLOCKS if block.section == "run-the-same-files-as-a-staging-environment")
     commands = re.sub(r"drover setup.*\n", "", block.commands).replace(STAGING, SHOP)
     site.paste(commands.replace("staging", "tenant").replace("5433", "5434"))
     site.await_page(STAGING, "/", "Shop\n")
