@@ -67,7 +67,7 @@ mod tests {
         );
         assert!(told.ends_with("is its address right?)"), "{told}");
         assert!(advised("the download took longer than 1 s").contains("image_pull_timeout"));
-        assert!(advised("no match for platform in manifest: not found").contains("processor"));
+        assert!(advised("no match for platform in manifest: not found").contains("CPU architecture"));
         assert_eq!(advised("something else"), "something else");
     }
 }
