@@ -47,6 +47,8 @@ shape! {
         "Namespace" namespace: String,
         /// The entries of `Waits`, each with its kind and its outlook.
         "Notices" notices: Vec<Notice>,
+        /// If a stopped rolling restart halts the job, the ids of the allocations that have stopped it.
+        "RestartStoppedBy" restart_stopped_by: Vec<String> = empty,
         /// True if the job has its allocations and waits for nothing. Older servers leave it out.
         "Settled" settled: Option<bool>,
         "Status" status: Reported<JobStatus>,

@@ -95,6 +95,30 @@ async fn a_crash_stops_the_round_until_the_value_is_mended() {
     assert_eq!(site.gauge("nomad.attention.job", "restart").await, None);
 }
 
+/// `job wait` fails for a value that crashes the task, and succeeds right after the value is fixed.
+async fn wait_after_a_crash(rules: &str) {
+    let site = Site::start(1).await;
+    set(&site, "old").await;
+    let web = reader(&site, "[ $V = bad ] && exit 1; exec sleep 3600");
+    site.deploy(&web.with(update(r#"min_healthy_time = "3s""#)).with(rules)).await;
+    set(&site, "bad").await;
+    site.prints("job wait web", 1, "has stopped").await;
+    set(&site, "good").await;
+    site.prints("job wait web", 0, "has reached").await;
+    assert_eq!(site.words("starts").last().unwrap(), "good");
+}
+
+#[tokio::test]
+async fn job_wait_waits_for_a_fix_during_a_restart_delay() {
+    wait_after_a_crash(&block("restart", r#"attempts = 100, delay = "6s", interval = "1h""#)).await;
+}
+
+#[tokio::test]
+async fn job_wait_waits_for_a_fix_during_a_reschedule_delay() {
+    let soon = block("reschedule", r#"delay = "7s", delay_function = "constant", unlimited = true"#);
+    wait_after_a_crash(&format!("{NO_RESTART}{soon}")).await;
+}
+
 #[tokio::test]
 async fn a_lower_count_that_would_keep_the_crashing_allocation_is_refused() {
     let site = Site::start(1).await;

@@ -1,5 +1,6 @@
 //! `job wait`: wait until a job is as it was asked for, or will not get there. The servers decide which.
 
+mod suspects;
 mod templates;
 
 use crate::args::General;
@@ -13,6 +14,7 @@ use api::explain::{GroupExplanation, JobExplanation, Outlook};
 use api::job::Job;
 use model::job::ChangeMode;
 use std::time::Duration;
+use suspects::Suspects;
 
 /// Polling interval.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -94,13 +96,14 @@ async fn until_reached(
     waits: &mut Vec<String>,
 ) -> Result<(), Failure> {
     let path = format!("/v1/job/{}/explain", path_segment(id));
-    let mut first_version = None;
+    let (mut first_version, mut suspects) = (None, None);
     loop {
         let (job, _) = client
             .get_typed::<JobExplanation>(&path, &[])
             .await
             .map_err(|e| Failure::because("Error querying job", &e))?;
         let first_version = *first_version.get_or_insert(job.version);
+        let suspects = suspects.get_or_insert_with(|| Suspects::of(&job));
         // The version that `auto_revert` brings back may well run, but it is not the one that the caller waits for.
         let failed = job.failed_deployment.as_ref().filter(|failed| failed.job_version >= first_version);
         let failed = failed.map(|failed| view::explain::failed_deployment(failed, verbose));
@@ -117,13 +120,17 @@ async fn until_reached(
             }
             continue;
         }
-        if let Some(why) = failed.or(Some(job.halted).filter(|why| !why.is_empty())) {
+        let may_recover = suspects.may_recover(client, &job).await?;
+        if let Some(why) = failed.or(Some(job.halted).filter(|why| !why.is_empty() && !may_recover)) {
             return Err(Failure::new(format!("Job {id:?} will not reach its desired allocations. {why}")));
         }
         let before = std::mem::take(waits);
         for notice in job.notices.iter().filter(|notice| notice.outlook != Outlook::Note) {
             let text = visible(&notice.text).into_owned();
-            if notice.outlook == Outlook::Attention && !verbose && !before.contains(&text) {
+            if matches!(notice.outlook, Outlook::Attention | Outlook::Stopped)
+                && !verbose
+                && !before.contains(&text)
+            {
                 console.error(&text);
             }
             waits.push(text);

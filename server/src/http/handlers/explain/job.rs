@@ -46,13 +46,19 @@ pub(super) fn explanation(
     waits.extend(app.autoscaler_status(state, job));
     waits.extend(app.mesh().broken_upstreams(state, job));
     let progress = explain::progress(state, job, are_ready, &notices);
-    let rest = JobExplanation { waits, ..without_groups(state, job, notices, progress) };
+    let is_halted_by_notice = halted.is_empty() && matches!(progress, Progress::Halted(_));
+    let restart_stopped_by = if is_halted_by_notice { restart_stopped_by(state, job) } else { Vec::new() };
+    let rest = JobExplanation { waits, restart_stopped_by, ..without_groups(state, job, notices, progress) };
     let mut allocs = by_group(state.allocs_of_job(&job.key()).filter(|alloc| !alloc.terminal()));
     let lists = job.task_groups.iter().map(|group| {
         (NO_PLACEMENTS, placements(state, allocs.remove(group.name.as_str()).unwrap_or_default()))
     });
     let groups = LazyJson::filled(groups.finish()?, lists)?.in_brackets();
     LazyJson::filled(account.encode(&rest)?, [(r#""Groups":[]"#, groups)])
+}
+
+fn restart_stopped_by(state: &State, job: &Job) -> Vec<String> {
+    state.rounds(job).into_values().flat_map(|round| round.stopped_by).map(|alloc| alloc.id.text()).collect()
 }
 
 fn summarized(

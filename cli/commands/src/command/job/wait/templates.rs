@@ -57,7 +57,7 @@ impl Nodes {
     }
 }
 
-async fn is_current(client: &ApiClient, alloc: &str) -> bool {
+pub(super) async fn is_current(client: &ApiClient, alloc: &str) -> bool {
     let path = format!("/v1/client/allocation/{}/templates", path_segment(alloc));
     match client.get_typed::<AllocTemplates>(&path, &[]).await {
         Ok((templates, _)) => !templates.pending,
