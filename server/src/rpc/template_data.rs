@@ -110,21 +110,23 @@ impl Subscriptions {
             let rights = |question: &DataQuestion| rights_of(app, &state, node, question);
             // This server may not have the allocation yet, and its arrival wakes no session.
             let mut failed =
-                self.subscribed.lock().values().any(|one| {
-                    !one.question.alloc_id.is_empty() && asker(&state, node, &one.question).is_none()
-                });
+                self.subscribed.lock().values().any(|one| lacks_asker(&state, node, &one.question));
             failed |= self.subscribed.lock().values().any(|one| {
                 matches!(one.question.about, Some(About::ShortNames(_)))
                     && app.short_names.of(&state, &one.question.namespace).is_behind(&state)
             });
             for (question, digest) in self.due(app, &state, node, rights) {
                 let result = run_query(app, &state, node, &rights(&question), &question).await;
-                let settled = ["", DENIED, nodes::DENIED, mesh::DENIED].contains(&result.error.as_str());
+                let is_denied = [DENIED, nodes::DENIED, mesh::DENIED].contains(&result.error.as_str());
+                let settled = is_denied || result.error.is_empty();
                 failed |= !settled;
                 if let Some(subscribed) = self.subscribed.lock().get_mut(&question.number) {
                     subscribed.sent_digest = settled.then_some(digest);
                 }
-                send(to_agent, ToAgent::Told(result)).await?;
+                // The refusal advises a policy, which would not help such a task.
+                if !(is_denied && lacks_asker(&state, node, &question)) {
+                    send(to_agent, ToAgent::Told(result)).await?;
+                }
             }
             let until = Instant::now() + if failed { RETRY_DELAY } else { WAIT_MAX };
             tokio::select! {
@@ -163,6 +165,11 @@ fn asker<'a>(state: &'a State, node: NodeId, question: &DataQuestion) -> Option<
         .filter(|alloc| alloc.node_id == node && !alloc.client_status.terminal())
 }
 
+/// True if a query names an allocation that has ended, or that this server does not know on the node.
+fn lacks_asker(state: &State, node: NodeId, question: &DataQuestion) -> bool {
+    !question.alloc_id.is_empty() && asker(state, node, question).is_none()
+}
+
 /// A template reads the variables that its task's identity may read. Every task may read services.
 fn rights_of(app: &App, state: &State, node: NodeId, question: &DataQuestion) -> Rights {
     if !app.acls_enabled() {
@@ -184,7 +191,7 @@ fn is_listed(rights: &Rights, variable: &Variable) -> bool {
 /// A hash that changes whenever the query's result does.
 fn digest(app: &App, state: &State, node: NodeId, rights: &Rights, question: &DataQuestion) -> u64 {
     let mut hasher = DefaultHasher::new();
-    (*rights == Rights::default()).hash(&mut hasher);
+    (*rights == Rights::default(), lacks_asker(state, node, question)).hash(&mut hasher);
     let namespace = &question.namespace;
     match &question.about {
         Some(About::Variable(path)) if !rights.variable(namespace, path, Capability::Read) => {}

@@ -185,3 +185,21 @@ async fn a_lower_count_does_not_let_a_bad_value_reach_the_rest() {
     set(&site, "good").await;
     await_events(&site, "is healthy after its rolling restart", 1).await;
 }
+
+#[tokio::test]
+async fn a_node_asks_for_no_policy_when_the_servers_have_given_its_task_up() {
+    let mut site = Site::with_acls().await;
+    site.add_node("").await;
+    set(&site, "old").await;
+    let web = reader(&site, "exec sleep 3600").with(r#"shutdown_delay = "1m""#);
+    site.deploy(&web.with(update(""))).await;
+    site.on_node(1, "purge", json!({})).await;
+    site.until("web", "the loss", |web| web.count("lost") == 1).await;
+    set(&site, "new").await;
+    eventually("the refusal", || async { site.cluster.log(0).contains("permission denied to a template") })
+        .await;
+    // The data for this task follows the refusal on the same connection.
+    site.run(&web.count(2).with(update(""))).await;
+    site.await_words("starts", 2).await;
+    assert!(!site.cluster.log(1).contains("attach a policy"), "{}", site.cluster.log(1));
+}
