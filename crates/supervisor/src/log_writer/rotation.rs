@@ -20,7 +20,7 @@ const RESERVE_BYTES: u64 = 64 << 10;
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 
 /// How far a stream has been written.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct LogPosition {
     /// Number of the newest file.
     pub number: u64,
@@ -41,28 +41,71 @@ pub struct Rotation {
     file: Option<File>,
     has_dropped: bool,
     looked: Instant,
+    /// While the output repeats what the files have already: how far it has come.
+    replay: Option<LogPosition>,
 }
 
 impl Rotation {
-    /// Truncates the logs to `place` and continues there, or at the end if it is `None`.
+    /// Continues at `place`, or at the end if it is `None`.
+    ///
+    /// What the files have after `place` stays unless the output differs from it. Their readers would take a truncation
+    /// for a loss, and after a power cut the output may not come again.
     pub fn resume(logs: &LogSpec, stem: &str, place: Option<LogPosition>) -> Self {
-        if let Some((place, dir)) = place.zip(logs.open().ok()) {
-            for number in numbers(&dir, stem).into_iter().filter(|number| *number > place.number) {
+        let rotation = Self::open(logs, stem);
+        Rotation { replay: place.filter(|place| *place < rotation.end()), ..rotation }
+    }
+
+    /// How far the stream has been written.
+    pub fn place(&self) -> LogPosition {
+        self.replay.unwrap_or(self.end())
+    }
+
+    fn end(&self) -> LogPosition {
+        LogPosition { number: self.number, size: self.written }
+    }
+
+    /// Returns the part of the output that the files do not have yet.
+    fn skip_replayed<'a>(&mut self, mut bytes: &'a [u8]) -> &'a [u8] {
+        while let Some(place) = self.replay.filter(|_| !bytes.is_empty()) {
+            let next = match self.read(place, bytes.len()) {
+                Some(stored) if stored.is_empty() => LogPosition { number: place.number + 1, size: 0 },
+                Some(stored) if stored[0] == bytes[0] => {
+                    let equal = stored.iter().zip(bytes).take_while(|(old, new)| old == new).count();
+                    bytes = &bytes[equal..];
+                    LogPosition { size: place.size + equal as u64, ..place }
+                }
+                _ => {
+                    self.truncate(place);
+                    break;
+                }
+            };
+            self.replay = (next < self.end()).then_some(next);
+        }
+        bytes
+    }
+
+    fn read(&self, place: LogPosition, most: usize) -> Option<Vec<u8>> {
+        let file = self.logs.open().ok()?.open_file(format!("{}.{}", self.stem, place.number)).ok()?;
+        let mut bytes = vec![0; most];
+        let length = file.read_at(&mut bytes, place.size).ok()?;
+        bytes.truncate(length);
+        Some(bytes)
+    }
+
+    /// Removes all that follows `place`, and continues there.
+    fn truncate(&mut self, place: LogPosition) {
+        if let Ok(dir) = self.logs.open() {
+            for number in numbers(&dir, &self.stem).into_iter().filter(|number| *number > place.number) {
                 // If removal fails, a later rotation reuses the file.
-                let _ = dir.remove_file(format!("{stem}.{number}"));
+                let _ = dir.remove_file(format!("{}.{number}", self.stem));
             }
-            if let Ok(file) = dir.append(format!("{stem}.{}", place.number))
+            if let Ok(file) = dir.append(format!("{}.{}", self.stem, place.number))
                 && file.metadata().is_ok_and(|found| found.len() > place.size)
             {
                 let _ = file.set_len(place.size);
             }
         }
-        Self::open(logs, stem)
-    }
-
-    /// How far the stream has been written.
-    pub fn place(&self) -> LogPosition {
-        LogPosition { number: self.number, size: self.written }
+        *self = Self::open(&self.logs, &self.stem);
     }
 
     /// True once output could not be written.
@@ -83,6 +126,7 @@ impl Rotation {
             file: None,
             has_dropped: false,
             looked: Instant::now(),
+            replay: None,
         };
         rotation.reopen();
         rotation
@@ -106,12 +150,16 @@ impl Rotation {
 
     /// Appends a message of the agent as a line of its own.
     pub fn write_line(&mut self, text: &str) {
+        if let Some(place) = self.replay {
+            self.truncate(place);
+        }
         let start = if self.open_line > 0 { "\n" } else { "" };
         self.write(format!("{start}{text}\n").as_bytes());
     }
 
     /// Appends output, and begins a new file where one is full.
-    pub fn write(&mut self, mut bytes: &[u8]) {
+    pub fn write(&mut self, bytes: &[u8]) {
+        let mut bytes = self.skip_replayed(bytes);
         if self.looked.elapsed() >= LOOK_EVERY {
             self.looked = Instant::now();
             if self.has_lost_its_name() == Some(true) {
@@ -235,6 +283,32 @@ mod tests {
                 let files: Vec<String> = numbers(&logs.open().unwrap(), "t").into_iter().map(read).collect();
                 assert!(files.iter().all(|file| file.ends_with('\n') && file.len() <= most), "{piece}");
                 assert_eq!(files.concat(), text);
+            }
+        }
+    }
+
+    #[test]
+    fn resuming_removes_only_what_differs_from_the_output() {
+        let text = "one\ntwo\nthree\nfour\n";
+        for (again, expected) in [
+            ("", text),
+            ("two\n", text),
+            ("two\nthree\nfour\nfive\n", "one\ntwo\nthree\nfour\nfive\n"),
+            ("ten\n", "one\nten\n"),
+        ] {
+            for piece in [1, 100] {
+                let dir = tempfile::tempdir().unwrap();
+                let logs = LogSpec { dir: dir.path().to_owned(), max_files: 10, max_bytes: 8 };
+                Rotation::open(&logs, "t").write(text.as_bytes());
+                let mut place = LogPosition { number: 0, size: 4 };
+                for bytes in std::iter::once(&b""[..]).chain(again.as_bytes().chunks(piece)) {
+                    let mut rotation = Rotation::resume(&logs, "t", Some(place));
+                    rotation.write(bytes);
+                    place = rotation.place();
+                }
+                let read = |number| std::fs::read_to_string(dir.path().join(format!("t.{number}"))).unwrap();
+                let all: String = numbers(&logs.open().unwrap(), "t").into_iter().map(read).collect();
+                assert_eq!(all, expected, "{again:?} in pieces of {piece}");
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Writes a container's messages to the task's log files, each exactly once.
 //!
 //! A checkpoint holds the last message of each stream and the file sizes at that point. After an interruption the files
-//! are truncated to those sizes, and the messages up to those are skipped.
+//! continue at those sizes, and the messages up to those are skipped.
 
 use std::fs::File;
 use std::io;
@@ -237,10 +237,10 @@ mod tests {
             let logs = LogSpec { dir: dir.path().to_owned(), max_files: 2, max_bytes: 1000 };
             let open = || Files::open(&dirs, &logs, "t", "c").unwrap();
             // The agent is killed between a write and its checkpoint.
-            open().write(&all[..written]).mark("unsaved");
-            if let Some(text) = checkpoint {
-                std::fs::write(dirs.control.join(PROGRESS_FILE), text.replace('\n', "")).unwrap();
-            }
+            let (killed, path) = (open().write(&all[..written]), dirs.control.join(PROGRESS_FILE));
+            let saved = std::fs::read_to_string(&path).unwrap();
+            killed.write(&all[written..all.len().min(written + 2)]);
+            std::fs::write(path, checkpoint.map_or(saved, |text| text.replace('\n', ""))).unwrap();
             let mut files = open();
             files.rewind();
             files.write(&all);
