@@ -47,7 +47,7 @@ pub(super) fn failing_checks<'a>(state: &'a State, alloc: &'a Allocation) -> Vec
     let mut failing = Vec::new();
     let Some(group) = alloc.group() else { return failing };
     let is_trusted = injected_faults::is_active(Bug::ChecksIgnoredAfterDeployment) && alloc.serves();
-    let has_services = !group.services.is_empty() || group.tasks.iter().any(|task| !task.services.is_empty());
+    let has_services = group.all_services().next().is_some();
     if alloc.job.kind.runs_to_completion() || is_trusted || !has_services {
         return failing;
     }
