@@ -99,9 +99,11 @@ def restore(net, mbit, count):
 
 def big_job(net, size, mbit=0, rtt=0):
     """One large job is registered within 6 s and is not sent repeatedly, the leader stays, and small writes go on."""
-    leader = net.build(wired="s" if rtt else "").form()
+    net.build(wired="s" if rtt else "")
+    # The delay precedes the connections: BBR sizes its window by the shortest round trip of the last ten seconds.
     for server in net.servers:
         server.wire(rtt / 4, mbit) if rtt else server.rate(mbit)
+    leader = net.form()
     sleep(1)
     term, began, before = net.term(), now(), leader.sent()
     status, answer = leader.ask("PUT", "/v1/jobs", net.job("big", None, size=size), 15)
