@@ -13,6 +13,8 @@ TEXTS = [
     (r"\b\d+\.<id>", "<index>.<id>"),
     (r"2\d{3}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d| \+0000 UTC)?", "<time>"),
     (r"(\d+(mo|ms|[ydhms]))+ (ago|from now)", "<time>"),
+    # Where the lines of this paragraph break depends on the length of its indexes.
+    (r"(?s)Your provided check-index.*?arguments\.", lambda found: " ".join(re.sub(r"-\n +", "-", found[0]).split())),
     (r"(?i)(index\W{1,40})[1-9]\d*", r"\1<index>"),
     (r"(127\.0\.0\.1:)\d+", r"\1<port>"),
     (r"\b1\d{18}\b", "<time>"),

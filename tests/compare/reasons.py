@@ -37,6 +37,9 @@ CHOSEN = [
     (r'/scale \| status \| "0 no answer"', "a scaling event without a count is taken where Nomad drops the connection"),
     (r"%!s\(\*string=", "templates see a text where Nomad's see a pointer to it"),
     (r"^job revert.*job versions not found", "job revert takes a prefix of the job's id, also with a tag"),
+    (r"^job revert.*can't revert to current version.* is at version \d+ already", "job revert names the present version"),
+    (r'/revert \| \.body\.Warnings \| "" \| "1 warning:\\n\* The present version \d+ is the same as version \d+\."$',
+     "a revert that changes nothing gets a warning"),
 ]
 NONE = '"<no such key>"'
 # The label of a task is its sort and its traits.
