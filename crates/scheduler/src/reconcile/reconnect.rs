@@ -1,10 +1,11 @@
 //! Chooses between two running allocations of one name: after a node has returned, or after a promotion.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::job::Reconcile;
-use model::{Allocation, ClientStatus, Job, Node, TaskGroup};
+use model::{AllocId, Allocation, ClientStatus, Job, Node, TaskGroup};
 
 use super::ReconcileInput;
 use super::in_place_update::needs_replacing;
@@ -21,6 +22,7 @@ pub(super) fn keeps_earlier(
     group: &TaskGroup,
     earlier: &Allocation,
     later: &Allocation,
+    surplus: &BTreeSet<AllocId>,
 ) -> bool {
     let state = input.state;
     // A version in trouble displaces another only with an allocation that is healthy.
@@ -59,7 +61,7 @@ pub(super) fn keeps_earlier(
         Some(Reconcile::KeepReplacement) => false,
         _ if runs(earlier) != runs(later) => runs(earlier),
         Some(Reconcile::LongestRunning) => started(earlier) <= started(later),
-        _ => score(state, job, group, earlier) >= score(state, job, group, later),
+        _ => score(state, job, group, earlier, surplus) >= score(state, job, group, later, surplus),
     }
 }
 

@@ -1,8 +1,10 @@
 //! A slot is one name of a group. This module sorts a slot's allocations and finds the one that stands for it.
 
+use std::collections::BTreeSet;
+
 use model::alloc::Leaving;
 use model::plan::PlannedStop;
-use model::{Allocation, DesiredStatus, Job, JobType, TaskGroup};
+use model::{AllocId, Allocation, DesiredStatus, Job, JobType, TaskGroup};
 use sorting::SliceOrder;
 
 use super::canaries::Outlook;
@@ -169,12 +171,13 @@ impl<'a> Slot<'a> {
         staying
     }
 
-    /// Finds the allocation that stands for the slot.
+    /// Finds the allocation that stands for the slot. `surplus` has the group's allocations that get no place in its count.
     pub(super) fn settle(
         mut self,
         input: &ReconcileInput<'_>,
         job: &Job,
         group: &TaskGroup,
+        surplus: &BTreeSet<AllocId>,
     ) -> (Occupant<'a>, Needless) {
         let mut needless = Needless::default();
         if let Some(last) = self.finished {
@@ -192,7 +195,7 @@ impl<'a> Slot<'a> {
         let here =
             self.live.iter().filter(|(_, presence)| *presence == Presence::Here).map(|(alloc, _)| *alloc);
         let mut choose = |earlier: &'a Allocation, later: &'a Allocation| {
-            let keeps_earlier = reconnect::keeps_earlier(input, job, group, earlier, later);
+            let keeps_earlier = reconnect::keeps_earlier(input, job, group, earlier, later, surplus);
             let (kept, other) = if keeps_earlier { (earlier, later) } else { (later, earlier) };
             let reconnected = reconnect::has_been_away(earlier) || reconnect::has_been_away(later);
             needless.add_live(

@@ -32,3 +32,18 @@ fn an_old_allocation_that_fails_beside_a_canary_is_replaced_under_its_name() {
     let web = story.until("web", "the replacement", |web| web.allocs.len() == 4);
     assert_eq!((web.allocs[3].name.as_str(), web.allocs[3].version), ("web.g[0]", 0), "{web:?}");
 }
+
+#[test]
+fn a_canary_beyond_the_count_does_not_count_against_its_node_at_a_reconnection() {
+    let mut story = Script::start(1);
+    let job = "web likes=n2 canary=2 lost_after=900";
+    story.deploy(job);
+    story.steps("node n2, silence n1");
+    story.until("web", "the replacement", |web| web.nodes() == ["n2"]);
+    story.step("wait 5");
+    story.run(&format!("{job} release=1"));
+    story.until("web", "healthy canaries", |web| web.healthy(1).len() == 2);
+    story.step("back n1");
+    let web = story.until("web", "the choice", |web| web.count("complete") == 1);
+    assert_eq!(web.live_of(0)[0].node, "n2", "{web:?}");
+}

@@ -1,6 +1,6 @@
 //! Puts a group's allocations into slots, and finds those for which there is none.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::Allocation;
@@ -51,6 +51,7 @@ pub(super) fn sort<'a>(
     let Outset { input, job, group, .. } = outset;
     let mut counted: Vec<Slot<'a>> = (0..group.count.unsigned_abs()).map(Slot::new).collect();
     let (mut canaries, mut beyond) = (BTreeMap::new(), BTreeMap::new());
+    let mut surplus = BTreeSet::new();
     let (counts, is_promoted) = (earlier_counts(outset, allocs), !outset.awaits_promotion());
     for alloc in allocs.iter().map(|alloc| &***alloc) {
         let (index, presence) = (slot_of(outset, alloc), changes.follow_node(input, alloc));
@@ -63,6 +64,7 @@ pub(super) fn sort<'a>(
         } else if purged || alloc.is_canary() && (!ours || !is_promoted || presence == Presence::Gone) {
             if presence != Presence::Gone {
                 changes.stop_needless(input, alloc, Leaving::NotNeeded);
+                surplus.insert(alloc.id);
             }
         } else {
             let slot = counted.get_mut(index as usize);
@@ -72,9 +74,11 @@ pub(super) fn sort<'a>(
     }
     let (mut removed, past): (Vec<_>, Vec<_>) = beyond.into_values().partition(|slot| !slot.is_past(job));
     lower_count::keep_the_best(outset, &mut counted, &mut removed);
+    let spare_canaries = canaries.range(group.count.unsigned_abs()..).map(|(_, slot)| slot);
+    surplus.extend(removed.iter().chain(spare_canaries).flat_map(Slot::unstopped).map(|alloc| alloc.id));
     let entry = |slot: Slot<'a>, unstopped| {
         let index = slot.index;
-        let (occupant, needless) = slot.settle(input, job, group);
+        let (occupant, needless) = slot.settle(input, job, group, &surplus);
         Entry { index, occupant, difference: None, needless, unstopped }
     };
     let with_allocs = |slot: Slot<'a>| {
