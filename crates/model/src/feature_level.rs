@@ -27,8 +27,10 @@ impl FeatureLevel {
     pub const RELEASE_0_4: FeatureLevel = FeatureLevel(6);
     /// All that release 0.5 adds.
     pub const RELEASE_0_5: FeatureLevel = FeatureLevel(7);
+    /// All that release 0.6 adds.
+    pub const RELEASE_0_6: FeatureLevel = FeatureLevel(8);
     /// The highest level that this program knows.
-    pub const KNOWN: FeatureLevel = FeatureLevel::RELEASE_0_5;
+    pub const KNOWN: FeatureLevel = FeatureLevel::RELEASE_0_6;
 
     /// Checks that this program can work with data of this level.
     ///

@@ -22,7 +22,7 @@ use super::{attempt, bin, id_of, logged, voters};
 const SERVERS: usize = 3;
 const CLIENTS: usize = 2;
 /// The level of the previous release.
-const PREVIOUS: FeatureLevel = FeatureLevel::RELEASE_0_4;
+const PREVIOUS: FeatureLevel = FeatureLevel::RELEASE_0_5;
 /// Until this build has a level of its own, there is nothing that it could refuse to the previous release.
 const HAS_NEW_LEVEL: bool = FeatureLevel::KNOWN.0 > PREVIOUS.0;
 
@@ -118,19 +118,6 @@ async fn too_early(cluster: &Cluster, leader: usize, older: &BTreeSet<usize>, ba
     let unknown = format!("this program knows only level {PREVIOUS}");
     let expected = if older.contains(&leader) { &unknown } else { &remedy };
     assert!(refusal.contains(expected), "{refusal}");
-    // An older leader drops the key, as it does every key that it does not know.
-    if !older.contains(&leader) {
-        let mut job = unplaceable("shared");
-        job["Job"]["TaskGroups"][0]["Volumes"] =
-            serde_json::json!({ "v": { "Type": "host", "Source": "nfs", "Shared": true } });
-        let refusal = cluster.put(leader, "/v1/jobs", &job).await.unwrap_err().to_string();
-        assert!(refusal.contains("volume.shared") && refusal.contains(&remedy), "{refusal}");
-        let mut job = unplaceable("port");
-        job["Job"]["TaskGroups"][0]["Networks"] = serde_json::json!([{ "Mode": "bridge" }]);
-        job["Job"]["TaskGroups"][0]["Tasks"][0]["Meta"] = serde_json::json!({ "drover_api_port": "4646" });
-        let refusal = cluster.put(leader, "/v1/jobs", &job).await.unwrap_err().to_string();
-        assert!(refusal.contains("drover_api_port") && refusal.contains(&remedy), "{refusal}");
-    }
 }
 
 async fn replicas_are_equal_at(cluster: &Cluster, level: FeatureLevel) {
