@@ -69,6 +69,11 @@ def the_proxies_policy_does_not_cover_the_account(world: World) -> None:
     assert "needs a management token" in refusal(lambda: world.set_up(token))
 
 
+def the_proxy_refuses_huge_headers(world: World) -> None:
+    statuses = [world.fetch(world.machines[0], SHOP, cookie="a=" + "x" * size)[0] for size in (4_000, 100_000)]
+    assert statuses == [200, 431], statuses
+
+
 def only_a_trusted_proxy_names_the_visitor(world: World) -> None:
     def visitors() -> set[str]:
         return {world.fetch(machine, SHOP, "/cgi-bin/visitor")[1].strip() for machine in world.machines}
@@ -185,6 +190,7 @@ CASES = [
     a_repetition_and_the_printed_files_change_nothing,
     no_task_is_root_and_no_proxy_has_a_token,
     the_proxies_policy_does_not_cover_the_account,
+    the_proxy_refuses_huge_headers,
     only_a_trusted_proxy_names_the_visitor,
     namespaces_stay_apart_and_a_host_has_one_owner,
     a_free_address_gets_no_route,

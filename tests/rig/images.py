@@ -13,8 +13,10 @@ from pathlib import Path
 
 from .machines import Machine, run
 
+DEFAULTS_FILE = Path(__file__).resolve().parents[2] / "crates/api/src/default_images.rs"
+DEFAULTS = dict(re.findall(r'pub const (\w+): &str = "(.+)";', DEFAULTS_FILE.read_text()))
 # The defaults of `drover setup ingress`, each with the place of its binary in the official image.
-INGRESS = {"traefik:v3.7.1": "/usr/local/bin/traefik", "goacme/lego:v4.35.2": "/lego"}
+INGRESS = {DEFAULTS["TRAEFIK"]: "/usr/local/bin/traefik", DEFAULTS["LEGO"]: "/lego"}
 ACCOUNTS = {
     "etc/passwd": b"root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n",
     "etc/group": b"root:x:0:\nnobody:x:65534:\n",

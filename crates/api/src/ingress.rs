@@ -7,6 +7,11 @@ use model::job::Service;
 use model::{Job, TaskGroup};
 use sorting::Inserted;
 
+/// The namespace of the ingress's jobs and variables.
+pub const NAMESPACE: &str = "ingress";
+pub const PROXY_JOB: &str = "ingress-proxy";
+pub const ACME_JOB: &str = "ingress-acme";
+
 /// A host is part of the paths of variables, which have at most 128 bytes.
 const HOST_BYTES_MAX: usize = 120;
 const LABEL_BYTES_MAX: usize = 63;

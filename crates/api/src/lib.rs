@@ -10,6 +10,7 @@ pub mod allocations;
 pub mod attention;
 pub mod client;
 pub mod csi;
+pub mod default_images;
 pub mod deployments;
 pub mod diff;
 pub mod evaluations;

@@ -2,6 +2,7 @@
 
 mod acknowledge;
 mod backups;
+mod ingress;
 mod notes;
 mod servers;
 mod tokens;
@@ -122,7 +123,7 @@ impl App {
     /// `reads` gets a type of subject, and its namespace if it has one.
     pub(crate) fn list_attention(&self, state: &State, reads: &dyn Fn(SubjectType, &str) -> bool) -> Listing {
         let mut list = Listing { items: self.cluster_items(), omitted: Vec::new() };
-        list.items.retain(|item| reads(item.subject, ""));
+        list.items.retain(|item| reads(item.subject, &item.namespace));
         if reads(SubjectType::Node, "") {
             let nodes = state.nodes().filter_map(|node| Some((node.id, node_condition(state, node)?)));
             let key = |id: model::NodeId| (SubjectType::Node, String::new(), id.text());
@@ -181,12 +182,13 @@ impl App {
         in_turns(jobs, |(job, _)| job.namespace.as_str())
     }
 
-    /// The items of all subjects but jobs, nodes and volumes.
+    /// The items of all subjects but jobs, nodes and volumes, and the warnings about the ingress.
     pub(crate) fn cluster_items(&self) -> Vec<Item> {
         let mut items = self.server_items();
         let faults = self.backup_faults().into_iter().chain(self.replication_faults());
         items.extend(faults.map(|fault| Item::new(fault.kind.policy().subjects[0], String::new(), fault)));
         items.extend(self.noted());
+        items.extend(ingress::warnings(&self.state()));
         items
     }
 

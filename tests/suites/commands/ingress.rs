@@ -145,3 +145,35 @@ fn setup_prints_valid_jobs_and_says_what_is_missing() {
     run(&agent, "job run -detach -namespace ingress job.json").ok();
     assert!(set_up("-allow a").failed(1).contains("has the job \"other\""));
 }
+
+#[test]
+fn an_ingress_that_is_older_than_the_default_gets_a_warning_that_names_the_command() {
+    let agent = Agent::with_node(&["-dev"], r#"client { options { "driver.allowlist" = "raw_exec" } }"#);
+    run(&agent, "namespace apply ingress").ok();
+    let warning_with = |flags: &str, dropped_option: &str| {
+        let script = run(&agent, &format!("setup ingress -email a@b.test -allow a -print {flags}")).ok();
+        let (_, rest) = script.split_once("ingress-proxy.nomad.hcl <<'FILE'\n").unwrap();
+        let lines = rest.split_once("\nFILE\n").unwrap().0.lines();
+        agent
+            .file("job.hcl", &Vec::from_iter(lines.filter(|line| !line.contains(dropped_option))).join("\n"));
+        run(&agent, "job run -detach job.hcl").ok();
+        outdated(&agent)
+    };
+    for current in ["", "-driver=exec", "-traefik=traefik:v3.7", "-traefik=mirror.test:5000/traefik:3.10.0"] {
+        assert_eq!(warning_with(current, "no such option"), None, "{current}");
+    }
+    for image in ["traefik:v3.7.1", "traefik:v3.6", "mirror.test:5000/traefik:3.7.12@sha256:ab"] {
+        let warning = warning_with(&format!("-traefik={image}"), "no such option").expect(image);
+        assert!(warning.contains(image) && warning.contains("`drover setup ingress`"), "{warning}");
+    }
+    let warning = warning_with("-driver=exec", "maxheaderbytes").unwrap();
+    assert!(warning.contains("does not limit headers") && warning.contains("`drover setup ingress`"));
+    run(&agent, "job stop -detach -namespace ingress ingress-proxy").ok();
+    assert_eq!(outdated(&agent), None);
+}
+
+fn outdated(agent: &Agent) -> Option<String> {
+    let list = agent.get("/v1/operator/attention?namespace=*");
+    let warning = list["Warnings"].as_array()?.iter().find(|warning| warning["Kind"] == "outdated")?;
+    warning["Reason"].as_str().map(str::to_owned)
+}

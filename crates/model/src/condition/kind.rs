@@ -232,6 +232,9 @@ kinds! {
     TokenExpires = "token expires" of [Token] Warning Evident AtOnce,
         "A long-lived token is in use, and expires soon.",
         "Give its client a new token.";
+    IngressOutdated = "outdated" of [Job] Warning Evident AtOnce,
+        "A job of the ingress has an older image than this release's default, or lacks its limits.",
+        "Run `drover setup ingress` again.";
     WebhookFails = "webhook fails" of [Server] Warning Evident AtOnce,
         "The leader cannot deliver a notification.",
         "Check the receiver, and `server.notifications`.";

@@ -25,6 +25,6 @@ pub(super) fn warnings(app: &App, job: &Job) -> Vec<String> {
 
 /// What `drover setup ingress` has stored.
 fn allow_list(app: &App) -> Option<AllowList> {
-    let items = app.variables().open(app.state().variable("ingress", "allow")?).ok()?;
+    let items = app.variables().open(app.state().variable(ingress::NAMESPACE, "allow")?).ok()?;
     items.get("list")?.parse().ok()
 }

@@ -28,7 +28,7 @@ job "example" {
 
       config {
         # The first process of a container ignores signals that it does not handle, so this one traps them.
-        image   = "busybox:1"
+        image   = "@image@"
         command = "/bin/sh"
         args    = ["-c", "trap exit INT TERM; while true; do echo \"$GREETING from $NOMAD_ALLOC_NAME\"; sleep 5 & wait; done"]
       }
@@ -93,7 +93,7 @@ async fn run(args: &JobInit, console: Console) -> Result<u8, Failure> {
     };
     let example = || {
         let lines = EXAMPLE.lines().filter(|line| !args.short || !line.trim_start().starts_with('#'));
-        lines.map(|line| format!("{line}\n")).collect()
+        lines.map(|line| line.replace("@image@", api::default_images::EXAMPLE) + "\n").collect()
     };
     let text: String = template.unwrap_or_else(example);
     crate::user_file::create(name, text.as_bytes()).map_err(failed)?;

@@ -11,12 +11,13 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::http::ApiClient;
 use crate::{flags, monitor};
+use api::default_images;
+use api::ingress::NAMESPACE;
 use error::IngressError;
 use files::JobFiles;
 use serde_json::{Value, json};
 use settings::Settings;
 
-const NAMESPACE: &str = "ingress";
 const DESCRIPTION: &str = "HTTPS ingress. A user who submits jobs here can read the keys of all sites.";
 
 flags! {
@@ -32,9 +33,9 @@ flags! {
         acme_ca_file: Option<String> = value("path"),
         /// docker, or exec for the nodes' own traefik, lego and curl. Default docker
         driver: Option<String> = value("name"),
-        /// The image of Traefik 3, or with exec its binary. Default traefik:v3.7.1
+        /// The image of Traefik 3, or with exec its binary. Default: the release's own, which -print shows
         traefik: Option<String> = value("image"),
-        /// The image of lego 4, or with exec its binary. Default goacme/lego:v4.35.2
+        /// The image of lego 4, or with exec its binary. Default: the release's own
         lego: Option<String> = value("image"),
         /// The pool whose nodes run both jobs, and so get the sites' keys. Default: default
         node_pool: Option<String> = value("name"),
@@ -75,6 +76,12 @@ async fn run(args: &SetupIngress, console: Console) -> Result<u8, Failure> {
         console.error(
             "Warning: This cluster has no ACLs, so every job and user can read the keys of the sites.",
         );
+    }
+    if settings.driver == "exec" {
+        console.error(format!(
+            "Warning: Drover cannot tell the version of the nodes' Traefik. Releases before {} have known security holes.",
+            default_images::TRAEFIK
+        ));
     }
     let path = format!("/v1/namespace/{NAMESPACE}");
     if read(&client, &path).await?.is_null() {

@@ -1,11 +1,11 @@
 //! Finds what a cluster lacks for the ingress, before anything is written.
 
 use super::error::IngressError;
-use super::files::{ACME, PROXY};
 use super::read;
 use super::settings::Settings;
 use crate::console::Console;
 use crate::http::{ApiClient, HttpError};
+use api::ingress::{ACME_JOB, PROXY_JOB};
 use api::ingress::{AllowList, asked_host, is_host};
 use model::FeatureLevel;
 use serde_json::Value;
@@ -68,7 +68,7 @@ pub(super) async fn cluster(
     }
     // What an operator adds to a namespace that is the ingress's already is their own decision.
     let jobs = read(client, "/v1/jobs").await?;
-    let is_set_up = items(&jobs).any(|job| job["ID"] == PROXY || job["ID"] == ACME);
+    let is_set_up = items(&jobs).any(|job| job["ID"] == PROXY_JOB || job["ID"] == ACME_JOB);
     if let Some(job) = items(&jobs).next().filter(|_| !is_set_up) {
         return Err(IngressError::ForeignJob(text(&job["ID"]).to_owned()));
     }

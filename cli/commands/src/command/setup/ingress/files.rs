@@ -5,10 +5,8 @@
 use super::settings::Settings;
 use super::{DESCRIPTION, NAMESPACE};
 use crate::output::shell;
+use api::ingress::{ACME_JOB, PROXY_JOB};
 use serde_json::json;
-
-pub(super) const PROXY: &str = "ingress-proxy";
-pub(super) const ACME: &str = "ingress-acme";
 
 pub(super) struct JobFiles {
     /// The job's id, and the name of its policy.
@@ -19,8 +17,8 @@ pub(super) struct JobFiles {
 
 pub(super) fn jobs(settings: &Settings) -> [JobFiles; 2] {
     [
-        (PROXY, include_str!("proxy.policy.hcl"), include_str!("proxy.hcl")),
-        (ACME, include_str!("acme.policy.hcl"), include_str!("acme.hcl")),
+        (PROXY_JOB, include_str!("proxy.policy.hcl"), include_str!("proxy.hcl")),
+        (ACME_JOB, include_str!("acme.policy.hcl"), include_str!("acme.hcl")),
     ]
     .map(|(id, policy, job)| JobFiles { id, policy, job: filled(job, settings) })
 }

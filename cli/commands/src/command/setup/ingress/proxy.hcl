@@ -73,6 +73,11 @@ job "ingress-proxy" {
           "--entrypoints.http.address=${NOMAD_ADDR_http}", # if exec
           "--entrypoints.https.address=${NOMAD_ADDR_https}", # if exec
           "--entrypoints.https.forwardedheaders.trustedips=@trusted@", # if trusted
+          # With Traefik's defaults of 1 MiB and 250, a few connections can use up the proxy's memory.
+          "--entrypoints.http.http.maxheaderbytes=65536",
+          "--entrypoints.https.http.maxheaderbytes=65536",
+          "--entrypoints.http.http2.maxconcurrentstreams=100",
+          "--entrypoints.https.http2.maxconcurrentstreams=100",
           # Traefik's default would end an upload after a minute.
           "--entrypoints.https.transport.respondingtimeouts.readtimeout=30m",
           "--ping.manualrouting=true",

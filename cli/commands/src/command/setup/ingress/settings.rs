@@ -4,6 +4,7 @@ use super::super::variable;
 use super::SetupIngress;
 use super::error::IngressError;
 use crate::command::shared::spec;
+use api::default_images;
 use api::ingress::AllowList;
 use std::net::IpAddr;
 
@@ -32,7 +33,7 @@ impl Settings {
         let or = |flag: &Option<String>, default: &str| flag.as_deref().unwrap_or(default).to_owned();
         let driver = or(&args.driver, "docker");
         let (traefik, lego) = match driver.as_str() {
-            "docker" => ("traefik:v3.7.1", "goacme/lego:v4.35.2"),
+            "docker" => (default_images::TRAEFIK, default_images::LEGO),
             "exec" => ("traefik", "lego"),
             _ => return Err(IngressError::Flag { flag: "driver", expected: "docker or exec" }),
         };
