@@ -111,7 +111,7 @@ impl Local {
 impl LocalAgent for Local {
     fn fault(&self) -> Option<String> {
         match self.agent.get().filter(|agent| agent.stats().connected) {
-            Some(agent) => Some(agent.node().trouble.clone()).filter(|why| !why.is_empty()),
+            Some(agent) => agent.node().faults.cannot_write().map(str::to_owned),
             None => Some("no session with a server".to_owned()),
         }
     }

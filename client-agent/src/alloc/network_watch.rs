@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use drivers::network::upkeep::{Member, Report, Upkeep};
 use model::condition::ConditionKind;
-use model::node::faults::BROKEN_NETWORKS;
 use model::{AllocId, Allocation, EventKind};
 
 use super::command::AllocCommand;
@@ -77,12 +76,6 @@ fn note(context: &AllocContext, id: AllocId, text: &str) {
 }
 
 fn publish(live: &LiveNode, report: Report) {
-    let modes = Some(Vec::from_iter(report.broken_modes).join(",")).filter(|modes| !modes.is_empty());
-    if live.now().attributes.get(BROKEN_NETWORKS) != modes.as_ref() {
-        live.change(|node| match modes {
-            Some(modes) => drop(node.attributes.insert(BROKEN_NETWORKS.to_owned(), modes)),
-            None => drop(node.attributes.remove(BROKEN_NETWORKS)),
-        });
-    }
+    live.change_faults(|faults| faults.broken_networks = report.broken_modes);
     live.set_faults(ConditionKind::NetworkBroken, Vec::from_iter(report.faults));
 }

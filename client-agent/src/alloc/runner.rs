@@ -344,7 +344,7 @@ impl AllocRunner {
     }
 
     fn has_trouble(&self) -> bool {
-        !self.context.tasks.node.now().trouble.is_empty()
+        self.context.tasks.node.now().faults.cannot_write().is_some()
     }
 
     /// True if it was stopped before it got its predecessor's disk. A poststop task would then wait for that disk, and
@@ -423,9 +423,9 @@ impl AllocRunner {
         if tokio::time::timeout(RECOVERY_LIMIT, recovered).await.is_err() {
             return Err("the agent does not know yet which tasks run".to_owned());
         }
-        match &self.context.tasks.node.now().trouble {
-            trouble if trouble.is_empty() || failure => Ok(()),
-            trouble => Err(format!("no task can start now: {trouble}")),
+        match self.context.tasks.node.now().faults.cannot_write() {
+            Some(why) if !failure => Err(format!("no task can start now: {why}")),
+            _ => Ok(()),
         }
     }
 

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::condition::ConditionKind;
 use nix::sys::statvfs::{FsFlags, statvfs};
 
 use crate::node::live::LiveNode;
@@ -45,14 +46,14 @@ fn trouble_of(dir: &Path) -> Option<String> {
 pub(crate) async fn look(node: &LiveNode, store: &Store, probe: &Probe) {
     let stored = store.heal().await.and(store.flush().await);
     let unstored = stored.err().map(|error| format!("The agent cannot write its {error}"));
-    set_trouble(node, cause(node, probe).or(unstored).unwrap_or_default());
+    set_trouble(node, cause(node, probe).or(unstored));
 }
 
 /// Takes the result of a write. It is reported at once, because a disk that hangs also holds up [`look`].
 pub(super) fn set_failure(node: &LiveNode, failure: Option<String>) {
     node.disk_failure.lock().clone_from(&failure);
-    if let Some(trouble) = failure {
-        set_trouble(node, trouble);
+    if failure.is_some() {
+        set_trouble(node, failure);
     }
 }
 
@@ -65,20 +66,18 @@ fn cause(node: &LiveNode, probe: &Probe) -> Option<String> {
 /// the node has trouble.
 pub(crate) fn suspect(node: &LiveNode, probe: &Probe) -> bool {
     if let Some(trouble) = cause(node, probe) {
-        set_trouble(node, trouble);
+        set_trouble(node, Some(trouble));
     }
-    !node.now().trouble.is_empty()
+    node.now().faults.cannot_write().is_some()
 }
 
-fn set_trouble(node: &LiveNode, trouble: String) {
-    if node.now().trouble == trouble {
-        return;
+fn set_trouble(node: &LiveNode, trouble: Option<String>) {
+    match &trouble {
+        _ if node.now().faults.cannot_write() == trouble.as_deref() => return,
+        None => tracing::info!("the disk works again; tasks may start"),
+        Some(why) => tracing::error!(why, "the node takes no allocation and starts no task"),
     }
-    match trouble.as_str() {
-        "" => tracing::info!("the disk works again; tasks may start"),
-        why => tracing::error!(why, "the node takes no allocation and starts no task"),
-    }
-    node.change(|node| node.trouble = trouble);
+    node.set_fault(ConditionKind::CannotWrite, trouble);
 }
 
 /// Looks at intervals, and at once when a write has failed.

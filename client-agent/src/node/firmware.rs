@@ -38,7 +38,7 @@ impl Firmware {
             fs::read(&firmware.path).ok().and_then(|bytes| serde_json::from_slice::<Record>(&bytes).ok());
         match record.filter(|record| record.node == firmware.node.id()) {
             Some(record) if differs(record.uuid, uuid) => {
-                firmware.node.change(|node| node.set_awaits_admission(true));
+                firmware.node.change(|node| node.faults.awaits_admission = true);
                 let advice = firmware.node.now().admission_advice();
                 tracing::error!(recorded = %record.uuid, present = %uuid, advice, "the firmware UUID has changed; operator action is required");
             }
@@ -56,7 +56,7 @@ impl Firmware {
         }
         if self.node.now().awaits_admission() {
             tracing::info!(uuid = %self.uuid, "an operator has admitted this machine");
-            self.node.change(|node| node.set_awaits_admission(false));
+            self.node.change(|node| node.faults.awaits_admission = false);
         }
         Ok(())
     }

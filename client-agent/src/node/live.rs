@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::condition::ConditionKind;
-use model::node::faults::CLOCK_SKEW;
+use model::node::NodeFaults;
 use model::{Node, NodeId};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Notify, watch};
@@ -99,7 +99,7 @@ impl LiveNode {
     /// Waits until the node has no trouble.
     pub(crate) async fn until_sound(&self) {
         // The sender lives as long as `self`.
-        let _ = self.subscribe().wait_for(|node| node.trouble.is_empty()).await;
+        let _ = self.subscribe().wait_for(|node| node.faults.cannot_write().is_none()).await;
     }
 
     /// Waits until the machine needs no operator's admission.
@@ -136,25 +136,29 @@ impl LiveNode {
         Ok(())
     }
 
-    /// Puts what a server has measured into an attribute, from which the leader learns it.
+    /// Reports what a server has measured, so that the leader learns it.
     pub(crate) fn set_clock_skew(&self, seconds: i64) {
-        if self.now().clock_skew_seconds() == seconds {
-            return;
+        match seconds {
+            _ if self.now().faults.clock_skew_seconds == seconds => return,
+            0 => tracing::info!("this machine's clock agrees with the server's again"),
+            _ => tracing::warn!(seconds_ahead = seconds, "this machine's clock differs from the server's"),
         }
-        if seconds == 0 {
-            tracing::info!("this machine's clock agrees with the server's again");
-            self.change(|node| drop(node.attributes.remove(CLOCK_SKEW)));
-        } else {
-            tracing::warn!(seconds_ahead = seconds, "this machine's clock differs from the server's");
-            self.change(|node| drop(node.attributes.insert(CLOCK_SKEW.to_owned(), seconds.to_string())));
+        self.change_faults(|faults| faults.clock_skew_seconds = seconds);
+    }
+
+    /// Notifies the subscribers only if the faults differ afterwards. Each difference is a write on the servers.
+    pub(crate) fn change_faults(&self, change: impl FnOnce(&mut NodeFaults)) {
+        let mut parts = self.parts();
+        let before = parts.found.faults.clone();
+        change(&mut parts.found.faults);
+        if parts.found.faults != before {
+            self.now.send_replace(Arc::new(merged(&parts.found, &parts.dynamic)));
         }
     }
 
-    /// Reports a fault, or its end. Each new text is a write on the servers.
+    /// Reports a fault, or its end.
     pub(crate) fn set_fault(&self, kind: ConditionKind, text: Option<String>) {
-        if self.now().fault(kind) != text {
-            self.change(|node| node.set_fault(kind, text));
-        }
+        self.change_faults(|faults| faults.set(kind, text));
     }
 
     /// Reports the first few of these sentences as one fault, and logs each change. Without any, the fault ends.
@@ -165,7 +169,7 @@ impl LiveNode {
         }
         let text = (!sentences.is_empty()).then(|| sentences.join(". "));
         match &text {
-            _ if self.now().fault(kind) == text => return,
+            _ if self.now().faults.reason(kind) == text.as_deref() => return,
             Some(why) => tracing::warn!(kind = kind.as_str(), why, "the node has a fault"),
             None => tracing::info!(kind = kind.as_str(), "a fault of the node has ended"),
         }

@@ -65,7 +65,7 @@ impl<'a> Variables<'a> {
             return self.secrets.get(key).map(Cow::from);
         }
         if let Some(key) = name.strip_prefix("attr.") {
-            return self.node.attributes.get(key).map(Cow::from);
+            return self.node.shown_attribute(key);
         }
         if let Some(key) = name.strip_prefix("meta.") {
             return self.node.meta.get(key).map(Cow::from);

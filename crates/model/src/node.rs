@@ -22,6 +22,7 @@ use crate::id::NodeId;
 
 pub use consul::{CONSUL_ADDRESS_ATTRIBUTE, CONSUL_FOUND_ATTRIBUTE, services_go_to};
 pub use drain::{DrainStatus, DrainStrategy, LastDrain};
+pub use faults::NodeFaults;
 pub use resources::{
     DeviceInstance, HostNetwork, HostVolume, NodeDevice, NodeNetwork, NodeResources, ReservedResources,
 };
@@ -96,7 +97,7 @@ pub const USUAL_MAX_KILL_TIMEOUT_NS: i64 = 30_000_000_000;
 pub const NODE_EVENTS_MAX: usize = 10;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
-#[serde(default)]
+#[serde(default, remote = "Self")]
 pub struct Node {
     pub id: NodeId,
     /// SHA-256 of its secret, hex; the secret itself is stored nowhere but on the node.
@@ -142,9 +143,10 @@ pub struct Node {
     pub cgroup_parent: String,
     pub status: NodeStatus,
     pub status_description: String,
-    /// Why the node's agent cannot start tasks for now, such as a full disk; empty if it can.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub trouble: String,
+    /// What the node's agent has found wrong. `faults/shown.rs` says how that is stored.
+    #[serde(rename = "trouble", skip_serializing_if = "NodeFaults::has_no_trouble")]
+    #[serde(serialize_with = "NodeFaults::write_trouble", deserialize_with = "NodeFaults::read_trouble")]
+    pub faults: NodeFaults,
     /// A backup was restored, and the node has not yet said what it runs.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub owes_inventory: bool,
@@ -173,7 +175,7 @@ impl Node {
         self.status == NodeStatus::Ready
             && self.eligibility == Eligibility::Eligible
             && self.drain.is_none()
-            && self.trouble.is_empty()
+            && self.faults.cannot_write().is_none()
             && !self.owes_inventory
     }
 

@@ -14,7 +14,7 @@
 
 use std::collections::BTreeSet;
 
-use model::node::faults::CLOCK_SKEW;
+use model::condition::ConditionKind;
 
 use crate::process::Illness;
 use crate::world::World;
@@ -57,8 +57,8 @@ impl World {
             for driver in machine.node.drivers.values_mut() {
                 machine.has_changed |= !std::mem::replace(&mut driver.healthy, true);
             }
-            machine.has_changed |= machine.node.attributes.remove(CLOCK_SKEW).is_some();
-            machine.has_changed |= !std::mem::take(&mut machine.node.trouble).is_empty();
+            machine.has_changed |= std::mem::take(&mut machine.node.faults.clock_skew_seconds) != 0;
+            machine.has_changed |= machine.node.faults.reasons.remove(&ConditionKind::CannotWrite).is_some();
         }
     }
 
@@ -69,8 +69,8 @@ impl World {
         machine.has_changed = true;
         match verb {
             "driver-off" => machine.node.drivers.values_mut().for_each(|driver| driver.healthy = false),
-            "fill" => machine.node.trouble = "The disk is full".into(),
-            "skew" => drop(machine.node.attributes.insert(CLOCK_SKEW.into(), seconds.to_string())),
+            "fill" => machine.node.faults.set(ConditionKind::CannotWrite, Some("The disk is full".into())),
+            "skew" => machine.node.faults.clock_skew_seconds = seconds,
             _ => {
                 machine.node.resources.networks.iter_mut().for_each(|network| network.ip = "192.0.2.2".into())
             }

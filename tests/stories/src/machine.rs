@@ -140,7 +140,7 @@ impl World {
                 || lacks_secret
                 || node.holds_back(&process.alloc)
                 || self.accidents.jammed.contains(&node.name)
-                || !node.trouble.is_empty()
+                || node.faults.cannot_write().is_some()
                 || busy.contains(&process.alloc.previous_allocation)
                 || process.alloc.preempted_allocations.iter().any(|id| busy.contains(id));
             if let Some(secret) = self.outside.secrets.get(&process.alloc.job_id).filter(|_| connected) {
@@ -218,7 +218,7 @@ fn add_host_volume(node: &mut Node, is_dynamic: bool) {
 
 /// An agent counts in the servers' time. Here one whose clock is ahead fails to, and the leader has to correct that.
 fn as_the_leader_takes(mut update: model::AllocUpdate, node: &Node, now_ns: i64) -> model::AllocUpdate {
-    let ahead_ns = node.clock_skew_seconds() * crate::SECOND_NS;
+    let ahead_ns = node.faults.clock_skew_seconds * crate::SECOND_NS;
     if ahead_ns > 0 {
         update.modify_time_ns += ahead_ns;
         for task in update.task_states.values_mut() {

@@ -79,7 +79,7 @@ impl Teller {
                 Some(Next::Pause { ms }) => self.left.push_front(Next::PauseUntil(now_ns() + ms * MS)),
                 Some(Next::PauseUntil(until_ns)) => tokio::select! {
                     () = tokio::time::sleep(Duration::from_nanos((until_ns - now_ns()).max(0) as u64)) => {
-                        let trouble = agent.as_ref().map(|agent| agent.tasks.node.now().trouble.clone());
+                        let trouble = agent.as_ref().map(|agent| agent.tasks.node.now().faults.cannot_write().unwrap_or_default().to_owned());
                         trouble.into_iter().for_each(|why| self.machine.read().note(Fact::Trouble(why)));
                     }
                     () = self.machine.until(|state| !state.agent_runs), if agent.is_some() => {

@@ -8,7 +8,6 @@ use std::time::Duration;
 use model::Node;
 use model::condition::ConditionKind;
 use model::node::HostVolume;
-use model::node::faults::MISSING_VOLUME;
 
 use super::known_disks::KnownDisks;
 use super::{Volumes, enter, host_volume};
@@ -53,12 +52,10 @@ impl Volumes {
                 );
             }
             node.host_volumes.retain(|name, _| node.dynamic_volumes.contains_key(name));
-            node.attributes.retain(|key, path| {
-                let name = key.strip_prefix(MISSING_VOLUME);
-                name.is_none_or(|name| volumes.get(name).is_some_and(|volume| volume.path == *path))
-            });
+            let missing = &mut node.faults.missing_volumes;
+            missing.retain(|name, path| volumes.get(name).is_some_and(|volume| volume.path == *path));
             for volume in volumes.values() {
-                let is_missing = node.attributes.contains_key(&format!("{MISSING_VOLUME}{}", volume.name));
+                let is_missing = node.faults.missing_volumes.contains_key(&volume.name);
                 offer(node, volume.clone(), !is_missing);
             }
         });
@@ -137,14 +134,13 @@ fn target(volume: &HostVolume) -> Target {
 }
 
 fn offer(node: &mut Node, volume: HostVolume, usable: bool) {
-    let key = format!("{MISSING_VOLUME}{}", volume.name);
     if usable {
-        node.attributes.remove(&key);
+        node.faults.missing_volumes.remove(&volume.name);
         node.host_volumes.insert(volume.name.clone(), volume);
         return;
     }
     node.host_volumes.remove(&volume.name);
     if !node.dynamic_volumes.contains_key(&volume.name) {
-        node.attributes.insert(key, volume.path);
+        node.faults.missing_volumes.insert(volume.name, volume.path);
     }
 }

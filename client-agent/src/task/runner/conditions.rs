@@ -96,7 +96,7 @@ impl TaskRunner {
 
     /// Why the disk keeps the task from starting. A poststop task tries anyway, because its allocation has to end.
     pub(super) fn disk_trouble(&self) -> Option<String> {
-        let of_node = Some(self.context.node.now().trouble.clone()).filter(|why| !why.is_empty());
+        let of_node = self.context.node.now().faults.cannot_write().map(str::to_owned);
         of_node
             .or_else(|| self.context.store.trouble().borrow().clone())
             .filter(|_| self.role.hook != Hook::Poststop)

@@ -21,8 +21,8 @@ pub fn computed_class(node: &Node) -> String {
     part("pool", &node.node_pool);
     part("class", &node.node_class);
     let shared = |key: &&String| !key.contains(UNIQUE_PREFIX);
-    for key in node.attributes.keys().filter(shared) {
-        part(key, &node.attributes[key]);
+    for (key, value) in node.shown_attributes().iter().filter(|(key, _)| shared(key)) {
+        part(key, value);
     }
     for key in node.meta.keys().filter(shared) {
         part(&format!("meta.{key}"), &node.meta[key]);

@@ -8,8 +8,7 @@ use crate::alloc::Leaving;
 use crate::injected_faults::{self, Bug};
 use crate::{Allocation, TaskGroup};
 
-/// The attribute of a node whose firmware UUID is not the recorded one. It is part of the node's class, so that an
-/// admission wakes the blocked evaluations.
+/// The attribute by which the API shows that a node awaits its admission.
 pub const AWAITS_ADMISSION: &str = "drover.awaits_admission";
 
 /// False for the values by which firmware says that it has no UUID.
@@ -27,14 +26,7 @@ pub fn differs(recorded: Uuid, present: Uuid) -> bool {
 impl Node {
     /// True if its machine may be a clone, and no operator has admitted it yet.
     pub fn awaits_admission(&self) -> bool {
-        self.attributes.contains_key(AWAITS_ADMISSION)
-    }
-
-    pub fn set_awaits_admission(&mut self, awaits: bool) {
-        match awaits {
-            true => self.attributes.insert(AWAITS_ADMISSION.to_owned(), "true".to_owned()),
-            false => self.attributes.remove(AWAITS_ADMISSION),
-        };
+        self.faults.awaits_admission
     }
 
     /// True if the node starts no task of this group until it is admitted.

@@ -15,10 +15,8 @@ pub fn resolve<'a>(target: &'a str, node: &'a Node) -> Option<std::borrow::Cow<'
         "node.pool" => return Some(node.node_pool.as_str().into()),
         _ => {}
     }
-    let value = match (name.strip_prefix("attr."), name.strip_prefix("meta.")) {
-        (Some(attribute), _) => node.attributes.get(attribute),
-        (_, Some(meta)) => node.meta.get(meta),
-        _ => None,
-    };
-    value.map(|value| value.as_str().into())
+    match name.strip_prefix("attr.") {
+        Some(attribute) => node.shown_attribute(attribute),
+        None => node.meta.get(name.strip_prefix("meta.")?).map(Into::into),
+    }
 }

@@ -20,6 +20,7 @@ mod keyword;
 mod multiregion;
 mod namespace;
 mod node_class;
+mod node_faults;
 mod ports;
 mod rare;
 mod rollback;

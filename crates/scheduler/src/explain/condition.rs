@@ -77,7 +77,7 @@ fn silence(node: &Node) -> Fault {
 /// What a node has said of itself, which includes all its warnings.
 pub fn reported_faults(node: &Node) -> Vec<Fault> {
     let name = &node.name;
-    let mut faults = node.faults();
+    let mut faults = node.faults.list();
     for fault in &mut faults {
         // One limit for the whole text would cut off the later remedies.
         let text = Vec::from_iter(fault.reason.splitn(SENTENCES_MAX, ". ").map(quoted)).join(". ");

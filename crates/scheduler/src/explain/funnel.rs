@@ -38,8 +38,9 @@ impl<'a> Funnel<'a> {
         let mut funnel = Funnel { state, classes: classes.collect(), left: all as u64, rules: Vec::new() };
         let others = all - funnel.feasible().count();
         let unready = state.nodes().filter(|node| !node.ready()).take(others);
-        let (troubled, rest): (Vec<&Node>, _) =
-            unready.map(|node| &**node).partition(|node| !node.trouble.is_empty() && !node.is_unreachable());
+        let (troubled, rest): (Vec<&Node>, _) = unready
+            .map(|node| &**node)
+            .partition(|node| node.faults.cannot_write().is_some() && !node.is_unreachable());
         let ids = |nodes: &[&Node]| nodes.iter().map(|node| node.id).collect();
         funnel.step("ready and eligible", (others - troubled.len()) as u64, ids(&rest));
         if !troubled.is_empty() {

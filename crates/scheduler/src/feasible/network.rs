@@ -1,7 +1,7 @@
 //! Host networks: each that a port names has to be on the node.
 
 use model::job::{NetworkAsk, PortAsk, Task};
-use model::node::faults::{BROKEN_NETWORKS, DOCKER_NETWORK};
+use model::node::faults::DOCKER_NETWORK;
 use model::resources::ports;
 use model::{Node, TaskGroup};
 
@@ -24,7 +24,10 @@ pub fn escapes_class(group: &TaskGroup) -> bool {
 
 /// True if the node reports that a network which the group needs does not work.
 pub(super) fn is_broken_for(group: &TaskGroup, node: &Node) -> bool {
-    let Some(broken) = node.attributes.get(BROKEN_NETWORKS) else { return false };
+    let broken = &node.faults.broken_networks;
+    if broken.is_empty() {
+        return false;
+    }
     let joins_bridge = |task: &Task| {
         let mode = task.config.get("network_mode").and_then(|mode| mode.as_str());
         task.driver == "docker" && !matches!(mode, Some("host" | "none"))
@@ -33,7 +36,7 @@ pub(super) fn is_broken_for(group: &TaskGroup, node: &Node) -> bool {
         "" | "host" if group.tasks.iter().any(joins_bridge) => DOCKER_NETWORK,
         mode => mode,
     };
-    broken.split(',').any(|mode| mode == needed)
+    broken.contains(needed)
 }
 
 fn asked_ports(group: &TaskGroup) -> impl Iterator<Item = &PortAsk> {

@@ -1,5 +1,6 @@
 //! Node registration, status and eligibility.
 
+use model::condition::ConditionKind;
 use model::id::NodeId;
 use model::injected_faults::{self, Bug};
 use model::node::class::computed_class;
@@ -48,9 +49,8 @@ impl Tx<'_> {
                 NodeEvent { message: message.into(), subsystem: "Cluster".into(), ..NodeEvent::default() },
             );
         }
-        if old.as_ref().map_or("", |old| &old.trouble) != fresh.trouble {
-            let message =
-                if fresh.trouble.is_empty() { "Node can start tasks again" } else { &fresh.trouble };
+        if old.as_ref().and_then(|old| old.faults.cannot_write()) != fresh.faults.cannot_write() {
+            let message = fresh.faults.cannot_write().unwrap_or("Node can start tasks again");
             let event =
                 NodeEvent { message: message.into(), subsystem: "Storage".into(), ..NodeEvent::default() };
             self.note_node_event(&mut fresh, event);
@@ -226,7 +226,8 @@ impl State {
             (fresh.csi_controllers, fresh.csi_nodes) = Default::default();
         }
         if !self.has_rule(Rule::NodesLimitTheirWork) {
-            (fresh.trouble, fresh.shutdown_drain) = Default::default();
+            fresh.faults.set(ConditionKind::CannotWrite, None);
+            fresh.shutdown_drain = None;
         } else if old.is_none() {
             fresh.eligibility = node.eligibility;
         }

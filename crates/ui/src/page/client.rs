@@ -55,7 +55,7 @@ pub(crate) fn page(cx: &Context, node: &Node) -> Page {
         (card("Drivers", drivers(cx, node)))
         (pairs("Host volumes", &volumes.inserted()))
         (pairs("Meta", &node.meta))
-        (pairs("Attributes", &node.attributes))
+        (pairs("Attributes", &node.shown_attributes()))
     };
     frame(node).actions(actions(cx, node)).body(body)
 }

@@ -109,8 +109,12 @@ fn nodes(state: &State, findings: &AllFindings, now_ns: i64, scrape: &mut Scrape
         if conditions.is_ending(now_ns) {
             scrape.gauge(ENDING, &scrape.labels(names), 1.0);
         }
-        if node.clock_skew_seconds() != 0 {
-            scrape.gauge("nomad.clock_skew_seconds", &scrape.labels(names), node.clock_skew_seconds() as f64);
+        if node.faults.clock_skew_seconds != 0 {
+            scrape.gauge(
+                "nomad.clock_skew_seconds",
+                &scrape.labels(names),
+                node.faults.clock_skew_seconds as f64,
+            );
         }
     }
     nodes.len()

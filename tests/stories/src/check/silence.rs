@@ -105,8 +105,8 @@ impl Checker {
             });
         let is_sound = machine.connected()
             && !is_blind
-            && machine.node.trouble.is_empty()
-            && machine.node.clock_skew_seconds() == 0
+            && machine.node.faults.cannot_write().is_none()
+            && machine.node.faults.clock_skew_seconds == 0
             && state
                 .allocs_of_node(machine.id)
                 .all(|alloc| !super::is_wanted(alloc) || has_its_address(machine, alloc));

@@ -67,7 +67,7 @@ impl Machine {
     pub(super) fn report_firmware(&mut self) {
         let differs = firmware::differs(self.agent.recorded_firmware, self.agent.firmware);
         self.has_changed |= differs != self.node.awaits_admission();
-        self.node.set_awaits_admission(differs);
+        self.node.faults.awaits_admission = differs;
     }
 
     /// Makes a rival the node's machine, and the present one a rival.
