@@ -5,6 +5,7 @@
 
 pub mod codec;
 pub mod desired;
+mod error_codes;
 pub mod exec_exit;
 pub mod fs_request;
 pub mod parts;

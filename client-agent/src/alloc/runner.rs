@@ -34,7 +34,6 @@ use crate::alloc::registry::Listing;
 use crate::clock::now_ns;
 use crate::node::store::rows::AllocRow;
 use crate::node::store::task_row::TaskRow;
-use crate::task::event;
 use crate::task::halt::Halt;
 use crate::task::lifecycle::KillReason;
 use crate::task::role::TaskRole;
@@ -433,8 +432,8 @@ impl AllocRunner {
         match result {
             Ok(Prepared { network, disk }) => {
                 self.network.set(self.record.alloc(), network);
-                if let Some(message) = disk {
-                    self.tasks.broadcast(&Control::Note(event::disk(now_ns(), &message)));
+                if let Some(event) = disk {
+                    self.tasks.broadcast(&Control::Note(event));
                 }
             }
             Err(Unprepared::Postponed) => {}

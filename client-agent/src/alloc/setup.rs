@@ -13,7 +13,9 @@ use workdir::AllocDir;
 use super::context::AllocContext;
 use super::record::AllocRecord;
 use super::{disk_migration, sticky_disk};
+use crate::clock::now_ns;
 use crate::node::disk_watch;
+use crate::task::event;
 use crate::task::resolv_conf::network_names;
 use crate::task::services;
 
@@ -28,7 +30,7 @@ pub(super) enum Setup {
 pub(super) struct Prepared {
     pub(super) network: AllocNetwork,
     /// A task event message about the migration of the predecessor's disk from another node.
-    pub(super) disk: Option<String>,
+    pub(super) disk: Option<model::TaskEvent>,
 }
 
 pub(super) enum Unprepared {
@@ -92,13 +94,16 @@ async fn prepare(
         if fetched.is_err() && waits_for_room() {
             return Err(Unprepared::Postponed);
         }
-        disk = Some(fetched.inspect(|_| sticky_disk::note_fetched(&root)).unwrap_or_else(|why| {
-            log_alloc!(warn, alloc, why, "disk migration failed");
-            match sticky_disk::has_data(&root, &alloc) {
-                true => format!("Started with the data of an allocation that never began, although {why}"),
-                false => format!("{}: {why}", model::TaskEvent::EMPTY_DISK),
+        disk = Some(match fetched {
+            Ok(message) => {
+                sticky_disk::note_fetched(&root);
+                event::disk(now_ns(), &message)
             }
-        }));
+            Err(why) => {
+                log_alloc!(warn, alloc, why, "disk migration failed");
+                event::disk_not_fetched(now_ns(), &why, sticky_disk::has_data(&root, &alloc))
+            }
+        });
     }
     if may_wait {
         super::network_watch::await_plugins(&context, &alloc).await;

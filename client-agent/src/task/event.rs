@@ -172,6 +172,19 @@ pub(crate) fn disk(now_ns: i64, message: &str) -> TaskEvent {
     told(EventKind::EphemeralDisk, now_ns, message)
 }
 
+/// The migration of the predecessor's disk has failed. `has_data` says that an earlier allocation has left its own.
+pub(crate) fn disk_not_fetched(now_ns: i64, why: &str, has_data: bool) -> TaskEvent {
+    if has_data {
+        return disk(
+            now_ns,
+            &format!("Started with the data of an allocation that never began, although {why}"),
+        );
+    }
+    // Servers of 0.5.0 recognize the event by these words.
+    let event = disk(now_ns, &format!("Started with empty directories: {why}"));
+    detail(event, TaskEvent::ERROR_CODE, model::ErrorCode::DiskNotMigrated.as_str())
+}
+
 /// An event that is only a message.
 pub(crate) fn told(kind: EventKind, now_ns: i64, message: &str) -> TaskEvent {
     let mut event = detail(event(kind, now_ns, message.into()), "message", message);

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use model::ErrorCode;
 use model::mesh::Read;
 use parking_lot::Mutex;
 use prost::Message;
@@ -122,12 +123,12 @@ impl TemplateData {
         if followed.told.as_deref() == Some(&told) {
             return;
         }
-        if !told.error.is_empty() {
+        if let Some(code) = told.failure() {
             tracing::warn!(?query, error = told.error, "template query failed on the server");
             // A task that waits for nodes is told why. One that has them keeps them.
-            let has_result = followed.told.as_ref().is_some_and(|last| last.error.is_empty());
+            let has_result = followed.told.as_ref().is_some_and(|last| last.failure().is_none());
             if has_result || !matches!(query.0, Query::Nodes(_)) {
-                let is_denied = !has_result && told.error.starts_with("Permission denied");
+                let is_denied = !has_result && code == ErrorCode::PermissionDenied;
                 if std::mem::replace(&mut followed.is_denied, is_denied) != is_denied {
                     followed.subscriptions.values().for_each(|subscription| subscription.notify_one());
                 }

@@ -1,7 +1,7 @@
 //! The stable codes of the errors on which callers branch.
 //!
-//! An error's text stays as Nomad words it, so the code goes into a header. Nomad and earlier releases send no code, and
-//! only this file knows by which sentences their errors are recognized.
+//! An error's text stays as Nomad words it, so the code goes into a header of the API, or into a field of a message
+//! between agents. Nomad and earlier releases send no code, and only this file knows their sentences.
 
 use serde::{Deserialize, Serialize};
 
@@ -29,7 +29,13 @@ named!(
         PeriodicInactive = "periodic-inactive",
         /// The job has a block that only works with Consul.
         NeedsConsul = "needs-consul",
-        /// Any error without a code that this release knows. It is never sent.
+        /// Between agents: the server is too old for this query of a template.
+        UnknownQuery = "unknown-query",
+        /// Between agents: the node's id is registered with another secret.
+        WrongNodeSecret = "wrong-node-secret",
+        /// In a task's event: the task has started without its predecessor's files.
+        DiskNotMigrated = "disk-not-migrated",
+        /// Any error without a code that this release knows. The API never sends it.
         #[default]
         Other = "other",
     }
@@ -38,11 +44,18 @@ named!(
 type IsSentence = fn(&str) -> bool;
 
 /// How an agent that sends no code words each error. The first match counts.
-const SENTENCES: [(ErrorCode, IsSentence); 9] = [
+const SENTENCES: [(ErrorCode, IsSentence); 14] = [
     // A write is sent again after this error, so a text that only quotes it must not match.
     (ErrorCode::NoLeader, |text| text == "No cluster leader"),
     (ErrorCode::OutcomeUnknown, |text| text.starts_with("outcome unknown")),
     (ErrorCode::PermissionDenied, |text| text == "Permission denied"),
+    (ErrorCode::PermissionDenied, |text| text.starts_with("Permission denied: attach a policy ")),
+    (ErrorCode::PermissionDenied, |text| {
+        text.starts_with("Permission denied: the group has no such service")
+    }),
+    (ErrorCode::UnknownQuery, |text| text == "this server does not support this kind of template query"),
+    (ErrorCode::WrongNodeSecret, |text| text == "node secret does not match"),
+    (ErrorCode::DiskNotMigrated, |text| text.starts_with("Started with empty directories")),
     (ErrorCode::AclsDisabled, |text| text.contains("ACL support disabled")),
     (ErrorCode::NoPathToNode, |text| text.contains("No path to node")),
     (ErrorCode::JobIndexConflict, |text| IndexConflict::within(text).is_some()),
@@ -55,7 +68,7 @@ impl ErrorCode {
     /// The header that carries the code.
     pub const HEADER: &str = "x-drover-error-code";
 
-    /// The code of an error, from the value of [`Self::HEADER`]. The text counts only if there is no such header.
+    /// The code of an error, from the value of [`Self::HEADER`] or of a field. The text counts only without one.
     pub fn of(header: Option<impl AsRef<[u8]>>, text: &str) -> ErrorCode {
         match header {
             Some(name) => str::from_utf8(name.as_ref()).ok().and_then(Self::from_name).unwrap_or_default(),

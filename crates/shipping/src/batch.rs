@@ -29,30 +29,32 @@ pub(crate) struct Line {
     pub(crate) end: Position,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Mark {
     /// The next record has more of the same line.
     Partial,
-    /// The node has written this line, about a loss of that many bytes.
-    Lost(u64),
+    /// The node has written this line, about a loss of output.
+    Lost { bytes: u64, why: String },
 }
 
 impl Mark {
-    pub(crate) fn label(self) -> (&'static str, String) {
+    pub(crate) fn cause_of_loss(&self) -> Option<&str> {
+        match self {
+            Mark::Partial => None,
+            Mark::Lost { why, .. } => Some(why),
+        }
+    }
+
+    pub(crate) fn label(&self) -> (&'static str, String) {
         match self {
             Mark::Partial => ("drover.partial", "true".to_owned()),
-            Mark::Lost(bytes) => ("drover.lost_bytes", bytes.to_string()),
+            Mark::Lost { bytes, .. } => ("drover.lost_bytes", bytes.to_string()),
         }
     }
 }
 
 pub(crate) fn loss_in_words(bytes: u64, why: &str) -> String {
     format!("drover: up to about {bytes} bytes of output are lost: {why}")
-}
-
-/// The `why` of [`loss_in_words`].
-pub(crate) fn cause_of_loss(line: &Line) -> &str {
-    line.text.split_once("are lost: ").map_or("", |(_, why)| why)
 }
 
 pub(crate) fn size_of_lines(lines: &[Line]) -> usize {

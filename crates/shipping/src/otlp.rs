@@ -32,7 +32,7 @@ fn message(request: &[Part], meta_keys: &[String]) -> ExportLogsServiceRequest {
 
 fn record(line: &Line, stream: &str) -> LogRecord {
     let mut attributes = vec![attribute("log.iostream", stream)];
-    if let Some(mark) = line.mark {
+    if let Some(mark) = &line.mark {
         let (key, value) = mark.label();
         attributes.push(attribute(key, &value));
     }

@@ -145,7 +145,7 @@ impl Turn<'_> {
             self.position.next_ns = Some(end.time_ns);
             return false;
         }
-        if let Some(Mark::Lost(bytes)) = mark {
+        if let Some(Mark::Lost { bytes, .. }) = mark {
             end.lost_bytes = end.lost_bytes.saturating_add(bytes);
         }
         *self.position = end;
@@ -154,7 +154,7 @@ impl Turn<'_> {
     }
 
     fn take_loss(&mut self, end: Position, bytes: u64, why: &str) -> bool {
-        self.take(end, loss_in_words(bytes, why), Some(Mark::Lost(bytes)))
+        self.take(end, loss_in_words(bytes, why), Some(Mark::Lost { bytes, why: why.to_owned() }))
     }
 
     fn read_events(&mut self) {
@@ -172,7 +172,7 @@ impl Turn<'_> {
             if !self.take(
                 Position { time_ns: event.time_ns, ..*self.position },
                 event.text.clone(),
-                event.mark,
+                event.mark.clone(),
             ) {
                 return;
             }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use model::AllocId;
 use sorting::Inserted;
 
-use crate::batch::{Mark, Part, cause_of_loss};
+use crate::batch::Part;
 use crate::health::Health;
 use crate::position::Position;
 use crate::stream::Stream;
@@ -118,13 +118,9 @@ impl Progress {
         if part.lines.is_empty() {
             *entry.sent.as_mut().unwrap_or(&mut entry.confirmed) = part.next;
         } else if part.next.lost_bytes > entry.counted_loss
-            && let Some(line) = part.lines.iter().find(|line| matches!(line.mark, Some(Mark::Lost(_))))
+            && let Some(why) = part.lines.iter().find_map(|line| line.mark.as_ref()?.cause_of_loss())
         {
-            self.health.note_loss(
-                &part.stream,
-                part.next.lost_bytes - entry.counted_loss,
-                cause_of_loss(line),
-            );
+            self.health.note_loss(&part.stream, part.next.lost_bytes - entry.counted_loss, why);
             entry.counted_loss = part.next.lost_bytes;
         }
     }

@@ -99,7 +99,8 @@ impl Stream {
     /// A stream with the labels of this one and a single line, which tells one sink of a loss.
     pub(crate) fn notice(&self, number: u64, bytes: u64, why: &str) -> Stream {
         let time_ns = runtime::Clock::system().now_ns();
-        let event = Event { time_ns, text: loss_in_words(bytes, why), mark: Some(Mark::Lost(bytes)) };
+        let mark = Some(Mark::Lost { bytes, why: why.to_owned() });
+        let event = Event { time_ns, text: loss_in_words(bytes, why), mark };
         Stream {
             task: Arc::clone(&self.task),
             kind: self.kind,

@@ -1,5 +1,6 @@
 //! Node registration, from whichever server holds the node's session.
 
+use model::ErrorCode;
 use model::Node;
 use model::condition::{ConditionKind, Subject};
 use proto::v1::{RegisterNodeRequest, WriteReply};
@@ -94,15 +95,14 @@ impl App {
     }
 }
 
-/// Reads what [`reply`] wrote on the leader. A reply has only the text of its error, in every release.
+/// Reads what [`reply`] wrote on the leader.
 pub fn from_reply(reply: WriteReply) -> Result<u64, CommandError> {
-    match (reply.not_leader, reply.error.is_empty()) {
-        (true, _) => Err(CommandError::NotLeader),
-        (false, true) => Ok(reply.index),
-        (false, false) if reply.error == CommandError::WrongNodeSecret.to_string() => {
-            Err(CommandError::WrongNodeSecret)
-        }
-        (false, false) => Err(CommandError::Refused(reply.error)),
+    match reply.failure() {
+        _ if reply.not_leader => Err(CommandError::NotLeader),
+        None => Ok(reply.index),
+        Some(ErrorCode::WrongNodeSecret) => Err(CommandError::WrongNodeSecret),
+        Some(ErrorCode::OutcomeUnknown) => Err(CommandError::Unknown(reply.error)),
+        Some(_) => Err(CommandError::Refused(reply.error)),
     }
 }
 
@@ -111,6 +111,10 @@ pub fn reply(result: Result<u64, CommandError>) -> WriteReply {
     match result {
         Ok(index) => WriteReply { index, ..WriteReply::default() },
         Err(CommandError::NotLeader) => WriteReply { not_leader: true, ..WriteReply::default() },
-        Err(error) => WriteReply { error: error.to_string(), ..WriteReply::default() },
+        Err(CommandError::Unknown(why)) => WriteReply::failed(ErrorCode::OutcomeUnknown, why),
+        Err(error @ CommandError::WrongNodeSecret) => {
+            WriteReply::failed(ErrorCode::WrongNodeSecret, error.to_string())
+        }
+        Err(error) => WriteReply::failed(ErrorCode::Other, error.to_string()),
     }
 }

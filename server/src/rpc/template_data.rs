@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use acl::{Capability, Rights};
 use model::variable::Variable;
-use model::{Allocation, NodeId, ServiceRegistration};
+use model::{Allocation, ErrorCode, NodeId, ServiceRegistration};
 use parking_lot::Mutex;
 use prost::Message;
 use proto::QUESTIONS_MAX;
@@ -44,6 +44,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Maximum wait for a change before the results are checked anyway.
 const WAIT_MAX: Duration = Duration::from_secs(300);
 
+const UNKNOWN_QUERY: &str = "this server does not support this kind of template query";
 const DENIED: &str = "Permission denied: attach a policy to the job that lets it read this variable";
 
 /// The subscriptions of one session.
@@ -117,8 +118,9 @@ impl Subscriptions {
             });
             for (question, digest) in self.due(app, &state, node, rights) {
                 let result = run_query(app, &state, node, &rights(&question), &question).await;
-                let is_denied = [DENIED, nodes::DENIED, mesh::DENIED].contains(&result.error.as_str());
-                let settled = is_denied || result.error.is_empty();
+                let result = Told { number: question.number, ..result };
+                let is_denied = result.failure() == Some(ErrorCode::PermissionDenied);
+                let settled = is_denied || result.failure().is_none();
                 failed |= !settled;
                 if let Some(subscribed) = self.subscribed.lock().get_mut(&question.number) {
                     subscribed.sent_digest = settled.then_some(digest);
@@ -249,13 +251,13 @@ async fn run_query(
     rights: &Rights,
     question: &DataQuestion,
 ) -> Told {
-    let mut result = Told { number: question.number, ..Told::default() };
+    let mut result = Told::default();
     let namespace = &question.namespace;
     match &question.about {
         Some(About::Variable(path)) if !rights.variable(namespace, path, Capability::Read) => {
             let missing = acl::Right::Variable(namespace, path, Capability::Read).to_string();
             tracing::info!(alloc = question.alloc_id, missing, "permission denied to a template");
-            DENIED.clone_into(&mut result.error)
+            result = denied(DENIED);
         }
         Some(About::Variable(path)) => {
             if let Some(found) = state.variable(namespace, path) {
@@ -265,12 +267,12 @@ async fn run_query(
                         let items = items.into_iter().collect();
                         result.variables.push(VariableFound { items, ..variable(found) });
                     }
-                    Err(error) => result.error = format!("{error:?}"),
+                    Err(error) => result = failed(format!("{error:?}")),
                 }
             }
         }
         // An empty list would be rendered, although the task may well have variables.
-        Some(About::Variables(_)) if *rights == Rights::default() => DENIED.clone_into(&mut result.error),
+        Some(About::Variables(_)) if *rights == Rights::default() => result = denied(DENIED),
         Some(About::Variables(prefix)) => {
             let found = state.variables_with_prefix(Some(namespace), prefix);
             result.variables = found
@@ -281,27 +283,33 @@ async fn run_query(
         }
         Some(About::Services(_)) => result.instances = names(state, namespace),
         Some(about @ (About::Datacenters(_) | About::Nodes(_) | About::Node(_))) => {
-            result = Told { number: question.number, ..nodes::answer(state, rights, node, about) };
+            result = nodes::answer(state, rights, node, about);
         }
         Some(About::Mesh(path)) => {
             let alloc = asker(state, node, question).map(|alloc| &**alloc);
             match Box::pin(mesh::Question { app, state, rights, alloc, node, path }.answer()).await {
                 Ok(json) => result.json = json,
-                Err(why) => result.error = why,
+                Err(failure) => result = failure,
             }
         }
-        Some(About::Routes(list)) => {
-            result = Told { number: question.number, ..routes::answer(state, rights, list) };
-        }
+        Some(About::Routes(list)) => result = routes::answer(state, rights, list),
         Some(About::ShortNames(_)) => result.instances = instances::short_names(app, state, namespace),
         Some(about) => result.instances = instances::answer(state, namespace, about),
-        None => "this server does not support this kind of template query".clone_into(&mut result.error),
+        None => result = Told::failed(ErrorCode::UnknownQuery, UNKNOWN_QUERY),
     }
     if result.encoded_len() > RESULT_BYTES_MAX {
-        let error = format!("the answer is longer than {} MiB", RESULT_BYTES_MAX >> 20);
-        return Told { number: question.number, error, ..Told::default() };
+        return failed(format!("the answer is longer than {} MiB", RESULT_BYTES_MAX >> 20));
     }
     result
+}
+
+fn denied(advice: &str) -> Told {
+    Told::failed(ErrorCode::PermissionDenied, advice)
+}
+
+/// The server runs such a query again.
+fn failed(why: impl Into<String>) -> Told {
+    Told::failed(ErrorCode::Other, why)
 }
 
 fn variable(found: &Variable) -> VariableFound {

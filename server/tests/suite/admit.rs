@@ -11,3 +11,13 @@ fn only_a_wrong_secret_is_a_fatal_refusal() {
     assert!(!fatal_at_a_follower(CommandError::Busy));
     assert!(fatal_at_a_follower(CommandError::WrongNodeSecret));
 }
+
+#[test]
+fn a_follower_reads_the_code_of_a_reply_and_the_sentence_of_an_earlier_release() {
+    let unknown = CommandError::Unknown("not committed in time".into());
+    assert_eq!(from_reply(reply(Err(unknown.clone()))), Err(unknown));
+    let quoting = CommandError::Refused(CommandError::WrongNodeSecret.to_string());
+    assert_eq!(from_reply(reply(Err(quoting.clone()))), Err(quoting));
+    let earlier = proto::v1::WriteReply { error: "node secret does not match".into(), ..Default::default() };
+    assert_eq!(from_reply(earlier), Err(CommandError::WrongNodeSecret));
+}

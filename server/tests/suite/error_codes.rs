@@ -27,6 +27,12 @@ fn an_error_is_recognized_with_its_header_and_without() {
 fn the_text_counts_only_without_a_code() {
     for (text, name) in [
         ("rpc error: rpc error: No cluster leader", "no-leader"),
+        (
+            "Permission denied: attach a policy to the job that lets it read this variable",
+            "permission-denied",
+        ),
+        ("this server does not support this kind of template query", "unknown-query"),
+        ("Started with empty directories: the node is gone", "disk-not-migrated"),
         ("No path to node", "no-path-to-node"),
         ("can't force run non-tracked job \"web\" (default)", "periodic-inactive"),
         ("connect needs Consul, which is not configured", "needs-consul"),

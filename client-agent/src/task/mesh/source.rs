@@ -6,6 +6,7 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use model::job::Service;
 use model::mesh::{Callers, Read};
+use proto::v1::Told;
 use sorting::Inserted;
 use template::{NodeQuery, Query};
 use tokio::sync::watch;
@@ -57,9 +58,9 @@ impl Source {
         }
         let told = self.servers.told();
         let latest = |part| {
-            told.get(&self.query(part)).map(|told| match told.error.as_str() {
-                "" => Ok(Reply { json: told.json.clone(), allows_unmatched: true }),
-                error => Err(error.to_owned()),
+            told.get(&self.query(part)).map(|told| match told.failure() {
+                None => Ok(Reply { json: told.json.clone(), allows_unmatched: true }),
+                Some(_) => Err(told.error.clone()),
             })
         };
         parts.iter().map(latest).collect()
@@ -70,10 +71,7 @@ impl Source {
         if !matches!(self.following, Following::Consul(_)) {
             return Some(Callers::all());
         }
-        let told = self.servers.told();
-        let told = told.get(&self.kept_denies())?;
-        // Only a server of 0.4.0 refuses the question, and it keeps no denies.
-        if told.error.is_empty() { serde_json::from_str(&told.json).ok() } else { Some(Callers::all()) }
+        callers_in(self.servers.told().get(&self.kept_denies())?)
     }
 
     fn kept_denies(&self) -> Query {
@@ -124,5 +122,28 @@ impl Source {
 
     fn query(&self, part: &Part) -> Query {
         Query::Nodes(NodeQuery::Mesh(part.path(&self.consul.service, false)))
+    }
+}
+
+/// `None` after any error of the servers, which says nothing about their denies.
+fn callers_in(told: &Told) -> Option<Callers> {
+    if told.failure().is_some() { None } else { serde_json::from_str(&told.json).ok() }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::ErrorCode;
+
+    use super::*;
+
+    #[test]
+    fn no_error_of_the_servers_allows_a_caller() {
+        let json = serde_json::to_string(&Callers::all()).unwrap();
+        assert_eq!(callers_in(&Told { json, ..Told::default() }), Some(Callers::all()));
+        for code in [ErrorCode::Other, ErrorCode::PermissionDenied, ErrorCode::UnknownQuery] {
+            assert_eq!(callers_in(&Told::failed(code, "no")), None);
+        }
+        let of_earlier_release = Told { error: "the answer is longer than 8 MiB".into(), ..Told::default() };
+        assert_eq!(callers_in(&of_earlier_release), None);
     }
 }

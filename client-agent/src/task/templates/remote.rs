@@ -252,14 +252,13 @@ impl Remotes {
 
 /// What the servers answer about nodes in the place of Consul, or why they do not.
 pub(super) fn nodes(told: &Told) -> Result<serde_json::Value, String> {
-    match told.error.as_str() {
-        "" => serde_json::from_str(&told.json)
+    match told.failure() {
+        None => serde_json::from_str(&told.json)
             .map_err(|error| format!("the servers' answer is no JSON: {error}")),
-        // These are the words of 0.3.0 and earlier.
-        "this server does not support this kind of template query" => {
+        Some(model::ErrorCode::UnknownQuery) => {
             Err("the servers are too old to list nodes for a template; upgrade them, or use a Consul"
                 .to_owned())
         }
-        why => Err(why.to_owned()),
+        Some(_) => Err(told.error.clone()),
     }
 }

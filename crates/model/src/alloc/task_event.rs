@@ -52,8 +52,8 @@ pub struct EventFacts {
 impl TaskEvent {
     /// The detail that the event of an exit has if some of the task's output has not reached its log files.
     pub const OUTPUT_LOST: &str = "output_lost";
-    /// How the message of a failed disk migration begins. Servers recognize it by this, also from older agents.
-    pub const EMPTY_DISK: &str = "Started with empty directories";
+    /// The detail with the [`crate::ErrorCode`] of an event on which the servers act.
+    pub const ERROR_CODE: &str = "error_code";
     /// How the reason of a restart by `alloc restart` or `job restart` begins.
     pub const BY_USER: &str = "User requested";
 

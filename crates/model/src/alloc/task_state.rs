@@ -68,9 +68,13 @@ impl TaskState {
 
     /// The event which says that the predecessor's disk could not be migrated, unless a user has restarted the task since.
     pub fn lost_disk(&self) -> Option<&TaskEvent> {
+        use crate::ErrorCode;
         use crate::EventKind::{EphemeralDisk, RestartSignaled};
         let last = self.events.iter().rfind(|event| match event.kind {
-            EphemeralDisk => event.display_message.starts_with(TaskEvent::EMPTY_DISK),
+            EphemeralDisk => {
+                let code = ErrorCode::of(event.details.get(TaskEvent::ERROR_CODE), &event.display_message);
+                code == ErrorCode::DiskNotMigrated
+            }
             RestartSignaled => event.display_message.starts_with(TaskEvent::BY_USER),
             _ => false,
         });

@@ -25,7 +25,7 @@ pub(super) fn encode(request: &[Part], settings: &LogSink) -> Vec<u8> {
             for (following, text) in pieces.drain(..).rev().enumerate().rev() {
                 let time_ns = line.end.time_ns.saturating_sub(following as i64 * TIME_STEP_NS);
                 let time = jiff::Timestamp::from_nanosecond(time_ns.into()).unwrap_or_default();
-                let mark = if following == 0 { line.mark } else { Some(Mark::Partial) };
+                let mark = if following == 0 { line.mark.as_ref() } else { Some(&Mark::Partial) };
                 let mark = mark.map(Mark::label).map(|(name, value)| label(name, &value)).unwrap_or_default();
                 let message = format!("<{priority}>1 {time:.6} {head}{mark}] {text}");
                 if settings.ends_messages_with_newline() {

@@ -6,14 +6,16 @@ use acl::Rights;
 use catalog::{Body, Catalog, Instance, Query};
 use model::mesh::{ANY, Read};
 use model::{Allocation, NodeId};
+use proto::v1::Told;
 use state::State;
 
+use super::{denied, failed};
 use app::App;
 use app::mesh::joining_consul::not_denied;
 use app::mesh::leaves::{Holder, may_have};
 use app::mesh::leaving_consul::follows_consul;
 
-pub(super) const DENIED: &str =
+const DENIED: &str =
     "Permission denied: the group has no such service in the mesh, and the job lacks mesh-certificate";
 
 pub(super) struct Question<'a> {
@@ -66,26 +68,26 @@ impl Question<'_> {
     }
 
     /// The JSON, or why there is none.
-    pub(super) async fn answer(&self) -> Result<String, String> {
+    pub(super) async fn answer(&self) -> Result<String, Told> {
         let mesh = self.app.mesh();
-        let made = match self.read().ok_or(DENIED)? {
+        let made = match self.read().ok_or_else(|| denied(DENIED))? {
             Read::MayHaveLeaf(service) => Ok(self.may_have(self.rights, service).into()),
             Read::KeptDenies(service) => Ok(serde_json::json!(not_denied(self.state, self.node, service))),
-            _ if mesh.is_consuls() => return Err(app::mesh::ASK_CONSUL.to_owned()),
+            _ if mesh.is_consuls() => return Err(failed(app::mesh::ASK_CONSUL)),
             // The leader closes the mesh before it stores that the node has left.
             _ if self.state.node(self.node).is_some_and(|node| follows_consul(node)) => {
-                return Err("the node has not yet reported that it has left Consul".to_owned());
+                return Err(failed("the node has not yet reported that it has left Consul"));
             }
             Read::Roots => mesh.roots().await,
             Read::Leaf { service: name, key } => {
-                let alloc = self.alloc.ok_or(DENIED)?;
+                let alloc = self.alloc.ok_or_else(|| denied(DENIED))?;
                 let datacenter = self.state.node(alloc.node_id).map_or("", |node| &node.datacenter);
                 mesh.leaf(name, datacenter, key.map_or(Holder::Named(&alloc.id.text()), Holder::WithKey))
                     .await
             }
-            Read::Instances(_) | Read::Callers(_) => return self.of_catalog(),
+            Read::Instances(_) | Read::Callers(_) => return self.of_catalog().map_err(failed),
         };
-        made.map(|json| json.to_string()).map_err(|error| error.text())
+        made.map(|json| json.to_string()).map_err(|error| failed(error.text()))
     }
 
     fn of_catalog(&self) -> Result<String, String> {

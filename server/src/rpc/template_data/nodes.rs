@@ -12,8 +12,7 @@ use proto::v1::Told;
 use proto::v1::data_question::About;
 use state::State;
 
-pub(super) const DENIED: &str =
-    "Permission denied: attach a policy with node { policy = \"read\" } to the job";
+const DENIED: &str = "Permission denied: attach a policy with node { policy = \"read\" } to the job";
 
 /// Takes in all that the answer shows, without making it. Each change of a variable or a service comes here.
 pub(super) fn digest(state: &State, rights: &Rights, own: NodeId, about: &About, hasher: &mut impl Hasher) {
@@ -39,7 +38,7 @@ pub(super) fn digest(state: &State, rights: &Rights, own: NodeId, about: &About,
 /// `own` is the node that asks.
 pub(super) fn answer(state: &State, rights: &Rights, own: NodeId, about: &About) -> Told {
     if !may_see(state, rights, own, about) {
-        return Told { error: DENIED.to_owned(), ..Told::default() };
+        return super::denied(DENIED);
     }
     let catalog = Catalog {
         state,

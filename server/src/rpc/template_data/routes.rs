@@ -26,5 +26,5 @@ pub(super) fn answer(state: &State, rights: &Rights, list: &str) -> Told {
             return Told { json: routes.to_json().to_string(), ..Told::default() };
         }
     };
-    Told { error, ..Told::default() }
+    super::failed(error)
 }
