@@ -32,6 +32,7 @@ mod node {
     pub(crate) mod consul_in_use;
     pub(crate) mod cores;
     pub(crate) mod csi;
+    pub(crate) mod damaged_files;
     pub(crate) mod devices;
     pub(crate) mod disk_probe;
     pub(crate) mod disk_survey;

@@ -129,6 +129,7 @@ impl Session {
                     // Only an operator can have let a refused copy in.
                     if self.marks.is_refused() {
                         self.responder.firmware.admit_or_warn();
+                        self.responder.damaged_files.report().await;
                     }
                     self.marks.admitted();
                     self.access.learn(established.welcome.access.clone());

@@ -18,7 +18,10 @@ pub(crate) enum AgentError {
     Tls(#[from] transport::TlsError),
     #[error("Error loading TLS configuration: {0}")]
     Membership(#[from] enrollment::Error),
-    #[error("tls.managed is set, but {} has no certificate; run `drover cluster init` or `drover cluster join`", .0.display())]
+    #[error(
+        "tls.managed is set, but {0} has no certificate, because {0}/grant.json is missing; run \
+         `drover cluster init` or `drover cluster join`"
+    )]
     NotJoined(PathBuf),
     #[error(
         "this is the cluster's only server, and its state in {} is gone; put that back, or run `drover cluster reset` and \

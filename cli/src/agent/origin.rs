@@ -26,12 +26,7 @@ pub(super) fn mark_if_new(config: &Config) -> Result<(), (PathBuf, std::io::Erro
     }
     let version = concat!(env!("CARGO_PKG_VERSION"), "\n");
     // Without its mark after a power cut, the agent would count as one of an earlier release.
-    let write = |mark: &Path| {
-        std::fs::write(mark, version)?;
-        [mark, mark.parent().unwrap_or(mark)]
-            .iter()
-            .try_for_each(|path| std::fs::File::open(path)?.sync_all())
-    };
+    let write = |mark: &Path| workdir::StateFile::at(mark).store_bytes(version.as_bytes());
     marks(config).try_for_each(|mark| write(&mark).map_err(|error| (mark, error)))
 }
 

@@ -8,7 +8,7 @@ use workdir::AllocDir;
 
 use super::StartError;
 use super::lock::take_lock;
-use crate::node::identity::{self, Identity};
+use crate::node::identity;
 use crate::options::DockerSettings;
 
 #[derive(Debug, thiserror::Error)]
@@ -30,14 +30,12 @@ pub async fn end_tasks(
     engines: impl IntoIterator<Item = DockerSettings>,
 ) -> Result<(), EndTasksError> {
     let (ids, roots): (Vec<_>, Vec<_>) = AllocDir::all(alloc_dir).into_iter().unzip();
-    // `Identity::load` would make a new node.
-    let has_id = state_dir.join(identity::ID_FILE).exists();
-    if !has_id && ids.is_empty() {
+    let node = identity::stored_id(state_dir).map_err(StartError::Identity)?;
+    if node.is_none() && ids.is_empty() {
         return Ok(());
     }
     let _lock = if state_dir.exists() { Some(take_lock(state_dir).await?) } else { None };
-    let node = has_id.then(|| Identity::load(state_dir, None)).transpose().map_err(StartError::Identity)?;
-    let node = node.map(|node| node.id).unwrap_or_default();
+    let node = node.unwrap_or_default();
     for root in &roots {
         supervised::end_all(root).await;
     }

@@ -27,6 +27,7 @@ use crate::clock::{self, now_ns};
 use crate::node::access::Access;
 use crate::node::consul_in_use;
 use crate::node::csi::Csi;
+use crate::node::damaged_files::DamagedFiles;
 use crate::node::devices::DeviceFinder;
 use crate::node::fingerprint::{self, platform::Platform};
 use crate::node::firmware::{Firmware, uuid_of_machine};
@@ -82,7 +83,8 @@ pub(super) async fn begin(
     let allocs = Arc::new(alloc_context(&options, node, drivers, store, contact.subscribe())?);
     allocs.tasks.secret_plugins.find(&allocs.tasks.node).await;
     disk_watch::look(&allocs.tasks.node, &allocs.tasks.store, &allocs.tasks.disk).await;
-    let responder = Arc::new(responder(&options, &allocs).await);
+    let responder = Arc::new(responder(&options, &allocs).await?);
+    responder.damaged_files.report().await;
 
     let tracker = TaskTracker::new();
     discovery::start(&allocs, options.dns, &tracker).await;
@@ -261,12 +263,15 @@ fn task_context(
     })
 }
 
-async fn responder(options: &Options, allocs: &AllocContext) -> Responder {
+async fn responder(options: &Options, allocs: &AllocContext) -> Result<Responder, StartError> {
     let tasks = &allocs.tasks;
-    Responder {
+    let volumes = Volumes::open(options.volumes.clone(), &options.state_dir, Arc::clone(&tasks.node)).await;
+    let unlisted = |source| StartError::Directory { path: options.state_dir.join("volumes"), source };
+    Ok(Responder {
+        damaged_files: DamagedFiles::new(&options.state_dir, Arc::clone(&tasks.node)),
         firmware: Firmware::compare(&options.state_dir, uuid_of_machine(), Arc::clone(&tasks.node)),
         node_tokens: NodeTokens::load(&options.state_dir, &options.intro_token),
-        volumes: Volumes::open(options.volumes.clone(), &options.state_dir, Arc::clone(&tasks.node)).await,
+        volumes: volumes.map_err(unlisted)?,
         node: Arc::clone(&tasks.node),
         inputs: Arc::clone(&tasks.inputs),
         access: Arc::clone(&tasks.access),
@@ -283,7 +288,7 @@ async fn responder(options: &Options, allocs: &AllocContext) -> Responder {
         history: Default::default(),
         host_stats: Recent::new(options.collection_interval),
         cancel: tasks.cancel.clone(),
-    }
+    })
 }
 
 /// Starts the loops that run until the agent ends.
@@ -305,8 +310,12 @@ fn spawn_watchers(
     until_end(restarting("disk-survey", move || {
         let (responder, own) = (Arc::clone(&surveyed), own.clone());
         async move {
-            let Responder { node, volumes, drivers, .. } = &*responder;
-            tokio::join!(disk_survey::watch(node, volumes, drivers, &own), volumes.restore());
+            let Responder { node, volumes, drivers, damaged_files, .. } = &*responder;
+            tokio::join!(
+                disk_survey::watch(node, volumes, drivers, &own),
+                volumes.restore(),
+                damaged_files.watch()
+            );
         }
     }));
     if let Some(docker) = drivers.docker() {

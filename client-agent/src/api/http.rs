@@ -70,8 +70,8 @@ pub(crate) async fn answer(
     let query = Query::parse(query);
     let (read, write) = (matches!(method, "GET" | "HEAD"), matches!(method, "PUT" | "POST"));
     let elsewhere = query.get("node_id");
-    let of_node =
-        matches!(rest, "stats" | "gc" | "metadata" | "identity" | "admit") || rest.starts_with("volume");
+    let of_node = matches!(rest, "stats" | "gc" | "metadata" | "identity" | "admit" | "repair")
+        || rest.starts_with("volume");
     if of_node && !elsewhere.is_empty() && elsewhere != responder.node.id().to_string() {
         return HttpAnswer::text(404, format!("Unknown node {elsewhere}"));
     }
@@ -89,10 +89,8 @@ pub(crate) async fn answer(
             responder.node_tokens.ask_for_renewal();
             HttpAnswer::json(&serde_json::json!({}))
         }
-        ["admit"] if write => match responder.firmware.admit() {
-            Ok(()) => HttpAnswer::json(&serde_json::json!({})),
-            Err(error) => HttpAnswer::text(500, format!("cannot record the firmware UUID: {error}")),
-        },
+        ["admit"] if write => node::admit(responder).await,
+        ["repair"] if write => node::repair(responder).await,
         ["volume"] if write => volume::put(Arc::clone(responder), body).await,
         ["volume", id] if method == "DELETE" => volume::delete(Arc::clone(responder), (*id).to_owned()).await,
         ["fs", what] if read => fs::answer(responder, what, "", &query).await,

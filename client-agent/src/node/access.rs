@@ -1,14 +1,12 @@
 //! What the agent knows about its servers' ACLs. It checks no token itself: see `docs/internals/access-control.md`.
 
-#![expect(clippy::disallowed_methods, reason = "no task reaches the state directory")]
-
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use jsonwebtoken::{Algorithm, DecodingKey};
 use parking_lot::Mutex;
 use proto::v1::{HttpRequestFrame, SessionAccess};
-use workdir::durable_file;
+use workdir::{Loaded, StateFile};
 
 /// Exists while the servers have ACLs on, so that an agent that starts without them stays closed.
 const MARKER: &str = "acls-enabled";
@@ -16,7 +14,8 @@ const MARKER: &str = "acls-enabled";
 const OFF_MARKER: &str = "acls-disabled";
 
 pub(crate) struct Access {
-    marker: PathBuf,
+    on_marker: StateFile,
+    off_marker: StateFile,
     /// From the last session; `None` with ACLs off.
     session: Mutex<Option<SessionAccess>>,
     has_learned: AtomicBool,
@@ -24,23 +23,22 @@ pub(crate) struct Access {
 
 impl Access {
     pub(crate) fn load(state_dir: &Path) -> Self {
-        let marker = state_dir.join(MARKER);
-        Access {
-            session: Mutex::new(marker.exists().then(SessionAccess::default)),
-            marker,
-            has_learned: state_dir.join(OFF_MARKER).exists().into(),
-        }
+        let [on_marker, off_marker] = [MARKER, OFF_MARKER].map(|name| StateFile::new(state_dir, name));
+        // A marker that cannot be read closes the agent until the next session writes it again.
+        let may_be_on = !matches!(look_for(&on_marker), Loaded::Missing);
+        let is_off = matches!(look_for(&off_marker), Loaded::Found(()));
+        let session = Mutex::new(may_be_on.then(SessionAccess::default));
+        Access { on_marker, off_marker, session, has_learned: is_off.into() }
     }
 
     /// Takes over what a server said at the start of a session.
     pub(crate) fn learn(&self, session: Option<SessionAccess>) {
-        let keep = |file: &Path, is_wanted: bool| match (file.exists(), is_wanted) {
-            (false, true) => durable_file::write(file, b"", 0o600),
-            (true, false) => std::fs::remove_file(file),
-            _ => Ok(()),
+        let keep = |marker: &StateFile, is_wanted: bool| match (look_for(marker), is_wanted) {
+            (Loaded::Found(()), true) | (Loaded::Missing, false) => Ok(()),
+            (_, true) => marker.store_bytes(b""),
+            (_, false) => marker.remove(),
         };
-        let stored = keep(&self.marker.with_file_name(OFF_MARKER), session.is_none())
-            .and(keep(&self.marker, session.is_some()));
+        let stored = keep(&self.off_marker, session.is_none()).and(keep(&self.on_marker, session.is_some()));
         if let Err(error) = stored {
             tracing::warn!(%error, "cannot store whether the servers have ACLs on");
         }
@@ -74,4 +72,9 @@ impl Access {
     fn session(&self) -> Option<SessionAccess> {
         self.session.lock().clone()
     }
+}
+
+/// A marker is an empty file.
+fn look_for(marker: &StateFile) -> Loaded<()> {
+    marker.load_with(|bytes| bytes.is_empty().then_some(()))
 }

@@ -1,8 +1,8 @@
 //! Records the machine's firmware UUID, which a clone of its disk does not share. See `docs/internals/node-identity.md`.
 
-#![expect(clippy::disallowed_methods, reason = "no task reaches the state directory")]
+#![expect(clippy::disallowed_methods, reason = "the path is in /sys")]
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
 
@@ -10,9 +10,11 @@ use model::NodeId;
 use model::node::firmware::{differs, is_set};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
+use workdir::{Loaded, StateFile};
 
 use super::live::LiveNode;
 
+pub(super) const FILE: &str = "firmware.json";
 /// Only root can read it, and not every machine has it.
 pub(super) const UUID_FILE: &str = "/sys/class/dmi/id/product_uuid";
 
@@ -24,36 +26,63 @@ struct Record {
 }
 
 pub(crate) struct Firmware {
-    path: PathBuf,
+    file: StateFile,
+    /// Without its marks, a refused clone no longer knows that it is one.
+    marks: StateFile,
     /// Nil if the agent cannot read one.
     uuid: Uuid,
     node: Arc<LiveNode>,
 }
 
 impl Firmware {
-    /// Marks the node if its directory has recorded another machine. Call it before any task can start.
+    /// Marks the node unless its directory has recorded this machine, or is new. Call it before any task can start.
     pub(crate) fn compare(state_dir: &Path, uuid: Uuid, node: Arc<LiveNode>) -> Firmware {
-        let firmware = Firmware { path: state_dir.join("firmware.json"), uuid, node };
-        let record =
-            fs::read(&firmware.path).ok().and_then(|bytes| serde_json::from_slice::<Record>(&bytes).ok());
-        match record.filter(|record| record.node == firmware.node.id()) {
-            Some(record) if differs(record.uuid, uuid) => {
-                firmware.node.change(|node| node.faults.awaits_admission = true);
-                let advice = firmware.node.now().admission_advice();
-                tracing::error!(recorded = %record.uuid, present = %uuid, advice, "the firmware UUID has changed; operator action is required");
+        let file = StateFile::new(state_dir, FILE).tracked();
+        let firmware = Firmware { file, marks: super::marks::file(state_dir), uuid, node };
+        let is_known = match firmware.file.load::<Record>() {
+            Loaded::Found(record) if record.node == firmware.node.id() => {
+                let is_other = differs(record.uuid, uuid);
+                if is_other {
+                    tracing::error!(recorded = %record.uuid, present = %uuid, "the firmware UUID has changed");
+                }
+                !is_other
             }
-            Some(_) => {}
-            None => firmware.admit_or_warn(),
+            Loaded::Found(_) | Loaded::Missing => {
+                if let Err(error) = firmware.record() {
+                    tracing::warn!(path = %firmware.file.path().display(), %error, "cannot record the firmware UUID");
+                }
+                true
+            }
+            Loaded::Unreadable(damage) => {
+                firmware.file.note_damage(&damage);
+                false
+            }
+        };
+        if !is_known || firmware.file.is_noted() || firmware.marks.is_noted() {
+            firmware.node.change(|node| node.faults.awaits_admission = true);
+            let command = format!("drover node admit {}", firmware.node.id().short());
+            tracing::error!(command, "this machine may be a clone; operator action is required");
         }
         firmware
     }
 
+    fn record(&self) -> io::Result<()> {
+        if is_set(self.uuid) {
+            self.file.store(&Record { node: self.node.id(), uuid: self.uuid })
+        } else {
+            Ok(())
+        }
+    }
+
     /// Records this machine as the node's own, and lets the groups start that have waited for that.
     pub(crate) fn admit(&self) -> io::Result<()> {
-        if is_set(self.uuid) {
-            let record = serde_json::to_vec(&Record { node: self.node.id(), uuid: self.uuid })?;
-            workdir::durable_file::write(&self.path, &record, 0o600)?;
+        // A machine without a UUID writes no record that would replace a damaged one.
+        if self.file.is_noted() && !is_set(self.uuid) {
+            self.file.remove()?;
         }
+        self.record()?;
+        self.file.clear_damage()?;
+        self.marks.clear_damage()?;
         if self.node.now().awaits_admission() {
             tracing::info!(uuid = %self.uuid, "an operator has admitted this machine");
             self.node.change(|node| node.faults.awaits_admission = false);
@@ -64,7 +93,7 @@ impl Firmware {
     /// For callers that go on with a full disk.
     pub(crate) fn admit_or_warn(&self) {
         if let Err(error) = self.admit() {
-            tracing::warn!(path = %self.path.display(), %error, "cannot record the firmware UUID");
+            tracing::warn!(path = %self.file.path().display(), %error, "cannot record the firmware UUID");
         }
     }
 }
@@ -105,5 +134,11 @@ mod tests {
         assert!(!waits(1, second));
         assert!(waits(1, first));
         assert!(!waits(2, first));
+        for uuid in [first, Uuid::nil()] {
+            std::fs::write(dir.path().join(FILE), "{").unwrap();
+            assert!(waits(2, uuid) && waits(2, uuid), "a damaged record admits no machine");
+            start(2, uuid).admit().unwrap();
+            assert!(!waits(2, uuid));
+        }
     }
 }

@@ -3,18 +3,19 @@
 #![expect(clippy::disallowed_methods, reason = "no task reaches the state directory")]
 
 use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use model::node::holder::{Claim, MARKS_MAX};
 use serde::{Deserialize, Serialize};
 use supervisor::process::{boot_id, container_life};
 use uuid::Uuid;
+use workdir::{Loaded, StateFile};
 
+pub(super) const FILE: &str = "marks.json";
 /// The marks that stay after an admission. Servers that have lost the end of their log still know one of them.
 const ADMITTED_MAX: usize = 16;
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
 struct Stored {
     marks: Vec<Uuid>,
     refused: Uuid,
@@ -23,7 +24,6 @@ struct Stored {
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
 struct Home {
     boot: String,
     /// The device and the inode of the state directory.
@@ -31,26 +31,35 @@ struct Home {
 }
 
 pub(crate) struct Marks {
-    path: PathBuf,
+    file: StateFile,
     run: Uuid,
     here: Home,
     stored: Stored,
+}
+
+pub(super) fn file(state_dir: &Path) -> StateFile {
+    StateFile::new(state_dir, FILE).tracked()
 }
 
 impl Marks {
     /// Adds this run's mark before any server hears of it, so that no crash leaves the servers with a mark that the disk
     /// lacks. On a full disk, the last mark stays in force.
     pub(crate) fn renew(state_dir: &Path) -> Marks {
-        let (path, run) = (state_dir.join("marks.json"), runtime::Mint::random().uuid());
-        let stored: Stored = std::fs::read(&path)
-            .ok()
-            .and_then(|bytes| serde_json::from_slice(&bytes).ok())
-            .unwrap_or_default();
+        let (file, run) = (file(state_dir), runtime::Mint::random().uuid());
         let here = Home {
             boot: format!("{} {}", boot_id().unwrap_or_default(), container_life().unwrap_or_default()),
             directory: state_dir.metadata().map(|found| (found.dev(), found.ino())).unwrap_or_default(),
         };
-        let mut marks = Marks { path, run, here, stored: stored.clone() };
+        let stored = match file.load::<Stored>() {
+            Loaded::Found(stored) => stored,
+            Loaded::Missing => Stored::default(),
+            Loaded::Unreadable(damage) => {
+                file.note_damage(&damage);
+                // The directory counts as moved, because the tasks that it names may be another agent's.
+                Stored { home: Home { boot: here.boot.clone(), directory: (0, 0) }, ..Stored::default() }
+            }
+        };
+        let mut marks = Marks { file, run, here, stored: stored.clone() };
         // The servers have the last admitted mark, or one of the newest if the agent has ended before its welcome.
         while marks.stored.marks.len() >= MARKS_MAX {
             marks.stored.marks.remove(MARKS_MAX / 2);
@@ -92,12 +101,10 @@ impl Marks {
     }
 
     fn save(&self) -> bool {
-        let write = || workdir::durable_file::write(&self.path, &serde_json::to_vec(&self.stored)?, 0o600);
-        write()
-            .inspect_err(
-                |error| tracing::warn!(path = %self.path.display(), %error, "cannot store the agent's mark"),
-            )
-            .is_ok()
+        let warn = |error: &std::io::Error| {
+            tracing::warn!(path = %self.file.path().display(), %error, "cannot store the agent's mark");
+        };
+        self.file.store(&self.stored).inspect_err(warn).is_ok()
     }
 }
 
@@ -136,7 +143,7 @@ mod tests {
         let node = Node { holder: Some(Box::new(holder)), ..Node::default() };
         std::fs::remove_file(dir.path().join("marks.json")).unwrap();
         assert_eq!(Marks::renew(dir.path()).claim().verdict(Some(&node)), ClaimVerdict::Copy);
-        assert!(node.copy_advice("10.0.0.1").contains("marks.json is lost: remove nothing"));
+        assert!(node.copy_advice("10.0.0.1").contains("marks.json is damaged or lost: remove nothing"));
         assert!(!node.copy_advice("10.0.0.2").contains("marks.json"));
     }
 

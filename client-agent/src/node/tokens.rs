@@ -1,9 +1,5 @@
 //! The tokens that let the node register: its introduction token, and the identity that the servers sign for it.
 
-#![expect(clippy::disallowed_methods, reason = "no task reaches the state directory")]
-
-use std::fs::File;
-use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,13 +11,13 @@ use runtime::Backoff;
 use serde_json::Value;
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
-use workdir::durable_file;
+use workdir::{Loaded, StateFile};
 
 use crate::node::signing::Signing;
 
 const INTRODUCTION_FILE: &str = "intro_token.jwt";
 const IDENTITY_FILE: &str = "node_identity.jwt";
-const FILE_BYTES_MAX: u64 = 64 << 10;
+const FILE_BYTES_MAX: usize = 64 << 10;
 /// How long a reader waits for the first identity of a new node.
 const FIRST_IDENTITY_TIMEOUT: Duration = Duration::from_secs(30);
 const RENEWAL_INTERVAL_MIN: Duration = Duration::from_secs(1);
@@ -40,7 +36,7 @@ impl NodeTokens {
         NodeTokens {
             state_dir: state_dir.to_owned(),
             introduction: introduction.trim().to_owned(),
-            identity: watch::Sender::new(read(&state_dir.join(IDENTITY_FILE))),
+            identity: watch::Sender::new(read(state_dir, IDENTITY_FILE)),
             renewal_asked: Notify::new(),
         }
     }
@@ -48,7 +44,7 @@ impl NodeTokens {
     /// The tokens for a hello. The file is read each time, so that an operator can add it while the agent waits.
     pub(crate) fn for_hello(&self) -> Vec<String> {
         let introduction = match self.introduction.as_str() {
-            "" => read(&self.state_dir.join(INTRODUCTION_FILE)),
+            "" => read(&self.state_dir, INTRODUCTION_FILE),
             configured => configured.to_owned(),
         };
         [self.identity.borrow().clone(), introduction].into_iter().filter(|token| !token.is_empty()).collect()
@@ -103,9 +99,8 @@ impl NodeTokens {
     async fn renew(&self, signing: &Arc<Signing>) -> Result<Value, String> {
         let token = signing.sign_node().await?.pop().unwrap_or_default().token;
         let claims = claims_of(&token).ok_or("the server sent no identity")?;
-        let (path, text) = (self.state_dir.join(IDENTITY_FILE), token.clone());
-        let written =
-            runtime::task::spawn_blocking(move || durable_file::write(&path, text.as_bytes(), 0o600)).await;
+        let (file, text) = (StateFile::new(&self.state_dir, IDENTITY_FILE), token.clone());
+        let written = runtime::task::spawn_blocking(move || file.store_bytes(text.as_bytes())).await;
         self.identity.send_replace(token);
         written
             .unwrap_or_else(|error| Err(error.into()))
@@ -115,14 +110,20 @@ impl NodeTokens {
 }
 
 /// The token in a file; empty if there is none. It is the last word, so the output of `node intro create` will do.
-fn read(path: &Path) -> String {
-    let mut text = String::new();
-    if let Err(error) = File::open(path).and_then(|file| file.take(FILE_BYTES_MAX).read_to_string(&mut text))
-        && error.kind() != std::io::ErrorKind::NotFound
-    {
-        tracing::warn!(path = %path.display(), %error, "cannot read a token");
+fn read(state_dir: &Path, name: &str) -> String {
+    let last_word = |bytes: &[u8]| {
+        let text = str::from_utf8(bytes).ok().filter(|_| bytes.len() <= FILE_BYTES_MAX)?;
+        text.trim_start_matches('\u{feff}').split_whitespace().last().map(str::to_owned)
+    };
+    match StateFile::new(state_dir, name).load_with(last_word) {
+        Loaded::Found(token) => token,
+        Loaded::Missing => String::new(),
+        // The servers ask for a token only if they do not know the node, and then sign a new identity.
+        Loaded::Unreadable(damage) => {
+            tracing::warn!(%damage, "the node goes on without this token");
+            String::new()
+        }
     }
-    text.trim_start_matches('\u{feff}').split_whitespace().last().unwrap_or_default().to_owned()
 }
 
 fn claims_of(token: &str) -> Option<Value> {

@@ -6,10 +6,10 @@
 )]
 
 mod availability;
-mod known_disks;
+pub(super) mod known_disks;
 mod mkdir;
 mod plugin;
-mod records;
+pub(super) mod records;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -40,13 +40,18 @@ pub(crate) struct Volumes {
 
 impl Volumes {
     /// Fingerprints the plugins and adds the stored volumes to the node.
-    pub(crate) async fn open(settings: VolumeSettings, state_dir: &Path, live: Arc<LiveNode>) -> Volumes {
+    pub(crate) async fn open(
+        settings: VolumeSettings,
+        state_dir: &Path,
+        live: Arc<LiveNode>,
+    ) -> std::io::Result<Volumes> {
         let attributes = settings.fingerprint().await;
         let records = Records::new(state_dir);
         let configured = live.now();
         let mut availability = Availability::new(configured.host_volumes.clone(), state_dir);
         let mut found = Vec::new();
-        for mut volume in records.all() {
+        let (stored, unreadable) = records.all()?;
+        for mut volume in stored {
             if configured.host_volumes.contains_key(&volume.name) {
                 tracing::error!(
                     volume = volume.name,
@@ -64,19 +69,31 @@ impl Volumes {
         }
         live.change(|node| {
             node.attributes.extend(attributes);
+            node.faults.unreadable_volumes = unreadable;
             found.into_iter().for_each(|volume| enter(node, volume, false));
         });
         let volumes =
             Volumes { settings, node: live, records: Mutex::new(records), availability: availability.into() };
         volumes.look_once().await;
-        volumes
+        Ok(volumes)
+    }
+
+    /// Takes the disks as they are now, and forgets each unreadable record for which the servers have sent no volume.
+    pub(crate) async fn repair(&self) -> Result<(), String> {
+        let records = self.records.lock().await;
+        self.node.now().faults.unreadable_volumes.iter().try_for_each(|id| records.remove(id))?;
+        self.node.change_faults(|faults| faults.unreadable_volumes.clear());
+        let repaired = self.availability.lock().known_disks.repair();
+        self.node.volumes_in_doubt.notify_one();
+        repaired.map_err(|error| format!("{}: {error}", known_disks::FILE))
     }
 
     /// Creates, registers or updates a volume.
     pub(crate) async fn put(&self, mut volume: DynamicVolume) -> Result<(), String> {
         let records = self.records.lock().await;
         admit(&self.node.now(), &volume)?;
-        let is_reclaimed = std::mem::take(&mut volume.state) == RECLAIMED;
+        let is_reclaimed = std::mem::take(&mut volume.state) == RECLAIMED
+            || self.node.now().faults.unreadable_volumes.contains(&volume.id);
         let known = self.node.now().dynamic_volumes.get(&volume.name).cloned();
         match volume.plugin_id.as_str() {
             MKDIR if let Some(Err(why)) = known.as_ref().map(exists) => {
@@ -92,7 +109,10 @@ impl Volumes {
         records.put(&volume)?;
         self.availability.lock().unrestored.remove(&volume.name);
         tracing::info!(volume = volume.name, path = volume.host_path, "host volume ready");
-        self.node.change(|node| enter(node, volume, true));
+        self.node.change(|node| {
+            node.faults.unreadable_volumes.remove(&volume.id);
+            enter(node, volume, true);
+        });
         Ok(())
     }
 
@@ -105,6 +125,9 @@ impl Volumes {
     ) -> Result<(), String> {
         let records = self.records.lock().await;
         let before = self.node.now();
+        if before.faults.unreadable_volumes.contains(id) {
+            return Err(format!("the record of volume {id} is damaged; run `drover node repair` first"));
+        }
         let Some(volume) = before.dynamic_volumes.values().find(|volume| volume.id == id) else {
             return Ok(());
         };

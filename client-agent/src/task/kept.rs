@@ -8,16 +8,23 @@ use std::time::Duration;
 use runtime::blocking::in_place;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use workdir::{Owner, TaskDirs};
+use workdir::{Loaded, TaskDirs};
 
 /// The directory for the secrets of the task's last start.
 pub(super) const OF_START: &str = workdir::HELD;
 /// How long a restart waits for a source before it takes what the last start has left.
 pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 
-/// `None` if the file is missing or damaged.
+/// `None` if the file is missing or damaged. Only what the agent can fetch or compute again belongs here.
 pub(super) fn read<T: DeserializeOwned>(dirs: &TaskDirs, name: &str) -> Option<T> {
-    serde_json::from_slice(&dirs.open_control().and_then(|control| control.read(name)).ok()?).ok()
+    match dirs.state_file(name).load() {
+        Loaded::Found(value) => Some(value),
+        Loaded::Missing => None,
+        Loaded::Unreadable(damage) => {
+            tracing::warn!(%damage, "the agent makes this file about a task again");
+            None
+        }
+    }
 }
 
 pub(super) fn write(dirs: &TaskDirs, name: &str, value: &impl Serialize) -> io::Result<()> {
@@ -25,7 +32,7 @@ pub(super) fn write(dirs: &TaskDirs, name: &str, value: &impl Serialize) -> io::
         if name.starts_with(OF_START) {
             dirs.make_held()?;
         }
-        dirs.open_control()?.write(name, &serde_json::to_vec(value)?, Owner::agent(0o600)).map(drop)
+        dirs.state_file(name).store_unsynced(&serde_json::to_vec(value)?)
     })
 }
 

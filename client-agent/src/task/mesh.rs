@@ -16,7 +16,7 @@ use authority::Key;
 use model::mesh::PROXY_SOCKET;
 use sidecar::settings::{FILE, Order, Settings};
 use tokio::time::{sleep, timeout};
-use workdir::{Owner, TaskDirs};
+use workdir::TaskDirs;
 
 use super::config::TaskSite;
 use super::context::TaskContext;
@@ -43,8 +43,8 @@ impl Feed {
         let mut services = site.alloc.group().into_iter().flat_map(|group| &group.services);
         let service = services.find(|service| service.proxy_kind().as_ref() == Some(&site.task.kind));
         let service = service.ok_or("the task is not the proxy of a service")?;
-        let stored = site.dirs.open_control().and_then(|control| control.read(FILE));
-        let stored = stored.ok().and_then(|text| serde_json::from_slice::<Settings>(&text).ok());
+        // The default settings allow no caller.
+        let stored = super::kept::read::<Settings>(&site.dirs, FILE);
         let (has_stored, mut settings) = (stored.is_some(), stored.unwrap_or_default());
         settings.service.clone_from(&service.name);
         settings.ports = ports::of(context, site, service)?;
@@ -79,8 +79,8 @@ impl Feed {
     }
 
     pub(crate) async fn store(&self) -> io::Result<()> {
-        let (control, text) = (self.site.dirs.open_control()?, serde_json::to_vec(&self.settings)?);
-        runtime::task::spawn_blocking(move || control.write_durably(FILE, &text, Owner::agent(0o600))).await?
+        let (file, text) = (self.site.dirs.state_file(FILE), serde_json::to_vec(&self.settings)?);
+        runtime::task::spawn_blocking(move || file.store_bytes(&text)).await?
     }
 
     /// Sends each change to the running proxy, and then stores it. A full disk does not hold up a deny.

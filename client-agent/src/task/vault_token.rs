@@ -12,7 +12,7 @@ use sorting::Inserted;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
-use workdir::Owner;
+use workdir::Loaded;
 
 use crate::clock::now_ns;
 use crate::peers::json_client::Failure;
@@ -134,8 +134,7 @@ impl Login {
             Some(true) => Ok(()),
             _ => dirs.write("secrets", FILE, token.as_bytes()),
         };
-        let written =
-            shown.and_then(|()| dirs.open_control()?.write(FILE, token.as_bytes(), Owner::agent(0o600)));
+        let written = shown.and_then(|()| dirs.state_file(FILE).store_unsynced(token.as_bytes()));
         written
             .map(drop)
             .map_err(|error| Failure { message: format!("cannot write the token: {error}"), refused: false })
@@ -203,6 +202,9 @@ pub(crate) fn environment(vault: Option<&Vault>, site: &TaskSite) -> BTreeMap<St
 }
 
 fn saved(site: &TaskSite) -> String {
-    let saved = site.dirs.open_control().and_then(|control| control.read(FILE));
-    String::from_utf8(saved.unwrap_or_default()).unwrap_or_default()
+    match site.dirs.state_file(FILE).load_with(|bytes| String::from_utf8(bytes.to_vec()).ok()) {
+        Loaded::Found(token) => token,
+        // The task logs in again.
+        Loaded::Missing | Loaded::Unreadable(_) => String::new(),
+    }
 }

@@ -46,6 +46,11 @@ shape! {
         /// The id of that node.
         "FormerNodeID" former_node_id: String,
     }
+    /// The result of a repair of a node's files.
+    NodeRepaired {
+        /// The paths of the files that were damaged or lost.
+        "Files" files: Vec<String>,
+    }
     /// Whether a node gets new allocations.
     NodeUpdateEligibilityRequest {
         /// `eligible` or `ineligible`.

@@ -18,7 +18,7 @@ use model::resources::AllocatedPort;
 use model::{AllocId, Allocation};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use workdir::{AllocDir, Owner};
+use workdir::{AllocDir, Loaded};
 
 use crate::firewall::Firewall;
 use crate::{Dns, SharedNetwork};
@@ -81,7 +81,7 @@ pub(crate) struct Attachment {
 
 impl Attachment {
     pub(crate) fn save(&self, root: &AllocDir) -> std::io::Result<()> {
-        root.open_control()?.write(FILE, &serde_json::to_vec(self)?, Owner::agent(0o600)).map(drop)
+        root.state_file(FILE).store_unsynced(&serde_json::to_vec(self)?)
     }
 
     /// True while the path leads to the namespace that was attached. Another process can get a holder's pid.
@@ -94,7 +94,14 @@ impl Attachment {
 }
 
 pub(crate) fn noted(root: &AllocDir) -> Option<Attachment> {
-    serde_json::from_slice(&root.open_control().ok()?.read(FILE).ok()?).ok()
+    match root.state_file(FILE).load() {
+        Loaded::Found(attachment) => Some(attachment),
+        Loaded::Missing => None,
+        Loaded::Unreadable(damage) => {
+            tracing::error!(%damage, "an allocation's network is unknown; `drover alloc stop` replaces the allocation");
+            None
+        }
+    }
 }
 
 impl Settings {

@@ -7,6 +7,8 @@ use model::machine::{MachineRefusal, MachineRole};
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
+    #[error("{0}; restore it from a backup of this machine, or run `drover cluster reset` and join again")]
+    Damaged(workdir::Damage),
     #[error("cannot use {}: {source}", .path.display())]
     File { path: PathBuf, source: io::Error },
     #[error(

@@ -1,6 +1,6 @@
 //! The directory `<data_dir>/cluster`, which holds a machine's key and its grant.
 
-use std::fs::{self, DirBuilder, File};
+use std::fs::{DirBuilder, File};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use authority::Key;
 use runtime::Mint;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use workdir::durable_file;
+use workdir::{Damage, Loaded, StateFile};
 
 use crate::{Error, Founding, Grant};
 
@@ -78,7 +78,10 @@ impl MachineDir {
         let _lock = self.lock()?;
         let Some(grant) = self.grant()? else { return Ok(false) };
         let mut files = vec![(self.ca_file(), grant.ca_pem), (self.cert_file(), grant.chain_pem)];
-        files.retain(|(path, text)| !fs::read(path).is_ok_and(|found| found == text.as_bytes()));
+        files.retain(|(path, text)| {
+            let compared = StateFile::at(path).load_with(|found| (found == text.as_bytes()).then_some(()));
+            !matches!(compared, Loaded::Found(()))
+        });
         files.iter().try_for_each(|(path, text)| write(path, text)).map(|()| !files.is_empty())
     }
 
@@ -86,9 +89,11 @@ impl MachineDir {
     /// The file is missing or damaged.
     pub fn key(&self) -> Result<Key, Error> {
         let path = self.key_file();
-        fs::read_to_string(&path)
-            .and_then(|pem| Key::from_pem(&pem).map_err(io::Error::other))
-            .map_err(about(&path))
+        self.stored_key()?.ok_or_else(|| Error::Damaged(Damage { path, cause: workdir::DamageCause::Lost }))
+    }
+
+    fn stored_key(&self) -> Result<Option<Key>, Error> {
+        found(StateFile::at(&self.key_file()).load_with(|pem| Key::from_pem(str::from_utf8(pem).ok()?).ok()))
     }
 
     /// What `cluster init` has left for the first leader; `None` once that has committed it.
@@ -106,7 +111,7 @@ impl MachineDir {
     pub fn end_founding(&self) -> Result<(), Error> {
         let path = self.0.join(FOUNDING);
         write(&self.0.join(FOUNDER), "")?;
-        fs::remove_file(&path).and_then(|()| durable_file::sync_parent(&path)).map_err(about(&path))
+        StateFile::at(&path).remove().map_err(about(&path))
     }
 
     /// Stores the founding, unless there is one. Returns the one that counts.
@@ -124,10 +129,10 @@ impl MachineDir {
         let make = |path: &Path, mode| DirBuilder::new().recursive(true).mode(mode).create(path);
         let made = self.0.parent().map_or(Ok(()), |data_dir| make(data_dir, 0o711));
         made.and_then(|()| make(&self.0, 0o700))
-            .and_then(|()| durable_file::sync_parent(&self.0))
+            .and_then(|()| workdir::sync_parent(&self.0))
             .map_err(about(&self.0))?;
         let _lock = self.lock()?;
-        if !self.key_file().exists() {
+        if self.stored_key()?.is_none() {
             write(&self.key_file(), &Key::from_secret(Mint::random().secret().as_bytes()).to_pem())?;
         }
         self.key()
@@ -144,11 +149,7 @@ impl MachineDir {
     }
 
     fn read_json<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, Error> {
-        let path = self.0.join(name);
-        match fs::read(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            read => read.and_then(|bytes| Ok(Some(serde_json::from_slice(&bytes)?))).map_err(about(&path)),
-        }
+        found(StateFile::new(&self.0, name).load())
     }
 
     fn write_json(&self, name: &str, value: &impl Serialize) -> Result<(), Error> {
@@ -158,7 +159,15 @@ impl MachineDir {
 }
 
 fn write(path: &Path, text: &str) -> Result<(), Error> {
-    durable_file::write(path, text.as_bytes(), 0o600).map_err(about(path))
+    StateFile::at(path).store_bytes(text.as_bytes()).map_err(about(path))
+}
+
+fn found<T>(loaded: Loaded<T>) -> Result<Option<T>, Error> {
+    match loaded {
+        Loaded::Found(value) => Ok(Some(value)),
+        Loaded::Missing => Ok(None),
+        Loaded::Unreadable(damage) => Err(Error::Damaged(damage)),
+    }
 }
 
 fn about(path: &Path) -> impl FnOnce(io::Error) -> Error {

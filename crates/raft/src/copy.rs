@@ -24,7 +24,8 @@ pub(crate) async fn refuse(inner: &Inner) -> Result<(), StartError> {
     let disk = inner.options.disk();
     let dir = inner.options.raft_dir();
     let mark = dir.join(MARK);
-    if disk.read(&mark).is_err() {
+    // A mark that cannot be read is a mark.
+    if disk.read(&mark).is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound) {
         let reply: Result<Frame<Greeting>, _> =
             call(&inner.peers, &original.rpc_addr, 0, Method::Greet, greeting(inner), ANSWER_LIMIT).await;
         let cluster = inner.identity.cluster_id();

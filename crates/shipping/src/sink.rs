@@ -1,10 +1,11 @@
 //! One sink: what its delivery shares with the agent, and the file that has its positions.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
 use tokio::sync::Notify;
+use workdir::{Loaded, StateFile};
 
 use crate::health::Health;
 use crate::progress::Progress;
@@ -15,19 +16,21 @@ pub(crate) struct Sink {
     pub(crate) progress: Mutex<Progress>,
     pub(crate) health: Arc<Health>,
     pub(crate) woken: Notify,
-    file: Mutex<PathBuf>,
+    file: Mutex<StateFile>,
 }
 
 impl Sink {
     pub(crate) fn new(name: &str, target: Target, state_dir: &Path) -> Sink {
-        let file = state_dir.join(format!("log-sink-{name}.json"));
-        let stored = std::fs::read(&file).ok().and_then(|text| {
-            serde_json::from_slice(&text)
-                .inspect_err(
-                    |error| tracing::warn!(?file, %error, "the logs are shipped from their start again"),
-                )
-                .ok()
-        });
+        let file = StateFile::new(state_dir, format!("log-sink-{name}.json"));
+        let stored = match file.load() {
+            Loaded::Found(positions) => Some(positions),
+            Loaded::Missing => None,
+            // Without any position, each log is shipped from its start again, so no line is lost.
+            Loaded::Unreadable(damage) => {
+                file.discard(&damage);
+                None
+            }
+        };
         let health = Arc::new(Health::new(name));
         Sink {
             target: Arc::new(target),
@@ -42,8 +45,7 @@ impl Sink {
     pub(crate) fn store(&self) {
         let file = self.file.lock();
         let Some(positions) = self.progress.lock().take_for_storing() else { return };
-        let write = || workdir::durable_file::write(&file, &serde_json::to_vec(&positions)?, 0o600);
-        if let Err(error) = write() {
+        if let Err(error) = file.store(&positions) {
             let sink = &self.health.sink;
             tracing::debug!(sink, %error, "cannot store how far the logs are shipped; a restart repeats some");
         }

@@ -140,6 +140,8 @@ pub enum Rule {
     SystemJobsAwaitOnlyReadyNodes,
     /// A protected group claims the host volumes that it writes. Before, any volume of the same name would do.
     ProtectedGroupsKeepTheirVolumes,
+    /// A dynamic host volume stays while its node cannot read its record. Before, it was deleted with its claims.
+    UnreadableVolumesStay,
 }
 
 impl Rule {
@@ -208,6 +210,7 @@ impl Rule {
             ProtectedGroupsKeepTheirVolumes | DataAwaitsLateNodes | PortsMoveAfterTheInventory => {
                 FeatureLevel::RELEASE_0_5
             }
+            UnreadableVolumesStay => FeatureLevel::RELEASE_0_6,
         }
     }
 }

@@ -5,13 +5,13 @@
 #![expect(clippy::disallowed_methods, reason = "no task reaches the control directory")]
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, Read};
+use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use workdir::{Dir, Owner};
+use workdir::{Loaded, StateFile};
 
 use super::cgroups::Cgroups;
 use super::process::{self, ProcessName};
@@ -23,8 +23,6 @@ pub const START: &str = "supervisor.start";
 pub const EXIT: &str = "supervisor.exit";
 /// The socket on which the agent talks to the supervisor.
 pub const SOCKET: &str = "supervisor.sock";
-/// Longest file that is read, bytes.
-const FILE_MAX: u64 = 4 << 20;
 
 /// Identifies the supervisor and its task. Written before the start, and again once the pid is known.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,17 +93,11 @@ pub fn read_exit(dir: &Path) -> io::Result<Option<ExitRecord>> {
 
 /// Reads one of these files; `None` when it does not exist.
 pub fn read_json<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
-    let mut options = OpenOptions::new();
-    let opened = options.read(true).custom_flags(nix::fcntl::OFlag::O_NOFOLLOW.bits()).open(path);
-    let file = match opened {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        other => other?,
-    };
-    let mut bytes = Vec::new();
-    file.take(FILE_MAX).read_to_end(&mut bytes)?;
-    serde_json::from_slice(&bytes)
-        .map(Some)
-        .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
+    match StateFile::at(path).load() {
+        Loaded::Found(record) => Ok(Some(record)),
+        Loaded::Missing => Ok(None),
+        Loaded::Unreadable(damage) => Err(io::Error::new(io::ErrorKind::InvalidData, damage)),
+    }
 }
 
 /// Replaces a file and flushes it and its directory entry.
@@ -115,7 +107,6 @@ pub fn write_durably<T: Serialize>(dir: &Path, name: &str, value: &T) -> io::Res
 
 /// Replaces a file, flushed or not.
 pub fn write<T: Serialize>(dir: &Path, name: &str, value: &T, flush: bool) -> io::Result<()> {
-    let (bytes, owner) = (serde_json::to_vec(value).map_err(io::Error::other)?, Owner::agent(0o600));
-    let dir = Dir::open_trusted(dir)?;
-    if flush { dir.write_durably(name, &bytes, owner) } else { dir.write(name, &bytes, owner).map(drop) }
+    let file = StateFile::new(dir, name);
+    if flush { file.store(value) } else { file.store_unsynced(&serde_json::to_vec(value)?) }
 }

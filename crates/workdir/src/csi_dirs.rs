@@ -60,13 +60,23 @@ impl CsiDirs {
         Dir::open_trusted(&self.state_dir)?.dir(Path::new(TOP).join(part))
     }
 
-    /// The directory for the agent's records of mounts; `None` if it has never written one.
-    pub fn open_records(&self) -> io::Result<Option<Dir>> {
-        existing(self.open(RECORDS))
+    /// The directory for the agent's records of mounts, which no plugin reaches.
+    pub fn records(&self) -> PathBuf {
+        self.state_dir.join(TOP).join(RECORDS)
     }
 
-    pub fn make_records(&self) -> io::Result<Dir> {
-        self.make(RECORDS)
+    pub fn make_records(&self) -> io::Result<()> {
+        self.make(RECORDS).map(drop)
+    }
+
+    /// Each mount point below a plugin's base directory, with its path relative to that.
+    pub fn mount_points(&self) -> Vec<(PathBuf, PathBuf)> {
+        let bases = self.state_dir.join(TOP).join(BASES);
+        let with_inner = |point: PathBuf| {
+            let inner = point.strip_prefix(&bases).ok()?.iter().skip(1).collect();
+            Some((point, inner))
+        };
+        mounts::points().into_iter().filter_map(with_inner).collect()
     }
 
     /// The directory of one instance's socket. Its name begins with the id of the instance's allocation.

@@ -15,7 +15,7 @@ use crate::found::path_of;
 use crate::resolve::DEPTH_MAX;
 
 /// The longest file that is read into memory, bytes.
-const READ_MAX: u64 = 64 << 20;
+pub(crate) const READ_MAX: u64 = 64 << 20;
 
 /// An open directory. No path that is given to its methods leads out of it.
 #[derive(Debug)]

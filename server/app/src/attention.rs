@@ -2,6 +2,7 @@
 
 mod acknowledge;
 mod backups;
+mod damaged_files;
 mod ingress;
 mod notes;
 mod servers;

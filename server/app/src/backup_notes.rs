@@ -3,12 +3,12 @@
 //! This is not in the replicated state, because a follower saves backups without a leader, and a restore must not bring
 //! back old notes. Each server keeps a file, and takes newer notes from the answers to its health probes.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use proto::v1::BackupReport;
 use serde::{Deserialize, Serialize};
+use workdir::{Loaded, StateFile};
 
 use crate::App;
 use crate::keystore::snapshot_key::SnapshotKey;
@@ -46,6 +46,7 @@ pub(crate) struct Saved<'a> {
 pub(crate) async fn watch(app: Arc<App>) {
     loop {
         update(&app, None).await;
+        app.report_damaged_files().await;
         tokio::time::sleep(LOOK_EVERY).await;
     }
 }
@@ -75,7 +76,7 @@ pub(crate) async fn update(app: &Arc<App>, saved: Option<Saved<'_>>) {
     }
     *kept = Some(notes);
     if notes != before {
-        write(app, notes).await;
+        write(app, notes, key).await;
     }
     let Notes { known_key, confirmed_ns, saved_ns, variables_without_key } = notes;
     app.backup_notes.publish(BackupReport {
@@ -138,20 +139,29 @@ impl Notes {
     }
 }
 
-fn path(app: &App) -> PathBuf {
-    app.keystore.dir().with_file_name(FILE)
+pub(crate) fn file(app: &App) -> StateFile {
+    StateFile::at(&app.keystore.dir().with_file_name(FILE)).tracked()
 }
 
-/// A server without a readable file starts as a new one does.
 async fn read(app: &App) -> Notes {
-    let text = tokio::fs::read(path(app)).await.unwrap_or_default();
-    serde_json::from_slice(&text).unwrap_or_default()
+    let file = file(app);
+    let load = move || match file.load() {
+        Loaded::Found(notes) => notes,
+        Loaded::Missing => Notes::default(),
+        // The key may have changed meanwhile, so the damage needs attention until a backup confirms the key.
+        Loaded::Unreadable(damage) => {
+            file.discard(&damage);
+            Notes::default()
+        }
+    };
+    runtime::task::spawn_blocking(load).await.unwrap_or_default()
 }
 
-/// A failure must not cost the backup. The notes then last until the server ends.
-async fn write(app: &App, notes: Notes) {
-    let path = path(app);
-    let write = move || workdir::durable_file::write(&path, &serde_json::to_vec(&notes)?, 0o600);
+/// A failure must not cost the backup. The notes then last until the server ends. `key` is 0 for a server without one.
+async fn write(app: &App, notes: Notes, key: u64) {
+    let file = file(app);
+    let is_whole = notes.saved_ns != 0 && (key == 0 || notes.confirmed_ns != 0);
+    let write = move || file.store(&notes).and_then(|()| if is_whole { file.clear_damage() } else { Ok(()) });
     if let Ok(Err(error)) = runtime::task::spawn_blocking(write).await {
         tracing::warn!(%error, "failed to write {FILE}");
     }

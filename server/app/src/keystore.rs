@@ -25,7 +25,7 @@ use rsa::pkcs8::{DecodePrivateKey, EncodePrivateKey};
 use rsa::traits::PublicKeyParts;
 use runtime::Mint;
 use serde::{Deserialize, Serialize};
-use workdir::durable_file;
+use workdir::{Damage, Loaded, StateFile};
 
 /// Size of a nonce, bytes.
 const NONCE: usize = 12;
@@ -67,16 +67,27 @@ impl Keystore {
         &self.dir
     }
 
-    /// A key that this server holds.
+    /// A key that this server holds. Callers fetch any other from the other servers, which replaces a damaged file.
     pub fn get(&self, key_id: &str) -> Option<Arc<Secrets>> {
+        self.load(key_id).ok().flatten()
+    }
+
+    /// `None` for a key that this server has never had.
+    pub(crate) fn load(&self, key_id: &str) -> Result<Option<Arc<Secrets>>, Damage> {
         let mut loaded = self.loaded.lock();
         if let Some(secrets) = loaded.get(key_id) {
-            return Some(secrets.clone());
+            return Ok(Some(secrets.clone()));
         }
-        let file = std::fs::read(self.path(key_id)?).ok()?;
-        let secrets = Arc::new(Secrets::read(file).ok().filter(|secrets| secrets.id == key_id)?);
-        loaded.insert(key_id.to_owned(), secrets.clone());
-        Some(secrets)
+        let Some(file) = self.file(key_id) else { return Ok(None) };
+        match file
+            .load_with(|bytes| Secrets::read(bytes.to_vec()).ok().filter(|secrets| secrets.id == key_id))
+        {
+            Loaded::Found(secrets) => {
+                Ok(Some(loaded.entry(key_id.to_owned()).or_insert(secrets.into()).clone()))
+            }
+            Loaded::Missing => Ok(None),
+            Loaded::Unreadable(damage) => Err(damage),
+        }
     }
 
     /// Generates a key and writes its file. Takes about a second of CPU time.
@@ -126,21 +137,20 @@ impl Keystore {
         // Without its parents: a key that is finished after a development agent's end must not bring its directory back.
         let made = std::fs::DirBuilder::new().mode(0o700).create(&self.dir);
         made.or_else(|error| if self.dir.is_dir() { Ok(()) } else { Err(error) })?;
-        let path = self.path(&secrets.id);
-        let path = path.ok_or_else(|| io::Error::other("invalid root key id"))?;
-        durable_file::write(&path, &secrets.file, 0o600)?;
+        let file = self.file(&secrets.id).ok_or_else(|| io::Error::other("invalid root key id"))?;
+        file.store_bytes(&secrets.file)?;
         // The directory may be new itself.
-        durable_file::sync_parent(&self.dir)?;
+        workdir::sync_parent(&self.dir)?;
         let secrets = Arc::new(secrets);
         let mut loaded = self.loaded.lock();
         loaded.insert(secrets.id.clone(), secrets.clone());
         Ok(secrets)
     }
 
-    /// The path of a key's file. The id comes from a peer, so it is checked against path traversal.
-    fn path(&self, key_id: &str) -> Option<PathBuf> {
+    /// A key's file. The id comes from a peer, so it is checked against path traversal.
+    fn file(&self, key_id: &str) -> Option<StateFile> {
         let plain = !key_id.is_empty() && key_id.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
-        plain.then(|| self.dir.join(format!("{key_id}.json")))
+        plain.then(|| StateFile::new(&self.dir, format!("{key_id}.json")).tracked())
     }
 }
 

@@ -33,6 +33,7 @@ fn requests() -> Vec<(&'static str, Value)> {
         ("GET /v1/client/stats", none()),
         ("GET /v1/client/identity", none()),
         ("PUT /v1/client/admit?node_id={node}", none()),
+        ("PUT /v1/node/{node}/repair", none()),
         ("PUT /v1/client/identity/renew", json!({ "NodeID": "{node}" })),
         ("GET /v1/client/metadata", none()),
         ("PUT /v1/client/metadata", json!({ "Meta": { "rack": "r1", "gone": null } })),

@@ -1,5 +1,6 @@
 //! Clusters from `drover cluster init` and `join`. See `docs/internals/cluster-ca.md`.
 
+mod damaged_files;
 mod fixture;
 mod fleet;
 mod guards;

@@ -57,6 +57,7 @@ async fn mounts_survive_the_death_of_agent_plugin_and_machine() {
     deaths::at_each_step(site, "agent", |site| site.restart(1)).await;
     deaths::at_each_step(site, "plugin", |site| site.kill_plugin(1)).await;
     deaths::mounts_stay_or_are_made_again(site).await;
+    deaths::a_mounted_volume_without_its_record_is_not_detached(site).await;
 }
 
 #[tokio::test]

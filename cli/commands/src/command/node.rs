@@ -10,6 +10,7 @@ mod intro;
 mod meta;
 mod pool;
 mod reclaim;
+mod repair;
 pub(super) mod status;
 
 use crate::command::shared::agent_self;
@@ -31,6 +32,7 @@ pub(super) fn command() -> Command {
         intro::command(),
         copies::command(),
         reclaim::command(),
+        repair::command(),
     ];
     Command::group("node", "Interact with nodes", subcommands).completes(Completion::Ids(&["nodes"]))
 }

@@ -1,4 +1,4 @@
-//! The node's usage, and its metadata that is set at run time.
+//! The node's usage, its metadata that is set at run time, and an operator's admission and repair.
 
 use std::sync::Arc;
 
@@ -39,5 +39,22 @@ pub(super) async fn apply_metadata(responder: &Responder, body: &[u8]) -> HttpAn
         Ok(()) => HttpAnswer::json(&responder.node.metadata()),
         Err(MetaError::Store(error)) => HttpAnswer::text(500, error.to_string()),
         Err(error) => HttpAnswer::text(400, error.to_string()),
+    }
+}
+
+/// `PUT /v1/client/admit`
+pub(super) async fn admit(responder: &Responder) -> HttpAnswer {
+    if let Err(error) = responder.firmware.admit() {
+        return HttpAnswer::text(500, format!("cannot record the firmware UUID: {error}"));
+    }
+    responder.damaged_files.report().await;
+    HttpAnswer::json(&serde_json::json!({}))
+}
+
+/// `PUT /v1/client/repair`
+pub(super) async fn repair(responder: &Responder) -> HttpAnswer {
+    match responder.damaged_files.repair(&responder.volumes).await {
+        Ok(files) => HttpAnswer::json(&serde_json::json!({ "Files": files })),
+        Err(error) => HttpAnswer::text(500, error),
     }
 }

@@ -17,6 +17,7 @@ use crate::task::counters::Tallies;
 pub(crate) struct Responder {
     pub(crate) node_tokens: crate::node::tokens::NodeTokens,
     pub(crate) firmware: crate::node::firmware::Firmware,
+    pub(crate) damaged_files: crate::node::damaged_files::DamagedFiles,
     pub(crate) node: Arc<LiveNode>,
     /// For commands that run inside a task.
     pub(crate) inputs: Arc<ConfigInputs>,

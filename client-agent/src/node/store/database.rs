@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
+use workdir::{Loaded, StateFile};
 
 use super::StoreError;
 use super::medium::{Changes, Medium, Rows};
@@ -65,7 +66,11 @@ impl Database {
             }
             Err(error) => return Err(error),
         };
-        let life = fs::read_to_string(dir.join(LIFE)).ok();
+        let life = match StateFile::new(dir, LIFE).load_with(|bytes| String::from_utf8(bytes.to_vec()).ok()) {
+            Loaded::Found(life) => Some(life),
+            // The agent then asks the servers before it starts a task.
+            Loaded::Missing | Loaded::Unreadable(_) => None,
+        };
         Ok((Database { dir: dir.to_owned(), db }, Found { rows, restored, life, trouble }))
     }
 }
@@ -107,9 +112,9 @@ impl Medium for Database {
     }
 
     fn set_life(&mut self, life: Option<&str>) -> bool {
-        let path = self.dir.join(LIFE);
+        let file = StateFile::new(&self.dir, LIFE);
         // Without the file, the next agent only asks the servers before it starts a task.
-        life.map_or_else(|| fs::remove_file(&path), |life| fs::write(&path, life)).is_ok()
+        life.map_or_else(|| file.remove(), |life| file.store_unsynced(life.as_bytes())).is_ok()
     }
 }
 

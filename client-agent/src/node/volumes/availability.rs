@@ -20,7 +20,7 @@ pub(super) struct Availability {
     configured: BTreeMap<String, HostVolume>,
     /// The first error of each volume that its plugin has not restored since the agent's start.
     pub(super) unrestored: BTreeMap<String, String>,
-    known_disks: KnownDisks,
+    pub(super) known_disks: KnownDisks,
 }
 
 impl Availability {

@@ -6,19 +6,22 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use workdir::durable_file;
+use workdir::{Loaded, StateFile};
 
 use crate::node::disk_probe::Finding;
 
+pub(in crate::node) const FILE: &str = "volume-disks.json";
+
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
 struct Known {
     is_mount_point: bool,
     is_writable: bool,
 }
 
 pub(super) struct KnownDisks {
-    file: PathBuf,
+    file: StateFile,
+    /// The file was damaged, so any directory may have been a mount point.
+    has_forgotten: bool,
     known: BTreeMap<PathBuf, Known>,
     saved: BTreeMap<PathBuf, Known>,
     saving: Option<tokio::task::JoinHandle<()>>,
@@ -26,10 +29,25 @@ pub(super) struct KnownDisks {
 
 impl KnownDisks {
     pub(super) fn load(state_dir: &Path) -> Self {
-        let file = state_dir.join("volume-disks.json");
-        let known = std::fs::read(&file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
-        let known: BTreeMap<PathBuf, Known> = known.unwrap_or_default();
-        KnownDisks { file, saved: known.clone(), known, saving: None }
+        let file = StateFile::new(state_dir, FILE).tracked();
+        let (known, has_forgotten): (BTreeMap<PathBuf, Known>, _) = match file.load() {
+            Loaded::Found(known) => (known, file.is_noted()),
+            Loaded::Missing => (BTreeMap::new(), file.is_noted()),
+            Loaded::Unreadable(damage) => {
+                file.note_damage(&damage);
+                (BTreeMap::new(), true)
+            }
+        };
+        KnownDisks { file, has_forgotten, saved: known.clone(), known, saving: None }
+    }
+
+    /// An operator has confirmed that all disks are mounted.
+    pub(super) fn repair(&mut self) -> std::io::Result<()> {
+        if self.has_forgotten {
+            self.file.store(&self.known)?;
+            self.has_forgotten = false;
+        }
+        Ok(())
     }
 
     /// Notes a finding, and says what the directory has lost. The text follows "the directory".
@@ -42,6 +60,9 @@ impl KnownDisks {
         if known.is_mount_point && !found.is_mount_point && found.is_empty {
             return Some("is empty and no longer a mount point; mount its disk, or put a file there");
         }
+        if self.has_forgotten && !found.is_mount_point && found.is_empty {
+            return Some("is empty, and may be a mount point without its disk; see `drover node repair`");
+        }
         known.is_writable |= found.was_writable;
         (known.is_writable && found.is_read_only).then_some("is read-only")
     }
@@ -53,9 +74,9 @@ impl KnownDisks {
             return;
         }
         self.saved.clone_from(&self.known);
-        let (file, bytes) = (self.file.clone(), serde_json::to_vec(&self.known).unwrap_or_default());
+        let (file, known) = (self.file.clone(), self.known.clone());
         self.saving = Some(runtime::task::spawn_blocking(move || {
-            if let Err(error) = durable_file::write(&file, &bytes, 0o600) {
+            if let Err(error) = file.store(&known) {
                 tracing::warn!(%error, "cannot note the state of the host volumes' disks");
             }
         }));

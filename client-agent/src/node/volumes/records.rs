@@ -1,12 +1,14 @@
 //! One file per dynamic host volume. They are kept outside the store, because a damaged store is discarded and the
-//! servers can restore only allocations, not volumes.
+//! servers can restore only allocations by themselves.
 
-use std::fs;
-use std::io;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use model::node::DynamicVolume;
-use workdir::durable_file;
+use workdir::{Loaded, StateFile};
+
+pub(in crate::node) const DIR: &str = "volumes";
 
 pub(super) struct Records {
     dir: PathBuf,
@@ -14,35 +16,43 @@ pub(super) struct Records {
 
 impl Records {
     pub(super) fn new(state_dir: &Path) -> Self {
-        Records { dir: state_dir.join("volumes") }
+        Records { dir: state_dir.join(DIR) }
     }
 
-    /// Reads all records, logging and skipping unreadable ones.
-    pub(super) fn all(&self) -> Vec<DynamicVolume> {
-        let paths = fs::read_dir(&self.dir).into_iter().flatten().flatten().map(|entry| entry.path());
-        let read = |path: PathBuf| {
-            let volume = fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
-            volume
-                .inspect_err(|error| tracing::error!(?path, %error, "cannot read a host volume's record"))
-                .ok()
-        };
-        paths.filter(|path| path.extension().is_some_and(|end| end == "json")).filter_map(read).collect()
+    /// The volumes, and the ids of those whose records cannot be read.
+    pub(super) fn all(&self) -> io::Result<(Vec<DynamicVolume>, BTreeSet<String>)> {
+        let (mut volumes, mut unreadable) = (Vec::new(), BTreeSet::new());
+        for file in StateFile::all_in(&self.dir)? {
+            let id = file.path().file_stem().unwrap_or_default().to_string_lossy().into_owned();
+            let parse = |bytes: &[u8]| {
+                serde_json::from_slice(bytes).ok().filter(|volume: &DynamicVolume| volume.id == id)
+            };
+            match file.load_with(parse) {
+                Loaded::Found(volume) => volumes.push(volume),
+                Loaded::Missing => {}
+                Loaded::Unreadable(damage) => {
+                    file.note_damage(&damage);
+                    unreadable.insert(id);
+                }
+            }
+        }
+        Ok((volumes, unreadable))
     }
 
     pub(super) fn put(&self, volume: &DynamicVolume) -> Result<(), String> {
-        self.change(&volume.id, |path| {
+        self.change(&volume.id, |file| {
             fs::create_dir_all(&self.dir)?;
-            durable_file::sync_parent(&self.dir)?;
-            durable_file::write(path, &serde_json::to_vec(volume)?, 0o644)
+            workdir::sync_parent(&self.dir)?;
+            file.store(volume)
         })
     }
 
     pub(super) fn remove(&self, id: &str) -> Result<(), String> {
-        self.change(id, |path| fs::remove_file(path).and_then(|()| durable_file::sync_parent(path)))
+        self.change(id, StateFile::remove)
     }
 
-    fn change(&self, id: &str, change: impl FnOnce(&Path) -> io::Result<()>) -> Result<(), String> {
-        let path = self.dir.join(format!("{id}.json"));
-        change(&path).map_err(|error| format!("{}: {error}", path.display()))
+    fn change(&self, id: &str, change: impl FnOnce(&StateFile) -> io::Result<()>) -> Result<(), String> {
+        let file = StateFile::new(&self.dir, format!("{id}.json")).tracked();
+        change(&file).map_err(|error| format!("{}: {error}", file.path().display()))
     }
 }

@@ -2,25 +2,21 @@
 //!
 //! The tokens are not in their allocations' directories, which may be removed while Consul is away for the logout.
 
-#![expect(clippy::disallowed_methods, reason = "no task reaches the state directory")]
-
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use model::AllocId;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sorting::Inserted;
-use workdir::{AllocDir, durable_file};
+use workdir::{AllocDir, Loaded, StateFile};
 
 const FILE: &str = "consul.json";
 
-#[derive(Default)]
 pub(crate) struct Ledger {
     /// Locked while the file is written, so that an older content never replaces a newer one.
-    path: Mutex<PathBuf>,
+    file: Mutex<StateFile>,
     kept: Mutex<Kept>,
     /// For each token that Consul has confirmed, when it is asked again.
     pub(super) confirmed_until: Mutex<BTreeMap<String, tokio::time::Instant>>,
@@ -57,26 +53,27 @@ impl Holder {
 impl Ledger {
     /// An allocation that has a directory counts as alive until its runner knows better.
     pub(crate) fn open(state_dir: &Path, alloc_dir: &Path) -> Self {
-        let path = state_dir.join(FILE);
+        let file = StateFile::new(state_dir, FILE).tracked();
         let alive: BTreeSet<AllocId> = AllocDir::all(alloc_dir).into_iter().map(|(id, _)| id).inserted();
-        let read = std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice::<Kept>(&bytes)?));
-        let is_new = read.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound);
-        let mut kept = read.unwrap_or_else(|error| {
-            if is_new {
-                return Kept { before_logins: alive.clone(), ..Kept::default() };
+        let loaded = file.load::<Kept>();
+        let is_found = matches!(loaded, Loaded::Found(_));
+        let mut kept = match loaded {
+            Loaded::Found(kept) => kept,
+            Loaded::Missing => Kept { before_logins: alive.clone(), ..Kept::default() },
+            // No allocation gets the agent's token. The tasks log in again, and their old tokens stay in Consul.
+            Loaded::Unreadable(damage) => {
+                file.note_damage(&damage);
+                Kept::default()
             }
-            // The text of a decoder's error may quote a token.
-            tracing::warn!(path = %path.display(), error = %error.kind(), "cannot read the tokens for Consul");
-            Kept::default()
-        });
+        };
         kept.before_logins.retain(|alloc| alive.contains(alloc));
         let ledger = Ledger {
-            path: Mutex::new(path),
+            file: Mutex::new(file),
             kept: Mutex::new(kept),
             alive: Mutex::new(alive),
             confirmed_until: Mutex::default(),
         };
-        if is_new {
+        if !is_found {
             ledger.write();
         }
         ledger
@@ -149,10 +146,10 @@ impl Ledger {
 
     /// A full disk must not stop a login. The next change writes everything again.
     fn write(&self) {
-        let path = self.path.lock();
+        let file = self.file.lock();
         let bytes = serde_json::to_vec(&*self.kept.lock()).unwrap_or_default();
-        if let Err(error) = durable_file::write(&path, &bytes, 0o600) {
-            tracing::warn!(path = %path.display(), %error, "cannot save the tokens for Consul");
+        if let Err(error) = file.store_bytes(&bytes) {
+            tracing::warn!(path = %file.path().display(), %error, "cannot save the tokens for Consul");
         }
     }
 }
@@ -178,5 +175,7 @@ mod tests {
         assert_eq!(second.due(), [(removed.text(), vec!["left over".to_owned()])]);
         second.forget(&["left over".to_owned()]).await;
         assert!(open().due().is_empty());
+        workdir::Dir::open_trusted(dir.path()).unwrap().remove_file(FILE).unwrap();
+        assert!(!open().is_before_logins(new), "the loss of the file gives no allocation the agent's token");
     }
 }

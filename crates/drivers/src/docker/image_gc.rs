@@ -3,10 +3,8 @@
 //! The list of pulled images is saved across restarts. The engine is asked which are in use, because it also knows
 //! containers that were started by hand.
 
-#![expect(clippy::disallowed_methods, reason = "no task reaches the state directory")]
-
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use bollard::errors::Error;
@@ -14,7 +12,7 @@ use bollard::models::ImageInspect;
 use bollard::query_parameters::{ListContainersOptions, RemoveImageOptions};
 use parking_lot::Mutex;
 use sorting::Inserted;
-use workdir::{Dir, Owner};
+use workdir::{Loaded, StateFile};
 
 use super::engine::{Engine, explain, status};
 use super::nanos;
@@ -37,7 +35,7 @@ struct Downloaded {
 
 /// The pulled images, by id.
 pub(super) struct ImageGc {
-    state_dir: PathBuf,
+    file: StateFile,
     images: Mutex<BTreeMap<String, Downloaded>>,
     /// Held while an image is removed.
     removing: tokio::sync::Mutex<()>,
@@ -46,19 +44,21 @@ pub(super) struct ImageGc {
 impl ImageGc {
     /// Loads the saved list and treats every image as just used.
     pub(super) fn open(state_dir: &Path) -> Self {
-        let names: BTreeMap<String, String> = std::fs::read(state_dir.join(FILE))
-            .ok()
-            .and_then(|bytes| serde_json::from_slice(&bytes).ok())
-            .unwrap_or_default();
+        let file = StateFile::new(state_dir, FILE);
+        let names: BTreeMap<String, String> = match file.load() {
+            Loaded::Found(names) => names,
+            Loaded::Missing => BTreeMap::new(),
+            // The images then count as the operator's, and are never removed.
+            Loaded::Unreadable(damage) => {
+                file.discard(&damage);
+                BTreeMap::new()
+            }
+        };
         let needed_at_ns = now_ns();
         let images = names.into_iter().map(|(id, names)| {
             (id, Downloaded { names: names.split(' ').map(str::to_owned).collect(), needed_at_ns })
         });
-        ImageGc {
-            state_dir: state_dir.to_owned(),
-            images: Mutex::new(images.inserted()),
-            removing: Default::default(),
-        }
+        ImageGc { file, images: Mutex::new(images.inserted()), removing: Default::default() }
     }
 
     /// Marks an image as used before a task starts, waiting for any removal in progress.
@@ -94,9 +94,7 @@ impl ImageGc {
         let images = self.images.lock();
         let names: BTreeMap<&String, String> =
             images.iter().map(|(id, image)| (id, image.names.join(" "))).inserted();
-        let written = Dir::open_trusted(&self.state_dir)
-            .and_then(|dir| dir.write(FILE, &serde_json::to_vec(&names)?, Owner::agent(0o644)));
-        if let Err(error) = written {
+        if let Err(error) = self.file.store(&names) {
             tracing::warn!(%error, "cannot save the list of pulled images; they will not be removed after a restart");
         }
     }

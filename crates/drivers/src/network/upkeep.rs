@@ -1,9 +1,7 @@
 //! Checks what the tasks' networks need of the machine. It repairs what CNI plugins have made, and reports the rest.
 
-#![expect(clippy::disallowed_methods, reason = "these are the machine's and the agent's own files")]
-
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -12,7 +10,7 @@ use model::AllocId;
 use model::node::faults::DOCKER_NETWORK;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, timeout};
-use workdir::AllocDir;
+use workdir::{AllocDir, Loaded, StateFile};
 
 use super::Networks;
 use super::engine_rules::EngineRules;
@@ -61,7 +59,7 @@ struct Memory {
 
 pub struct Upkeep {
     networks: Networks,
-    file: PathBuf,
+    file: StateFile,
     memory: Memory,
     attached: Vec<Attached>,
     /// The networks that the node offers, by their modes.
@@ -79,9 +77,16 @@ impl Upkeep {
     pub fn new(networks: Networks, state_dir: &Path) -> Self {
         use supervisor::process::{boot_id, container_life};
         let boot = format!("{} {}", boot_id().unwrap_or_default(), container_life().unwrap_or_default());
-        let file = state_dir.join("firewall.json");
-        let stored =
-            std::fs::read(&file).ok().and_then(|bytes| serde_json::from_slice::<Memory>(&bytes).ok());
+        let file = StateFile::new(state_dir, "firewall.json");
+        let stored = match file.load::<Memory>() {
+            Loaded::Found(memory) => Some(memory),
+            Loaded::Missing => None,
+            // The agent cannot report a rule that has vanished while it was not running.
+            Loaded::Unreadable(damage) => {
+                file.discard(&damage);
+                None
+            }
+        };
         networks.shared.has_changed.store(true, Ordering::Relaxed);
         Upkeep {
             memory: stored
@@ -125,7 +130,8 @@ impl Upkeep {
         self.check_attached(&mut report);
         if self.memory != before {
             // It matters only until the next boot, and without it the next agent learns anew.
-            let _ = tokio::fs::write(&self.file, serde_json::to_vec(&self.memory).unwrap_or_default()).await;
+            let (file, memory) = (self.file.clone(), self.memory.clone());
+            let _ = runtime::task::spawn_blocking(move || file.store(&memory)).await;
         }
         Some(report)
     }

@@ -105,6 +105,9 @@ kinds! {
     CannotWrite = "cannot write" of [Node, Server] Critical Evident AfterGoodMinute,
         "Its disk is full or fails.",
         "Free space, or repair the disk.";
+    FileDamaged = "file damaged" of [Node, Server] Critical Evident AtOnce,
+        "A file in which the agent keeps its state is damaged or lost.",
+        "Check the disk, and run the command that the reason names.";
     Lagging = "lagging" of [Server] Critical Evident AfterGoodMinute,
         "The server's replication lag persists, or large packets to or from the leader are lost.",
         "Check its disk, and the MTU and speed of its link to the leader.";
@@ -267,6 +270,7 @@ impl ConditionKind {
         use ConditionKind::{DiskLost, NetworkBroken, UpstreamFails, VolumeMissing};
         match self {
             DiskLost | NetworkBroken | UpstreamFails | VolumeMissing => FeatureLevel::RELEASE_0_5,
+            ConditionKind::FileDamaged => FeatureLevel::RELEASE_0_6,
             _ => FeatureLevel::RELEASE_0_4,
         }
     }

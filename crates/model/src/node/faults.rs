@@ -19,6 +19,8 @@ pub struct NodeFaults {
     pub clock_skew_seconds: i64,
     /// The directories of the configured host volumes that are unavailable, by the volumes' names.
     pub missing_volumes: BTreeMap<String, String>,
+    /// The ids of the dynamic host volumes whose records the agent cannot read. The servers keep their definitions.
+    pub unreadable_volumes: BTreeSet<String>,
     /// The network modes in which no new allocation can work.
     pub broken_networks: BTreeSet<String>,
     /// The machine may be a clone, and no operator has admitted it yet.

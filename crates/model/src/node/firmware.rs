@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use super::Node;
 use crate::alloc::Leaving;
+use crate::condition::ConditionKind;
 use crate::injected_faults::{self, Bug};
 use crate::{Allocation, TaskGroup};
 
@@ -50,8 +51,12 @@ impl Node {
 
     /// Tells an operator what the node waits for, in whole sentences.
     pub fn admission_advice(&self) -> String {
+        let cause = match self.faults.reason(ConditionKind::FileDamaged) {
+            Some(_) => "has a damaged file, and cannot show that it is on the same machine as before",
+            None => "has another firmware UUID than before",
+        };
         format!(
-            "Client {} at {} has another firmware UUID than before, so it may be a clone. It starts no group that is \
+            "Client {} at {} {cause}, so it may be a clone. It starts no group that is \
              protected or has replace = false. Once nothing runs on the former machine, run `drover node admit {}`.",
             self.name,
             self.holder_address(),

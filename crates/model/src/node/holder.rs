@@ -167,7 +167,7 @@ impl Node {
 
 /// It comes before [`NEW_ID_ADVICE`], which would remove the real machine's data.
 pub const SAME_MACHINE_ADVICE: &str = "If it is the node's own machine, its disk was rolled back or client/marks.json \
-    is lost: remove nothing, and use `drover node copies -admit`. Otherwise it is a clone. ";
+    is damaged or lost: remove nothing, and use `drover node copies -admit`. Otherwise it is a clone. ";
 
 /// How a copy becomes a node of its own.
 pub const NEW_ID_ADVICE: &str = "To give it an id of its own, stop it, run it once with -end-tasks, and remove \

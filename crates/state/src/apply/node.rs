@@ -215,7 +215,9 @@ impl State {
 
     /// What older servers would drop is left out below its feature level.
     fn registered(&self, old: Option<&Node>, node: &Node) -> Node {
-        let mut fresh = with_kept_fields(old, node);
+        let completed = old.filter(|_| self.has_rule(Rule::UnreadableVolumesStay));
+        let completed = completed.and_then(|old| with_unreadable_volumes(old, node));
+        let mut fresh = with_kept_fields(old, completed.as_ref().unwrap_or(node));
         if self.has_rule(Rule::NodesShowTheirVersion) {
             fresh.show_version();
         }
@@ -233,6 +235,20 @@ impl State {
         }
         fresh
     }
+}
+
+/// `node` with the volumes of `old` whose records its agent cannot read, which it does not offer. `None` without any.
+fn with_unreadable_volumes(old: &Node, node: &Node) -> Option<Node> {
+    let mut completed = None;
+    for volume in old.dynamic_volumes.values() {
+        if node.faults.unreadable_volumes.contains(&volume.id)
+            && !node.host_volumes.contains_key(&volume.name)
+        {
+            let volumes = &mut completed.get_or_insert_with(|| node.clone()).dynamic_volumes;
+            volumes.entry(volume.name.clone()).or_insert_with(|| volume.clone());
+        }
+    }
+    completed
 }
 
 /// The node as its agent describes it, with the fields that the servers keep.

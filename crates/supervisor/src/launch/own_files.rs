@@ -3,8 +3,10 @@
 //! A mount point is an empty file, and so may be a template. Therefore the first start, which finds no mount points yet,
 //! records the files that it finds. A record of the mount points would miss those that an earlier release has made.
 
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
+
+use workdir::StateFile;
 
 use super::new_root::NewRoot;
 
@@ -22,18 +24,14 @@ impl OwnFiles {
 
     /// Those of `targets` at which the task's directory has a file of its own.
     pub(super) fn among<'a>(&self, task_dir: &NewRoot, targets: &[&'a Path]) -> io::Result<Vec<&'a Path>> {
-        let recorded: Vec<PathBuf> = match fs::read(&self.record) {
-            Ok(text) => serde_json::from_slice(&text)?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-            Err(error) => return Err(error),
-        };
+        let recorded: Vec<PathBuf> = crate::files::read_json(&self.record)?.unwrap_or_default();
         let is_own = |target: &&Path| {
             let was_there_first = self.is_first_start || recorded.iter().any(|path| path == target);
             task_dir.has_content(target) || (was_there_first && task_dir.find(target).is_ok())
         };
         let own: Vec<&Path> = targets.iter().copied().filter(is_own).collect();
         if self.is_first_start && !own.is_empty() {
-            workdir::durable_file::write(&self.record, &serde_json::to_vec(&own)?, 0o600)?;
+            StateFile::at(&self.record).store(&own)?;
         }
         Ok(own)
     }

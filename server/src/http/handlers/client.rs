@@ -157,6 +157,24 @@ pub(crate) async fn of_node(app: &Arc<HttpApp>, request: &Request) -> Result<Res
     ask_node(app, request, node).await
 }
 
+/// Sends a request of the servers' own to the node that `target` names, as a part of the request `cause`.
+pub(super) async fn as_server(
+    app: &Arc<HttpApp>,
+    cause: &Request,
+    method: http::Method,
+    target: &str,
+    body: Vec<u8>,
+) -> Result<Response, ApiError> {
+    let mut headers = cause.headers.clone();
+    // The server that holds the node's session must not judge this request by the caller's token.
+    if app.acls_enabled()
+        && let Ok(token) = app.access().server_token().await?.try_into()
+    {
+        headers.insert("x-nomad-token", token);
+    }
+    of_node(app, &Request::new(method, target, headers, body.into(), 0)).await
+}
+
 /// `POST /v1/client/metadata`
 pub(crate) async fn apply_metadata(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: NodeMetaApplyRequest = api::json::from_slice(&request.body)?;

@@ -147,6 +147,23 @@ pub(crate) async fn reclaim(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
     Ok(changed(request, &app.operate(operation).await?))
 }
 
+pub(crate) async fn repair(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    let node =
+        app.state().node(NodeId(lookup::id(id, "node")?)).cloned().ok_or(state::Refusal::UnknownNode)?;
+    if node.is_unreachable() || node.feature_level() < model::FeatureLevel::RELEASE_0_6 {
+        return Err(ApiError::Refused(
+            "the node has to be connected, and of release 0.6 or later".to_owned(),
+        ));
+    }
+    let mut unreadable = model::Node::clone(&node);
+    unreadable.dynamic_volumes.retain(|_, volume| node.faults.unreadable_volumes.contains(&volume.id));
+    if let Some(refusal) = super::volumes::pass_on(app, request, &unreadable, &node).await? {
+        return Ok(refusal);
+    }
+    let target = format!("/v1/client/repair?node_id={}", node.id);
+    super::client::as_server(app, request, http::Method::PUT, &target, Vec::new()).await
+}
+
 /// The target node. As in Nomad, an id in the body overrides the path.
 fn target_node(body: &str, path: &str) -> Result<NodeId, ApiError> {
     lookup::id(if body.is_empty() { path } else { body }, "node").map(NodeId)

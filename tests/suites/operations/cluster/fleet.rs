@@ -63,9 +63,9 @@ impl Fleet {
     }
 
     fn servers(&self) -> impl Iterator<Item = &Machine> {
-        self.machines
-            .iter()
-            .filter(|machine| machine.agent.is_some() && machine.grant().machine.role.is_server())
+        // A test may have damaged a node's grant.
+        let is_server = |machine: &Machine| matches!(machine.dir().grant(), Ok(Some(grant)) if grant.machine.role.is_server());
+        self.machines.iter().filter(move |machine| machine.agent.is_some() && is_server(machine))
     }
 
     pub(super) fn command(&self, line: &str) -> Command {

@@ -125,12 +125,16 @@ impl Machine {
     }
 
     pub(super) fn start(&mut self) {
+        self.start_with(&[]);
+    }
+
+    pub(super) fn start_with(&mut self, env: &[(&str, String)]) {
         self.kill();
+        let mut program = Command::new(bin());
+        program.envs(env.iter().cloned());
         let own = format!("-config={}", self.path("etc").display());
-        self.agent = Some(
-            AgentProcess::start(&mut Command::new(bin()), &[&own], &self.path("more"), self.path("log"))
-                .unwrap(),
-        );
+        self.agent =
+            Some(AgentProcess::start(&mut program, &[&own], &self.path("more"), self.path("log")).unwrap());
     }
 
     pub(super) fn kill(&mut self) {

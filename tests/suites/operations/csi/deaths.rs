@@ -81,6 +81,28 @@ pub(super) async fn mounts_stay_or_are_made_again(site: &mut Site) {
     assert_eq!(fs::read_dir(client.join("csi/mounts")).unwrap().count(), 0);
 }
 
+/// The task ends while the agent is off, so no allocation makes the next agent mount the volume again.
+pub(super) async fn a_mounted_volume_without_its_record_is_not_detached(site: &mut Site) {
+    site.create_and_use("unrecorded").await;
+    site.signed("unrecorded", "unrecorded", 1).await;
+    site.fault("Unpublish", "unrecorded", "fail 13");
+    site.stop("unrecorded").await;
+    site.called("unrecorded", "Unpublish", "fail", 1).await;
+    site.cluster.kill(1).unwrap();
+    for record in fs::read_dir(site.cluster.data_dir(1).join("client/csi/mounts")).unwrap() {
+        fs::write(record.unwrap().path(), "").unwrap();
+    }
+    site.cluster.spawn(1).unwrap();
+    let names = |list: &Value, part: &str| list.to_string().contains(part);
+    site.until("/v1/operator/attention", |list| names(list, "file damaged") && names(list, "run `umount "))
+        .await;
+    assert!(site.storage.is_attached("unrecorded"));
+    for point in site.mounts("unrecorded").iter().rev() {
+        umount2(point.as_str(), MntFlags::MNT_DETACH).unwrap();
+    }
+    site.called("unrecorded", "Detach", "ok", 1).await;
+}
+
 /// Does to one allocation what a reboot would: its processes and mounts are gone, and its records name another boot.
 fn reboot(site: &Site, alloc: &Value) {
     let control =

@@ -19,7 +19,7 @@ flags! {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("admit", "Let a node whose firmware UUID has changed start all its groups", run)
+    Command::new("admit", "Let a node that may be a clone start all its groups", run)
         .usage("[options] <node>")
         .note("Make sure first that nothing runs on the node's former machine.")
         .note(find::NODE_NOTE)

@@ -12,7 +12,10 @@ use model::csi::VolumeKey;
 use model::csi::grant::Mount;
 use model::node::volume::VolumeCapability;
 use serde::{Deserialize, Serialize};
-use workdir::{CsiDirs, Owner, dir_name};
+use workdir::{CsiDirs, Loaded, StateFile, dir_name};
+
+const STAGING: &str = "staging";
+const PER_ALLOC: &str = "per-alloc";
 
 /// An allocation's blocks that agree in `read_only` share one target.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -90,14 +93,14 @@ impl Record {
 
     /// Relative to the plugin's base directory. Readers and writers share it, as the specification demands.
     pub(super) fn staging_path(&self) -> PathBuf {
-        let names = ["staging", &self.volume.namespace, &self.volume.id, &self.modes()];
+        let names = [STAGING, &self.volume.namespace, &self.volume.id, &self.modes()];
         names.map(dir_name).iter().collect()
     }
 
     /// Relative to the plugin's base directory.
     pub(super) fn target_path(&self, target: Target) -> PathBuf {
         let usage = format!("{}-{}", if target.read_only { "ro" } else { "rw" }, self.modes());
-        ["per-alloc", &target.alloc.to_string(), &self.volume.id, &usage].map(dir_name).iter().collect()
+        [PER_ALLOC, &target.alloc.to_string(), &self.volume.id, &usage].map(dir_name).iter().collect()
     }
 
     fn modes(&self) -> String {
@@ -125,24 +128,45 @@ impl Record {
     }
 }
 
-/// Reads all records, logging and skipping unreadable ones.
+/// True if the volume is staged at this path below a plugin's base directory.
+pub(super) fn is_staging_path(path: &Path, volume: &VolumeKey) -> bool {
+    path.starts_with(PathBuf::from_iter([STAGING, &volume.namespace, &volume.id].map(dir_name)))
+}
+
+/// True if a volume with this id, of any namespace, is published at this path below a plugin's base directory.
+pub(super) fn is_target_path(path: &Path, id: &str) -> bool {
+    path.starts_with(PER_ALLOC) && path.iter().nth(2).is_some_and(|name| *name == *dir_name(id))
+}
+
+/// Reads all records. Without its record, a volume is not released while it is mounted: see `release.rs`.
 pub(super) fn read_all(dirs: &CsiDirs) -> io::Result<Vec<Record>> {
-    let Some(dir) = dirs.open_records()? else { return Ok(Vec::new()) };
-    let read = |name: std::ffi::OsString| {
-        let record = dir.read(&name).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
-        record.inspect_err(|error| tracing::error!(?name, %error, "cannot read the record of a mount")).ok()
+    let read = |file: StateFile| {
+        let is_own = |record: &Record| file_of(dirs, &record.volume).path() == file.path();
+        match file.load_with(|bytes| serde_json::from_slice(bytes).ok().filter(is_own)) {
+            Loaded::Found(record) => Some(record),
+            Loaded::Missing => None,
+            Loaded::Unreadable(damage) => {
+                file.discard(&damage);
+                None
+            }
+        }
     };
-    Ok(dir.names()?.filter(|name| name.to_string_lossy().ends_with(".json")).filter_map(read).collect())
+    Ok(StateFile::all_in(&dirs.records())?.into_iter().filter_map(read).collect())
 }
 
 /// Writes or removes a volume's record. Only a new file is synced: a power cut also takes the mounts, and what remains
 /// to be known is that the plugin was asked.
 pub(super) fn write(dirs: &CsiDirs, volume: &VolumeKey, record: Option<&Record>) -> io::Result<()> {
-    let (dir, owner) = (dirs.make_records()?, Owner::agent(0o600));
-    let name = format!("{}.json", hex::encode(model::codec::digest(&model::codec::encode(volume))));
-    match record.map(serde_json::to_vec).transpose()? {
-        None => dir.remove_file(name),
-        Some(bytes) if dir.entry(&name).is_ok() => dir.write(name, &bytes, owner).map(drop),
-        Some(bytes) => dir.write_durably(name, &bytes, owner),
+    dirs.make_records()?;
+    let file = file_of(dirs, volume);
+    match (record, file.load_with(|_| Some(()))) {
+        (None, _) => file.remove(),
+        (Some(record), Loaded::Found(())) => file.store_unsynced(&serde_json::to_vec(record)?),
+        (Some(record), Loaded::Missing | Loaded::Unreadable(_)) => file.store(record),
     }
+}
+
+fn file_of(dirs: &CsiDirs, volume: &VolumeKey) -> StateFile {
+    let name = format!("{}.json", hex::encode(model::codec::digest(&model::codec::encode(volume))));
+    StateFile::new(&dirs.records(), name).tracked()
 }

@@ -1,5 +1,6 @@
 //! Answers the leader's two questions about a volume on this node: whether it may be detached, and to give it up.
 
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,6 +8,7 @@ use model::csi::{Trouble, VolumeKey};
 use tokio::time::{Instant, timeout_at};
 
 use super::Mounts;
+use super::record::{is_staging_path, is_target_path};
 use super::volume::Volume;
 
 const RELEASING: &str = "waiting for the node to unmount it";
@@ -24,7 +26,24 @@ impl Mounts {
             }
             if volume.record.is_none() { Ok(()) } else { Err(in_the_way(volume)) }
         })
-        .await
+        .await?;
+        let Some(point) = self.mount_without_record(key) else { return Ok(()) };
+        let why =
+            format!("the agent has lost its record of a mount; run `umount {}` on the node", point.display());
+        Err(Trouble::new(RELEASING, why))
+    }
+
+    /// A record can be lost, so the kernel has the last word on whether a volume is mounted.
+    fn mount_without_record(&self, key: &VolumeKey) -> Option<PathBuf> {
+        let has_namesake = self
+            .table
+            .lock()
+            .volumes
+            .iter()
+            .any(|(other, volume)| other.id == key.id && volume.record.is_some());
+        let is_own =
+            |inner: &Path| is_staging_path(inner, key) || !has_namesake && is_target_path(inner, &key.id);
+        self.dirs.mount_points().into_iter().rfind(|(_, inner)| is_own(inner)).map(|(point, _)| point)
     }
 
     /// See [`model::csi::call::Call::Abandon`].

@@ -18,6 +18,7 @@ use crate::node::firmware::AWAITS_ADMISSION;
 const BROKEN_NETWORKS: &str = "drover.broken_networks";
 const CLOCK_SKEW: &str = "unique.drover.clock_skew_seconds";
 const FAILING_SINK: &str = "unique.drover.failing_log_sink";
+const UNREADABLE_VOLUMES: &str = "unique.drover.unreadable_volumes";
 /// The volume's name follows this.
 const MISSING_VOLUME: &str = "unique.drover.missing_volume.";
 /// The name of any other kind of condition follows this, with `_` for each blank.
@@ -40,6 +41,7 @@ impl NodeFaults {
         let others = [
             (CLOCK_SKEW, (self.clock_skew_seconds != 0).then(|| self.clock_skew_seconds.to_string())),
             (BROKEN_NETWORKS, joined(&self.broken_networks)),
+            (UNREADABLE_VOLUMES, joined(&self.unreadable_volumes)),
             (AWAITS_ADMISSION, self.awaits_admission.then(|| "true".to_owned())),
         ];
         attributes.extend(others.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?))));
@@ -52,6 +54,7 @@ impl NodeFaults {
         match key {
             CLOCK_SKEW if let Ok(seconds) = value.parse() => self.clock_skew_seconds = seconds,
             BROKEN_NETWORKS => self.broken_networks = split(value),
+            UNREADABLE_VOLUMES => self.unreadable_volumes = split(value),
             AWAITS_ADMISSION => self.awaits_admission = true,
             FAILING_SINK => self.set(ConditionKind::LogsStuck, Some(value.to_owned())),
             _ if let Some(name) = key.strip_prefix(MISSING_VOLUME) => {

@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use std::{fmt, io};
 
 use raft::SavedSnapshot;
-use workdir::durable_file;
 
 use super::{Names, Place};
 
@@ -42,7 +41,7 @@ impl Place for Directory {
             let _ = fs::remove_file(&partial);
             return Err(error);
         }
-        durable_file::sync_parent(&whole).map(|()| whole.display().to_string())
+        workdir::sync_parent(&whole).map(|()| whole.display().to_string())
     }
 
     /// Also deletes what interrupted writes have left.

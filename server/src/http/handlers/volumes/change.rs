@@ -150,14 +150,7 @@ async fn ask(
 ) -> Result<Response, ApiError> {
     let body = serde_json::to_vec(volume).map_err(|error| ApiError::Internal(error.to_string()))?;
     let target = format!("{path}?node_id={}", volume.node_id);
-    let mut headers = cause.headers.clone();
-    // The server that holds the node's session must not judge this request by the caller's token.
-    if app.acls_enabled()
-        && let Ok(token) = app.access().server_token().await?.try_into()
-    {
-        headers.insert("x-nomad-token", token);
-    }
-    client::of_node(app, &Request::new(method, &target, headers, body.into(), 0)).await
+    client::as_server(app, cause, method, &target, body).await
 }
 
 async fn registered<T>(app: &HttpApp, look: impl Fn(&State) -> Option<T>) -> Result<T, ApiError> {

@@ -48,7 +48,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Removes the directories of the allocations that have ended.
     Put "/v1/client/gc" Session [NODE_WRITE] => client::of_node(),
         query("@node");
-    /// Admit a node whose firmware UUID has changed
+    /// Admit a node that may be a clone
     ///
     /// The node records its present UUID, and starts the groups that are protected or have `replace = false`. For any
     /// other node this changes nothing. Nomad does not have this.
@@ -159,6 +159,13 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Answers 404. Read `/v1/allocation/{alloc}` instead.
     Get "/v1/client/allocation/:alloc" Any [Public] => client::no_resource(),
         no_query().always_fails();
+    /// End the repair of a node's files
+    ///
+    /// The leader sends this to a node. Other callers use `/v1/node/{node}/repair`.
+    ///
+    /// - 500: The node cannot write to its disk. The leader passes this answer on.
+    Put "/v1/client/repair" Session [Server] => client::of_node(),
+        query("@node").answers(&[Json(api::actions::NodeRepaired::schema)]);
     /// Make a host volume on a node
     ///
     /// The leader sends this to a node. Other callers use `/v1/volume/host/create`.

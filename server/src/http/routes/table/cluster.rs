@@ -129,6 +129,15 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 400: A node is unknown, the former one is still up, or a volume's directory is missing.
     Put "/v1/node/:node/reclaim" Write [NODE_WRITE] => node_actions::reclaim(node),
         no_query().takes(NodeReclaimRequest::schema).answers(&[Json(NodeChanged::schema)]);
+    /// Repair a node's damaged files
+    ///
+    /// The node gets back the definitions of the host volumes whose records it cannot read, and goes on from what it
+    /// sees now. The token needs `host-volume-register` for each such volume. Nomad does not have this.
+    ///
+    /// - 400: The node is unknown, not connected, or older than release 0.6.
+    /// - 500: The node cannot write to its disk, or a volume's directory is missing.
+    Put "/v1/node/:node/repair" Write [NODE_WRITE] => node_actions::repair(node),
+        no_query().answers(&[Json(api::actions::NodeRepaired::schema)]);
     /// Remove a node
     ///
     /// The servers forget the node and replace its allocations. An agent that still runs registers again.
