@@ -26,7 +26,7 @@ pub struct Applicant {
     pub name: String,
     pub address: IpAddr,
     pub has_server_data: bool,
-    /// It joins with its present key, although the cluster does not know that or has a CA that it does not trust.
+    /// It joins with its present key, although a restore has lost that, or the cluster has a CA that it does not trust.
     pub keeps_key: bool,
 }
 
@@ -111,7 +111,7 @@ async fn apply(
     if held.is_some_and(|held| !connection.is_server_of(&held.ca_pem)) && !applicant.keeps_key {
         return Err(Error::MemberElsewhere);
     }
-    // A key that was revoked must stay so, because copies of it may exist.
+    // The servers refuse a key that they have removed. Only the operator knows why they lack any other former member.
     let is_new = (held.is_none() || applicant.keeps_key) && !applicant.has_server_data;
     let secret = is_new.then(|| token.secret.clone());
     let join = Some(Join { secret, name: applicant.name.clone(), now: now() });

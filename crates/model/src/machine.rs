@@ -14,6 +14,11 @@ use crate::acl::Sealed;
 pub const DAY: i64 = 86_400;
 pub const MACHINES_MAX: usize = 100_000;
 pub const JOIN_TOKENS_MAX: usize = 100_000;
+/// How many keys of machines that an operator has removed stay on record.
+pub const REMOVED_KEYS_MAX: usize = 100_000;
+/// The same for ephemeral machines that the leader has removed. These count apart, so that an autoscaling group cannot
+/// push out the key of a stolen machine.
+pub const COLLECTED_KEYS_MAX: usize = 10_000;
 /// A longer chain of cross-signed roots could not be verified.
 pub const ROOTS_MAX: usize = 6;
 /// The lifetimes that certificates may have, in seconds.
@@ -42,6 +47,15 @@ pub struct Machine {
     pub join_index: u64,
     /// The leader removes it once its node has been garbage-collected.
     pub is_ephemeral: bool,
+}
+
+/// The record of a key whose machine was removed. No token admits that key again.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RemovedKey {
+    pub removed_at: i64,
+    /// The machine was ephemeral, and the leader has removed it.
+    pub is_collected: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -126,6 +140,11 @@ pub enum MachineRefusal {
     TooManyTokens,
     #[error("the cluster's CA has just changed; try again")]
     CaHasChanged,
+    #[error(
+        "this machine is no longer a member: it was removed, and its key stays out because copies may exist; run \
+         `drover cluster reset`, and repeat this command"
+    )]
+    RemovedKey,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -216,7 +235,12 @@ impl ClusterCa {
 
 impl CaRoot {
     pub fn may_have_forgotten(&self, join_index: u64) -> bool {
-        self.trust != Trust::Withdrawn && self.forgotten_joins.iter().any(|range| range.contains(&join_index))
+        self.trust != Trust::Withdrawn && self.has_gap_at(join_index)
+    }
+
+    /// True if a restored backup lacks the machine that has joined at this index, if there was one.
+    pub fn has_gap_at(&self, join_index: u64) -> bool {
+        self.forgotten_joins.iter().any(|range| range.contains(&join_index))
     }
 
     /// Takes an index out of [`CaRoot::forgotten_joins`].

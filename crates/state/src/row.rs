@@ -32,6 +32,7 @@
 //! | 82 | the cluster's CA | none |
 //! | 83 | its machines | id |
 //! | 84 | its join tokens | the hash of the secret (text) |
+//! | 85 | the keys of its removed machines | id |
 //! | 96 | parts of a snapshot that is being restored | number (u64, big-endian) |
 //!
 //! Job versions sort before the rows that refer to them. Ids are random, so keys start with the create index: rows
@@ -168,6 +169,7 @@ impl RowKey {
             membership::CA => "Cluster CA",
             membership::MACHINE => "Machines",
             membership::JOIN_TOKEN => "Join Tokens",
+            membership::REMOVED_KEY => "Removed Keys",
             restore::PART => "Restore Parts",
             _ => return None,
         })
@@ -284,7 +286,7 @@ impl State {
             csi::VOLUME..=csi::SNAPSHOT => self.csi_row(key),
             condition::CONDITION => self.condition_row(key),
             mesh::MESH => self.mesh_row(key),
-            membership::CA..=membership::JOIN_TOKEN => self.membership_row(key),
+            membership::CA..=membership::REMOVED_KEY => self.membership_row(key),
             restore::PART => self.row_of_restore(key),
             _ => self.cluster_row(key),
         }
@@ -336,7 +338,7 @@ impl State {
             csi::VOLUME..=csi::SNAPSHOT => self.load_csi_row(&key, value),
             condition::CONDITION => self.load_condition_row(&key, value),
             mesh::MESH => self.load_mesh_row(&key, value),
-            membership::CA..=membership::JOIN_TOKEN => self.load_membership_row(&key, value),
+            membership::CA..=membership::REMOVED_KEY => self.load_membership_row(&key, value),
             restore::PART => self.load_row_of_restore(&key, value),
             _ => self.load_cluster_row(key, value),
         }

@@ -142,6 +142,8 @@ pub enum Rule {
     ProtectedGroupsKeepTheirVolumes,
     /// A dynamic host volume stays while its node cannot read its record. Before, it was deleted with its claims.
     UnreadableVolumesStay,
+    /// A removal records the machine's key, and no token admits that key again. Before, it left no trace.
+    RemovedKeysAreRecorded,
 }
 
 impl Rule {
@@ -210,7 +212,7 @@ impl Rule {
             ProtectedGroupsKeepTheirVolumes | DataAwaitsLateNodes | PortsMoveAfterTheInventory => {
                 FeatureLevel::RELEASE_0_5
             }
-            UnreadableVolumesStay => FeatureLevel::RELEASE_0_6,
+            RemovedKeysAreRecorded | UnreadableVolumesStay => FeatureLevel::RELEASE_0_6,
         }
     }
 }

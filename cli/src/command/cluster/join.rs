@@ -18,7 +18,7 @@ flags! {
     struct ClusterJoin {
         /// Read the join token from this file
         token_file: Option<String> = value("path"),
-        /// Keep this machine's key and tasks, although the cluster has lost its record or has an unknown CA
+        /// Keep this machine's key and tasks, although a restore has lost its record or the cluster has an unknown CA
         force: bool,
         machine: MachineFlags,
         address: String = argument(),

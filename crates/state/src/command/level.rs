@@ -5,6 +5,7 @@ use model::FeatureLevel;
 use super::Command;
 use super::csi::{AttachmentNews, VolumeChange};
 use super::job_operation::JobOperation;
+use super::membership::MembershipChange;
 use super::operation::{DeploymentAction, Operation};
 
 impl Command {
@@ -59,10 +60,25 @@ impl JobOperation {
     }
 }
 
+impl MembershipChange {
+    fn needs_level(&self) -> FeatureLevel {
+        match self {
+            MembershipChange::Expel { .. } => FeatureLevel::RELEASE_0_6,
+            MembershipChange::Found { .. }
+            | MembershipChange::PutCa { .. }
+            | MembershipChange::CreateToken { .. }
+            | MembershipChange::RevokeToken { .. }
+            | MembershipChange::Join { .. }
+            | MembershipChange::Readmit { .. }
+            | MembershipChange::Remove { .. } => FeatureLevel::RELEASE_0_5,
+        }
+    }
+}
+
 impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
-            Operation::ChangeMembership { .. } => FeatureLevel::RELEASE_0_5,
+            Operation::ChangeMembership { change } => change.needs_level(),
             Operation::TakeConsul
             | Operation::SetConditions { .. }
             | Operation::PutAuthority { .. }

@@ -35,9 +35,18 @@ pub enum MembershipChange {
         machine: Machine,
         issuer: String,
     },
-    /// Removes a member together with its node.
+    /// Removes a member together with its node, and keeps no record of its key.
     Remove {
         id: NodeId,
         seed: Seed,
+    },
+    /// Removes a member together with its node, and records its key.
+    Expel {
+        id: NodeId,
+        seed: Seed,
+        /// See [`model::machine::RemovedKey`].
+        is_collected: bool,
+        /// The keys whose records make room.
+        displaced: Vec<NodeId>,
     },
 }

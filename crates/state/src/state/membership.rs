@@ -4,9 +4,17 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use model::NodeId;
-use model::machine::{CaRoot, ClusterCa, JoinToken, Machine, MachineRefusal, MachineRole};
+use model::id::Seed;
+use model::machine::{
+    COLLECTED_KEYS_MAX, CaRoot, ClusterCa, JoinToken, Machine, MachineRefusal, MachineRole, REMOVED_KEYS_MAX,
+    RemovedKey,
+};
+use sorting::SliceOrder;
 
-use crate::State;
+use crate::{MembershipChange, Rule, State};
+
+/// A restore can add a backup's records to a full table. Each later removal then drops at most this many.
+const DISPLACED_MAX: usize = 1_000;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Membership {
@@ -14,6 +22,8 @@ pub(crate) struct Membership {
     pub(crate) machines: OrdMap<NodeId, Arc<Machine>>,
     /// By the hashes of their secrets.
     pub(crate) tokens: OrdMap<String, Arc<JoinToken>>,
+    /// No key is both here and in `machines`.
+    pub(crate) removed_keys: OrdMap<NodeId, RemovedKey>,
 }
 
 /// What a state knows about the holder of a key.
@@ -24,7 +34,9 @@ pub enum MachineStanding {
     Unseen,
     /// It is a node that joined after the backup from which this state was restored.
     Forgotten,
-    /// It was removed, or never joined.
+    /// Its key is on record as removed, or its certificate shows that it was a member which no restore has lost.
+    Removed,
+    /// It may join with a token.
     Stranger,
 }
 
@@ -40,6 +52,26 @@ impl State {
 
     pub fn machines(&self) -> impl Iterator<Item = &Arc<Machine>> {
         self.membership.machines.values()
+    }
+
+    pub fn removed_key(&self, id: NodeId) -> Option<&RemovedKey> {
+        self.membership.removed_keys.get(&id)
+    }
+
+    /// The change that removes a member. The oldest records of the same kind make room for that of its key.
+    pub fn removal_of(&self, id: NodeId, seed: Seed, is_collected: bool) -> MembershipChange {
+        if !self.has_rule(Rule::RemovedKeysAreRecorded) {
+            return MembershipChange::Remove { id, seed };
+        }
+        let alike = self.membership.removed_keys.iter().filter(|(_, key)| key.is_collected == is_collected);
+        let mut alike = Vec::from_iter(alike.map(|(id, key)| (key.removed_at, *id)));
+        let keys_max = if is_collected { COLLECTED_KEYS_MAX } else { REMOVED_KEYS_MAX };
+        let surplus = (alike.len() + 1).saturating_sub(keys_max).min(DISPLACED_MAX);
+        if surplus > 0 {
+            alike.order();
+        }
+        let displaced = alike.into_iter().take(surplus).map(|(_, id)| id).collect();
+        MembershipChange::Expel { id, seed, is_collected, displaced }
     }
 
     /// Includes those that have lately ceased to be valid.
@@ -58,12 +90,16 @@ impl State {
     pub fn standing_of(&self, claimed: &Machine, issuer: Option<&CaRoot>) -> MachineStanding {
         if let Some(machine) = self.machine(claimed.id) {
             MachineStanding::Member(Arc::clone(machine))
+        } else if self.removed_key(claimed.id).is_some() {
+            MachineStanding::Removed
         } else if self.cluster_ca().is_none() || claimed.join_index > self.index() {
             MachineStanding::Unseen
         } else if claimed.role == MachineRole::Node
             && issuer.is_some_and(|root| root.may_have_forgotten(claimed.join_index))
         {
             MachineStanding::Forgotten
+        } else if issuer.is_some_and(|root| !root.has_gap_at(claimed.join_index)) {
+            MachineStanding::Removed
         } else {
             MachineStanding::Stranger
         }

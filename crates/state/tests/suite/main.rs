@@ -3,6 +3,7 @@
 
 mod commands;
 mod job_links;
+mod membership;
 mod of_job;
 mod on_node;
 mod operations;

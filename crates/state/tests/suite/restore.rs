@@ -11,7 +11,7 @@ use uuid::Uuid;
 const ID: Seed = Seed(Uuid::from_u128(7));
 const OTHER: Seed = Seed(Uuid::from_u128(8));
 
-fn apply(state: &mut State, command: Command) -> Applied {
+pub(crate) fn apply(state: &mut State, command: Command) -> Applied {
     let applied = state.apply(Envelope { trace: String::new(), now_ns: 1, command });
     let again = State::from_rows(state.rows()).unwrap();
     assert!(again.rows().eq(state.rows()), "what is written is read again as it was");
@@ -62,6 +62,11 @@ fn send(state: &mut State, parts: &[Vec<RestoredRow>]) -> RestoreStep {
     }
     let digest = parts.iter().fold(Vec::new(), |before, rows| chain(&before, rows));
     RestoreStep::Commit { id: ID, parts: parts.len() as u64, digest }
+}
+
+pub(crate) fn restore(state: &mut State, backup: &State) {
+    let commit = send(state, &parts(backup));
+    assert!(!matches!(step(state, commit).outcome, Outcome::Refused(_)));
 }
 
 /// All rows except the counters and root keys, which a restore modifies.

@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use enrollment::Claim;
 use enrollment::wire::{Granted, Join, Refusal, Request, Response};
-use model::machine::{Machine, is_plain_name};
-use state::MembershipChange;
+use model::machine::{Machine, MachineRefusal, is_plain_name};
+use state::{MachineStanding, MembershipChange};
 
+use super::roster::standing;
 use crate::Machines;
 
 /// A machine whose clock differs by more seconds than this cannot join.
@@ -44,6 +45,9 @@ impl Machines<'_> {
     }
 
     async fn join(self, claim: &Claim, ip: IpAddr, join: &Join) -> Result<Arc<Machine>, Refusal> {
+        if standing(&self.app.state(), claim) == MachineStanding::Removed {
+            return Err(Refusal::Denied(MachineRefusal::RemovedKey.to_string()));
+        }
         let secret_hash = enrollment::secret_hash(join.secret.as_ref().ok_or(Refusal::NoMember)?);
         // The leader checks again. This check keeps a caller without a token from causing a write.
         let role = self.app.state().valid_join_token(&secret_hash, self.now()).map(|token| token.role);

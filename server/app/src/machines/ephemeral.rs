@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use model::NodeId;
-use state::MembershipChange;
 
 use crate::Machines;
 use crate::error::ApiError;
@@ -28,7 +27,7 @@ impl Machines<'_> {
         let grace_ns = GRACE_NS.min(self.app.options.gc.node_ns);
         for (&id, since_ns) in &absent.0 {
             if now_ns - since_ns > grace_ns && self.app.state().node(id).is_none() {
-                self.operate(MembershipChange::Remove { id, seed: self.app.seed() }).await?;
+                self.operate(self.app.state().removal_of(id, self.app.seed(), true)).await?;
                 tracing::info!(machine = %id, "an ephemeral machine is gone, and was removed");
             }
         }

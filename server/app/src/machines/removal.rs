@@ -4,7 +4,7 @@ use api::machines::MachineRemoval;
 use futures::future::join_all;
 use model::{Allocation, Node, NodeId};
 use raft::Member;
-use state::{MembershipChange, State};
+use state::State;
 
 use crate::Machines;
 use crate::access::Caller;
@@ -55,7 +55,7 @@ impl Machines<'_> {
             Some((member, _)) => self.app.raft.remove_member(member).await?,
             None => {}
         }
-        self.operate(MembershipChange::Remove { id, seed: self.app.seed() }).await?;
+        self.operate(self.app.state().removal_of(id, self.app.seed(), false)).await?;
         tracing::warn!(machine = %id, "a machine was removed");
         Ok(summary)
     }

@@ -87,7 +87,7 @@ fn is_tolerated(state: &State, claim: &Claim, role: Role) -> bool {
     }
 }
 
-fn standing(state: &State, claim: &Claim) -> MachineStanding {
+pub(super) fn standing(state: &State, claim: &Claim) -> MachineStanding {
     // A member's issuer does not matter, and takes time to verify.
     let ca = state.cluster_ca().filter(|_| state.machine(claim.machine.id).is_none());
     state.standing_of(&claim.machine, ca.and_then(|ca| claim.issuer(ca)))

@@ -57,7 +57,9 @@ fn of_membership(now: &State, saved: &State, now_ns: i64) -> Vec<Change> {
         note,
         ..Change::default()
     };
-    let machines = saved.machines().filter(|machine| now.machine(machine.id).is_none());
+    let machines = saved
+        .machines()
+        .filter(|machine| now.machine(machine.id).is_none() && now.removed_key(machine.id).is_none());
     let machines = machines.map(|machine| {
         comes_back("machine", machine.id.text(), format!("{}, role {}", machine.name, machine.role))
     });

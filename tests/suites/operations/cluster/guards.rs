@@ -5,7 +5,7 @@ use std::fs;
 use authority::Key;
 use enrollment::wire::{self, Join, Refusal, Request, Response};
 use enrollment::{Issuer, MachineDir, Token};
-use model::machine::MachineRole;
+use model::machine::{MachineRefusal, MachineRole};
 use proto::peer_connection::{PeerConnection, Topic};
 use tests::eventually::eventually;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -191,7 +191,7 @@ async fn the_key_of_the_ca_makes_no_member() {
 }
 
 #[tokio::test]
-async fn a_removed_machine_is_refused_at_once_and_leaves_no_row() {
+async fn a_removed_machine_is_refused_at_once_and_its_key_stays_out() {
     let (fleet, node) = (Fleet::of(&[]), Machine::new("node"));
     let (server, token, method) = (&fleet.machines[0], fleet.token(""), "/drover.v1.Server/Identify");
     let rows = |file| {
@@ -209,6 +209,16 @@ async fn a_removed_machine_is_refused_at_once_and_leaves_no_row() {
     eventually("its open connection ends", async || call(&open, method).await == Call::NoConnection).await;
     fails(node.join(&server.rpc(), &token), "no longer a member");
     assert_eq!(rows("after.snap"), before);
+
+    let fresh = fleet.token("");
+    fails(node.join_by_force(&server.rpc(), &fresh), "its key stays out");
+    // This request has no certificate of the cluster, so only the record of the key tells.
+    let asked =
+        enroll(server, &node.dir().key().unwrap(), &joining(&fresh, "other", enrollment::now())).await;
+    assert_eq!(asked.err(), Some(Refusal::Denied(MachineRefusal::RemovedKey.to_string())));
+    assert!(!node.join(&server.rpc(), &fresh).unwrap_err().contains("-force"));
+    node.reset().unwrap();
+    node.join(&server.rpc(), &fresh).unwrap();
 }
 
 #[tokio::test]

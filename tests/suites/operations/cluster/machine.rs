@@ -114,6 +114,10 @@ impl Machine {
         text_of(&self.set_up("join").args([address, token]).output().unwrap())
     }
 
+    pub(super) fn join_by_force(&self, address: &str, token: &str) -> Result<String, String> {
+        text_of(&self.set_up("join").args(["-force", address, token]).output().unwrap())
+    }
+
     pub(super) fn reset(&self) -> Result<String, String> {
         text_of(
             &Command::new(bin())

@@ -45,8 +45,31 @@ fn new_servers_take_over_the_ca_and_also_a_node_that_is_younger_than_the_backup(
     Machine::new("scaled").join(&server, &token).unwrap();
     old.run(&format!("cluster remove {}", younger.id()));
     for machine in [&removed, younger] {
-        fails(machine.join(&server, &token), "no longer a member");
+        fails(machine.join_by_force(&server, &token), "its key stays out");
     }
+}
+
+#[test]
+fn force_keeps_the_key_of_a_node_that_a_restore_has_lost() {
+    let mut old = Fleet::of(&[]);
+    old.run("operator snapshot save backup.snap");
+    old.write("backup.key", old.founded["BackupKey"].as_str().unwrap());
+    let lost = Machine::new("lost");
+    lost.join(&old.machines[0].rpc(), &old.token("")).unwrap();
+    let id = lost.id();
+    old.machines.clear();
+
+    let mut new = Fleet::of(&[]);
+    let desk = old.desk.path().display();
+    new.run(&format!("operator snapshot restore -key-file {desk}/backup.key {desk}/backup.snap"));
+    new.founded = old.founded.clone();
+    new.await_whole();
+    // The node's certificate now proves nothing, so the node cannot return by itself.
+    new.run("cluster ca rotate -distrust");
+    let (server, token) = (new.machines[0].rpc(), new.token(""));
+    fails(lost.join(&server, &token), "-force");
+    lost.join_by_force(&server, &token).unwrap();
+    assert_eq!(lost.id(), id);
 }
 
 #[test]
@@ -88,11 +111,7 @@ fn an_only_server_that_has_lost_its_state_and_its_backup_key_is_told_each_step()
     new.await_whole();
     new.run(&restore);
     new.founded = old.founded.clone();
-    let mut join = old.machines[0].set_up("join");
-    crate::operations::text_of(
-        &join.args(["-force", &new.machines[0].rpc(), &new.token("")]).output().unwrap(),
-    )
-    .unwrap();
+    old.machines[0].join_by_force(&new.machines[0].rpc(), &new.token("")).unwrap();
     new.machines.append(&mut old.machines);
     new.await_whole();
     assert_eq!(new.running("web"), task);

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use model::NodeId;
 use model::id::Seed;
-use model::machine::{ClusterCa, DAY, JOIN_TOKENS_MAX, JoinToken, MACHINES_MAX, Machine, MachineRefusal};
+use model::machine::{
+    ClusterCa, DAY, JOIN_TOKENS_MAX, JoinToken, MACHINES_MAX, Machine, MachineRefusal, RemovedKey,
+};
 
 use super::DONE;
 use crate::apply::Tx;
@@ -34,12 +36,16 @@ impl Tx<'_> {
             MembershipChange::Join { machine, secret_hash } => self.join_machine(machine, secret_hash)?,
             MembershipChange::Readmit { machine, issuer } => self.readmit_machine(machine, issuer)?,
             MembershipChange::Remove { id, seed } => self.remove_machine(*id, *seed)?,
+            MembershipChange::Expel { id, seed, is_collected, displaced } => {
+                self.remove_machine(*id, *seed)?;
+                self.record_removed_key(*id, *is_collected, displaced);
+            }
         }
         Ok(DONE)
     }
 
-    /// Keeps the running servers' CA, members and tokens through a restore. Those of another cluster's backup are added,
-    /// with its roots as the predecessors of the present ones.
+    /// Keeps the running servers' CA, members, removed keys and tokens through a restore. Those of another cluster's backup
+    /// are added, with its roots as the predecessors of the present ones.
     pub(in crate::apply) fn keep_membership(&mut self, replaced: &State, saved_index: u64) {
         let Some(own) = replaced.cluster_ca() else { return };
         let foreign = replaced.foreign_ca_of(self.state).cloned();
@@ -52,8 +58,11 @@ impl Tx<'_> {
         ca.hand_over(own.roots.iter().cloned(), self.now_seconds());
         let kept = Arc::make_mut(&mut self.state.membership);
         kept.ca = Some(Arc::new(ClusterCa { origin: own.origin.clone(), modify_index: self.index, ..ca }));
-        for (id, machine) in &saved.machines {
+        for (id, machine) in saved.machines.iter().filter(|(id, _)| replaced.removed_key(**id).is_none()) {
             kept.machines.entry(*id).or_insert_with(|| Arc::clone(machine));
+        }
+        for (id, key) in saved.removed_keys.iter().filter(|(id, _)| replaced.machine(**id).is_none()) {
+            kept.removed_keys.entry(*id).or_insert(*key);
         }
         for (hash, token) in &saved.tokens {
             kept.tokens.entry(hash.clone()).or_insert_with(|| Arc::clone(token));
@@ -63,6 +72,9 @@ impl Tx<'_> {
     fn join_machine(&mut self, machine: &Machine, secret_hash: &str) -> Result<(), MachineRefusal> {
         if self.state.machine(machine.id).is_some() {
             return Ok(());
+        }
+        if self.state.removed_key(machine.id).is_some() {
+            return Err(MachineRefusal::RemovedKey);
         }
         let token = JoinToken::clone(self.state.valid_join_token(secret_hash, self.now_seconds())?);
         // Nodes must not be able to keep a server out.
@@ -84,7 +96,9 @@ impl Tx<'_> {
         match self.state.standing_of(machine, root) {
             MachineStanding::Member(_) => return Ok(()),
             MachineStanding::Forgotten => {}
-            MachineStanding::Unseen | MachineStanding::Stranger => return Err(MachineRefusal::NoMember),
+            MachineStanding::Unseen | MachineStanding::Removed | MachineStanding::Stranger => {
+                return Err(MachineRefusal::NoMember);
+            }
         }
         self.remember_join(machine.join_index)?;
         self.put_machine(machine.clone());
@@ -101,6 +115,16 @@ impl Tx<'_> {
         self.membership_for(RowKey::machine(id)).machines.remove(&id);
         // A second restore may have brought the row of a machine that the first had forgotten.
         Ok(self.remember_join(join_index)?)
+    }
+
+    fn record_removed_key(&mut self, id: NodeId, is_collected: bool, displaced: &[NodeId]) {
+        for old in displaced {
+            self.membership_for(RowKey::removed_key(*old)).removed_keys.remove(old);
+        }
+        // If an operator and the leader remove a machine at once, the operator's record counts.
+        let is_collected = is_collected && self.state.removed_key(id).is_none_or(|key| key.is_collected);
+        let key = RemovedKey { removed_at: self.now_seconds(), is_collected };
+        self.membership_for(RowKey::removed_key(id)).removed_keys.insert(id, key);
     }
 
     /// From now on, the machine that joined at this index is a member only while it has a row.
