@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use model::condition::{ConditionKind, Fault, SubjectType};
-use model::machine::Machine;
+use model::machine::{Machine, MachineRefusal};
 use model::{Named, Node, NodeId};
 use parking_lot::Mutex;
 use proto::v1::NotedFault;
@@ -41,6 +41,12 @@ impl Machines<'_> {
     pub fn note_refusal(self, node: &Node, why: &str) {
         let reason = format!("The servers refuse node {}: {}.", printable(&node.name), printable(why));
         self.app.note(ConditionKind::MachineRefused, About::Machine(node.id), Some(reason), NOTE_MS);
+    }
+
+    /// Notes that the agent of a former member keeps trying.
+    pub(crate) fn note_former_member(self, id: NodeId, name: &str) {
+        let reason = format!("The servers refuse node {}: {}.", printable(name), MachineRefusal::NoMember);
+        self.app.note(ConditionKind::MachineRefused, About::Machine(id), Some(reason), NOTE_MS);
     }
 
     /// Notes why a machine cannot renew its certificate, or that it can.

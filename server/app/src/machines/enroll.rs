@@ -22,6 +22,10 @@ impl Machines<'_> {
         }
         let (machine, was_member) = match (self.member(claim, ip).await, &request.join) {
             (Err(Refusal::NoMember), Some(join)) => (self.join(claim, ip, join).await?, false),
+            (Err(Refusal::NoMember), None) => {
+                self.note_refused_renewal(claim);
+                return Err(Refusal::NoMember);
+            }
             (found, _) => (found?, true),
         };
         let state = self.app.state();
@@ -71,6 +75,20 @@ impl Machines<'_> {
         joined.map_err(|error| Refusal::Unavailable(error.to_string()))?;
         tracing::info!(machine = %id, name = join.name, %role, %ip, "a machine has joined");
         self.app.state().machine(id).cloned().ok_or(Refusal::NoMember)
+    }
+
+    /// A node that the roster refuses never opens a session, but asks for a renewal. A removed server's agent exits
+    /// instead. Any caller can make a key, so only one that the cluster has known needs attention.
+    fn note_refused_renewal(self, claim: &Claim) {
+        let (state, Machine { id, name, role, .. }) = (self.app.state(), &claim.machine);
+        if role.is_server() {
+            return;
+        }
+        if state.cluster_ca().is_some_and(|ca| claim.issuer(ca).is_some()) {
+            self.note_former_member(*id, name);
+        } else if state.removed_key(*id).is_some() {
+            self.note_former_member(*id, &id.short());
+        }
     }
 
     /// Any server may lead, so all need the same key for the scheduled backups.

@@ -106,6 +106,7 @@ async fn a_caller_without_a_certificate_can_only_join_or_renew() {
     }
     let renewal = Request::default();
     assert_eq!(enroll(server, &stranger, &renewal).await.err(), Some(Refusal::NoMember));
+    assert!(!fleet.run("operator api -X GET /v1/operator/attention").contains("The servers refuse"));
     eventually("the rate is limited", async || {
         let responses = futures::future::join_all((0..20).map(|_| enroll(server, &stranger, &renewal))).await;
         responses.iter().any(|response| matches!(response, Err(Refusal::Unavailable(_))))

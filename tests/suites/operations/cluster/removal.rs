@@ -23,6 +23,7 @@ fn a_node_is_drained_and_only_a_fresh_token_brings_it_back() {
     assert!(said.contains("cluster reset") && !said.contains("CA key"), "{said}");
     assert_eq!((fleet.running("web")["node"].as_str(), fleet.list("node status").len()), (Some("m0"), 1));
     fleet.machines[1].await_log("with a fresh token");
+    fleet.await_attention("The servers refuse node m1: this machine is not a member", true);
     let (server, token) = (fleet.machines[0].rpc(), fleet.token("-node-pool=gpu"));
     let node = &mut fleet.machines[1];
     let revoked = node.id();
