@@ -2,19 +2,18 @@
 //!
 //! No error quotes the input or the file's name, which may be a misplaced token.
 
+use gotext::text_file::{ReadError, TextFile};
 use std::io::{self, Read};
 use thiserror::Error;
 
-const BYTES_MAX: usize = 64 * 1024;
+const BYTES_MAX: u64 = 64 * 1024;
 
 #[derive(Debug, Error)]
 pub enum SecretError {
     #[error("give the token either as an argument or with -token-file")]
     Twice,
     #[error("cannot read the token's file: {0}")]
-    Unreadable(#[from] io::Error),
-    #[error("the token's file has more than {BYTES_MAX} bytes")]
-    TooLarge,
+    Unreadable(#[from] ReadError),
     #[error("the token is empty")]
     Empty,
     #[error("the input must hold one token and nothing else")]
@@ -29,18 +28,12 @@ pub fn words(argument: Option<&str>, file: Option<&str>) -> Result<Vec<String>, 
         (Some(_), Some(_)) => Err(SecretError::Twice),
         (Some("-"), _) | (_, Some("-")) => read(&mut io::stdin().lock()),
         (Some(text), _) => read(&mut text.as_bytes()),
-        (_, Some(path)) => read(&mut std::fs::File::open(path)?),
+        (_, Some(path)) => read(&mut std::fs::File::open(path).map_err(ReadError::Io)?),
     }
 }
 
 fn read(from: &mut dyn Read) -> Result<Vec<String>, SecretError> {
-    let mut bytes = Vec::new();
-    if from.take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes)? > BYTES_MAX {
-        return Err(SecretError::TooLarge);
-    }
-    // A token is ASCII. Without the zeros, the UTF-16 that PowerShell writes is ASCII too.
-    bytes.retain(|byte| *byte != 0);
-    let text = String::from_utf8_lossy(&bytes);
+    let text = TextFile::read(from, BYTES_MAX)?.into_ascii_format();
     let separates = |letter: char| !letter.is_ascii_graphic() || "\"'`".contains(letter);
     let lines = text.split(['\n', '\r']).filter_map(|line| line.split('#').next());
     let words = lines.flat_map(|line| line.split(separates)).filter(|word| !word.is_empty());
@@ -61,6 +54,6 @@ mod tests {
             assert_eq!(read(&mut bytes).unwrap(), ["a-1"]);
         }
         assert!(matches!(words(Some(" \n"), None), Err(SecretError::Empty)));
-        assert!(matches!(read(&mut io::repeat(0)), Err(SecretError::TooLarge)));
+        assert!(matches!(read(&mut io::repeat(0)), Err(SecretError::Unreadable(ReadError::TooLarge { .. }))));
     }
 }

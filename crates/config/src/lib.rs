@@ -266,6 +266,9 @@ pub enum ConfigError {
     /// A file or directory could not be read.
     #[error("reading {}: {source}", .file.display())]
     Read { file: PathBuf, source: std::io::Error },
+    /// The file is neither UTF-8 nor UTF-16.
+    #[error("{}: {source}", .file.display())]
+    Encoding { file: PathBuf, source: gotext::text_file::EncodingError },
     /// The file exceeds the size limit.
     #[error("{}: {size} bytes, more than the {limit} a configuration file may have", .file.display())]
     TooLarge {

@@ -7,6 +7,7 @@ use super::decode::{DecodeError, DecodeErrorKind, Source};
 use super::findings::Findings;
 use super::node::Node;
 use super::{Config, ConfigError, Written, docker_options, hcl, merge, unsupported};
+use gotext::text_file::TextFile;
 use serde::Deserialize;
 use sorting::SliceOrder;
 use std::path::{Path, PathBuf};
@@ -128,12 +129,12 @@ fn read(file: &Path) -> Result<Node, ConfigError> {
     if size > FILE_SIZE_LIMIT {
         return Err(ConfigError::TooLarge { file: file.to_owned(), size, limit: FILE_SIZE_LIMIT });
     }
-    let text = std::fs::read_to_string(file).map_err(unreadable)?;
+    let text = TextFile::decode(&std::fs::read(file).map_err(unreadable)?).into_text();
+    let text = text.map_err(|source| ConfigError::Encoding { file: file.to_owned(), source })?;
     Ok(syntax(&text, file, &[])?.without_nulls())
 }
 
 fn syntax(text: &str, file: &Path, lists: &[&str]) -> Result<Node, ConfigError> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     // As in Nomad, the text decides and not the file's name. No file in HCL begins with a bracket.
     if text.trim_start().starts_with(['{', '[']) {
         Ok(Node::from_json(crate::json::parse(text).map_err(|e| ConfigError::Syntax {

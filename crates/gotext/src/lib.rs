@@ -2,7 +2,8 @@
 //! which comes from Go's standard library.
 //!
 //! Job files and templates both evaluate such texts for callers who are not trusted, so the [`budget`] that they share
-//! is here too. So is the [`Redaction`] of secrets, which has to read every kind of quoting.
+//! is here too. So is the [`Redaction`] of secrets, which has to read every kind of quoting, and the reader of a
+//! [`text_file`] that people have written.
 
 pub mod budget;
 mod host_port;
@@ -13,6 +14,7 @@ mod redaction;
 pub mod regexp;
 pub mod spelling;
 pub mod strconv;
+pub mod text_file;
 mod trim;
 mod unquote;
 pub mod version;

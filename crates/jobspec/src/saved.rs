@@ -1,35 +1,22 @@
 //! What editors do to a file: other encodings, and other line ends.
 
+use gotext::text_file::{EncodingError, TextFile};
+
 use crate::position::Position;
 use crate::syntax::{Kind, scan};
 
-#[derive(Debug, PartialEq, Eq)]
-pub struct NotUtf8 {
-    pub line: usize,
-}
-
-/// The text of a file, with `?` for each byte of a comment that is no UTF-8.
+/// The text of a file, whose comments may have bytes of another encoding.
 ///
 /// # Errors
 /// Such a byte is outside of a comment.
-pub fn text_of_file(bytes: &[u8]) -> Result<String, NotUtf8> {
-    let (mut text, mut strays) = (String::with_capacity(bytes.len()), Vec::new());
-    for chunk in bytes.utf8_chunks() {
-        text.push_str(chunk.valid());
-        if !chunk.invalid().is_empty() {
-            strays.push(text.len());
-            text.push('?');
-        }
-    }
-    let tokens = if strays.is_empty() { Vec::new() } else { scan(&text, 0, Position::START) };
-    let meant = tokens.iter().filter(|token| token.kind != Kind::Newline).find_map(|token| {
-        let next = strays.get(strays.partition_point(|at| *at < token.range.start.byte))?;
-        (*next < token.range.end.byte).then_some(*next)
-    });
-    match meant {
-        Some(at) => Err(NotUtf8 { line: line_at(&text, at) }),
-        None => Ok(text),
-    }
+pub fn text_of_file(file: TextFile) -> Result<String, EncodingError> {
+    file.into_text_unless(|text, strays| {
+        let tokens = scan(text, 0, Position::START);
+        tokens.iter().filter(|token| token.kind != Kind::Newline).find_map(|token| {
+            let next = strays.get(strays.partition_point(|at| *at < token.range.start.byte))?;
+            (*next < token.range.end.byte).then_some(*next)
+        })
+    })
 }
 
 /// The first line of a heredoc that ends with a carriage return. As in Nomad, that becomes part of the value.
@@ -51,8 +38,10 @@ mod tests {
 
     #[test]
     fn latin_1_passes_only_in_comments() {
-        assert_eq!(text_of_file(b"# caf\xe9\na = 1 /* \xe9 */\n").unwrap(), "# caf?\na = 1 /* ? */\n");
-        assert_eq!(text_of_file(b"# \xe9\na = \"# \xe9\"\n"), Err(NotUtf8 { line: 2 }));
+        let text = |bytes: &[u8]| text_of_file(TextFile::decode(bytes)).map_err(|error| error.line);
+        assert_eq!(text(b"# caf\xe9\na = 1 /* \xe9 */\n").unwrap(), "# caf\u{fffd}\na = 1 /* \u{fffd} */\n");
+        assert_eq!(text(b"# \xe9\na = \"# \xe9\"\n"), Err(2));
+        assert_eq!(text(b"caf\xe9 = 1\n"), Err(1));
     }
 
     #[test]

@@ -1,9 +1,9 @@
 //! Reads certificates and keys from PEM files. Errors name the file and never quote its content.
 
 use std::fs::File;
-use std::io::Read;
 use std::path::Path;
 
+use gotext::text_file::TextFile;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
@@ -36,11 +36,6 @@ pub fn private_key(path: &str) -> Result<PrivateKeyDer<'static>, TlsError> {
 }
 
 fn read(path: &Path) -> Result<String, TlsError> {
-    let mut bytes = Vec::new();
-    let read = File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes));
-    if read.map_err(about(path.display()))? as u64 > FILE_BYTES_MAX {
-        return Err(about(path.display())(format!("larger than {} MiB", FILE_BYTES_MAX >> 20)));
-    }
-    // A bundle that was joined from several files may have a byte order mark before each part.
-    Ok(String::from_utf8_lossy(&bytes).replace('\u{feff}', ""))
+    let file = File::open(path).map_err(about(path.display()))?;
+    Ok(TextFile::read(file, FILE_BYTES_MAX).map_err(about(path.display()))?.into_ascii_format())
 }

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use gotext::text_file::{ReadError, TextFile};
 use raft::SavedSnapshot;
 use sorting::Inserted;
 use state::State;
@@ -55,10 +57,10 @@ impl Keys<'_> {
     /// The key in `server.snapshot_key_file`, if that is set.
     pub async fn snapshot_key(self) -> Result<Option<SnapshotKey>, ApiError> {
         let Some(path) = &self.app.options.snapshot_key_file else { return Ok(None) };
-        let key = tokio::fs::read(path)
+        let key = read_key_file(path)
             .await
             .map_err(|error| error.to_string())
-            .and_then(|text| SnapshotKey::new(&text));
+            .and_then(|text| SnapshotKey::new(text.as_bytes()));
         key.map(Some)
             .map_err(|why| ApiError::Internal(format!("server.snapshot_key_file {}: {why}", path.display())))
     }
@@ -135,4 +137,9 @@ fn variables_of_keys(state: &State, is_chosen: impl Fn(&str) -> bool) -> u64 {
     }
     let variables = state.variables_with_prefix(None, "").into_iter();
     variables.filter(|variable| chosen.contains(&&variable.key_id)).count() as u64
+}
+
+/// The text of a file that has a key for backups.
+pub(crate) async fn read_key_file(path: &Path) -> Result<String, ReadError> {
+    Ok(TextFile::decode(&tokio::fs::read(path).await?).into_text()?)
 }

@@ -3,6 +3,7 @@
 mod admission;
 mod answers;
 mod delegation;
+mod encodings;
 mod identities;
 mod limits;
 mod nomads_directories;

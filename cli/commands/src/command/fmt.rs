@@ -8,7 +8,7 @@ use crate::console::{Console, Failure};
 use crate::definition::{Command, Completion};
 use crate::flags;
 use crate::view;
-use std::io::Read;
+use gotext::text_file::{ReadError, TextFile};
 use std::path::{Path, PathBuf};
 
 /// The command's name, for its help.
@@ -19,6 +19,9 @@ const SUFFIXES: [&str; 2] = [".nomad", ".hcl"];
 
 /// The name of standard input in diagnostics.
 const STDIN: &str = "<stdin>";
+
+/// The parser has the limit for the text, which takes twice the bytes in UTF-16.
+const BYTES_MAX: u64 = 4 * jobspec::MAX_TEXT as u64;
 
 /// Maximum directory depth.
 const DEPTH_MAX: usize = 64;
@@ -89,11 +92,9 @@ struct Formatter {
 
 impl Formatter {
     fn stdin(&mut self) -> Result<(), Failure> {
-        let mut bytes = Vec::new();
-        let most = jobspec::MAX_TEXT as u64 + 1;
-        let read = std::io::stdin().lock().take(most).read_to_end(&mut bytes);
-        read.map_err(|error| Failure::new(format!("Failed to read standard input: {error}")))?;
-        if let Err(why) = self.text(Path::new(STDIN), bytes) {
+        let read = TextFile::read(std::io::stdin().lock(), BYTES_MAX);
+        let file = read.map_err(|error| Failure::new(format!("Failed to read standard input: {error}")))?;
+        if let Err(why) = self.text(Path::new(STDIN), file) {
             self.errors.push(why);
         }
         Ok(())
@@ -139,15 +140,15 @@ impl Formatter {
     }
 
     fn file(&mut self, path: &Path) -> Result<(), String> {
-        let failed = |error: std::io::Error| format!("Failed to read file {}: {error}", path.display());
-        let mut bytes = Vec::new();
-        let most = jobspec::MAX_TEXT as u64 + 1;
-        std::fs::File::open(path).map_err(failed)?.take(most).read_to_end(&mut bytes).map_err(failed)?;
-        self.text(path, bytes)
+        let read =
+            std::fs::File::open(path).map_err(ReadError::Io).and_then(|file| TextFile::read(file, BYTES_MAX));
+        self.text(path, read.map_err(|error| format!("Failed to read file {}: {error}", path.display()))?)
     }
 
-    fn text(&mut self, path: &Path, bytes: Vec<u8>) -> Result<(), String> {
-        let text = String::from_utf8(bytes).map_err(|_| format!("{} is not UTF-8", path.display()))?;
+    fn text(&mut self, path: &Path, file: TextFile) -> Result<(), String> {
+        // The canonical format is UTF-8 without a byte order mark.
+        let is_plain = file.is_plain();
+        let text = file.into_text().map_err(|error| format!("{}: {error}", path.display()))?;
         let laid_out = match jobspec::layout(&path.display().to_string(), &text) {
             Ok(laid_out) => laid_out,
             Err(diagnostics) => {
@@ -158,7 +159,7 @@ impl Formatter {
                 return Ok(());
             }
         };
-        if laid_out != text {
+        if laid_out != text || !is_plain {
             if self.list {
                 self.console.line(path.display().to_string());
             }

@@ -22,6 +22,8 @@ pub enum ContextError {
     File { path: PathBuf, source: io::Error },
     #[error("{0} is damaged; remove that context and add it again")]
     Damaged(PathBuf),
+    #[error("cannot read {path}: {source}")]
+    Encoding { path: PathBuf, source: gotext::text_file::EncodingError },
     #[error(
         "the token of the context {name:?} is not sent with {setting}, because it could reach another cluster; \
          leave that out, or give a token with -token or NOMAD_TOKEN"

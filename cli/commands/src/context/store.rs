@@ -3,6 +3,7 @@
 use super::{Context, ContextError, NONE, VARIABLE};
 use crate::args::Connection;
 use crate::user_file;
+use gotext::text_file::TextFile;
 use sorting::SliceOrder;
 use std::fs;
 use std::io::ErrorKind::{NotADirectory, NotFound, PermissionDenied};
@@ -48,11 +49,11 @@ impl Store {
 
     pub(crate) fn read(&self, name: &str) -> Result<Context, ContextError> {
         let path = self.file(name, "json")?;
-        let text = match fs::read(&path) {
+        let bytes = match fs::read(&path) {
             Err(error) if error.kind() == NotFound => return Err(ContextError::Unknown(name.to_owned())),
             read => read.map_err(ContextError::file(&path))?,
         };
-        let context = serde_json::from_slice::<Context>(&text).ok();
+        let context = serde_json::from_str::<Context>(&text_of(&path, &bytes)?).ok();
         context.filter(|context| !context.addresses.is_empty()).ok_or(ContextError::Damaged(path))
     }
 
@@ -102,12 +103,12 @@ impl Store {
 
     fn current(&self) -> Result<String, ContextError> {
         let path = self.dir.join(CURRENT);
-        match fs::read_to_string(&path) {
+        match fs::read(&path) {
             // The `HOME` of a service is often another user's, or `/dev/null`.
             Err(error) if matches!(error.kind(), NotFound | NotADirectory | PermissionDenied) => {
                 Ok(String::new())
             }
-            read => Ok(read.map_err(ContextError::file(&path))?.trim().to_owned()),
+            read => Ok(text_of(&path, &read.map_err(ContextError::file(&path))?)?.trim().to_owned()),
         }
     }
 
@@ -115,4 +116,10 @@ impl Store {
         let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.dir);
         made.and_then(|()| user_file::write_atomically(path, text, 0o600)).map_err(ContextError::file(path))
     }
+}
+
+fn text_of(path: &Path, bytes: &[u8]) -> Result<String, ContextError> {
+    TextFile::decode(bytes)
+        .into_text()
+        .map_err(|source| ContextError::Encoding { path: path.to_owned(), source })
 }

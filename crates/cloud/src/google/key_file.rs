@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::io::Read;
 
+use gotext::text_file::{EncodingError, TextFile};
 use serde_json::Value;
 
 use crate::{CloudError, InvalidEndpoint};
@@ -24,8 +25,8 @@ pub(super) enum InvalidKey {
     Empty,
     #[error("it is longer than {KIB_MAX} KiB")]
     Long,
-    #[error("it is in UTF-16; save it as UTF-8")]
-    Utf16,
+    #[error(transparent)]
+    Encoding(#[from] EncodingError),
     #[error("it ends before its JSON does")]
     Cut,
     #[error("its JSON is wrong at line {line}, column {column}")]
@@ -58,10 +59,9 @@ impl AccountKey {
         if bytes.len() as u64 > KIB_MAX << 10 {
             return Err(InvalidKey::Long);
         }
-        let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-        let key: Value = serde_json::from_slice(bytes).map_err(|error| match bytes.trim_ascii() {
-            [] => InvalidKey::Empty,
-            [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => InvalidKey::Utf16,
+        let written = TextFile::decode(bytes).into_text()?;
+        let key: Value = serde_json::from_str(&written).map_err(|error| match written.trim() {
+            "" => InvalidKey::Empty,
             _ if error.is_eof() => InvalidKey::Cut,
             _ => InvalidKey::Syntax { line: error.line(), column: error.column() },
         })?;
@@ -87,6 +87,8 @@ mod tests {
     fn an_editors_byte_order_mark_and_line_ends_do_no_harm() {
         let text = "\u{feff}{\"client_email\": \"a\",\r\n\"private_key\": \"k\"}\r\n";
         assert_eq!(AccountKey::parse(text.as_bytes()).unwrap().private_key, "k");
+        let wide = Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+        assert_eq!(AccountKey::parse(&wide).unwrap().private_key, "k");
     }
 
     #[test]
@@ -94,7 +96,7 @@ mod tests {
         for (bytes, part) in [
             (&b"\n"[..], "empty"),
             (&vec![b' '; 70_000], "longer than 64 KiB"),
-            (b"\xff\xfe{\0", "UTF-16"),
+            (b"{\n\"SECRET\xe9", "line 2 is not valid UTF-8"),
             (br#"{"private_key": "SECRET"#, "ends before"),
             (b"{\nSECRET}", "line 2, column 1"),
             (br#"{"type": "authorized_user"}"#, "type is authorized_user"),

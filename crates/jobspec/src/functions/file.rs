@@ -55,7 +55,7 @@ fn contents(values: &[Value], options: &Options<'_>) -> Result<Vec<u8>, Failure>
 
 pub(super) fn file(values: &[Value], options: &Options<'_>) -> CallResult {
     let bytes = contents(values, options)?;
-    match String::from_utf8(bytes) {
+    match gotext::text_file::TextFile::decode(&bytes).into_text() {
         Ok(text) => Ok(Value::text(&text)),
         Err(_) => Err(Failure::Call(format!(
             "contents of {} are not valid UTF-8; use the filebase64 function to obtain the Base64 encoded contents or the other file functions (e.g. filemd5, filesha256) to obtain file hashing results instead",

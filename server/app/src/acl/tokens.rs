@@ -47,10 +47,9 @@ impl Acls<'_> {
     }
 
     async fn check_reset_file(self, reset_index: u64) -> Result<(), String> {
-        let text = tokio::fs::read_to_string(self.app.options.raft.data_dir.join(RESET_FILE))
-            .await
-            .unwrap_or_default();
-        match text.trim_start_matches('\u{feff}').trim().parse::<u64>() {
+        let bytes =
+            tokio::fs::read(self.app.options.raft.data_dir.join(RESET_FILE)).await.unwrap_or_default();
+        match gotext::text_file::TextFile::decode(&bytes).into_ascii_format().trim().parse::<u64>() {
             Ok(specified) if specified == reset_index => Ok(()),
             Ok(specified) => Err(format!(
                 "Invalid bootstrap reset index (specified {specified}, reset index: {reset_index})"

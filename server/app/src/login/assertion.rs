@@ -156,5 +156,6 @@ async fn text_or_file(text: &str, path: &str, choices: &'static str) -> Result<V
             .await
             .is_ok_and(|metadata| metadata.is_file() && (1..=FILE_BYTES_MAX).contains(&metadata.len()));
     let bytes = if fits { tokio::fs::read(path).await.ok() } else { None };
-    bytes.ok_or_else(|| AssertionError::File(path.to_owned()))
+    let bytes = bytes.ok_or_else(|| AssertionError::File(path.to_owned()))?;
+    Ok(gotext::text_file::TextFile::decode(&bytes).into_ascii_format().into())
 }

@@ -102,6 +102,6 @@ impl Machines<'_> {
         let unreadable = |error| {
             Refusal::Unavailable(format!("it cannot read its backup key {}: {error}", path.display()))
         };
-        tokio::fs::read_to_string(&path).await.map(Some).map_err(unreadable)
+        crate::backup_keys::read_key_file(&path).await.map(Some).map_err(unreadable)
     }
 }

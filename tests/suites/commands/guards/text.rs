@@ -1,4 +1,4 @@
-//! Users' text stays text on a terminal and in the log, and their files are read as their editors save them.
+//! Users' text stays text on a terminal and in the log.
 
 use serde_json::json;
 
@@ -101,20 +101,4 @@ fn commands_and_the_log_show_control_characters_escaped() {
     );
     agent.wait_for_log("FORGED");
     assert_is_text("the log", &agent.log());
-}
-
-#[test]
-fn json_files_may_begin_with_a_byte_order_mark() {
-    let agent = Agent::start(&["-dev", "-client=false"], "");
-    for (command, content) in [
-        ("config validate", json!({ "data_dir": "/var/lib/drover", "server": { "enabled": true } })),
-        ("namespace apply -json", json!({ "Name": "a" })),
-        ("node pool apply -json", json!({ "Name": "a" })),
-        ("job run -detach", job("a", "batch", "true")),
-    ] {
-        agent.file("a.json", &format!("\u{feff}{content}\r\n"));
-        agent.run(&command.split(' ').chain(["a.json"]).collect::<Vec<_>>()).ok();
-    }
-    agent.file("a.json", &format!("\u{feff}{}", json!({ "Path": "a", "Items": { "b": "c" } })));
-    agent.run(&["var", "put", "@a.json"]).ok();
 }

@@ -33,7 +33,7 @@ async fn run(args: &AclBootstrap, console: Console) -> Result<u8, Failure> {
             spec::text(file).map_err(|why| Failure::new(format!("Error reading provided token: {why}")))?
         }
     };
-    let body = BootstrapRequest { bootstrap_secret: secret.trim_start_matches('\u{feff}').trim().to_owned() };
+    let body = BootstrapRequest { bootstrap_secret: secret.trim().to_owned() };
     // A mistake in the flags must not cost the only bootstrap.
     crate::command::shared::raw(&args.format)?;
     let token: Token = put(&args.general, "/v1/acl/bootstrap", &body, "Error bootstrapping").await?;

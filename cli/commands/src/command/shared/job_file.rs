@@ -11,6 +11,7 @@ pub(crate) use warnings::Warnings;
 
 use crate::args::Source;
 use crate::console::{Console, Failure};
+use gotext::text_file::{ReadError, TextFile};
 use jobspec::Submitted;
 use model::job::JobSubmission;
 use serde_json::Value;
@@ -135,14 +136,11 @@ pub(crate) fn has(job: &Value, name: &str) -> bool {
 }
 
 fn limited(from: impl Read, name: &str) -> Result<String, Failure> {
-    let mut text = Vec::new();
-    from.take(SIZE_LIMIT + 1).read_to_end(&mut text).map_err(|e| failed(format!("reading {name}: {e}")))?;
-    if text.len() as u64 > SIZE_LIMIT {
-        return Err(failed(format!("{name} is larger than {SIZE_LIMIT} bytes")));
-    }
-    let text = jobspec::saved::text_of_file(&text)
-        .map_err(|error| failed(format!("reading {name}: line {} is not valid UTF-8", error.line)))?;
-    let mut text = super::spec::without_mark(text);
+    let read = TextFile::read(from, SIZE_LIMIT).and_then(|file| Ok(jobspec::saved::text_of_file(file)?));
+    let mut text = read.map_err(|error| match error {
+        ReadError::TooLarge { .. } => failed(format!("{name} is {error}")),
+        _ => failed(format!("reading {name}: {error}")),
+    })?;
     warn_of_returns(&text, name);
     // The marker that ends a heredoc needs the end of its line.
     if text.contains("<<") && !text.trim_end_matches([' ', '\t']).ends_with(['\n', '}', '"']) {

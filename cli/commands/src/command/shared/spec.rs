@@ -3,35 +3,30 @@
 use super::job_file::reason;
 use crate::args::Example;
 use crate::console::{Console, Failure};
+use gotext::text_file::{ReadError, TextFile};
 use std::io::Read;
 
 /// Maximum file size in bytes.
 const SIZE_LIMIT: u64 = 4 * 1024 * 1024;
 
-/// The text of a file, or of standard input for `-`. The error says what could not be opened and why.
+/// The text of a file, or of standard input for `-`. The error says what could not be read and why.
 pub fn text(path: &str) -> Result<String, String> {
     if path == "-" {
-        return limited(std::io::stdin().lock());
+        return limited(std::io::stdin().lock(), "standard input");
     }
     let file = std::fs::File::open(path).map_err(|error| format!("open {path}: {}", reason(&error)))?;
     if file.metadata().is_ok_and(|data| data.is_dir()) {
         return Err(format!("read {path}: is a directory"));
     }
-    limited(file)
+    limited(file, path)
 }
 
-fn limited(from: impl Read) -> Result<String, String> {
-    let mut text = String::new();
-    from.take(SIZE_LIMIT + 1).read_to_string(&mut text).map_err(|error| reason(&error))?;
-    if text.len() as u64 > SIZE_LIMIT {
-        return Err(format!("larger than {SIZE_LIMIT} bytes"));
-    }
-    Ok(without_mark(text))
-}
-
-/// The text without the byte order mark that some editors put first.
-pub(crate) fn without_mark(text: String) -> String {
-    text.strip_prefix('\u{feff}').map(str::to_owned).unwrap_or(text)
+fn limited(from: impl Read, name: &str) -> Result<String, String> {
+    let read = TextFile::read(from, SIZE_LIMIT).and_then(|file| Ok(file.into_text()?));
+    read.map_err(|error| match error {
+        ReadError::Io(error) => format!("read {name}: {}", reason(&error)),
+        other => format!("read {name}: {other}"),
+    })
 }
 
 /// An example in HCL and JSON, with its default file name without the extension.
@@ -69,6 +64,6 @@ mod tests {
         assert_eq!(super::text(&path), Err(format!("read {path}: is a directory")));
         let large = dir.path().join("large");
         std::fs::write(&large, vec![b' '; super::SIZE_LIMIT as usize + 1]).unwrap();
-        assert!(super::text(&large.display().to_string()).unwrap_err().starts_with("larger than"));
+        assert!(super::text(&large.display().to_string()).unwrap_err().contains("large: larger than"));
     }
 }

@@ -49,8 +49,7 @@ pub(super) fn read(path: &str) -> Result<Specification, Failure> {
 }
 
 fn parse(text: &str, path: &str) -> Result<Specification, String> {
-    let file = config::values(text.trim_start_matches('\u{feff}'), path.as_ref())
-        .map_err(|error| error.to_string())?;
+    let file = config::values(text, path.as_ref()).map_err(|error| error.to_string())?;
     let mut volume = match is_host(&file["type"].as_str().unwrap_or_default().to_lowercase())? {
         true => Specification::Host(Box::default()),
         false => Specification::Csi(Box::default()),
@@ -145,7 +144,7 @@ mod tests {
     #[test]
     fn blocks_may_repeat_and_errors_name_their_key() {
         let more = "capacity_min = \"1GiB\"\ncapability { access_mode = \"a\" }\ncapability { access_mode = \"b\" }\n";
-        let text = format!("\u{feff}{}{more}", EXAMPLES.hcl).replace('\n', "\r\n");
+        let text = format!("{}{more}", EXAMPLES.hcl).replace('\n', "\r\n");
         let Ok(Specification::Host(volume)) = parse(&text, "v.hcl") else { panic!("no host volume") };
         assert_eq!(
             (volume.capacity_min_bytes, volume.capabilities.len(), &*volume.parameters["mode"]),
