@@ -69,7 +69,8 @@ pub fn read(directory: &Path) -> Vec<Network> {
 
 fn network(file: &Path, list: bool) -> Result<Network, String> {
     let bytes = std::fs::read(file).map_err(|error| error.to_string())?;
-    let content: Map<String, Value> = serde_json::from_slice(&bytes).map_err(|error| error.to_string())?;
+    let text = gotext::text_file::TextFile::decode(&bytes).into_text().map_err(|error| error.to_string())?;
+    let content: Map<String, Value> = serde_json::from_str(&text).map_err(|error| error.to_string())?;
     let version = chosen_version(&content).to_owned();
     if list {
         let network = serde_json::from_value(content.into()).map_err(|error| error.to_string())?;

@@ -9,6 +9,7 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use driver_options::docker::Login;
+use gotext::text_file::{ReadError, TextFile};
 use serde::Deserialize;
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
@@ -91,9 +92,10 @@ pub(super) async fn find(
 }
 
 async fn from_file(path: &str, registry: &str) -> Result<Option<Login>, String> {
-    let text = tokio::fs::read_to_string(path).await;
+    let read = tokio::fs::read(path).await.map_err(ReadError::Io);
+    let text = read.and_then(|bytes| Ok(TextFile::decode(&bytes).into_text()?));
     let text = text.map_err(|error| format!("cannot read the passwords in {path}: {error}"))?;
-    let file: ConfigFile = serde_json::from_str(text.trim_start_matches('\u{feff}'))
+    let file: ConfigFile = serde_json::from_str(&text)
         .map_err(|error| format!("cannot read the passwords in {path}: {error}"))?;
     if let Some((_, helper)) = file.helpers.iter().find(|(name, _)| key(name) == registry)
         && let Some(login) = from_helper(helper, registry).await?

@@ -71,8 +71,8 @@ fn in_allocation(path: &Path, dirs: &TaskDirs) -> Option<PathBuf> {
 }
 
 fn profile(bytes: &[u8]) -> Option<Value> {
-    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    let profile: Value = serde_json::from_slice(bytes).ok()?;
+    let text = gotext::text_file::TextFile::decode(bytes).into_text().ok()?;
+    let profile: Value = serde_json::from_str(&text).ok()?;
     profile.get("defaultAction")?.as_str()?.starts_with("SCMP_ACT_").then_some(profile)
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use gotext::text_file::TextFile;
 use serde_json::Value;
 
 use crate::member::Member;
@@ -10,11 +11,8 @@ const FORM: &str = r#"expected a list like [{"id": "123", "address": "10.0.0.1:4
 
 /// The members that the file names, by id, at the addresses that it gives them. Server `me` has to be one.
 pub(super) fn read(bytes: &[u8], known: &[Member], me: u64) -> Result<BTreeMap<u64, Member>, String> {
-    if bytes.contains(&0) {
-        return Err("it looks like UTF-16; save it as UTF-8".to_owned());
-    }
-    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    let entries: Vec<Value> = serde_json::from_slice(bytes).map_err(|error| format!("{error}; {FORM}"))?;
+    let text = TextFile::decode(bytes).into_text().map_err(|error| error.to_string())?;
+    let entries: Vec<Value> = serde_json::from_str(&text).map_err(|error| format!("{error}; {FORM}"))?;
     let mut survivors = BTreeMap::new();
     for entry in &entries {
         let member = find(entry, known)?;
@@ -73,7 +71,7 @@ mod tests {
     fn errors_name_their_cause() {
         for (text, cause) in [
             ("", "expected a list"),
-            ("[\0]\0", "UTF-16"),
+            ("[\0]\0", "does not list this server"),
             (r#"["h2:4647"]"#, "does not list this server"),
             (r#"[{"id": "7", "address": "h1:4647"}]"#, "(id 1, address h1:4647)"),
             (r#"[{"id": "1", "address": "h1"}]"#, "no port"),
