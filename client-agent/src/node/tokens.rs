@@ -112,8 +112,8 @@ impl NodeTokens {
 /// The token in a file; empty if there is none. It is the last word, so the output of `node intro create` will do.
 fn read(state_dir: &Path, name: &str) -> String {
     let last_word = |bytes: &[u8]| {
-        let text = str::from_utf8(bytes).ok().filter(|_| bytes.len() <= FILE_BYTES_MAX)?;
-        text.trim_start_matches('\u{feff}').split_whitespace().last().map(str::to_owned)
+        let text = gotext::text_file::TextFile::decode(bytes.get(..FILE_BYTES_MAX).unwrap_or(bytes));
+        text.into_ascii_format().split_whitespace().last().map(str::to_owned)
     };
     match StateFile::new(state_dir, name).load_with(last_word) {
         Loaded::Found(token) => token,

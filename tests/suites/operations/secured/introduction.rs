@@ -47,7 +47,8 @@ async fn a_node_needs_an_introduction_and_cannot_pass_for_another() {
     );
     let (dir, named) =
         (cluster.data_dir(client).join("client"), introduction(&cluster, "-node-name client1").await);
-    fs::write(dir.join("intro_token.jwt"), format!("\u{feff}{named}\r\n")).unwrap();
+    let utf_16 = Vec::from_iter(format!("\u{feff}{named}\r\n").encode_utf16().flat_map(u16::to_le_bytes));
+    fs::write(dir.join("intro_token.jwt"), utf_16).unwrap();
     let id = fs::read_to_string(dir.join("client-id")).unwrap();
     let get = format!("node identity get {id}");
     let first = drover(&cluster, client, &get).await;
