@@ -1,4 +1,4 @@
-//! Writes the user's files so that a full disk leaves them as they were.
+//! Writes the user's files so that a full disk leaves them as they were, and tells their kind by their names.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -41,4 +41,9 @@ pub fn write_atomically(path: &Path, text: &str, mode: u32) -> io::Result<()> {
     file.as_file().sync_all()?;
     file.persist(path)?;
     File::open(dir)?.sync_all()
+}
+
+/// True if the name has this ending, such as `.hcl`, in any case. Windows tools also write `.HCL`.
+pub(crate) fn has_ending(name: &str, ending: &str) -> bool {
+    name.to_ascii_lowercase().ends_with(ending)
 }

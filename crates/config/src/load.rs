@@ -16,6 +16,8 @@ use std::path::{Path, PathBuf};
 const FILE_SIZE_LIMIT: u64 = 4 * 1024 * 1024;
 /// More files than this in all are refused.
 const FILE_COUNT_LIMIT: usize = 1000;
+/// The files of a directory that are read.
+const ENDINGS: [&str; 2] = ["hcl", "json"];
 
 /// What loading gave.
 #[derive(Debug, Clone)]
@@ -47,7 +49,8 @@ pub fn load_all(paths: &[PathBuf], dev: bool) -> (Loaded, Vec<ConfigError>) {
     let mut tree = if dev { dev_tree() } else { Node::empty_block() };
     let (mut files, mut found) = (Vec::new(), Findings::default());
     for path in paths {
-        files.extend(found.note(expand(path)).unwrap_or_default());
+        let expanded = expand(path, &mut found.warnings);
+        files.extend(found.note(expanded).unwrap_or_default());
     }
     if files.len() > FILE_COUNT_LIMIT {
         found.errors.push(ConfigError::TooMany { limit: FILE_COUNT_LIMIT });
@@ -104,7 +107,7 @@ pub(super) fn located(error: DecodeError, file: &Path) -> ConfigError {
     }
 }
 
-fn expand(path: &Path) -> Result<Vec<PathBuf>, ConfigError> {
+fn expand(path: &Path, warnings: &mut Vec<String>) -> Result<Vec<PathBuf>, ConfigError> {
     let unreadable = |source| ConfigError::Read { file: path.to_owned(), source };
     if !std::fs::metadata(path).map_err(unreadable)?.is_dir() {
         return Ok(vec![path.to_owned()]);
@@ -112,11 +115,21 @@ fn expand(path: &Path) -> Result<Vec<PathBuf>, ConfigError> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(path).map_err(unreadable)? {
         let file = entry.map_err(unreadable)?.path();
-        let known = file.extension().is_some_and(|e| e == "hcl" || e == "json");
+        let ending = file.extension().unwrap_or_default();
+        let known = ENDINGS.iter().any(|known| ending.eq_ignore_ascii_case(known));
         // Editors leave `.#name.hcl` and `name.hcl~` behind; the first has the extension.
         let hidden = file.file_name().is_some_and(|n| n.as_encoded_bytes().starts_with(b"."));
-        if known && !hidden && file.is_file() {
+        if !known || hidden || !file.is_file() {
+            continue;
+        }
+        if ENDINGS.iter().any(|known| ending == *known) {
             files.push(file);
+        } else {
+            // Nomad skips such a file, so reading it would change the settings of an agent that is upgraded.
+            warnings.push(format!(
+                "{} is not read; its name must end in .hcl or .json, in lower case",
+                file.display()
+            ));
         }
     }
     files.order();

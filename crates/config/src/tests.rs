@@ -273,3 +273,12 @@ fn random_texts_never_panic() {
         let _either = hcl(&text);
     }
 }
+
+#[test]
+fn a_file_whose_ending_has_capitals_is_skipped_with_a_warning() {
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join("acl.HCL"), "acl { enabled = true }").unwrap();
+    let loaded = crate::load(&[dir.path().to_owned()], false).unwrap();
+    assert!(!loaded.config.acl.enabled);
+    assert!(loaded.warnings.concat().contains("acl.HCL is not read"), "{:?}", loaded.warnings);
+}

@@ -178,7 +178,7 @@ impl Formatter {
 
 fn has_hcl_extension(path: &Path) -> bool {
     let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-    SUFFIXES.iter().any(|suffix| name.ends_with(suffix))
+    SUFFIXES.iter().any(|suffix| crate::user_file::has_ending(&name, suffix))
 }
 
 #[cfg(test)]
@@ -194,7 +194,7 @@ mod tests {
             std::fs::write(path, text).unwrap();
         };
         let read = |name: &str| std::fs::read_to_string(dir.path().join(name)).unwrap();
-        for name in ["a.hcl", "sub/b.nomad", ".hidden/c.hcl", "note.txt"] {
+        for name in ["a.hcl", "D.HCL", "sub/b.nomad", ".hidden/c.hcl", "note.txt"] {
             write(name, "a=1");
         }
         let path = dir.path().display().to_string();
@@ -210,7 +210,7 @@ mod tests {
         assert_eq!(run(&args(false, false), Console::plain()).await, Ok(0));
         assert_eq!((read("a.hcl").as_str(), read("sub/b.nomad").as_str()), ("a = 1", "a=1"));
         assert_eq!(run(&args(false, true), Console::plain()).await, Ok(0));
-        assert_eq!(read("sub/b.nomad"), "a = 1");
+        assert_eq!([read("sub/b.nomad"), read("D.HCL")], ["a = 1"; 2]);
         assert_eq!((read(".hidden/c.hcl").as_str(), read("note.txt").as_str()), ("a=1", "a=1"));
         write("sub/broken.hcl", "a {");
         assert_eq!(run(&args(false, true), Console::plain()).await, Ok(1));

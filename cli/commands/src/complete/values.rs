@@ -158,7 +158,7 @@ fn beside(prefix: &str, endings: &[&str]) -> Vec<String> {
         if entry.path().is_dir() {
             return Some(format!("{before}{name}/"));
         }
-        let fits = endings.iter().any(|ending| name.ends_with(ending));
+        let fits = endings.iter().any(|ending| crate::user_file::has_ending(&name, ending));
         fits.then(|| format!("{before}{name}"))
     });
     // As with ids, a list that was cut has the prefix itself.

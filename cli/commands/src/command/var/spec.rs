@@ -1,6 +1,7 @@
 //! Parses variable specifications: HCL or JSON files and `key=value` arguments.
 
 use crate::command::shared::{keys, spec};
+use crate::user_file::has_ending;
 use api::variables::VariableDecrypted;
 use serde_json::{Map, Value};
 use sorting::SliceOrder;
@@ -50,11 +51,14 @@ pub(super) fn read(reference: &str, flag: Option<&str>) -> Result<VariableDecryp
         let text = spec::text("-").map_err(|why| format!("Error reading from stdin: {why}"))?;
         return parse(&text, given, "stdin").map_err(|why| format!("Failed to parse variable data: {why}"));
     };
-    let syntax = match Path::new(path).extension().and_then(|extension| extension.to_str()) {
-        Some("hcl") => Syntax::Hcl,
-        Some("json") => Syntax::Json,
-        _ if flag.is_some_and(|flag| !flag.is_empty()) => given,
-        _ => return Err(format!("Unable to determine format of {path}; Use the -in flag to specify it.")),
+    let syntax = if has_ending(path, ".hcl") {
+        Syntax::Hcl
+    } else if has_ending(path, ".json") {
+        Syntax::Json
+    } else if flag.is_some_and(|flag| !flag.is_empty()) {
+        given
+    } else {
+        return Err(format!("Unable to determine format of {path}; Use the -in flag to specify it."));
     };
     let text = spec::text(path).map_err(|why| format!("Error reading {path:?}: {why}"))?;
     crate::command::shared::job_file::warn_of_returns(&text, path);
@@ -174,6 +178,9 @@ mod tests {
         assert!(
             read("@missing.json", None).unwrap_err().contains("open missing.json: no such file or directory")
         );
+        for name in ["missing.JSON", "missing.HCL"] {
+            assert!(read(&format!("@{name}"), None).unwrap_err().contains("no such file"));
+        }
         let unknown = "Unable to determine format of missing.txt; Use the -in flag to specify it.";
         assert_eq!(read("@missing.txt", None), Err(unknown.to_owned()));
     }
