@@ -43,12 +43,18 @@ impl Policy {
         Policy::read(text, &mut Review::default())
     }
 
-    /// Checks rules that are submitted, and returns a warning for each of the first parts that have no effect.
+    /// Checks rules that are submitted, and returns a warning for each of the first parts that have no effect, or
+    /// for the lack of any.
     ///
     /// # Errors
     /// Those of [`Policy::parse`], and an unknown capability in `sentinel`.
     pub fn review(text: &str) -> Result<Vec<String>, PolicyError> {
         let mut review = Review { is_submitted: true, ..Review::default() };
+        if text.is_empty() {
+            review
+                .warnings
+                .push("the policy has no rules, so it neither grants nor denies anything".to_owned());
+        }
         Policy::read(text, &mut review).map(|_| review.warnings)
     }
 

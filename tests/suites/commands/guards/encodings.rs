@@ -193,3 +193,26 @@ fn fmt_writes_utf_8_and_a_payload_stays_as_it_is() {
     desk.run("fmt a.hcl").ok();
     assert_eq!(desk.read("a.hcl"), "a = 1\n");
 }
+
+#[test]
+fn an_empty_file_is_refused_or_warned_of() {
+    let desk = Desk::new();
+    desk.run("var put a a=1 b=2").ok();
+    for bytes in [&b""[..], b"\xff\xfe"] {
+        desk.write("empty.hcl", bytes);
+        for (line, exit, cause) in [
+            ("acl policy apply a empty.hcl", 0, "Warning: the policy has no rules"),
+            ("var put -merge a a=@empty.hcl", 0, "Warning: The input for \"a\" is empty"),
+            ("acl bootstrap empty.hcl", 1, "Warning: The file with the secret is empty"),
+            ("var put -force a @empty.hcl", 1, "Items"),
+            ("sentinel apply -scope submit-job a empty.hcl", 1, "main"),
+            ("namespace apply empty.hcl", 1, "invalid name"),
+            ("quota apply empty.hcl", 1, "invalid name"),
+            ("node pool apply empty.hcl", 1, "Missing node_pool"),
+            ("volume create empty.hcl", 1, "type of a volume"),
+        ] {
+            let error = desk.run(line).failed(exit);
+            assert!(error.contains(cause), "{line}: {error}");
+        }
+    }
+}

@@ -33,6 +33,9 @@ async fn run(args: &AclBootstrap, console: Console) -> Result<u8, Failure> {
             spec::text(file).map_err(|why| Failure::new(format!("Error reading provided token: {why}")))?
         }
     };
+    if args.file.is_some() && secret.trim().is_empty() {
+        console.error("Warning: The file with the secret is empty, so the servers choose one.");
+    }
     let body = BootstrapRequest { bootstrap_secret: secret.trim().to_owned() };
     // A mistake in the flags must not cost the only bootstrap.
     crate::command::shared::raw(&args.format)?;

@@ -1,6 +1,7 @@
 //! Parses variable specifications: HCL or JSON files and `key=value` arguments.
 
 use crate::command::shared::{keys, spec};
+use crate::console::Console;
 use crate::user_file::has_ending;
 use api::variables::VariableDecrypted;
 use serde_json::{Map, Value};
@@ -106,6 +107,7 @@ pub(super) fn set_items(variable: &mut VariableDecrypted, pairs: &[String]) -> R
         let (key, value) = pair
             .split_once('=')
             .ok_or_else(|| format!("invalid key/value pair {pair:?}: format must be key=value"))?;
+        let from_file = is_reference(value);
         let value = match value {
             "-" => spec::text("-")?,
             value if is_reference(value) => {
@@ -116,6 +118,12 @@ pub(super) fn set_items(variable: &mut VariableDecrypted, pairs: &[String]) -> R
             value => value.strip_prefix("\\@").map_or_else(|| value.to_owned(), |rest| format!("@{rest}")),
         };
         if value.is_empty() {
+            // A command that has failed leaves an empty file or pipe too.
+            if from_file {
+                Console::plain().error(format!(
+                    "Warning: The input for {key:?} is empty, so the variable has no such key."
+                ));
+            }
             items.remove(key);
         } else {
             items.insert(key.to_owned(), value);
