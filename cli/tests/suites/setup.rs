@@ -58,6 +58,11 @@ fn a_refused_init_leaves_nothing_behind() {
         ("other", "", "-advertise 0.0.0.0", "not an address of this machine"),
         ("other", "", "-rpc-port 0", "cannot be 0"),
         ("other", "", "-name a/b", "name must have"),
+        ("other", "", "-datacenter a\u{1b}[2Jb", "-datacenter cannot have a line feed"),
+        ("other", "", "-backup-dir a\u{9b}b", "-backup-dir cannot have a line feed"),
+        ("other", "", "-datacenter a${b", "-datacenter cannot have \"${\""),
+        ("other", "", "-data-dir ${HOME}", "-data-dir cannot have \"${\""),
+        ("other", "", "-region a${b", "-region cannot have \"${\""),
         ("other", "", "-certificate-lifetime 1s", "lifetime"),
     ] {
         let machine = Machine::new();
@@ -83,6 +88,8 @@ fn a_refused_join_neither_uses_nor_shows_its_token() {
         (format!("{server} -token-file {token}"), "cannot read"),
         (format!("{server} -token-file two"), "one token"),
         (format!("{server} -"), "empty"),
+        (format!("-datacenter a\u{7}b {server} {token}"), "-datacenter cannot have"),
+        (format!("${{SERVER}} {token}"), "the server's address cannot have"),
         (server.clone(), "give the join token"),
     ] {
         let error = second.set_up(&format!("join {words}")).unwrap_err();

@@ -34,6 +34,10 @@ pub(super) enum SetupError {
          \"drover cluster reset\" first, and otherwise correct agent.hcl"
     )]
     Moved(IpAddr),
+    #[error("{0} cannot have a line feed or another control character")]
+    ControlCharacter(&'static str),
+    #[error("{0} cannot have \"${{\"; if that is a variable, let the shell replace it")]
+    Variable(&'static str),
     #[error("an agent still listens on {0}; stop it first")]
     AgentRuns(SocketAddr),
     #[error("-additional-name is only for servers, and this token is for a node")]

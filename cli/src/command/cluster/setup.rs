@@ -53,6 +53,7 @@ impl<'a> Setup<'a> {
                 (config, None)
             }
             None => {
+                text::check(flags, &place)?;
                 checks::writable(&dir.path)?;
                 let interfaces = Interfaces::read()?;
                 let addresses = interfaces.around(match (flags.advertise, &place.server) {

@@ -1,5 +1,6 @@
 //! Makes the text of `agent.hcl` from the templates beside this file, in which `@word@` stands for a value.
 
+use super::error::SetupError;
 use super::flags::{MachineFlags, dir_or};
 use super::network::Addresses;
 use config::Config;
@@ -18,6 +19,31 @@ pub(super) struct Place {
     pub(super) node_pool: Option<String>,
     /// The `host:port` that the machine joins.
     pub(super) server: Option<String>,
+}
+
+/// Refuses a value that would not mean the same in `agent.hcl`, in a terminal and in a task's environment.
+pub(super) fn check(flags: &MachineFlags, place: &Place) -> Result<(), SetupError> {
+    let [config_dir, data_dir, backup_dir] = [&flags.config_dir, &flags.data_dir, &flags.backup_dir]
+        .map(|flag| Some(dir_or(flag.as_deref(), "/").to_string_lossy().into_owned()));
+    let given = [
+        ("-name", flags.name.as_slice()),
+        ("-datacenter", flags.datacenter.as_slice()),
+        ("-additional-name", flags.additional_name.as_slice()),
+        ("-region", place.region.as_slice()),
+        ("-config-dir", config_dir.as_slice()),
+        ("-data-dir", data_dir.as_slice()),
+        ("-backup-dir", backup_dir.as_slice()),
+        ("the server's address", place.server.as_slice()),
+    ];
+    for (flag, values) in given {
+        if values.iter().any(|value| value.contains(char::is_control)) {
+            return Err(SetupError::ControlCharacter(flag));
+        }
+        if values.iter().any(|value| value.contains("${")) {
+            return Err(SetupError::Variable(flag));
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn of(flags: &MachineFlags, place: &Place, addresses: Addresses) -> String {
