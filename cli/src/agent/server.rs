@@ -1,5 +1,8 @@
 //! Converts the configuration to server options.
 
+#[cfg(test)]
+mod tests;
+
 use super::data_dir::DataDir;
 use super::proxy::Local;
 use super::sockets::Addresses;
@@ -162,10 +165,6 @@ fn scheduler(server: &Server) -> SchedulerConfiguration {
 
 fn raft(config: &Config, data_dir: &DataDir, addresses: &Addresses) -> RaftOptions {
     let (server, timing) = (&config.server, config.server.raft_timing());
-    let usual = Server::default();
-    let core = RaftOptions::default();
-    // The keys default to Nomad's values. Drover's tuned defaults apply unless a key has a different value.
-    let chosen = |set: u64, default: u64, core: u64| if set == default { core } else { set };
     RaftOptions {
         data_dir: data_dir.server.clone(),
         name: config.node_name(),
@@ -182,14 +181,10 @@ fn raft(config: &Config, data_dir: &DataDir, addresses: &Addresses) -> RaftOptio
         heartbeat_ms: ms(timing.heartbeat),
         election_min_ms: ms(timing.election_min),
         election_max_ms: ms(timing.election_max),
-        snapshot_after_entries: chosen(
-            server.raft_snapshot_threshold,
-            usual.raft_snapshot_threshold,
-            core.snapshot_after_entries,
-        ),
-        keep_entries: chosen(server.raft_trailing_logs, usual.raft_trailing_logs, core.keep_entries),
+        snapshot_after_entries: server.raft_snapshot_threshold,
+        keep_entries: server.raft_trailing_logs,
         durable: data_dir.durable(),
-        ..core
+        ..RaftOptions::default()
     }
 }
 
