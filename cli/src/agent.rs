@@ -20,6 +20,7 @@ mod memory;
 mod metric_sinks;
 mod nomad_state;
 mod origin;
+mod own_paths;
 mod proxy;
 mod reload;
 mod renewal;

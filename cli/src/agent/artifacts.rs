@@ -3,10 +3,8 @@
 use std::path::PathBuf;
 
 use client_agent::{ArtifactIsolation, ArtifactLimits};
-use config::Config;
 use config::{Artifacts, bytes};
 
-use super::data_dir::DataDir;
 use super::error::AgentError;
 
 pub(super) fn limits(own: &Artifacts) -> Result<ArtifactLimits, AgentError> {
@@ -38,25 +36,6 @@ pub(super) fn isolation(own: &Artifacts, hidden: Vec<PathBuf>) -> Result<Artifac
         instance_metadata_url: own.instance_metadata_url.clone(),
         ..ArtifactIsolation::default()
     })
-}
-
-/// The agent's own directories, keys, backups and logs, and the `files` of its configuration, as absolute paths.
-pub(super) fn own_paths(config: &Config, data_dir: &DataDir, files: &[PathBuf]) -> Vec<PathBuf> {
-    let named = [
-        &config.data_dir,
-        &config.log_file,
-        &config.tls.key_file,
-        &config.consul.key_file,
-        &config.vault.key_file,
-        &config.server.snapshot_key_file,
-        &config.client.host_volumes_dir,
-    ];
-    let backups = config.server.snapshot_schedule.iter().map(|schedule| &schedule.path);
-    let named = named.into_iter().chain(backups).map(PathBuf::from);
-    let all =
-        [&data_dir.server, &data_dir.client, &data_dir.alloc].into_iter().chain(files).cloned().chain(named);
-    // An empty path, which stands for a key that is not set, has no absolute form.
-    all.filter_map(|path| std::path::absolute(path).ok()).collect()
 }
 
 fn size(key: &str, text: &str) -> Result<u64, AgentError> {

@@ -20,14 +20,14 @@ use std::collections::{BTreeMap, BTreeSet};
 const MOCK: &str = "mock_driver";
 
 pub(super) fn options(
-    Settings { config, files, .. }: &Settings,
+    settings @ Settings { config, .. }: &Settings,
     data_dir: &DataDir,
     addresses: &Addresses,
 ) -> Result<Options, AgentError> {
     let client = &config.client;
     let (network_interface, host_networks) = log_errors(networks(client));
     let [reserved_cores, reservable_cores] = log_errors(cores(client));
-    let own_paths = artifacts::own_paths(config, data_dir, files);
+    let own_paths = super::own_paths::all(settings, data_dir);
     // The second key is the older name, which Nomad still reads.
     let list = |keys: [&str; 2]| keys.iter().find_map(|key| client.options.get(*key)).map(|list| names(list));
     Ok(Options {

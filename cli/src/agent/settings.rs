@@ -9,6 +9,8 @@ pub(super) struct Settings {
     pub(super) config: Config,
     /// What the machine held at the start, if the cluster issues its own certificates.
     pub(super) grant: Option<enrollment::Grant>,
+    /// The values of `-config`.
+    pub(super) config_paths: Vec<PathBuf>,
     /// The files that were loaded.
     pub(super) files: Vec<PathBuf>,
     pub(super) written: config::Written,
@@ -58,7 +60,14 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
         );
     }
     let grant = super::membership::complete(&mut config)?;
-    Ok(Settings { config, grant, files: loaded.files, written: loaded.written, warnings })
+    Ok(Settings {
+        config,
+        grant,
+        config_paths: args.config.clone(),
+        files: loaded.files,
+        written: loaded.written,
+        warnings,
+    })
 }
 
 /// A template may select several addresses.

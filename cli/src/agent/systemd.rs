@@ -1,9 +1,10 @@
-//! Tells systemd what the agent is doing, as sd_notify(3) describes, and asks it whether the machine shuts down.
+//! Tells systemd what the agent is doing, as sd_notify(3) describes, and asks it about the machine and the unit.
 
 use std::io;
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
+use std::path::PathBuf;
 use std::time::Duration;
 
 pub(super) const READY: &str = "READY=1";
@@ -44,6 +45,34 @@ pub(super) async fn is_shutting_down() -> bool {
     };
     tracing::warn!(error, "cannot ask systemctl whether the machine shuts down; the tasks run on");
     false
+}
+
+/// The files from which systemd has taken the agent's variables: the unit, its drop-ins and its environment files.
+pub(super) fn files_of_unit() -> Vec<PathBuf> {
+    if std::env::var_os("INVOCATION_ID").is_none() {
+        return Vec::new();
+    }
+    let cgroups = std::fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+    let unit =
+        cgroups.split(['/', '\n']).rfind(|name| name.ends_with(".service")).unwrap_or("drover.service");
+    let mut systemctl = std::process::Command::new("systemctl");
+    systemctl.args(["show", "--property=FragmentPath,DropInPaths,EnvironmentFiles", "--", unit]);
+    let error = match systemctl.env_remove("NOTIFY_SOCKET").output() {
+        Ok(output) if output.status.success() => return paths_in(&String::from_utf8_lossy(&output.stdout)),
+        Ok(output) => String::from_utf8_lossy(&output.stderr).into_owned(),
+        Err(error) => error.to_string(),
+    };
+    tracing::warn!(error, "cannot ask systemctl for the unit's environment files; let only root read them");
+    Vec::new()
+}
+
+fn paths_in(properties: &str) -> Vec<PathBuf> {
+    let paths =
+        properties.lines().filter_map(|line| line.split_once('=')).flat_map(|(name, value)| match name {
+            "EnvironmentFiles" => vec![value.rsplit_once(" (ignore_errors=").map_or(value, |(path, _)| path)],
+            _ => value.split(' ').collect(),
+        });
+    paths.filter(|path| path.starts_with('/')).map(PathBuf::from).collect()
 }
 
 /// Does nothing unless a service manager listens.
