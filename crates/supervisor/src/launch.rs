@@ -18,8 +18,10 @@ mod mounts;
 mod new_root;
 mod own_files;
 pub(crate) mod program;
+mod reader;
 mod root;
 mod shared_mounts;
+mod small_copy;
 
 use std::ffi::{OsStr, OsString};
 use std::fs::File;

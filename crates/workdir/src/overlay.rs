@@ -5,6 +5,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use nix::sys::statfs::{OVERLAYFS_SUPER_MAGIC, fstatfs};
+use nix::sys::statvfs::FsFlags;
 
 use crate::{Dir, Found, Owner, TaskDirs};
 
@@ -29,7 +30,8 @@ impl TaskDirs {
         let inside = place.strip_prefix(&self.name).ok()?.parent()?;
         let root = Dir::open_trusted(Path::new(&format!("/proc/{pid}/root"))).ok()?;
         let (own, dir) = (identity(&self.open_own().ok()?)?, root.dir(inside).ok()?);
-        let is_overlay = fstatfs(&dir.handle).ok()?.filesystem_type() == OVERLAYFS_SUPER_MAGIC;
+        let found = fstatfs(&dir.handle).ok().filter(|found| !found.flags().contains(FsFlags::ST_RDONLY))?;
+        let is_overlay = found.filesystem_type() == OVERLAYFS_SUPER_MAGIC;
         (identity(&root)? == own && is_overlay && identity(&dir)?.0 != own.0).then_some(dir)
     }
 }

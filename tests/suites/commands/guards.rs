@@ -6,6 +6,7 @@ mod delegation;
 mod encodings;
 mod identities;
 mod limits;
+mod machine_files;
 mod nomads_directories;
 mod own_files;
 mod secret_plugins;

@@ -27,9 +27,7 @@ impl Account {
             let groups = gids.iter().copied().map(Gid::from_raw).collect();
             return Ok(Account(Some((user, Gid::from_raw(ISOLATED_GID), groups))));
         }
-        let unknown = |error: &dyn std::fmt::Display| format!("cannot read the groups of {name:?}: {error}");
-        let c_name = CString::new(name).map_err(|error| unknown(&error))?;
-        let groups = getgrouplist(&c_name, user.gid).map_err(|error| unknown(&error))?;
+        let groups = groups_of(&user)?;
         let gid = user.gid;
         Ok(Account(Some((user, gid, groups))))
     }
@@ -75,4 +73,12 @@ impl Account {
         }
         capabilities.map_or(Ok(()), capabilities::hold)
     }
+}
+
+/// The groups that the machine gives a user.
+pub(super) fn groups_of(user: &User) -> Result<Vec<Gid>, String> {
+    let unknown =
+        |error: &dyn std::fmt::Display| format!("cannot read the groups of {:?}: {error}", user.name);
+    let name = CString::new(user.name.as_str()).map_err(|error| unknown(&error))?;
+    getgrouplist(&name, user.gid).map_err(|error| unknown(&error))
 }

@@ -1,6 +1,7 @@
 //! `/dev`, `/proc` and `/sys` of a task's own root directory.
 
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use nix::mount::MsFlags;
@@ -23,11 +24,31 @@ const LINKS: &[(&str, &str)] = &[
 ];
 /// Parts of `/proc` that change the whole machine.
 const SETTINGS: &[&str] = &["bus", "fs", "irq", "sys", "sysrq-trigger"];
+/// Parts of `/proc` that grow with the number of interrupts or interfaces. Only [`IPV6_SETTINGS`] has closed files.
+const NOT_WALKED: &[&str] =
+    &["irq", "sys/net/ipv4/conf", "sys/net/ipv4/neigh", IPV6_SETTINGS, "sys/net/ipv6/neigh"];
+const IPV6_SETTINGS: &str = "sys/net/ipv6/conf";
+/// The parts of `/sys` with the machine's serial numbers and its energy counters. A walk through all of `/sys` would
+/// take too long for every start.
+const SYS_SECRETS: &[&str] = &["devices/virtual/dmi", "devices/virtual/powercap"];
 
 /// Call this after creating the task's namespaces, which these file systems reflect.
-pub(super) fn mount(staging: &Staging, place: &NewRoot) -> Result<(), String> {
-    place.attach(proc(staging)?, Path::new("/proc"))?;
-    place.attach(sys(staging)?, Path::new("/sys"))?;
+///
+/// With `is_limited`, the closed files of `/proc` and `/sys` are covered. The kernel allows no view on either.
+pub(super) fn mount(staging: &Staging, place: &NewRoot, is_limited: bool) -> Result<(), String> {
+    let (proc, sys) = (proc(staging)?, sys(staging)?);
+    if is_limited {
+        cover_closed(proc.path())?;
+        // A secret that is not set cannot be read, and needs no mount.
+        let interfaces = fs::read_dir(proc.path().join(IPV6_SETTINGS)).into_iter().flatten().flatten();
+        let secrets = interfaces.map(|interface| interface.path().join("stable_secret"));
+        secrets.filter(|path| fs::read(path).is_ok()).try_for_each(|path| cover_unless_gone(&path))?;
+        SYS_SECRETS.iter().try_for_each(|dir| cover_closed(&sys.path().join(dir)))?;
+        // Its thousands of files are all closed.
+        cover(&sys.path().join("kernel/slab"))?;
+    }
+    place.attach(proc, Path::new("/proc"))?;
+    place.attach(sys, Path::new("/sys"))?;
     place.attach(dev(staging)?, Path::new("/dev"))
 }
 
@@ -70,6 +91,28 @@ fn sys(staging: &Staging) -> Result<Staged, String> {
     let sys = staging.fresh("sysfs", PLAIN | MsFlags::MS_RDONLY, "").or_else(of_machine)?;
     cover(&sys.path().join("firmware"))?;
     Ok(sys)
+}
+
+/// Covers what only its owner or group may read below a directory of the kernel. The task's processes are left out.
+fn cover_closed(dir: &Path) -> Result<(), String> {
+    for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
+        let path = entry.path();
+        let is_process = entry.file_name().to_str().is_some_and(|name| name.parse::<u32>().is_ok());
+        if is_process || NOT_WALKED.iter().any(|part| path.ends_with(part)) {
+            continue;
+        }
+        match entry.metadata() {
+            Ok(found) if matches!(found.mode() & 0o444, 0o400 | 0o440) => cover_unless_gone(&path)?,
+            Ok(found) if found.is_dir() => cover_closed(&path)?,
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// A file of the kernel vanishes with its network interface or its module.
+fn cover_unless_gone(path: &Path) -> Result<(), String> {
+    cover(path).or_else(|error| if path.exists() { Err(error) } else { Ok(()) })
 }
 
 /// Allowed devices are separate mounts, so `nodev` disables only device files that the task creates.

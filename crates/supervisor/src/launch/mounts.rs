@@ -8,7 +8,9 @@ use std::fs;
 use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
 
+use nix::fcntl::{OFlag, open};
 use nix::mount::{MsFlags, mount};
+use nix::sys::stat::Mode;
 use nix::sys::statvfs::{FsFlags, statvfs};
 
 use super::new_root::path_of;
@@ -24,7 +26,10 @@ pub(super) struct Staging {
 }
 
 /// A mount that no task can reach yet.
-pub(super) struct Staged(PathBuf);
+pub(super) struct Staged(pub(super) PathBuf);
+
+/// The lower layers of an overlay. Handles keep commas and colons of the paths out of the options.
+pub(super) struct Lower(Vec<OwnedFd>);
 
 impl Staging {
     pub(super) fn new(dir: PathBuf) -> Result<Self, String> {
@@ -77,6 +82,24 @@ impl Staged {
     pub(super) fn attach(self, at: &OwnedFd) -> nix::Result<()> {
         mount(Some(&self.0), &path_of(at), NO_TEXT, MsFlags::MS_MOVE, NO_TEXT)
     }
+}
+
+impl Lower {
+    /// The first layer lies on top.
+    pub(super) fn open(layers: &[PathBuf]) -> Result<Self, String> {
+        layers.iter().map(|layer| handle(layer)).collect::<Result<_, _>>().map(Lower)
+    }
+
+    pub(super) fn option(&self) -> String {
+        let paths: Vec<_> = self.0.iter().map(|layer| path_of(layer).display().to_string()).collect();
+        format!("lowerdir={}", paths.join(":"))
+    }
+}
+
+/// Names a path that no task controls, without opening the file.
+pub(super) fn handle(path: &Path) -> Result<OwnedFd, String> {
+    open(path, OFlag::O_PATH | OFlag::O_CLOEXEC, Mode::empty())
+        .map_err(|error| format!("cannot find {}: {error}", path.display()))
 }
 
 /// Mounts a new file system at a path that no task controls.

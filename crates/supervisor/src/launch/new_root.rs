@@ -56,7 +56,7 @@ impl NewRoot {
     }
 
     /// Opens or creates a file.
-    fn file(&self, path: &Path) -> io::Result<OwnedFd> {
+    pub(super) fn file(&self, path: &Path) -> io::Result<OwnedFd> {
         match self.find(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             other => return other,

@@ -20,6 +20,7 @@ use super::host_parts::HostParts;
 use super::mounts::{Staged, Staging, bind, restrict};
 use super::new_root::{NewRoot, cannot_make, path_of};
 use super::own_files::OwnFiles;
+use super::reader::Reader;
 use super::{devices, shared_mounts};
 use crate::Mount;
 use crate::wire::{DeviceNode, OwnRoot};
@@ -42,9 +43,12 @@ pub(super) fn enter(root: &OwnRoot, account: &Account) -> Result<(), String> {
         let _ = fs::remove_dir_all(entry.path());
     }
     let staging = &Staging::new(root.scratch.join("staging"))?;
-    HostParts { root, below, place, staging, mounted, overlays: 0, files: Vec::new() }.fill(&own_files)?;
+    let reader = Reader::of(account, root.capabilities)?;
+    let reader = reader.as_ref();
+    HostParts { root, reader, below, place, staging, mounted, scratches: 0, files: Vec::new() }
+        .fill(&own_files)?;
     place.attach(whole(staging, &root.shared, MsFlags::empty(), mounted)?, Path::new("/alloc"))?;
-    devices::mount(staging, place)?;
+    devices::mount(staging, place, reader.is_some())?;
     root.devices.iter().try_for_each(|node| devices::add(staging, place, node, account))?;
     let (of_both, own): (Vec<_>, Vec<_>) =
         root.mounts.iter().partition(|mount| shared_mounts::is_shared(mount));
