@@ -34,7 +34,7 @@ pub use grpc::{Channels, STREAM_WINDOW, grpc_server};
 pub use lane::Lane;
 pub use names::{addresses_of, with_port};
 pub use proxy::proxy_for;
-pub use refusals::log_refusal;
+pub use refusals::{cut_for_log, log_refusal, may_log_refusal};
 pub use role::{Peer, Role};
 pub use roster::Roster;
 pub use settings::{Settings, TlsError, provider};

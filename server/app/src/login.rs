@@ -92,7 +92,13 @@ impl Method {
     }
 
     fn log_refusal(&self, reason: &str) {
-        tracing::warn!(method = self.stored.name, reason, "refused a login");
+        if transport::may_log_refusal() {
+            tracing::warn!(
+                method = self.stored.name,
+                reason = transport::cut_for_log(reason),
+                "refused a login"
+            );
+        }
     }
 }
 

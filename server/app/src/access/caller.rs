@@ -46,6 +46,12 @@ pub enum Identity {
     },
 }
 
+impl Identity {
+    pub fn has_no_token(&self) -> bool {
+        matches!(self, Identity::Unchecked | Identity::Anonymous)
+    }
+}
+
 /// What can end the validity of a signed token.
 #[derive(Debug)]
 pub struct Signature {

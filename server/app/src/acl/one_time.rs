@@ -47,7 +47,9 @@ impl Acls<'_> {
     /// Uses up a one-time token. Of concurrent exchanges, the one whose deletion is applied first succeeds.
     pub async fn exchange_one_time_token(self, secret: &str) -> Result<Exchanged, ApiError> {
         let refuse = |reason| {
-            tracing::warn!(reason, "refused a one-time token");
+            if transport::may_log_refusal() {
+                tracing::warn!(reason, "refused a one-time token");
+            }
             ApiError::from(Denial::Forbidden)
         };
         let (state, now_ns) = (self.app.state(), self.app.clock.now_ns());

@@ -68,13 +68,7 @@ impl Visit {
                         server_warnings: &server_warnings,
                         autoscaler_status: &|job| app.autoscaler_status(&state, job),
                         release_of: &|id| release_of(app, id),
-                        log_refusal: &|missing| {
-                            tracing::info!(
-                                path = self.viewer.request.path,
-                                missing,
-                                "permission denied to a page"
-                            )
-                        },
+                        log_refusal: &|missing| log_refusal(&self.viewer.request.path, missing),
                         regions: &regions,
                         preferences: Preferences::parse(
                             cookie::PREFERENCES.get(&self.viewer.request).unwrap_or_default(),
@@ -108,4 +102,11 @@ impl Visit {
 fn release_of(app: &app::App, id: &str) -> String {
     let server = app.raft.servers().into_iter().find(|server| server.id.to_string() == id);
     server.map(|server| server.release().to_owned()).unwrap_or_default()
+}
+
+fn log_refusal(path: &str, missing: &str) {
+    if transport::may_log_refusal() {
+        let [path, missing] = [path, missing].map(transport::cut_for_log);
+        tracing::info!(path, missing, "permission denied to a page");
+    }
 }

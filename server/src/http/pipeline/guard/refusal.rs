@@ -3,6 +3,7 @@
 use api::jobs::RegisterRequest;
 use http::StatusCode;
 use runtime::trace::MonitorError;
+use transport::{cut_for_log, may_log_refusal};
 
 use crate::http::HttpApp;
 use crate::http::handlers::{client, events};
@@ -15,11 +16,15 @@ use app::message::{Request, Response};
 /// Logs an error if it is a refusal.
 pub(crate) fn log_refusal(request: &Request, error: &ApiError) {
     let (missing, reason) = match error {
-        ApiError::Lacks(right) => (Some(right), None),
-        ApiError::Forbidden(reason) => (None, Some(reason)),
+        ApiError::Lacks(right) => (Some(cut_for_log(right)), None),
+        ApiError::Forbidden(reason) => (None, Some(cut_for_log(reason))),
         _ => return,
     };
-    let (method, path, caller) = (request.method.as_str(), logged_path(request), &request.caller);
+    let (method, path, caller) =
+        (cut_for_log(request.method.as_str()), logged_path(request), &request.caller);
+    if caller.identity.has_no_token() && !may_log_refusal() {
+        return;
+    }
     tracing::info!(
         method,
         path,
@@ -46,8 +51,9 @@ pub(crate) fn denied(
             return error;
         }
         Denial::Behind => {}
+        _ if !may_log_refusal() => {}
         _ => {
-            tracing::warn!(method = request.method.as_str(), path = logged_path(request), reason = %denial, "refused a token")
+            tracing::warn!(method = cut_for_log(request.method.as_str()), path = logged_path(request), reason = %denial, "refused a token")
         }
     }
     denial.into()
@@ -66,7 +72,7 @@ pub(crate) fn log_hidden(app: &HttpApp, request: &Request, rule: &Rule, subject:
 
 /// A path under `/v1/acl/token` holds a secret if its user mistook that for the accessor id.
 fn logged_path(request: &Request) -> &str {
-    if request.path.starts_with("/v1/acl/token/") { "/v1/acl/token/…" } else { &request.path }
+    if request.path.starts_with("/v1/acl/token/") { "/v1/acl/token/…" } else { cut_for_log(&request.path) }
 }
 
 pub(super) fn answer(
