@@ -1,7 +1,9 @@
 //! The audit log: two JSON lines for each HTTP request (`docs/internals/audit.md`).
 
 mod event;
+mod limit;
 mod mask;
+mod overflow;
 mod sink;
 
 use std::io;
@@ -16,20 +18,29 @@ use runtime::{Clock, Mint};
 use serde_json::{Value, json};
 use state::State;
 
-use app::access::Requester;
+use app::access::{Requester, RequesterKind};
 use app::error::ApiError;
 use app::message::{Body, Origin, Request, Response};
+use limit::Limits;
 use mask::Mask;
+use overflow::Overflow;
 use sink::Sink;
 
 const RECEIVED: &str = "OperationReceived";
 const COMPLETE: &str = "OperationComplete";
 /// The status that proxies log when the caller leaves before the response.
 const CALLER_LEFT: u16 = 499;
+/// The paths under which machines join and renew. Their callers have no token, also with ACLs off.
+const ENROLLMENT: &str = "/rpc/cluster/";
+/// More than the `response` of a caller without a token takes in a usual line.
+const OUTCOME_BYTES: usize = 600;
 
 /// An agent's open audit log.
 pub struct AuditLog {
     sink: Sink,
+    /// `None` for a log that is no file, such as `/dev/stdout`.
+    overflow: Option<Overflow>,
+    size_warning: Option<String>,
     filters: Vec<AuditFilter>,
     mint: Mint,
 }
@@ -41,6 +52,11 @@ pub(crate) struct Pending {
     payload: Option<Value>,
     mask: Mask,
     has_body: bool,
+    limits: Limits,
+    /// The caller has no token, and the allowance for such callers is used up.
+    overflows: bool,
+    /// A success shows that the caller had a credential or a permission, and has changed the cluster.
+    is_write: bool,
 }
 
 impl AuditLog {
@@ -49,13 +65,41 @@ impl AuditLog {
     /// # Errors
     /// The file cannot be opened. The text names it.
     pub fn open(config: &Audit, data_dir: &Path) -> io::Result<AuditLog> {
-        let sink = Sink::open(&config.sink.values().next().cloned().unwrap_or_default(), data_dir)?;
-        Ok(AuditLog { sink, filters: config.filter.values().cloned().collect(), mint: Mint::random() })
+        let own = config.sink.values().next().cloned().unwrap_or_default();
+        let path =
+            if own.path.is_empty() { data_dir.join("audit/audit.log") } else { own.path.clone().into() };
+        let path = if path.is_dir() { path.join("nomad.log") } else { path };
+        let sink = Sink::open(&own, &path)?;
+        // `/dev/stdout` may lead to a file, but nothing belongs beside it.
+        let is_file = path.is_file() && !path.starts_with("/dev") && !path.starts_with("/proc");
+        // The agent may be allowed to write the file and not its directory.
+        let overflow = is_file.then(|| Overflow::open(&own, &path)).and_then(|opened| {
+            opened
+                .inspect_err(|error| tracing::warn!(%error, "callers without a token can fill the audit log"))
+                .ok()
+        });
+        let missing = own.missing_limits().join(" and ");
+        let size_warning = (is_file && !missing.is_empty()).then(|| {
+            format!("The audit log has no size limit. Set {missing} in the block audit.sink, and restart the agent")
+        });
+        if let Some(warning) = &size_warning {
+            tracing::warn!("{warning}");
+        }
+        let filters = config.filter.values().cloned().collect();
+        Ok(AuditLog { sink, overflow, size_warning, filters, mint: Mint::random() })
     }
 
     /// Opens the file again by its name before the next line, for `logrotate`.
     pub fn reopen(&self) {
         self.sink.reopen();
+        if let Some(overflow) = &self.overflow {
+            overflow.sink.reopen();
+        }
+    }
+
+    /// Names the keys to set if the log can grow without a limit.
+    pub fn size_warning(&self) -> Option<&str> {
+        self.size_warning.as_deref()
     }
 
     /// Logs a request's arrival. `None` if its second line is filtered out. Only servers have a `state`.
@@ -80,7 +124,15 @@ impl AuditLog {
         if !requester.name.is_empty() || !requester.accessor_id.is_empty() {
             payload["auth"] = json!(requester);
         }
-        if first && !self.sink.write(line(RECEIVED, payload.clone())).await {
+        let enrolls = requester.kind == RequesterKind::Unchecked && path.starts_with(ENROLLMENT);
+        let has_no_token =
+            enrolls || matches!(requester.kind, RequesterKind::Anonymous | RequesterKind::Unknown);
+        let limits = if has_no_token { Limits::WITHOUT_TOKEN } else { Limits::USER };
+        limits.apply(&mut payload);
+        let first_line = line(RECEIVED, payload.clone());
+        let is_spent = |overflow: &Overflow| !overflow.allows(2 * first_line.len() + OUTCOME_BYTES);
+        let overflows = has_no_token && self.overflow.as_ref().is_some_and(is_spent);
+        if first && !self.sink(overflows).write(first_line).await {
             return Err(ApiError::Internal(
                 "the audit log cannot be written, so the request was not carried out".into(),
             )
@@ -91,7 +143,14 @@ impl AuditLog {
             payload: Some(payload),
             mask,
             has_body: !request.body.is_empty(),
+            limits,
+            overflows,
+            is_write: overflows && (enrolls || crate::http::routes::is_write(request)),
         }))
+    }
+
+    fn sink(&self, overflows: bool) -> &Sink {
+        self.overflow.as_ref().filter(|_| overflows).map_or(&self.sink, |overflow| &overflow.sink)
     }
 
     fn keeps(&self, stage: &str, method: &str, path: &str) -> bool {
@@ -119,8 +178,10 @@ impl Pending {
 
     /// Logs the outcome, before the response is sent.
     pub(crate) async fn complete(mut self, outcome: Value) -> Result<(), ApiError> {
+        // No flood may rotate away the record of a login, a join or a change.
+        self.overflows &= !(self.is_write && outcome["status_code"] == StatusCode::OK.as_u16());
         if let Some(line) = self.last_line(outcome)
-            && !self.log.sink.write(line).await
+            && !self.log.sink(self.overflows).write(line).await
         {
             return Err(ApiError::OutcomeUnknown("the audit log cannot be written".into()));
         }
@@ -152,6 +213,7 @@ impl Pending {
     fn last_line(&mut self, outcome: Value) -> Option<String> {
         let mut payload = self.payload.take()?;
         payload["response"] = outcome;
+        self.limits.apply(&mut payload);
         Some(line(COMPLETE, payload))
     }
 }
@@ -161,7 +223,7 @@ impl Drop for Pending {
         if let Some(line) =
             self.last_line(json!({ "status_code": CALLER_LEFT, "error": "the caller disconnected" }))
         {
-            self.log.sink.write_later(line);
+            self.log.sink(self.overflows).write_later(line);
         }
     }
 }

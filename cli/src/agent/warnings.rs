@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client_agent::ClientAgent;
 use config::Config;
-use model::condition::ConditionKind::CertificateExpires;
+use model::condition::ConditionKind::{AuditLogUnbounded, CertificateExpires};
 use server::App;
 use transport::Transport;
 
@@ -21,6 +21,7 @@ pub(super) struct Warnings {
     server: Option<Arc<App>>,
     client: Option<Arc<ClientAgent>>,
     server_dirs: Vec<PathBuf>,
+    audit_size: Option<String>,
     /// The end of the certificate at the start. `None` if the agent renews it.
     first_end: Option<i64>,
 }
@@ -39,6 +40,7 @@ impl Warnings {
             server,
             client: running.client.clone(),
             server_dirs,
+            audit_size: running.http.audit.as_ref().and_then(|log| log.size_warning()).map(str::to_owned),
             first_end: running
                 .http
                 .transport
@@ -74,6 +76,7 @@ impl Warnings {
         let Some(server) = &self.server else { return };
         let mut is_filling = false;
         loop {
+            server.note_own_warning(AuditLogUnbounded, self.audit_size.as_deref());
             is_filling = server.look_at_disks(self.server_dirs.clone(), is_filling).await;
             tokio::time::sleep(LOOK_EVERY).await;
         }

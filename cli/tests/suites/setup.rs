@@ -23,6 +23,7 @@ fn init_replaces_the_packaged_file_by_a_valid_one_without_secrets() {
     assert_eq!(machine.read("stderr"), "");
     let config = config::load(&[machine.path("etc")], false).unwrap().config;
     assert!(config.tls.managed && config.acl.enabled && config.audit.enabled);
+    assert!(config.audit.sink["file"].missing_limits().is_empty());
     assert!(!config.raw_exec_enabled() && !config.looks_for_consul());
 }
 

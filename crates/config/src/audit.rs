@@ -58,6 +58,18 @@ pub struct AuditFilter {
 }
 
 impl AuditSink {
+    /// The age at which the file is rotated.
+    pub fn rotation_age(&self) -> Duration {
+        if self.rotate_duration.is_zero() { Duration::from_hours(24) } else { self.rotate_duration }
+    }
+
+    /// The keys that must be set before the log's size has a limit.
+    pub fn missing_limits(&self) -> Vec<&'static str> {
+        let keys =
+            [("rotate_bytes", self.rotate_bytes == 0), ("rotate_max_files", self.rotate_max_files == 0)];
+        keys.into_iter().filter_map(|(key, is_missing)| is_missing.then_some(key)).collect()
+    }
+
     /// `None` if `mode` is not valid.
     pub fn permissions(&self) -> Option<u32> {
         let mode = if self.mode.is_empty() { "600" } else { &self.mode };

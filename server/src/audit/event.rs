@@ -12,9 +12,6 @@ use crate::http::pipeline::strangers;
 use app::access::Requester;
 use app::message::{Origin, Request};
 
-/// Longest user agent and job id, in characters.
-const NAME_MAX: usize = 512;
-
 /// `path` is the request's, decoded.
 pub(super) fn describe(
     request: &Request,
@@ -29,8 +26,8 @@ pub(super) fn describe(
     let mut event = json!({
         "operation": request.method.as_str(),
         "endpoint": mask::target(request),
-        "namespace": { "id": short(namespace.as_deref().or(request.namespace()).unwrap_or("default")) },
-        "request_meta": { "user_agent": short(&user_agent.unwrap_or_default()) },
+        "namespace": { "id": namespace.as_deref().or(request.namespace()).unwrap_or("default") },
+        "request_meta": { "user_agent": user_agent.unwrap_or_default() },
     });
     match origin {
         Origin::Direct { remote, local } => {
@@ -43,7 +40,7 @@ pub(super) fn describe(
         }
     }
     if let Some(job) = job {
-        event["job"]["id"] = short(&job).into();
+        event["job"]["id"] = job.into();
     }
     if strangers::may_decode(request, sender)
         && let Some(intentions) = audited_intentions(request, path, state)
@@ -93,8 +90,4 @@ fn job_of(
         _ if path == "/v1/jobs" => in_body(),
         _ => None,
     }
-}
-
-fn short(text: &str) -> String {
-    text.chars().take(NAME_MAX).collect()
 }

@@ -26,20 +26,14 @@ pub(super) struct Sink {
 }
 
 impl Sink {
-    pub(super) fn open(config: &AuditSink, data_dir: &Path) -> io::Result<Sink> {
-        let path = if config.path.is_empty() {
-            data_dir.join("audit/audit.log")
-        } else {
-            config.path.clone().into()
-        };
-        let age =
-            if config.rotate_duration.is_zero() { Duration::from_hours(24) } else { config.rotate_duration };
-        let rotation =
-            Rotation { bytes: config.rotate_bytes, age, max_files: config.rotate_max_files.into() };
+    /// Opens the file at `path`, whichever path `config` names.
+    pub(super) fn open(config: &AuditSink, path: &Path) -> io::Result<Sink> {
+        let (bytes, age) = (config.rotate_bytes, config.rotation_age());
+        let rotation = Rotation { bytes, age, max_files: config.rotate_max_files.into() };
         let file = path
             .parent()
             .map_or(Ok(()), std::fs::create_dir_all)
-            .and_then(|()| LogFile::with_mode(&path, rotation, config.permissions().unwrap_or(0o600)))
+            .and_then(|()| LogFile::with_mode(path, rotation, config.permissions().unwrap_or(0o600)))
             .map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", path.display())))?;
         let (queue, lines) = mpsc::channel(QUEUE_MAX);
         let sink = Sink {

@@ -80,6 +80,15 @@ pub(crate) fn path_parameter(request: &Request) -> Option<(&'static str, String)
     Some((name, route.args.get(name).to_owned()))
 }
 
+/// True if the request changes the replicated state when it succeeds. The start of an OIDC login is open to all.
+pub(crate) fn is_write(request: &Request) -> bool {
+    Route::find(&request.method, &request.path).is_ok_and(|Route { row, .. }| {
+        row.access == Access::Write
+            && matches!(row.verb, Verb::Put | Verb::Delete)
+            && row.path != "/v1/acl/oidc/auth-url"
+    })
+}
+
 impl Verb {
     fn takes(self, method: &Method) -> bool {
         match self {

@@ -28,10 +28,13 @@ acl {
   explicit_snapshot_save = true
 }
 
-# The log is in the folder "audit" of data_dir, with one file a day.
+# The log is in the folder "audit" of data_dir, with one file a day, or more on a busy day. It stays below 1 GB.
 audit {
   enabled = true
-  sink "file" { rotate_max_files = 30 }
+  sink "file" {
+    rotate_bytes     = 30000000
+    rotate_max_files = 30
+  }
   filter "probes" { endpoints = ["/v1/agent/health", "/v1/metrics"] }
 }
 
