@@ -124,7 +124,7 @@ fn extras(reader: &ConfigReader) -> Result<Extras, ConfigError> {
     let tmpfs = tmpfs.iter().map(|text| text.split_once(':').unwrap_or((text, "")));
     let unlimited = reader.text("memory_swap")? == "-1";
     Ok(Extras {
-        hostname: reader.text("hostname")?,
+        hostname: crate::docker::values::hostname(reader)?,
         tmpfs: tmpfs.map(|(path, options)| (path.to_owned(), options.to_owned())).inserted(),
         memory_reservation: size(reader, "memory_reservation")?,
         memory_swap: if unlimited { Some(-1) } else { size(reader, "memory_swap")? },

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use driver_options::docker::values::is_dns_server;
+use driver_options::docker::values::{fits_one_line, is_dns_server};
 
 use crate::{TaskConfig, TaskNetwork};
 
@@ -18,13 +18,20 @@ pub struct Dns {
     pub options: Vec<String>,
 }
 
-/// A setting that a resolver would skip in silence.
+/// A setting that a resolver would skip or misread in silence.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum InvalidDns {
     #[error("the DNS server {0:?} is not an IP address")]
     Server(String),
     #[error("the DNS search domain or option {0:?} has an unknown variable or a line break")]
     Word(String),
+    #[error("network.hostname {0:?} has a line break or another control character")]
+    Hostname(String),
+}
+
+/// Checks that `/etc/hosts` can hold the host name of a group's network.
+pub(crate) fn check_hostname(name: &str) -> Result<(), InvalidDns> {
+    if fits_one_line(name) { Ok(()) } else { Err(InvalidDns::Hostname(name.to_owned())) }
 }
 
 impl Dns {
@@ -34,7 +41,7 @@ impl Dns {
             return Err(InvalidDns::Server(server.clone()));
         }
         let mut words = self.searches.iter().chain(&self.options);
-        let broken = words.find(|word| word.contains("${") || word.contains(['\n', '\r']));
+        let broken = words.find(|word| word.contains("${") || !fits_one_line(word));
         broken.map_or(Ok(()), |word| Err(InvalidDns::Word(word.clone())))
     }
 

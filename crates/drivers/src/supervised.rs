@@ -125,7 +125,8 @@ impl<P: Program> SupervisedDriver<P> {
 fn mount_name_files(task: &TaskConfig, launch: &mut Launch) -> Result<(), StartFailure> {
     let RootSpec::Own(root) = &mut launch.root else { return Ok(()) };
     // The node may still get an attribute that the settings name.
-    Dns::of_task(task).check().map_err(|error| StartFailure::recoverable(error.to_string()))?;
+    let checked = Dns::of_task(task).check().and_then(|()| crate::dns::check_hostname(&launch.hostname));
+    checked.map_err(|error| StartFailure::recoverable(error.to_string()))?;
     for file in NameFile::of_process(task) {
         let failed = |error| StartFailure::recoverable(format!("cannot write a file of /etc: {error}"));
         root.mounts.push(file.write(task).map_err(failed)?);

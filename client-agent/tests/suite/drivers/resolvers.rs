@@ -68,3 +68,21 @@ async fn a_container_needs_usable_resolvers() {
     Remains::of(&home, &ids).until_idle().await;
     agent.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_host_name_adds_no_line_to_the_hosts_file() {
+    if !isolates() {
+        return;
+    }
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let agent = home.agent(&server).await;
+    let mut job = (*batch("hostname", vec![EXEC.task("true")])).clone();
+    job.meta.insert("name".into(), "web\n192.0.2.9 db".into());
+    let hostname = "${NOMAD_META_name}".into();
+    job.task_groups[0].networks = vec![NetworkAsk { mode: "none".into(), hostname, ..NetworkAsk::default() }];
+    let id = server.place(&job.into()).await;
+    server.until(id, ClientStatus::Failed).await;
+    assert!(!told(&server, id, "has a line break").is_empty(), "{:?}", told(&server, id, ""));
+    Remains::of(&home, &[id]).until_idle().await;
+    agent.shutdown().await;
+}

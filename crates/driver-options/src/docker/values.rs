@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv6Addr};
 
 use super::Options;
-use crate::ConfigError;
+use crate::{ConfigError, ConfigReader};
 
 /// The default period of the hard limit for CPU.
 const CPU_PERIOD_US: i64 = 100_000;
@@ -24,6 +24,10 @@ impl Options {
             let word = self.reader.text("entrypoint").map_err(|_| not_a_list)?;
             Ok(Vec::from_iter(Some(word).filter(|word| !word.is_empty())))
         })
+    }
+
+    pub fn hostname(&self) -> Result<String, ConfigError> {
+        hostname(&self.reader)
     }
 
     pub fn volumes(&self) -> Result<Vec<Volume>, ConfigError> {
@@ -79,7 +83,6 @@ impl Options {
         const TEXTS: &[&str] = &[
             "command",
             "cpuset_cpus",
-            "hostname",
             "ipc_mode",
             "mac_address",
             "pid_mode",
@@ -100,6 +103,7 @@ impl Options {
         if reader.flag("cpu_hard_limit")? {
             self.cpu_period_us()?;
         }
+        self.hostname()?;
         self.entrypoint().and(self.volumes()).and(self.ulimits()).and(self.extra_hosts("::"))?;
         for mount in self.mounts.iter().filter(|mount| mount.kind == "bind") {
             let option = if reader.has("mount") { "mount" } else { "mounts" };
@@ -132,8 +136,23 @@ pub fn is_dns_server(text: &str) -> bool {
     }
 }
 
+/// False for a text that would not stay on its line of `/etc/hosts` or `resolv.conf`.
+pub fn fits_one_line(text: &str) -> bool {
+    !text.contains(|character: char| character.is_control() && character != '\t')
+}
+
+pub(crate) fn hostname(reader: &ConfigReader) -> Result<String, ConfigError> {
+    match reader.text("hostname")? {
+        name if fits_one_line(&name) => Ok(name),
+        name => {
+            Err(reader.invalid("hostname", format!("{name:?} has a line break or another control character")))
+        }
+    }
+}
+
 fn host(text: &str, gateway: &str) -> Option<(String, IpAddr)> {
-    let (name, address) = text.split_once([':', '=']).filter(|(name, _)| !name.is_empty())?;
+    let (name, address) =
+        text.split_once([':', '=']).filter(|(name, _)| !name.is_empty() && fits_one_line(name))?;
     let address = if address == HOST_GATEWAY { gateway } else { address.trim_matches(['[', ']']) };
     Some((name.to_owned(), address.parse().ok()?))
 }
@@ -149,5 +168,6 @@ mod tests {
         assert_eq!(address("db=[fd00::1]").unwrap(), "db fd00::1");
         assert_eq!(address("machine:host-gateway").unwrap(), "machine 192.0.2.1");
         assert_eq!((address("db"), address("db:other"), address(":192.0.2.2")), (None, None, None));
+        assert_eq!(address("db\n192.0.2.9 other:192.0.2.2"), None);
     }
 }

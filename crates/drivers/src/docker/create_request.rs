@@ -14,7 +14,7 @@ use driver_options::{ConfigError, ConfigReader};
 use super::allowed_modes::AllowedModes;
 use super::plugin_config::Settings;
 use super::{capabilities, labels, log_driver, mounts, names, ports, seccomp};
-use crate::dns::InvalidDns;
+use crate::dns::{InvalidDns, check_hostname};
 use crate::{TaskConfig, TaskNetwork};
 
 const MIB: i64 = 1 << 20;
@@ -64,7 +64,7 @@ pub(super) fn describe(
         user: some(task.user.clone()),
         working_dir: some(reader.text("work_dir")?),
         // A container that joins another's network has its host name.
-        hostname: some(reader.text("hostname")?).filter(|_| !names::joins(task, reader)),
+        hostname: some(options.hostname()?).filter(|_| !names::joins(task, reader)),
         tty: Some(reader.flag("tty")?),
         open_stdin: Some(reader.flag("interactive")?),
         labels: Some(labels::of_task(task, reader, settings)?),
@@ -98,6 +98,7 @@ fn host_config(
     let capabilities = capabilities::of_task(reader, settings)?;
     let dns = names::dns(task, reader)?;
     dns.check()?;
+    names::shared(task, reader).map_or(Ok(()), |network| check_hostname(&network.hostname))?;
     let own = |texts: Vec<String>| some(texts).filter(|_| !names::joins(task, reader));
     let security = seccomp::resolve_all(reader.texts("security_opt")?, &task.dirs)?;
     let mut host = HostConfig {

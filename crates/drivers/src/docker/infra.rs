@@ -36,7 +36,7 @@ impl Docker {
         plan: &NetworkPlan,
     ) -> Result<(SharedNetwork, bool), String> {
         // A holder keeps its resolvers for good, but one that runs already has tasks that need it.
-        if let Err(error) = plan.dns.check()
+        if let Err(error) = plan.dns.check().and_then(|()| crate::dns::check_hostname(&plan.hostname))
             && !self.holder_runs(&name(alloc.id)).await
         {
             return Err(error.to_string());
