@@ -9,6 +9,7 @@ use std::sync::mpsc::{Receiver, channel};
 use serde_json::Value;
 use tests::eventually::eventually;
 
+use crate::promises::job_file::{NEVER, NO_RESTART, service, update};
 use crate::promises::site::Site;
 
 /// Returns its URL, and the body of each request that it has accepted.
@@ -61,4 +62,24 @@ async fn a_storm_is_one_inert_message_that_waits_for_its_receiver() {
     site.stop("job7").await;
     message_with(&messages, "RESOLVED job default/job7, not placed").await;
     eventually("a ping", async || pings.try_recv().is_ok()).await;
+}
+
+#[tokio::test]
+async fn an_acknowledgment_is_no_recovery_and_leaves_the_other_conditions_alone() {
+    let (slack, messages) = receiver(Arc::new(AtomicBool::new(true)));
+    let site =
+        Site::start_with(1, &format!("notifications {{\nslack_url = {slack:?}\ndelay = \"0s\"\n}}")).await;
+    let hasty = update(r#"healthy_deadline = "2s", progress_deadline = "6s""#);
+    site.run(&service("web").with(NO_RESTART).with(NEVER).with(hasty).runs("exit 1")).await;
+    message_with(&messages, "job default/web, deployment failed").await;
+    let is_stored =
+        |list: &Value| list["Items"][0]["Kind"] == "failed" && list["Items"][0]["Since"].is_string();
+    let before = site.cluster.until(0, "/v1/operator/attention", is_stored).await;
+    site.prints("job acknowledge web", 0, "deployment failed").await;
+    assert_eq!(site.get("/v1/operator/attention").await["Items"][0]["Since"], before["Items"][0]["Since"]);
+    let text = message_with(&messages, "deployment failed. It was").await;
+    assert!(
+        text.contains("ACKNOWLEDGED job default/web") && text.contains("0 resolved, 1 acknowledged"),
+        "{text}"
+    );
 }

@@ -5,7 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::condition::{Condition, ConditionKind, SubjectType, Urgency};
+use model::JobKey;
+use model::condition::{Condition, ConditionKind, Subject, SubjectType, Urgency};
+use state::State;
 
 use super::SECOND_NS;
 use crate::leader::Now;
@@ -136,6 +138,20 @@ impl Notifications {
                 ends <= ENDS_MAX
             }
         });
+    }
+
+    /// Marks the ends that an operator has caused with `job acknowledge`, and that are therefore no recoveries.
+    pub fn note_acknowledgments(&mut self, state: &State) {
+        for (((subject, namespace, id), kind), known) in &mut self.known {
+            if *subject != SubjectType::Job || known.stage != Stage::Ended {
+                continue;
+            }
+            let stored = state.condition(&Subject::Job(JobKey::new(namespace, id)));
+            // The kinds through which one fault has passed end together.
+            let covers = |own: &Condition| own.kind == *kind || (own.kind.may_recur() && kind.may_recur());
+            known.notice.condition.is_acknowledged |= stored
+                .is_some_and(|stored| stored.each().iter().any(|own| own.is_acknowledged && covers(own)));
+        }
     }
 
     pub fn news(&self) -> News<'_> {

@@ -37,9 +37,11 @@ impl App {
                     kinds.push(own.kind);
                 }
             }
-            // Nothing comes back to a job that has ended, so its other conditions need no good minute.
-            let mut others =
-                stored.filter(|_| one.status != JobStatus::Dead).map(Conditions::each).unwrap_or_default();
+            let mut others = stored.map(Conditions::each).unwrap_or_default();
+            // Nothing comes back to a job that has ended, so its conditions that are over need no good minute.
+            others.retain(|old| {
+                one.status != JobStatus::Dead || signs.iter().any(|sign| sign.kind == old.kind)
+            });
             others.retain(|old| each.iter().all(|own| own.kind != old.kind));
             each.extend(others);
             changes.push((subject, Conditions::of(each, stored)));

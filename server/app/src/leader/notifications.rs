@@ -36,6 +36,7 @@ pub(super) async fn run(app: Arc<App>) {
         let now = app.now();
         if let Some(slack) = &mut slack {
             for_slack.note(&listed, delay_ns, now);
+            for_slack.note_acknowledgments(&app.state());
             let news = for_slack.news();
             if news.has_changes() && slack.send(Some(message::for_slack(cluster, &news))).await {
                 for_slack.delivered();

@@ -20,14 +20,18 @@ pub(super) fn for_slack(cluster: &str, news: &News<'_>) -> Value {
         lines.push(format!("{urgency} {}: {} {}", title(notice), notice.condition.reason, policy.advice));
     }
     for notice in news.ended.iter().take(LINES_MAX) {
-        lines.push(format!("RESOLVED {}. It was: {}", title(notice), notice.condition.reason));
+        let end = if notice.condition.is_acknowledged { "ACKNOWLEDGED" } else { "RESOLVED" };
+        lines.push(format!("{end} {}. It was: {}", title(notice), notice.condition.reason));
     }
     if let more @ 1.. = news.begun.len() + news.ended.len() - lines.len() {
         lines.push(format!("{more} more. \"drover operator attention\" lists all that is open."));
     }
     let block = Vec::from_iter(lines.iter().map(|line| inert(line))).join("\n");
     let open = news.begun.len() + news.lasting.len();
-    let counts = format!("{} new, {} resolved, {open} open", news.begun.len(), news.ended.len());
+    let noted = news.ended.iter().filter(|notice| notice.condition.is_acknowledged).count();
+    let acknowledged = if noted == 0 { String::new() } else { format!("{noted} acknowledged, ") };
+    let counts =
+        format!("{} new, {} resolved, {acknowledged}{open} open", news.begun.len(), news.ended.len() - noted);
     json!({ "text": format!("Drover {}: {counts}\n```\n{block}\n```", inert(cluster)), "unfurl_links": false })
 }
 
