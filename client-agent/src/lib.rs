@@ -42,6 +42,7 @@ mod node {
     pub(crate) mod identity;
     pub(crate) mod live;
     pub(crate) mod marks;
+    pub(crate) mod mount_guard;
     pub(crate) mod plugin_program;
     pub(crate) mod secret_plugins;
     pub(crate) mod signing;

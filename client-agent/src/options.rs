@@ -147,6 +147,8 @@ pub struct Options {
     pub stream_budget: Option<std::sync::Arc<dyn StreamBudget>>,
     /// Allow `alloc exec`.
     pub remote_exec: bool,
+    /// The operator accepts that a task may be able to swap the source of a container's mount.
+    pub accepts_mount_swap_risk: bool,
     pub docker: DockerSettings,
     /// Offer the `podman` driver.
     pub podman: Option<DockerSettings>,
@@ -290,6 +292,7 @@ impl Default for Options {
             consul_beside: None,
             stream_budget: None,
             remote_exec: true,
+            accepts_mount_swap_risk: false,
             docker: DockerSettings::default(),
             podman: None,
             mock_driver_enabled: false,

@@ -133,6 +133,7 @@ impl Session {
                     }
                     self.marks.admitted();
                     self.access.learn(established.welcome.access.clone());
+                    self.responder.mount_guard.report();
                     self.answers.ask_per_task(established.welcome.access.is_some());
                     self.told_servers.send_replace(v1::ServerList {
                         addresses: established.welcome.servers.clone(),

@@ -14,7 +14,7 @@ mod docker_node;
 mod first_day;
 mod golden;
 mod guards;
-mod hosts;
+pub(crate) mod hosts;
 mod import;
 mod ingress;
 mod inside;

@@ -34,6 +34,7 @@ mod room;
 mod seen;
 mod site;
 mod system_jobs;
+mod unsafe_mounts;
 mod updates;
 mod versions;
 mod warnings;

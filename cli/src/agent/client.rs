@@ -95,6 +95,7 @@ pub(super) fn options(
         cgroup_parent: client.cgroup_parent.clone(),
         task_log_group: log_group(client)?,
         remote_exec: !client.disable_remote_exec,
+        accepts_mount_swap_risk: client.accept_mount_swap_risk,
         docker: docker(config)?,
         podman: podman(config)?,
         artifact_limits: artifacts::limits(&client.artifact)?,

@@ -34,6 +34,7 @@ use crate::node::firmware::{Firmware, uuid_of_machine};
 use crate::node::identity::{Identity, first_id};
 use crate::node::live::{DynamicMeta, LiveNode};
 use crate::node::marks::Marks;
+use crate::node::mount_guard::MountGuard;
 use crate::node::secret_plugins::SecretPlugins;
 use crate::node::store::Store;
 use crate::node::store::rows::Restored;
@@ -267,7 +268,13 @@ async fn responder(options: &Options, allocs: &AllocContext) -> Result<Responder
     let tasks = &allocs.tasks;
     let volumes = Volumes::open(options.volumes.clone(), &options.state_dir, Arc::clone(&tasks.node)).await;
     let unlisted = |source| StartError::Directory { path: options.state_dir.join("volumes"), source };
+    let mount_guard = Arc::new(MountGuard::new(options, Arc::clone(&tasks.node), Arc::clone(&tasks.access)));
+    for driver in tasks.drivers.iter() {
+        let info = tasks.node.now().drivers.get(driver.name()).cloned().unwrap_or_default();
+        mount_guard.look(&**driver, &info).await;
+    }
     Ok(Responder {
+        mount_guard,
         damaged_files: DamagedFiles::new(&options.state_dir, Arc::clone(&tasks.node)),
         firmware: Firmware::compare(&options.state_dir, uuid_of_machine(), Arc::clone(&tasks.node)),
         node_tokens: NodeTokens::load(&options.state_dir, &options.intro_token),
@@ -302,6 +309,7 @@ fn spawn_watchers(
     let until_end =
         |work| drop(tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(work).boxed()));
     let (drivers, node) = (allocs.tasks.drivers.clone(), Arc::clone(&allocs.tasks.node));
+    let mount_guard = Arc::clone(&responder.mount_guard);
     let tasks = Arc::clone(&allocs.tasks);
     until_end(restarting("disk-watch", move || {
         disk_watch::watch(Arc::clone(&tasks.node), tasks.store.clone(), Arc::clone(&tasks.disk))
@@ -328,7 +336,7 @@ fn spawn_watchers(
         until_end(restarting("cloud-attributes", move || platform.clone().keep_asking()));
     }
     until_end(restarting("driver-health", move || {
-        fingerprint::driver::watch(drivers.clone(), Arc::clone(&node))
+        fingerprint::driver::watch(drivers.clone(), Arc::clone(&node), Arc::clone(&mount_guard))
     }));
     let watched = Arc::clone(allocs);
     until_end(restarting("oom-watch", move || oom_watch::watch(Arc::clone(&watched))));

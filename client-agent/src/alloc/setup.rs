@@ -6,6 +6,7 @@ use std::future;
 use std::sync::Arc;
 
 use drivers::network::{self, AllocNetwork};
+use model::condition::ConditionKind;
 use model::{AllocId, Allocation};
 use tokio_util::task::AbortOnDropHandle;
 use workdir::AllocDir;
@@ -50,6 +51,14 @@ impl Setup {
     /// True when tasks may start. Begins the preparation if it has not begun.
     /// `fresh` means that no task of the allocation has ever started.
     pub(super) fn ready(&mut self, context: &Arc<AllocContext>, record: &AllocRecord, fresh: bool) -> bool {
+        // Servers of 0.5.0 do not know the refusal, and any server may have placed the allocation just before it.
+        if fresh
+            && matches!(self, Setup::Idle | Setup::Done)
+            && let Some(why) = refusal(context, &record.alloc())
+        {
+            let refused = async { Err(Unprepared::Failed(why)) };
+            *self = Setup::UnderWay(AbortOnDropHandle::new(runtime::task::spawn(refused)));
+        }
         if matches!(self, Setup::Idle) {
             let alloc = record.alloc();
             let line = if fresh && sticky_disk::inherits(&alloc) { &record.row().line[..] } else { &[] };
@@ -72,6 +81,13 @@ impl Setup {
         };
         outcome
     }
+}
+
+/// Why the node takes no new allocation with these tasks' drivers, if it takes none.
+fn refusal(context: &AllocContext, alloc: &Allocation) -> Option<String> {
+    let faults = &context.tasks.node.now().faults;
+    let why = faults.reason(ConditionKind::ContainersRefused).unwrap_or("the node takes no new containers");
+    faults.refuses(alloc.group()?).then(|| why.to_owned())
 }
 
 /// `elsewhere` is the result of [`sticky_disk::inherit_here`]. An allocation that is to end may not wait for room.

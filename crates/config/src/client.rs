@@ -90,6 +90,8 @@ pub struct Client {
     pub gc_max_allocs: u32,
     /// Refuse `alloc exec` on this node.
     pub disable_remote_exec: bool,
+    /// Take new containers, and do not warn, although [a task could swap a mount's source](nodes.md#unsafe-mounts).
+    pub accept_mount_swap_risk: bool,
     /// Directories of the machine that jobs may mount, by name.
     pub host_volume: BTreeMap<String, HostVolume>,
     /// Networks that ports may be bound to, by name.
@@ -178,6 +180,7 @@ impl Default for Client {
             gc_inode_usage_threshold: 70.0,
             gc_max_allocs: 50,
             disable_remote_exec: false,
+            accept_mount_swap_risk: false,
             host_volume: BTreeMap::new(),
             host_network: BTreeMap::new(),
             log_sink: BTreeMap::new(),

@@ -24,6 +24,7 @@ mod launch;
 mod log_copy;
 mod log_driver;
 mod mac_address;
+mod mount_probe;
 mod mounts;
 mod names;
 #[cfg(test)]
@@ -67,6 +68,7 @@ use handle::ContainerPolicy;
 use image_gc::ImageGc;
 use image_pull::{Images, PullTimeouts};
 use log_driver::LineEnds;
+pub use mount_probe::MountExposure;
 use plugin_config::Settings;
 use removal::Removal;
 
@@ -243,6 +245,10 @@ impl Driver for Docker {
             info
         }
         .boxed()
+    }
+
+    fn mount_exposure<'a>(&'a self, alloc_dir: &'a Path) -> BoxFuture<'a, Option<MountExposure>> {
+        self.probe_mounts(alloc_dir).map(Result::err).boxed()
     }
 
     fn abilities(&self) -> Abilities {

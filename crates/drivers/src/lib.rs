@@ -291,6 +291,13 @@ pub trait Driver: Send + Sync {
     fn abilities(&self) -> Abilities {
         Abilities { root: Root::Host, mounts: false }
     }
+    /// Why a task could swap the source of a mount on this node, if one could. Call it while the driver is healthy.
+    fn mount_exposure<'a>(
+        &'a self,
+        _alloc_dir: &'a std::path::Path,
+    ) -> BoxFuture<'a, Option<docker::MountExposure>> {
+        async { None }.boxed()
+    }
     /// True if the task can have the short names of services in an `/etc/hosts` of its own.
     fn takes_short_names(&self, _task: &TaskConfig) -> bool {
         false

@@ -27,7 +27,7 @@ pub use csi_dirs::{CsiDirs, dir_name};
 pub use dir::Dir;
 pub use found::Found;
 pub use log_group::show_allocations_to;
-pub use pins::{PinOptions, Pins};
+pub use pins::{PinOptions, PinProbe, Pins};
 pub use resolve::{clean, flatten};
 pub use secrets::HELD;
 pub use state_file::{Damage, DamageCause, Loaded, StateFile, sync_parent};

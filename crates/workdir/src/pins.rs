@@ -2,6 +2,7 @@
 //!
 //! Each handle is mounted on a tmpfs in the task's control directory. Beneath that tmpfs lies a link of the same name
 //! to where the handle was found. It serves an agent that may not mount, and an engine that does not see its mounts.
+//! A task can redirect such a link, so a [`PinProbe`] finds those nodes.
 //!
 //! Where mounts are shared, the kernel repeats each mount and unmount in every other view of the directory. The
 //! unmounting of a pin has to reach its copies in those views, and must not reach the task's own `secrets` of which
@@ -21,6 +22,8 @@ use crate::{Dir, Found, TaskDirs, secrets};
 
 /// The subdirectory of the task's control directory.
 const NAME: &str = "mounts";
+/// The subdirectory of the directory of all allocations on which a [`PinProbe`] is mounted.
+const PROBE: &str = ".pin-probe";
 /// The private place on the tmpfs.
 const STAGING: &str = "staging";
 const NO_TEXT: Option<&str> = None;
@@ -50,12 +53,7 @@ impl TaskDirs {
         self.release_pins()?;
         let control = self.open_control()?;
         let links = control.keep_dir(NAME, 0o700)?;
-        let at = path_of(&links.handle);
-        let mounts =
-            match mount(Some("tmpfs"), &at, Some("tmpfs"), MsFlags::empty(), Some("size=4k,mode=0700")) {
-                Err(Errno::EPERM | Errno::EACCES) => None,
-                mounted => Some(mounted.map_err(io::Error::from).and_then(|()| control.dir(NAME))?),
-            };
+        let mounts = cover(&control, NAME)?;
         if let Some(mounts) = &mounts {
             let staging = mounts.keep_dir(STAGING, 0o700)?;
             bind(&path_of(&staging.handle), &Found::itself(&staging)?, MsFlags::MS_BIND)?;
@@ -112,6 +110,51 @@ impl Pins<'_> {
             }
         }
         Ok(self.task.control.join(NAME).join(name))
+    }
+}
+
+/// A directory that exists only on a mount of the agent. A program that finds it would also find the pinned paths.
+pub struct PinProbe {
+    alloc_dir: Dir,
+    path: PathBuf,
+}
+
+impl PinProbe {
+    /// `None` without permission to mount. Dropping the probe removes it.
+    pub fn mount(alloc_dir: &Path) -> io::Result<Option<PinProbe>> {
+        let path = alloc_dir.join(PROBE).join(NAME);
+        let probe = PinProbe { alloc_dir: Dir::open_trusted(alloc_dir)?, path };
+        // A killed agent may have left its own.
+        secrets::detach(&probe.alloc_dir, PROBE)?;
+        probe.alloc_dir.keep_dir(PROBE, 0o700)?;
+        let Some(mounted) = cover(&probe.alloc_dir, PROBE)? else { return Ok(None) };
+        mounted.keep_dir(NAME, 0o700)?;
+        Ok(Some(probe))
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// False also if the agent may not look into that process.
+    pub fn is_seen_by(&self, pid: i32) -> bool {
+        Path::new(&format!("/proc/{pid}/root{}", self.path.display())).is_dir()
+    }
+}
+
+impl Drop for PinProbe {
+    fn drop(&mut self) {
+        // The next probe removes what stays.
+        let _ = secrets::detach(&self.alloc_dir, PROBE).and_then(|()| self.alloc_dir.remove_all(PROBE));
+    }
+}
+
+/// Mounts a small tmpfs on a subdirectory, and opens it. `None` without permission to mount.
+fn cover(parent: &Dir, name: &str) -> io::Result<Option<Dir>> {
+    let at = parent.entry(name)?;
+    match mount(Some("tmpfs"), &at.path(), Some("tmpfs"), MsFlags::empty(), Some("size=4k,mode=0700")) {
+        Err(Errno::EPERM | Errno::EACCES) => Ok(None),
+        mounted => mounted.map_err(io::Error::from).and_then(|()| parent.dir(name)).map(Some),
     }
 }
 

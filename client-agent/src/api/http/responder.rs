@@ -18,6 +18,7 @@ pub(crate) struct Responder {
     pub(crate) node_tokens: crate::node::tokens::NodeTokens,
     pub(crate) firmware: crate::node::firmware::Firmware,
     pub(crate) damaged_files: crate::node::damaged_files::DamagedFiles,
+    pub(crate) mount_guard: Arc<crate::node::mount_guard::MountGuard>,
     pub(crate) node: Arc<LiveNode>,
     /// For commands that run inside a task.
     pub(crate) inputs: Arc<ConfigInputs>,

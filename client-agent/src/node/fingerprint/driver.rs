@@ -10,6 +10,7 @@ use model::node::DriverInfo;
 use super::put as put_attribute;
 use crate::clock::now_ns;
 use crate::node::live::LiveNode;
+use crate::node::mount_guard::MountGuard;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
@@ -29,11 +30,12 @@ pub(crate) fn put(node: &mut Node, name: &str, info: DriverInfo) {
 }
 
 /// Polls the drivers forever and updates the node when one changes.
-pub(crate) async fn watch(drivers: Drivers, live: Arc<LiveNode>) {
+pub(crate) async fn watch(drivers: Drivers, live: Arc<LiveNode>, mounts: Arc<MountGuard>) {
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         for driver in drivers.iter() {
             let info = driver.fingerprint(now_ns()).await;
+            mounts.look(&**driver, &info).await;
             let known = live.now().drivers.get(driver.name()).cloned().unwrap_or_default();
             let same_time = DriverInfo { update_time_ns: known.update_time_ns, ..info.clone() };
             if same_time != known {

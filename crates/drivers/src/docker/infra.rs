@@ -153,6 +153,11 @@ impl Docker {
         if !self.settings.infra_image.is_empty() {
             return Ok(self.settings.infra_image.clone());
         }
+        self.pause_image().await
+    }
+
+    /// Imports the built-in pause image if the engine lacks it, and returns its name.
+    pub(super) async fn pause_image(&self) -> Result<String, bollard::errors::Error> {
         let client = self.engine.long_poll_client()?;
         let _importing = self.pause_import.lock().await;
         match client.inspect_image(pause_image::IMAGE).await {

@@ -114,6 +114,9 @@ kinds! {
     NetworkBroken = "network broken" of [Node] Critical Evident AfterGoodMinute,
         "The tasks' networks lack something that the agent cannot or may not repair.",
         "Restore what the reason names.";
+    ContainersRefused = "containers refused" of [Node] Critical Evident AtOnce,
+        "The cluster has ACLs, and a task could swap the source of a container's mount for a link on this node.",
+        "Fix what the reason names, or set `client.accept_mount_swap_risk`.";
     VolumeMissing = "volume missing" of [Node] Critical Evident AfterGoodMinute,
         "The directory of a host volume is missing, or its disk fails.",
         "Mount or repair that disk.";
@@ -229,6 +232,9 @@ kinds! {
     DiskFilling = "disk filling" of [Node, Server] Warning Evident AtOnce,
         "A disk that it needs is running out of space or inodes.",
         "Free space, or enlarge the disk.";
+    MountsUnsafe = "mounts unsafe" of [Node] Warning Evident AtOnce,
+        "A task could swap the source of a container's mount for a link, and so reach the machine's files.",
+        "Fix what the reason names, or set `client.accept_mount_swap_risk`.";
     CertificateExpires = "certificate expires" of [Node, Server] Warning Evident AtOnce,
         "The agent's certificate or its CA expires soon.",
         "Renew it, and reload the agent.";
@@ -273,7 +279,7 @@ impl ConditionKind {
         use ConditionKind::{DiskLost, NetworkBroken, UpstreamFails, VolumeMissing};
         match self {
             DiskLost | NetworkBroken | UpstreamFails | VolumeMissing => FeatureLevel::RELEASE_0_5,
-            ConditionKind::FileDamaged => FeatureLevel::RELEASE_0_6,
+            ConditionKind::FileDamaged | ConditionKind::ContainersRefused => FeatureLevel::RELEASE_0_6,
             _ => FeatureLevel::RELEASE_0_4,
         }
     }

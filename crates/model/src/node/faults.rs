@@ -5,6 +5,7 @@ mod shown;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Node;
+use crate::TaskGroup;
 use crate::condition::{ConditionKind, Fault, skew_in_words};
 
 /// Stands in [`NodeFaults::broken_networks`] for the bridge that a container gets if its group has no network of its own.
@@ -23,6 +24,8 @@ pub struct NodeFaults {
     pub unreadable_volumes: BTreeSet<String>,
     /// The network modes in which no new allocation can work.
     pub broken_networks: BTreeSet<String>,
+    /// The drivers that get no new allocations, because a task could swap the sources of their mounts.
+    pub refused_drivers: BTreeSet<String>,
     /// The machine may be a clone, and no operator has admitted it yet.
     pub awaits_admission: bool,
 }
@@ -50,6 +53,12 @@ impl NodeFaults {
             Some(reason) => self.reasons.insert(kind, reason),
             None => self.reasons.remove(&kind),
         };
+    }
+
+    /// True if the node takes no new allocation of this group, because it refuses the driver of a task.
+    pub fn refuses(&self, group: &TaskGroup) -> bool {
+        !self.refused_drivers.is_empty()
+            && group.tasks.iter().any(|task| self.refused_drivers.contains(&task.driver))
     }
 
     /// Why the node's disk keeps it from starting tasks, if it does.

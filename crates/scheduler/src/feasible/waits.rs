@@ -1,4 +1,5 @@
-//! Keeps a group from starting where it could meet a second writer, a broken network, or data that is newer than its version.
+//! Keeps a group from starting where it could meet a second writer, a broken network, unsafe mounts, or data that is
+//! newer than its version.
 
 use model::{Job, Node, TaskGroup};
 use state::State;
@@ -22,6 +23,9 @@ impl Waits {
         }
         if super::network::is_broken_for(group, node) {
             return Some("the node's network is broken".to_owned());
+        }
+        if node.faults.refuses(group) {
+            return Some("the node takes no new containers; `drover operator attention` says why".to_owned());
         }
         node.holds_back_group(group).then(|| "node awaits `drover node admit`".to_owned())
     }

@@ -16,6 +16,7 @@ use crate::node::firmware::AWAITS_ADMISSION;
 
 // An attribute without `unique.` is part of the node's class, so its change wakes the blocked evaluations.
 const BROKEN_NETWORKS: &str = "drover.broken_networks";
+const REFUSED_DRIVERS: &str = "drover.refused_drivers";
 const CLOCK_SKEW: &str = "unique.drover.clock_skew_seconds";
 const FAILING_SINK: &str = "unique.drover.failing_log_sink";
 const UNREADABLE_VOLUMES: &str = "unique.drover.unreadable_volumes";
@@ -42,6 +43,7 @@ impl NodeFaults {
             (CLOCK_SKEW, (self.clock_skew_seconds != 0).then(|| self.clock_skew_seconds.to_string())),
             (BROKEN_NETWORKS, joined(&self.broken_networks)),
             (UNREADABLE_VOLUMES, joined(&self.unreadable_volumes)),
+            (REFUSED_DRIVERS, joined(&self.refused_drivers)),
             (AWAITS_ADMISSION, self.awaits_admission.then(|| "true".to_owned())),
         ];
         attributes.extend(others.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?))));
@@ -55,6 +57,7 @@ impl NodeFaults {
             CLOCK_SKEW if let Ok(seconds) = value.parse() => self.clock_skew_seconds = seconds,
             BROKEN_NETWORKS => self.broken_networks = split(value),
             UNREADABLE_VOLUMES => self.unreadable_volumes = split(value),
+            REFUSED_DRIVERS => self.refused_drivers = split(value),
             AWAITS_ADMISSION => self.awaits_admission = true,
             FAILING_SINK => self.set(ConditionKind::LogsStuck, Some(value.to_owned())),
             _ if let Some(name) = key.strip_prefix(MISSING_VOLUME) => {
