@@ -55,9 +55,9 @@ groups:
       - alert: DroverNodeIsImpaired
         expr: |
           max by (node, kind) (
-            nomad_attention_node{kind=~"copied|cannot write|network broken|volume missing|unknown|address changed|clock is off|logs not shipped"}
+            nomad_attention_node{kind=~"copied|cannot write|file damaged|network broken|containers refused|volume missing|unknown|address changed|clock is off|logs not shipped"}
             unless on (node_id) nomad_attention_ending
-            or last_over_time(nomad_attention_node{kind=~"copied|cannot write|network broken|volume missing|unknown|address changed|clock is off|logs not shipped"}[2m])
+            or last_over_time(nomad_attention_node{kind=~"copied|cannot write|file damaged|network broken|containers refused|volume missing|unknown|address changed|clock is off|logs not shipped"}[2m])
             and on () absent(nomad_attention_items)
           )
         for: 5m

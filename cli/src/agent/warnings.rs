@@ -57,16 +57,19 @@ impl Warnings {
 
     /// Each has its own loop, because a disk may hang.
     async fn run(self) {
-        tokio::join!(self.watch_certificates(), self.watch_disks());
+        tokio::join!(self.watch_settings(), self.watch_disks());
     }
 
-    async fn watch_certificates(&self) {
+    async fn watch_settings(&self) {
         loop {
-            let expiring = self.expiring();
-            if let Some(server) = &self.server {
-                server.note_own_warning(CertificateExpires, expiring.as_deref());
-            } else if let Some(client) = &self.client {
-                client.set_fault(CertificateExpires, expiring);
+            for (kind, text) in
+                [(CertificateExpires, self.expiring()), (AuditLogUnbounded, self.audit_size.clone())]
+            {
+                if let Some(server) = &self.server {
+                    server.note_own_warning(kind, text.as_deref());
+                } else if let Some(client) = &self.client {
+                    client.set_fault(kind, text);
+                }
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
@@ -76,7 +79,6 @@ impl Warnings {
         let Some(server) = &self.server else { return };
         let mut is_filling = false;
         loop {
-            server.note_own_warning(AuditLogUnbounded, self.audit_size.as_deref());
             is_filling = server.look_at_disks(self.server_dirs.clone(), is_filling).await;
             tokio::time::sleep(LOOK_EVERY).await;
         }

@@ -63,7 +63,10 @@ impl Identities<'_> {
                 Err(why) => reason = why,
             }
         }
-        tracing::warn!(node = %node.id, name = node.name, reason, refused = is_strict, "a node was not introduced");
+        if transport::may_log_refusal() {
+            let name = transport::cut_for_log(&node.name);
+            tracing::warn!(node = %node.id, name, reason, refused = is_strict, "a node was not introduced");
+        }
         if is_strict {
             self.app
                 .machines()

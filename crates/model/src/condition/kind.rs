@@ -247,8 +247,8 @@ kinds! {
     WebhookFails = "webhook fails" of [Server] Warning Evident AtOnce,
         "The leader cannot deliver a notification.",
         "Check the receiver, and `server.notifications`.";
-    AuditLogUnbounded = "audit log unbounded" of [Server] Warning Evident AtOnce,
-        "The server's audit log can grow until its disk is full.",
+    AuditLogUnbounded = "audit log unbounded" of [Node, Server] Warning Evident AtOnce,
+        "The agent's audit log can grow until its disk is full.",
         "Set `rotate_bytes` and `rotate_max_files` in `audit.sink` on every agent, and restart it.";
 }
 

@@ -23,11 +23,11 @@ pub struct RefusalLog(Mutex<HashMap<u64, Ticks>>);
 
 impl RefusalLog {
     pub(super) fn write(&self, hello: &Hello, reason: &str, now: Ticks) {
-        if self.is_due(&hello.node_id, reason, now) {
+        if self.is_due(&hello.node_id, reason, now) && transport::may_log_refusal() {
             let node = hello.node_id.parse::<NodeId>().unwrap_or_default();
             let name = decode::<Node>(&hello.node).map(|node| node.name).unwrap_or_default();
             let name: String = name.chars().take(NAME_MAX).collect();
-            tracing::warn!(%node, name, %reason, "an agent was refused");
+            tracing::warn!(%node, name, reason = %transport::cut_for_log(reason), "an agent was refused");
         }
     }
 

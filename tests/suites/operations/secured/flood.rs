@@ -74,14 +74,14 @@ async fn callers_without_a_token_fill_no_log_and_displace_no_user() {
 
 #[tokio::test]
 async fn an_audit_log_without_a_size_limit_is_a_warning() {
-    let cluster = server("", "audit {\nenabled = true\nsink \"file\" { rotate_max_files = 30 }\n}").await;
-    eventually("the warning", async || {
+    let unbounded = "audit {\nenabled = true\nsink \"file\" { rotate_max_files = 30 }\n}\n";
+    let mut cluster = server("", unbounded).await;
+    let client = cluster.add_client("").unwrap();
+    restart(&mut cluster, client, |config| config + unbounded).await;
+    eventually("the warnings of the server and of the node", async || {
         let (_, list) = send(&cluster, 0, ROOT, "GET /v1/operator/attention", Value::Null).await;
-        if list.contains("audit log unbounded") && list.contains("Set rotate_bytes in") {
-            Ok(())
-        } else {
-            Err(list)
-        }
+        let has_both = list.matches("audit log unbounded").count() == 2;
+        if has_both && list.contains("Set rotate_bytes in") { Ok(()) } else { Err(list) }
     })
     .await;
 }
