@@ -130,8 +130,11 @@ async fn a_clone_of_a_silent_node_starts_no_database_and_the_node_can_be_given_b
     restart_on(&mut site, 1);
     until_told(&site, "operator attention", "may be that former machine").await;
     site.prints("node admit client2", 1, "has this node's id too").await;
+    let node = text(&site.list("/v1/nodes").await[0]["ID"]);
+    let direct = site.cluster.put(0, &format!("/v1/client/admit?node_id={node}"), &json!({})).await;
+    assert!(direct.unwrap_err().to_string().contains("has this node's id too"));
     site.cluster.kill(2).unwrap();
-    let path = format!("/v1/node/{}", text(&site.list("/v1/nodes").await[0]["ID"]));
+    let path = format!("/v1/node/{node}");
     let former = text(&site.get(&path).await["KnownCopies"][0]["ID"]);
     site.prints(&format!("node copies -admit={former} client2"), 0, "is now the node").await;
     site.until("db", "the former machine's report", |seen| seen.count("running") == 1).await;

@@ -157,6 +157,20 @@ pub(crate) async fn of_node(app: &Arc<HttpApp>, request: &Request) -> Result<Res
     ask_node(app, request, node).await
 }
 
+/// `PUT /v1/client/admit`
+pub(crate) async fn admit(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
+    let id = target_node(app, request.param("node_id"), ApiError::Refused)?;
+    if let Some(other) = app.state().node(id).and_then(|node| node.copies.first()) {
+        return Err(ApiError::Refused(format!(
+            "the agent at {} has this node's id too, and may run the same tasks; decide about it first with \
+             `drover node copies {}`",
+            other.address,
+            id.short()
+        )));
+    }
+    ask_node(app, request, id).await
+}
+
 /// Sends a request of the servers' own to the node that `target` names, as a part of the request `cause`.
 pub(super) async fn as_server(
     app: &Arc<HttpApp>,

@@ -53,8 +53,9 @@ pub(super) const ROWS: &[Row] = rows! {
     /// The node records its present UUID, and starts the groups that are protected or have `replace = false`. For any
     /// other node this changes nothing. Nomad does not have this.
     ///
+    /// - 400: Another agent has the node's id, and may run the same tasks.
     /// - 500: The node cannot write to its disk.
-    Put "/v1/client/admit" Session [NODE_WRITE] => client::of_node(),
+    Put "/v1/client/admit" Session [NODE_WRITE] => client::admit(),
         query("@node").answers(&[Json(BTreeMap::<String, String>::schema)]);
     /// Read a node's identity
     Get "/v1/client/identity" Session [NODE_READ] => client::of_node(),
