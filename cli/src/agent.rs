@@ -78,6 +78,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         return end_tasks(config).await;
     }
     let transport = Transport::default();
+    membership::check_key(config)?;
     let tls_warnings = tls::load(config, &transport)?;
     let trace = trace::init(&telemetry::logs(config))?;
     runtime::task::log_panics();

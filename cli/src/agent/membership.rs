@@ -42,6 +42,11 @@ pub(super) fn complete(config: &mut Config) -> Result<Option<Grant>, AgentError>
     Ok(Some(grant))
 }
 
+/// An error of the TLS settings would not say how to get a new key.
+pub(super) fn check_key(config: &Config) -> Result<(), AgentError> {
+    Ok(dir(config).map(|dir| dir.key()).transpose().map(drop)?)
+}
+
 /// True if this machine was its cluster's only server when it last ran.
 pub(crate) fn is_only_server(config: &Config, grant: &Grant) -> bool {
     config.server.enabled && config.rpc_advertise(config.ports.rpc).is_ok_and(|own| grant.servers == [own])

@@ -30,7 +30,8 @@ pub async fn end_tasks(
     engines: impl IntoIterator<Item = DockerSettings>,
 ) -> Result<(), EndTasksError> {
     let (ids, roots): (Vec<_>, Vec<_>) = AllocDir::all(alloc_dir).into_iter().unzip();
-    let node = identity::stored_id(state_dir).map_err(StartError::Identity)?;
+    // A damaged id is a reason to end the tasks, whose directories name them too.
+    let node = identity::stored_id(state_dir).unwrap_or_default();
     if node.is_none() && ids.is_empty() {
         return Ok(());
     }

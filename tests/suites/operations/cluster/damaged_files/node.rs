@@ -40,6 +40,21 @@ fn no_removed_file_of_a_node_opens_a_guard() {
     Site::new().try_each_file(Harm::Remove);
 }
 
+#[test]
+fn a_machine_with_a_damaged_identity_can_be_reset_and_joins_again() {
+    let mut fleet = Fleet::of(&["node"]);
+    let mut machine = fleet.machines.pop().unwrap();
+    machine.kill();
+    for name in ["client/client-id", "client/secret-id", "cluster/key.pem", "cluster/grant.json"] {
+        Harm::Garble.apply(&machine.path("data").join(name));
+    }
+    machine.reset().unwrap();
+    machine.join(&fleet.machines[0].rpc(), &fleet.token("-role=node")).unwrap();
+    machine.start();
+    fleet.machines.push(machine);
+    fleet.await_whole();
+}
+
 impl Site {
     /// A node on which a protected database writes a dynamic host volume.
     fn new() -> Site {
