@@ -319,7 +319,7 @@ impl Call {
     }
 
     fn broken(&self, error: &(dyn std::error::Error + 'static)) -> HttpError {
-        HttpError::Body { reason: error::innermost(error) }
+        HttpError::Body { reason: runtime::cause::innermost(error).to_string() }
     }
 }
 

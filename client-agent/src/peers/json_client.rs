@@ -8,6 +8,7 @@ use http::{HeaderMap, Method, Request, Response};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper_util::client::legacy::Client;
 use hyper_util::rt::TokioExecutor;
+use runtime::cause::innermost;
 use serde_json::Value;
 use transport::{ClientTls, Connector};
 
@@ -150,9 +151,4 @@ impl JsonClient {
         let (head, body) = self.http.request(request).await?.into_parts();
         Ok(Response::from_parts(head, Limited::new(body, ANSWER_BYTES_MAX).collect().await?.to_bytes()))
     }
-}
-
-/// hyper's own message leaves out the cause.
-fn innermost<'a>(error: &'a (dyn Error + 'static)) -> &'a dyn Error {
-    error.source().map_or(error, innermost)
 }

@@ -25,7 +25,7 @@ const OUTGOING_MAX: usize = 64;
 /// Why there is no session.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum HelloError {
-    #[error("cannot connect: {}", root_cause(.0))]
+    #[error("cannot connect: {}", runtime::cause::innermost(.0))]
     Connect(tonic::transport::Error),
     #[error("the server does not answer: {0}")]
     Call(#[from] Box<tonic::Status>),
@@ -42,14 +42,6 @@ pub(super) enum HelloError {
     OtherCluster { ours: String, theirs: String },
     #[error("{0}")]
     Store(String),
-}
-
-fn root_cause(error: &tonic::transport::Error) -> String {
-    let mut cause: &dyn std::error::Error = error;
-    while let Some(deeper) = cause.source() {
-        cause = deeper;
-    }
-    cause.to_string()
 }
 
 impl HelloError {

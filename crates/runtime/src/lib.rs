@@ -6,6 +6,7 @@
 pub mod background;
 pub mod backoff;
 pub mod blocking;
+pub mod cause;
 pub mod clock;
 pub mod machine;
 pub mod metrics;

@@ -14,7 +14,6 @@ use tower::{BoxError, ServiceExt, service_fn};
 use transport::{ClientTls, Io};
 
 use crate::Machine;
-use crate::sender::first_cause;
 
 /// For each port. Two of these fit into one attempt.
 const CONNECT_LIMIT: Duration = Duration::from_secs(12);
@@ -131,6 +130,6 @@ fn address_of(proxy: &Uri) -> String {
     format!("{}:{}", proxy.host().unwrap_or_default(), proxy.port_u16().unwrap_or(80))
 }
 
-fn about_proxy(proxy: &Uri, error: &dyn std::error::Error) -> io::Error {
-    io::Error::other(format!("the proxy {}: {}", address_of(proxy), first_cause(error)))
+fn about_proxy(proxy: &Uri, error: &(dyn std::error::Error + 'static)) -> io::Error {
+    io::Error::other(format!("the proxy {}: {}", address_of(proxy), runtime::cause::innermost(error)))
 }

@@ -1,6 +1,5 @@
 //! What the three protocols have in common: a sink's settings, and the outcomes of a request.
 
-use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -42,7 +41,7 @@ pub(crate) enum Reply {
 /// A failure of the sink as a whole. All lines that it has not confirmed go again.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SendError {
-    #[error("{}", first_cause(&**.0))]
+    #[error("{}", runtime::cause::innermost(&**.0))]
     Connection(#[from] BoxError),
     #[error(transparent)]
     Io(#[from] std::io::Error),
@@ -62,10 +61,6 @@ impl SendError {
     pub(crate) fn asked_pause(&self) -> Duration {
         if let SendError::Status { pause, .. } = self { *pause } else { Duration::ZERO }
     }
-}
-
-pub(crate) fn first_cause(error: &dyn Error) -> String {
-    error.source().map_or_else(|| error.to_string(), first_cause)
 }
 
 /// A sink's settings, ready for use.

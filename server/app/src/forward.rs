@@ -196,16 +196,12 @@ fn parts_of(head: HttpRequest, upload: &Upload) -> impl Stream<Item = UploadInpu
 /// True if the request certainly had no effect: the peer is not the leader (`failed_precondition`) or the connection
 /// attempt failed.
 fn had_no_effect(status: &tonic::Status) -> bool {
-    use std::error::Error;
-    let mut source = status.source();
-    let mut unreached = false;
-    while let Some(error) = source {
-        unreached |= error
+    let unreached = runtime::cause::chain(status).any(|error| {
+        error
             .downcast_ref::<std::io::Error>()
             .is_some_and(|io| io.kind() == std::io::ErrorKind::ConnectionRefused)
-            || error.is::<tonic::ConnectError>();
-        source = error.source();
-    }
+            || error.is::<tonic::ConnectError>()
+    });
     status.code() == tonic::Code::FailedPrecondition || unreached
 }
 

@@ -2,6 +2,7 @@
 
 use crate::output::visible;
 use model::ErrorCode;
+use runtime::cause;
 use std::error::Error;
 use std::io;
 use thiserror::Error as ThisError;
@@ -94,8 +95,8 @@ fn title(method: &str) -> String {
 /// Formats a connection failure as Go does.
 pub(super) fn dial(error: &(dyn Error + 'static), host: &str) -> String {
     let network = if host.starts_with('/') { "unix" } else { "tcp" };
-    let (dial, text) = (format!("dial {network} {host}"), innermost(error));
-    let io = causes(error).find_map(|cause| cause.downcast_ref::<io::Error>());
+    let (dial, text) = (format!("dial {network} {host}"), cause::innermost(error).to_string());
+    let io = cause::chain(error).find_map(|cause| cause.downcast_ref::<io::Error>());
     if let Some(tls) = io.and_then(|io| io.get_ref()?.downcast_ref()) {
         return handshake(tls);
     }
@@ -136,13 +137,4 @@ fn handshake(error: &rustls::Error) -> String {
         InvalidMessage(_) => "http: server gave HTTP response to HTTPS client".to_owned(),
         other => format!("tls: {other}"),
     }
-}
-
-fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
-    std::iter::successors(Some(error), |&error| error.source())
-}
-
-/// The message of the root cause.
-pub(super) fn innermost(error: &(dyn Error + 'static)) -> String {
-    causes(error).last().unwrap_or(error).to_string()
 }

@@ -39,11 +39,7 @@ pub(super) fn explain(error: &Error) -> String {
         }
         Error::RequestTimeoutError => "the Docker engine does not answer in time".to_owned(),
         Error::HyperLegacyError { err } => {
-            let mut cause: &dyn std::error::Error = err;
-            while let Some(deeper) = cause.source() {
-                cause = deeper;
-            }
-            format!("the Docker engine cannot be reached: {cause}")
+            format!("the Docker engine cannot be reached: {}", runtime::cause::innermost(err))
         }
         other => other.to_string(),
     }

@@ -161,6 +161,7 @@ fn unreachable(region: &str) -> ApiError {
 
 /// The deepest cause of a failed call, which says more than gRPC's own text.
 pub(super) fn reason(status: &Status) -> String {
-    let causes = std::iter::successors(status.source(), |cause| (*cause).source());
-    causes.last().map_or_else(|| status.message().to_owned(), ToString::to_string)
+    status
+        .source()
+        .map_or_else(|| status.message().to_owned(), |cause| runtime::cause::innermost(cause).to_string())
 }
