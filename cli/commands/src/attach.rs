@@ -101,7 +101,7 @@ async fn until_end(
         return Err(Refusal::Periodic.into());
     }
     let mut readers = Readers::new(client, console, run.has_one_task, verbose);
-    let (mut pause, mut said) = (PAUSE.0, Vec::new());
+    let (mut backoff, mut said) = (runtime::Backoff::new(PAUSE.0, PAUSE.1), Vec::new());
     loop {
         let sight = readers.during(Sight::of(patient, id)).await.map_err(failed)?;
         let waits = run.take(sight);
@@ -128,7 +128,6 @@ async fn until_end(
                 visible(id)
             )));
         }
-        readers.during(sleep(pause)).await;
-        pause = (pause * 2).min(PAUSE.1);
+        readers.during(sleep(backoff.next_ceiling())).await;
     }
 }

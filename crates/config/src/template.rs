@@ -70,8 +70,8 @@ impl Default for Retry {
 impl Retry {
     /// The pause before the next request, after `repeated` repetitions. It is between 10 ms and a day.
     pub fn pause(&self, repeated: u32) -> Duration {
-        let doubled = self.backoff.saturating_mul(2_u32.saturating_pow(repeated));
-        let capped = if self.max_backoff.is_zero() { doubled } else { doubled.min(self.max_backoff) };
+        let cap = if self.max_backoff.is_zero() { Duration::MAX } else { self.max_backoff };
+        let capped = runtime::Backoff::new(self.backoff, cap).ceiling_after(repeated);
         capped.clamp(Duration::from_millis(10), Duration::from_hours(24))
     }
 

@@ -28,15 +28,25 @@ impl Backoff {
 
     /// The pause before the next attempt, at least one millisecond so that a failing loop always yields.
     pub fn next_delay(&mut self) -> Duration {
+        let ns = u64::try_from(self.next_ceiling().as_nanos()).unwrap_or(u64::MAX);
+        Duration::from_nanos(self.mint.below(ns)).max(Duration::from_millis(1)).min(self.cap)
+    }
+
+    /// The pause before the next attempt without jitter, for a caller that shares its peer with no other caller.
+    pub fn next_ceiling(&mut self) -> Duration {
         let ceiling = self.ceiling();
         self.attempts = self.attempts.saturating_add(1);
-        let ns = u64::try_from(ceiling.as_nanos()).unwrap_or(u64::MAX);
-        Duration::from_nanos(self.mint.below(ns)).max(Duration::from_millis(1)).min(self.cap)
+        ceiling
     }
 
     /// The longest that the next pause can be.
     pub fn ceiling(&self) -> Duration {
-        let factor = 1u32.checked_shl(self.attempts).unwrap_or(u32::MAX);
+        self.ceiling_after(self.attempts)
+    }
+
+    /// The ceiling after so many attempts, for a caller that counts the attempts itself.
+    pub fn ceiling_after(&self, attempts: u32) -> Duration {
+        let factor = 1u32.checked_shl(attempts).unwrap_or(u32::MAX);
         self.base.saturating_mul(factor).min(self.cap)
     }
 

@@ -57,14 +57,13 @@ impl Platform {
 
     /// Asks until the cloud answers, and logs each new reason why it does not.
     pub(crate) async fn keep_asking(self) {
-        let (mut pause, mut last_error) = (PAUSE_MIN, String::new());
+        let (mut backoff, mut last_error) = (runtime::Backoff::new(PAUSE_MIN, PAUSE_MAX), String::new());
         while let Err(error) = self.ask().await {
             if error.to_string() != last_error {
                 tracing::warn!(%error, "cannot read the node's attributes from its cloud; the agent keeps trying");
                 last_error = error.to_string();
             }
-            sleep(pause).await;
-            pause = PAUSE_MAX.min(pause * 2);
+            sleep(backoff.next_ceiling()).await;
         }
         tracing::info!("the node has the attributes of its cloud");
     }

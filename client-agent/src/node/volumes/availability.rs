@@ -103,14 +103,13 @@ impl Volumes {
 
     /// Repeats the calls of plugins that have failed at the agent's start, until all have succeeded.
     pub(crate) async fn restore(&self) {
-        let (mut pause, longest) = PLUGIN_PAUSES;
+        let mut backoff = runtime::Backoff::new(PLUGIN_PAUSES.0, PLUGIN_PAUSES.1);
         loop {
             let names: Vec<_> = self.availability.lock().unrestored.keys().cloned().collect();
             if names.is_empty() {
                 return;
             }
-            tokio::time::sleep(pause).await;
-            pause = longest.min(pause * 2);
+            tokio::time::sleep(backoff.next_ceiling()).await;
             for name in names {
                 let _unchanging = self.records.lock().await;
                 let is_due = self.availability.lock().unrestored.contains_key(&name);

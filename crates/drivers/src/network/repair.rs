@@ -41,17 +41,18 @@ impl Attached {
 
 /// Keeps the agent from fighting a program that removes its rules again and again.
 #[derive(Default)]
-pub(super) struct Backoff(Option<(Instant, Duration)>);
+pub(super) struct Throttle(Option<(Instant, u32)>);
 
-impl Backoff {
+impl Throttle {
     /// True if an attempt may begin now, which it then counts.
     pub(super) fn admits(&mut self, now: Instant) -> bool {
-        let pause = match self.0 {
-            Some((last, pause)) if now < last + pause => return false,
-            Some((last, pause)) if now < last + QUIET => LONGEST_PAUSE.min(pause * 2),
-            _ => FIRST_PAUSE,
+        let backoff = runtime::Backoff::new(FIRST_PAUSE, LONGEST_PAUSE);
+        let repeats = match self.0 {
+            Some((last, repeats)) if now < last + backoff.ceiling_after(repeats) => return false,
+            Some((last, repeats)) if now < last + QUIET => repeats.saturating_add(1),
+            _ => 0,
         };
-        self.0 = Some((now, pause));
+        self.0 = Some((now, repeats));
         true
     }
 }
@@ -141,7 +142,7 @@ mod tests {
 
     #[test]
     fn repairs_become_rarer_until_there_is_quiet() {
-        let (mut backoff, start) = (Backoff::default(), Instant::now());
+        let (mut backoff, start) = (Throttle::default(), Instant::now());
         let admitted =
             (0..400).chain(1000..1010).filter(|second| backoff.admits(start + Duration::from_secs(*second)));
         assert_eq!(Vec::from_iter(admitted), [0, 5, 15, 35, 75, 155, 275, 395, 1000, 1005]);

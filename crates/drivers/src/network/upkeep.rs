@@ -15,7 +15,7 @@ use workdir::{AllocDir, Loaded, StateFile};
 use super::Networks;
 use super::engine_rules::EngineRules;
 use super::operator_rules::{self, OF_DOCKER, OperatorRules};
-use super::repair::{self, Attached, Backoff, RepairError};
+use super::repair::{self, Attached, RepairError, Throttle};
 use crate::cni::{self, configuration::Network};
 use crate::firewall::Firewall;
 use crate::firewall::changes::Changes;
@@ -69,7 +69,7 @@ pub struct Upkeep {
     /// The firewall has to be read even if it has not changed.
     is_stale: bool,
     engine_responds: bool,
-    backoff: Backoff,
+    backoff: Throttle,
     failure: Option<RepairError>,
 }
 
@@ -100,7 +100,7 @@ impl Upkeep {
             firewall: Firewall::default(),
             is_stale: true,
             engine_responds: false,
-            backoff: Backoff::default(),
+            backoff: Throttle::default(),
             failure: None,
         }
     }
