@@ -37,7 +37,7 @@ pub fn verdict(state: &State, source: &str, destination: &str) -> (bool, String)
     let Some(found) = state.deciding_intention(source, destination) else {
         return (true, "no intention matches".to_owned());
     };
-    if !found.allows && found.meta.get(model::mesh::BEFORE_CONSUL).is_some_and(|action| action == "allow") {
+    if !found.allows && model::mesh::was(&found.meta, "allow") {
         let names = format!("{} => {}", found.source.name, found.destination.name);
         return (
             false,

@@ -54,6 +54,11 @@ pub struct Party {
     pub namespace: String,
 }
 
+/// True if the intention with this metadata had this action when the cluster began to use Consul.
+pub fn was(meta: &BTreeMap<String, String>, action: &str) -> bool {
+    meta.get(BEFORE_CONSUL).is_some_and(|before| before == action)
+}
+
 impl Intention {
     /// Consul's number for the order of [`deciding`], by which lists are sorted.
     pub fn precedence(&self) -> u8 {

@@ -1,6 +1,6 @@
 //! Keeps Drover's denies in force when a cluster begins to use Consul. See `docs/internals/mesh.md`.
 
-use model::mesh::{ANY, BEFORE_CONSUL, Callers, Intention, Rule};
+use model::mesh::{ANY, BEFORE_CONSUL, Callers, Intention, Rule, was};
 use model::node::CONSUL_ADDRESS_ATTRIBUTE;
 use model::{Node, NodeId, NodeStatus};
 use state::{Command, Operation, State};
@@ -20,22 +20,20 @@ pub fn not_denied(state: &State, node: NodeId, destination: &str) -> Callers {
         holds.then(|| Rule {
             source: &one.source.name,
             destination: &one.destination.name,
-            allows: one.allows || was(one, "allow"),
+            allows: one.allows || was(&one.meta, "allow"),
         })
     });
     Callers::of(destination, rules, true)
-}
-
-/// True if the intention had this action when the cluster began to use Consul.
-pub(super) fn was(intention: &Intention, action: &str) -> bool {
-    intention.meta.get(BEFORE_CONSUL).is_some_and(|before| before == action)
 }
 
 /// A kept deny stays one when it is written again, and a new allow is not from before Consul.
 pub(super) fn carry_mark(state: &State, new: &mut Intention) {
     if new.allows {
         new.meta.remove(BEFORE_CONSUL);
-    } else if state.intention(&new.source.name, &new.destination.name).is_some_and(|old| was(old, "deny")) {
+    } else if state
+        .intention(&new.source.name, &new.destination.name)
+        .is_some_and(|old| was(&old.meta, "deny"))
+    {
         new.meta.insert(BEFORE_CONSUL.to_owned(), "deny".to_owned());
     }
 }
@@ -71,7 +69,7 @@ impl Mesh<'_> {
 
     /// Consul may deny what these allowed, so they must not be in force again when the cluster leaves it.
     pub(super) async fn suspend_allows(self) -> Result<(), CommandError> {
-        self.rewrite(|one| one.allows && was(one, "allow"), |one| one.allows = false).await
+        self.rewrite(|one| one.allows && was(&one.meta, "allow"), |one| one.allows = false).await
     }
 
     async fn rewrite(

@@ -1,11 +1,10 @@
 //! Keeps a mesh that was Consul's closed until an operator chooses its default. See `docs/internals/mesh.md`.
 
-use model::mesh::{ANY, FROM_CONSUL, Intention, Party};
+use model::mesh::{ANY, FROM_CONSUL, Intention, Party, was};
 use model::node::CONSUL_ADDRESS_ATTRIBUTE;
 use model::{FeatureLevel, Node, NodeStatus};
 use state::{Command, Operation, State};
 
-use super::joining_consul::was;
 use crate::{CommandError, Mesh};
 
 /// The value of [`FROM_CONSUL`] in the deny that the leader writes.
@@ -19,7 +18,8 @@ pub fn follows_consul(node: &Node) -> bool {
 /// True for a deny that the leader has put in the place of what Consul decides.
 pub(super) fn is_stand_in(intention: &Intention) -> bool {
     !intention.allows
-        && (was(intention, "allow") || intention.meta.get(FROM_CONSUL).is_some_and(|value| value == UNKNOWN))
+        && (was(&intention.meta, "allow")
+            || intention.meta.get(FROM_CONSUL).is_some_and(|value| value == UNKNOWN))
 }
 
 /// True if this registration may be the first sign that the cluster leaves Consul.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::mesh::consul::{Listed, UNNAMED, Verdict};
-use model::mesh::{ANY, BEFORE_CONSUL, FROM_CONSUL, deciding};
+use model::mesh::{ANY, BEFORE_CONSUL, FROM_CONSUL, deciding, was};
 use serde_json::{Value, json};
 use sorting::{Inserted, SliceOrder};
 
@@ -67,7 +67,7 @@ pub(super) async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Fail
 /// With intentions from before Consul, a call needs both sides. The copy then has the joint verdict for each pair of
 /// names that either side has, and for each pair at which a wildcard source crosses a wildcard destination.
 fn within_kept_denies(of_consul: Intentions, present: &Intentions) -> Intentions {
-    if !present.values().any(|one| one.was("deny")) {
+    if !present.values().any(|one| was(&one.meta, "deny")) {
         return of_consul;
     }
     let find = |all: &Intentions, source: &str, destination: &str| {
@@ -77,7 +77,7 @@ fn within_kept_denies(of_consul: Intentions, present: &Intentions) -> Intentions
     let joint = |(source, destination): &(String, String)| {
         let mut verdict = deciding(source, destination, |from, to| find(&of_consul, from, to))?;
         let kept = deciding(source, destination, |from, to| find(present, from, to).filter(holds));
-        verdict.allows &= kept.is_none_or(|one| !one.was("deny"));
+        verdict.allows &= kept.is_none_or(|one| !was(&one.meta, "deny"));
         Some(verdict)
     };
     let named = || of_consul.keys().chain(present.keys());
@@ -151,13 +151,9 @@ fn by_names(listed: Listed) -> ((String, String), Intention) {
 }
 
 impl Intention {
-    fn was(&self, action: &str) -> bool {
-        self.meta.get(BEFORE_CONSUL).is_some_and(|before| before == action)
-    }
-
     /// False for what a copy replaces: an earlier copy, the leader's default, and an allow from before Consul.
     fn is_own(&self) -> bool {
-        self.was("deny") || !(self.was("allow") || self.meta.contains_key(FROM_CONSUL))
+        was(&self.meta, "deny") || !(was(&self.meta, "allow") || self.meta.contains_key(FROM_CONSUL))
     }
 
     fn action(&self) -> &'static str {
