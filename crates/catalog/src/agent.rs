@@ -4,18 +4,23 @@ use model::Node;
 use model::service_registration::Health;
 use serde_json::{Value, json};
 
-use crate::{Body, Catalog, ConsulResponse, Instance, Query, keyed, node_address, shapes};
+use crate::{Catalog, ConsulResponse, Encoder, Instance, Query, keyed, node_address, shapes};
 
 /// The version of Consul whose answers these follow.
 const CONSUL_VERSION: &str = "1.7.3";
 
 impl Catalog<'_> {
-    pub(crate) fn of_agent(&self, path: &str, query: &Query) -> Result<ConsulResponse, ConsulResponse> {
+    pub(crate) fn of_agent(
+        &self,
+        path: &str,
+        query: &Query,
+        encoder: Encoder<'_>,
+    ) -> Result<ConsulResponse, ConsulResponse> {
         let node =
             self.local.ok_or_else(|| ConsulResponse::text(500, "this agent's node is not registered yet"))?;
         let mut here = self.on_node(node);
-        Ok(match path.splitn(4, '/').collect::<Vec<_>>()[..] {
-            ["self"] => ConsulResponse::json(json!({
+        match path.splitn(4, '/').collect::<Vec<_>>()[..] {
+            ["self"] => encoder.write(&json!({
                 "Config": {
                     "Datacenter": node.datacenter, "NodeName": node.name, "NodeID": node.id.text(),
                     "Revision": "", "Server": false, "Version": CONSUL_VERSION,
@@ -24,28 +29,26 @@ impl Catalog<'_> {
                 "Member": member(node),
                 "Meta": self.node_meta(node),
             })),
-            ["services"] => ConsulResponse::json(keyed(query.select(here.map(shapes::agent_service))?, "ID")),
-            ["checks"] => {
-                ConsulResponse::json(keyed(query.select(here.flat_map(shapes::checks))?, "CheckID"))
-            }
+            ["services"] => encoder.write(&keyed(query.select(here.map(shapes::agent_service))?, "ID")),
+            ["checks"] => encoder.write(&keyed(query.select(here.flat_map(shapes::checks))?, "CheckID")),
             ["service", id] => {
                 let found = here.find(|one| one.service.id == id).ok_or_else(|| unknown(id))?;
                 let mut shown = shapes::agent_service(found);
                 shown["ContentHash"] = json!(format!("{:016x}", found.service.changed_index()));
-                ConsulResponse::json(shown)
+                encoder.write(&shown)
             }
             ["health", "service", "id", id] => {
                 let found = here.find(|one| one.service.id == id).ok_or_else(|| unknown(id))?;
-                with_health(Some(found.health()), health_json(found), query)
+                with_health(Some(found.health()), &health_json(found), query, encoder)
             }
             ["health", "service", "name", name] => {
                 let found: Vec<_> =
                     here.filter(|one| one.service.service_name.eq_ignore_ascii_case(name)).collect();
                 let worst = found.iter().map(|one| one.health()).min();
-                with_health(worst, found.into_iter().map(health_json).collect(), query)
+                with_health(worst, &found.into_iter().map(health_json).collect(), query, encoder)
             }
-            _ => return Err(ConsulResponse::text(404, "")),
-        })
+            _ => Err(ConsulResponse::text(404, "")),
+        }
     }
 }
 
@@ -74,7 +77,12 @@ fn health_json(instance: Instance<'_>) -> Value {
 }
 
 /// Load balancers read the health from the status code.
-fn with_health(health: Option<Health>, shown: Value, query: &Query) -> ConsulResponse {
+fn with_health(
+    health: Option<Health>,
+    shown: &Value,
+    query: &Query,
+    encoder: Encoder<'_>,
+) -> Result<ConsulResponse, ConsulResponse> {
     let status = match health {
         Some(Health::Passing) => 200,
         Some(Health::Warning) => 429,
@@ -82,7 +90,7 @@ fn with_health(health: Option<Health>, shown: Value, query: &Query) -> ConsulRes
         None => 404,
     };
     match health.filter(|_| query.get("format") == Some("text")) {
-        Some(health) => ConsulResponse::text(status, health.as_str()),
-        None => ConsulResponse { status, body: Body::Json(shown) },
+        Some(health) => Ok(ConsulResponse::text(status, health.as_str())),
+        None => Ok(ConsulResponse { status, ..encoder.write(shown)? }),
     }
 }

@@ -1,4 +1,5 @@
-//! Encodes a list item by item. As one tree of JSON values, it would take eight times the memory of its text.
+//! Encodes all JSON of the responses, and a list item by item. As one tree of JSON values, a list would
+//! take eight times the memory of its text.
 
 use std::cell::Cell;
 use std::io::Write;
@@ -8,7 +9,7 @@ use serde_json::Value;
 
 use crate::{Body, ConsulResponse, Query};
 
-/// Takes the text of a response that grows with the cluster. The encoding ends at the writer's first error.
+/// Takes the JSON of a response. The encoding ends at the writer's first error.
 pub struct Encoder<'a> {
     pub out: &'a mut dyn Write,
     pub pretty: bool,
@@ -33,9 +34,13 @@ impl Encoder<'_> {
         bad_filter.map_or(written, Err)
     }
 
-    pub(crate) fn write(mut self, value: &impl Serialize) -> Result<ConsulResponse, ConsulResponse> {
+    /// Writes a value, and returns a response with the status 200.
+    ///
+    /// # Errors
+    /// The writer has failed.
+    pub fn write(mut self, value: &impl Serialize) -> Result<ConsulResponse, ConsulResponse> {
         match api::json::to_writer(&mut self.out, value, self.pretty) {
-            Ok(()) => Ok(ConsulResponse { status: 200, body: Body::Encoded }),
+            Ok(()) => Ok(ConsulResponse { status: 200, body: Body::Json }),
             Err(error) => Err(ConsulResponse::text(500, error.to_string())),
         }
     }

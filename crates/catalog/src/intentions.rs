@@ -85,13 +85,13 @@ impl<'a> Catalog<'a> {
         let one = |found: Option<&'a Arc<Intention>>| {
             self.ordered(found.into_iter())
                 .next()
-                .map(|intention| ConsulResponse::json(shown(intention)))
+                .map(shown)
                 .ok_or_else(|| ConsulResponse::text(404, "Intention not found"))
         };
         match rest {
             "" => encoder.select(query, self.ordered(state.intentions()).map(shown)),
-            "exact" => one(state.intention(given("source")?, given("destination")?)),
-            "check" => self.check(given("source")?, given("destination")?).map(ConsulResponse::json),
+            "exact" => encoder.write(&one(state.intention(given("source")?, given("destination")?))?),
+            "check" => encoder.write(&self.check(given("source")?, given("destination")?)?),
             "match" => {
                 let (by, _) = (given("by")?, given("name")?);
                 let matching = |name: &str| match by {
@@ -116,7 +116,7 @@ impl<'a> Catalog<'a> {
                 }
                 encoder.write(&matches)
             }
-            id => one(state.intentions().find(|one| one.id == id)),
+            id => encoder.write(&one(state.intentions().find(|one| one.id == id))?),
         }
     }
 

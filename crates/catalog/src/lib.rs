@@ -52,17 +52,12 @@ pub struct ConsulResponse {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Body {
-    Json(Value),
-    /// The [`Encoder`] has the JSON.
-    Encoded,
+    /// The [`Encoder`] has written the JSON.
+    Json,
     Text(String),
 }
 
 impl ConsulResponse {
-    pub fn json(value: impl Into<Value>) -> Self {
-        ConsulResponse { status: 200, body: Body::Json(value.into()) }
-    }
-
     pub fn text(status: u16, text: impl Into<String>) -> Self {
         ConsulResponse { status, body: Body::Text(text.into()) }
     }
@@ -83,21 +78,22 @@ impl<'a> Catalog<'a> {
         {
             return Err(ConsulResponse::text(500, "No path to datacenter"));
         }
-        let whole = |value: Value| Ok(ConsulResponse::json(value));
         match path.splitn(3, '/').collect::<Vec<_>>()[..] {
             ["agent", "members"] if self.local.is_some() => {
                 encoder.write(&Items::new(self.nodes(query).map(agent::member)))
             }
-            ["agent", _, ..] => self.of_agent(&path["agent/".len()..], query),
+            ["agent", _, ..] => self.of_agent(&path["agent/".len()..], query, encoder),
             ["catalog" | "health", "service" | "checks" | "connect", ""] => {
                 Err(ConsulResponse::text(400, "Missing service name"))
             }
-            ["catalog", "datacenters"] => whole(self.datacenters()),
+            ["catalog", "datacenters"] => encoder.write(&self.datacenters()),
             ["catalog", "nodes"] => encoder.select(query, self.nodes(query).map(|node| self.node_json(node))),
             ["catalog", "node", name] => {
-                whole(self.node_with_services(name, query, |list| keyed(list, "ID"))?)
+                encoder.write(&self.node_with_services(name, query, |list| keyed(list, "ID"))?)
             }
-            ["catalog", "node-services", name] => whole(self.node_with_services(name, query, Value::from)?),
+            ["catalog", "node-services", name] => {
+                encoder.write(&self.node_with_services(name, query, Value::from)?)
+            }
             ["catalog", "services"] => encoder.write(&self.names_and_tags(query)?),
             ["catalog", "service", name] => {
                 encoder.select(query, self.named(name, query).map(|one| self.flat_json(one)))
@@ -119,10 +115,10 @@ impl<'a> Catalog<'a> {
             ["health", "checks", name] => {
                 encoder.select(query, self.named(name, query).flat_map(shapes::checks))
             }
-            ["health", "node", name] => whole(self.node_checks(name, query)?),
+            ["health", "node", name] => encoder.write(&self.node_checks(name, query)?),
             ["health", "state", wanted] => encoder.select(query, self.checks_in_state(wanted, query)),
-            ["status", "leader"] => whole(json!(self.leader)),
-            ["status", "peers"] => whole(json!(self.servers)),
+            ["status", "leader"] => encoder.write(&json!(self.leader)),
+            ["status", "peers"] => encoder.write(&json!(self.servers)),
             _ => Err(ConsulResponse::text(404, "")),
         }
     }

@@ -40,8 +40,7 @@ fn read(state: &State, path: &str, query: &str) -> Value {
     let mut text = Vec::new();
     let encoder = Encoder { out: &mut text, pretty: false };
     match catalog.answer(path, &Query::parse(query).unwrap(), encoder).unwrap().body {
-        Body::Json(json) => json,
-        Body::Encoded => serde_json::from_slice(&text).unwrap(),
+        Body::Json => serde_json::from_slice(&text).unwrap(),
         Body::Text(text) => panic!("no JSON: {text}"),
     }
 }

@@ -51,16 +51,13 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
     )?;
     let query = match Query::parse_for(&request.query, app.options.separate_namespaces) {
         Ok(query) => query,
-        Err(refusal) => return Ok(respond(request, refusal, app.state().index())),
+        Err(refusal) => return Ok(respond(request, app.state().index(), |_| Err(refusal))),
     };
     blocking::barrier(app).await?;
     if path == "connect/ca/configuration" {
         let provider = if app.mesh().is_consuls() { "consul" } else { "drover" };
-        return Ok(respond(
-            request,
-            ConsulResponse::json(serde_json::json!({"Provider": provider})),
-            app.state().index(),
-        ));
+        let configuration = serde_json::json!({"Provider": provider});
+        return Ok(respond(request, app.state().index(), |encoder| encoder.write(&configuration)));
     }
     if is_of_mesh(path) && !is_of_stored_intentions(path) {
         app.mesh().require_own()?;
@@ -117,7 +114,7 @@ async fn until_new(
             let looked = look(&mut encoded)?;
             // Keys hold secrets, and an old status would name a leader.
             let may_be_repeated = looked.is_ok() && key.is_none() && !path.starts_with("status/");
-            let response = respond_from(request, looked.unwrap_or_else(|refusal| refusal), encoded, index)?;
+            let response = respond_from(looked.unwrap_or_else(|refusal| refusal), encoded, index)?;
             return Ok(if may_be_repeated {
                 last_known::allow(response, &request.caller, app.clock.now_ns())
             } else {
@@ -238,25 +235,28 @@ fn read_keys(
     failure.map_or(Ok(looked), Err)
 }
 
-fn respond(request: &Request, answer: ConsulResponse, index: u64) -> Response {
-    respond_from(request, answer, CountedBuffer::new(&request.account()), index)
+fn respond(
+    request: &Request,
+    index: u64,
+    answer: impl FnOnce(Encoder<'_>) -> Result<ConsulResponse, ConsulResponse>,
+) -> Response {
+    let account = request.account();
+    let mut encoded = CountedBuffer::new(&account);
+    let answer = answer(Encoder { out: &mut encoded, pretty: request.params.pretty() });
+    respond_from(answer.unwrap_or_else(|refusal| refusal), encoded, index)
         .unwrap_or_else(ApiError::into_response)
 }
 
 /// `encoded` is the buffer that the catalog's encoder has had.
 fn respond_from(
-    request: &Request,
     answer: ConsulResponse,
-    mut encoded: CountedBuffer<'_>,
+    encoded: CountedBuffer<'_>,
     index: u64,
 ) -> Result<Response, ApiError> {
     let status = StatusCode::from_u16(answer.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    if let Body::Json(value) = &answer.body {
-        encoded.push_json(value, request.params.pretty())?;
-    }
     let json = encoded.finish()?;
     let response = match answer.body {
-        Body::Json(_) | Body::Encoded => Response { status, ..json.into_json_response() },
+        Body::Json => Response { status, ..json.into_json_response() },
         Body::Text(text) => Response::text(status, text).with_header("x-content-type-options", "nosniff"),
     };
     // By `X-Nomad-Index` a client agent tells this API from a real Consul's.

@@ -109,8 +109,7 @@ impl Question<'_> {
             .unwrap_or_else(|refusal| refusal)
             .body
         {
-            Body::Json(json) => Ok(json.to_string()),
-            Body::Encoded => String::from_utf8(text).map_err(|error| error.to_string()),
+            Body::Json => String::from_utf8(text).map_err(|error| error.to_string()),
             Body::Text(why) => Err(why),
         }
     }

@@ -1,6 +1,6 @@
 //! Consul's reads of the mesh's roots and leaves.
 
-use catalog::{ConsulResponse, Query};
+use catalog::Query;
 use state::Table;
 use tokio::time::Instant;
 
@@ -39,5 +39,5 @@ pub(super) async fn read(
             app.mesh().leaf(name, datacenter, Holder::Named(&(caller.name() + caller.accessor_id()))).await?
         }
     };
-    Ok(super::respond(request, ConsulResponse::json(answer), index))
+    Ok(super::respond(request, index, |encoder| encoder.write(&answer)))
 }
