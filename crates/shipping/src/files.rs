@@ -6,6 +6,8 @@ use std::io;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::sync::Arc;
 
+use workdir::Dir;
+
 use crate::stream::Stream;
 
 /// Beyond this every second one goes, so the times of old lines become less exact in a long outage.
@@ -34,62 +36,62 @@ pub(crate) struct LogFile {
     pub(crate) emptied_bytes: u64,
     modified_ns: i64,
     head: Vec<u8>,
-    has_name: bool,
     /// Keeps the file readable if it is removed right after a write: by hand, or by the rotation of `max_files = 1`.
     handle: Option<Arc<File>>,
+}
+
+/// A log file as one look finds it.
+struct Found {
+    number: u64,
+    size: u64,
+    modified_ns: i64,
+    /// The handle of a file that has lost its name.
+    deleted: Option<Arc<File>>,
 }
 
 impl Files {
     /// Returns whether anything has changed.
     pub(crate) fn look(&mut self, stream: &Stream, correction_ns: i64) -> io::Result<bool> {
         let dir = stream.dir()?;
-        let start = stream.file_name("");
-        // The names come before the sizes, so the size of a file with a successor is final.
-        let number_in = |name: &str| name.strip_prefix(&start)?.parse::<u32>().ok().map(u64::from);
-        let mut numbers: BTreeSet<u64> = dir.names()?.filter_map(|name| number_in(name.to_str()?)).collect();
-        // `close_old` keeps no file open below these two, and a task may have thousands.
-        let first_kept_open = numbers.last().map_or(0, |highest| highest.saturating_sub(1));
-        numbers.extend(
-            self.by_number.iter().filter(|(_, file)| file.handle.is_some()).map(|(number, _)| *number),
-        );
-
+        let all = self.find(stream, &dir)?;
+        let newest = newest_of(&all);
         let mut before = std::mem::take(&mut self.by_number);
         let mut has_changed = false;
-        for number in numbers {
-            let name = stream.file_name(number);
-            let named = dir.entry(&name).ok().map(|entry| entry.metadata().clone());
-            let has_name = named.is_some();
-            let held = before.get(&number).and_then(|file| file.handle.clone()).filter(|_| !has_name);
-            let Some(metadata) = named.or_else(|| held.as_ref()?.metadata().ok()).filter(Metadata::is_file)
-            else {
-                continue;
-            };
+        for found in &all {
+            let Found { number, size, modified_ns, .. } = *found;
             let mut file = before.remove(&number).unwrap_or_default();
-            let modified_ns =
-                metadata.mtime().saturating_mul(1_000_000_000).saturating_add(metadata.mtime_nsec());
-            if file.size != metadata.len() || file.modified_ns != modified_ns {
-                let open = held.or_else(|| dir.open_file(&name).ok().map(Arc::new));
+            if file.size != size || file.modified_ns != modified_ns {
+                let open = found
+                    .deleted
+                    .clone()
+                    .or_else(|| dir.open_file(stream.file_name(number)).ok().map(Arc::new));
                 // The size counts also if the file cannot be read, or a sink would pass over its end.
                 let head =
                     open.as_ref().and_then(|open| head_of(open).ok()).unwrap_or_else(|| file.head.clone());
                 let was_emptied = !head.starts_with(&file.head);
-                if was_emptied || metadata.len() < file.size {
+                if was_emptied || size < file.size {
                     self.times.retain(|place, _| place.0 != number);
                 }
                 file = LogFile {
-                    size: metadata.len(),
+                    size,
                     emptied_bytes: file.emptied_bytes.saturating_add(if was_emptied { file.size } else { 0 }),
                     modified_ns,
                     head,
-                    has_name,
-                    handle: open.filter(|_| number >= first_kept_open),
+                    handle: open,
                 };
                 self.times.insert((number, file.size), modified_ns.saturating_add(correction_ns));
                 has_changed = true;
             }
-            self.by_number.insert(number, LogFile { has_name, ..file });
+            // Each other file is closed before the next one is opened, because a task may have thousands.
+            if !newest.is_some_and(|newest| found.stays_open(newest, stream.task.keeps_one_file)) {
+                file.handle = None;
+                if found.deleted.is_some() {
+                    self.end_of_removed = Some((number, size));
+                    continue;
+                }
+            }
+            self.by_number.insert(number, file);
         }
-        self.close_old(stream.task.keeps_one_file);
         self.thin_out_times();
         Ok(has_changed || !before.is_empty())
     }
@@ -99,25 +101,25 @@ impl Files {
         self.times.range(place..).next().map(|(_, time_ns)| *time_ns)
     }
 
-    /// At most the two newest files stay open.
-    fn close_old(&mut self, keeps_one_file: bool) {
-        // A task that starts after its files were deleted begins with a lower number.
-        let last_write_ns =
-            self.by_number.values().filter(|file| file.has_name).map(|file| file.modified_ns).max();
-        let mut files = self.by_number.iter();
-        let newest = files.rfind(|(_, file)| file.has_name || Some(file.modified_ns) >= last_write_ns);
-        let Some((&newest, &LogFile { modified_ns, .. })) = newest else { return };
-        self.by_number.retain(|&number, file| {
-            let has_grace = !file.has_name && modified_ns.saturating_sub(file.modified_ns) < DELETED_GRACE_NS;
-            if number == newest || number + 1 == newest && (keeps_one_file || has_grace) {
-                return true;
-            }
-            file.handle = None;
-            if !file.has_name {
-                self.end_of_removed = Some((number, file.size));
-            }
-            file.has_name
-        });
+    /// The files that have a name or are still open, by ascending number.
+    fn find(&self, stream: &Stream, dir: &Dir) -> io::Result<Vec<Found>> {
+        let start = stream.file_name("");
+        // The names come before the sizes, so the size of a file with a successor is final.
+        let number_in = |name: &str| name.strip_prefix(&start)?.parse::<u32>().ok().map(u64::from);
+        let mut numbers: BTreeSet<u64> = dir.names()?.filter_map(|name| number_in(name.to_str()?)).collect();
+        numbers.extend(
+            self.by_number.iter().filter(|(_, file)| file.handle.is_some()).map(|(number, _)| *number),
+        );
+        let find = |number| {
+            let named = dir.entry(stream.file_name(number)).ok().map(|entry| entry.metadata().clone());
+            let deleted =
+                self.by_number.get(&number).and_then(|file| file.handle.clone()).filter(|_| named.is_none());
+            let metadata = named.or_else(|| deleted.as_ref()?.metadata().ok()).filter(Metadata::is_file)?;
+            let modified_ns =
+                metadata.mtime().saturating_mul(1_000_000_000).saturating_add(metadata.mtime_nsec());
+            Some(Found { number, size: metadata.len(), modified_ns, deleted })
+        };
+        Ok(numbers.into_iter().filter_map(find).collect())
     }
 
     fn thin_out_times(&mut self) {
@@ -128,6 +130,15 @@ impl Files {
                 stays || self.by_number.get(number).is_some_and(|file| file.size == *offset)
             });
         }
+    }
+}
+
+impl Found {
+    /// At most the two newest files stay open.
+    fn stays_open(&self, newest: &Found, keeps_one_file: bool) -> bool {
+        let has_grace =
+            self.deleted.is_some() && newest.modified_ns.saturating_sub(self.modified_ns) < DELETED_GRACE_NS;
+        self.number == newest.number || self.number + 1 == newest.number && (keeps_one_file || has_grace)
     }
 }
 
@@ -156,6 +167,13 @@ impl LogFile {
     pub(crate) fn is_past_head(offset: u64) -> bool {
         offset >= HEAD_BYTES as u64
     }
+}
+
+/// The file that the task writes to. A task that starts after its files were deleted begins with a lower number, so a
+/// deleted file counts only while no file with a name has a later write.
+fn newest_of(all: &[Found]) -> Option<&Found> {
+    let last_write_ns = all.iter().filter(|file| file.deleted.is_none()).map(|file| file.modified_ns).max();
+    all.iter().rfind(|file| file.deleted.is_none() || Some(file.modified_ns) >= last_write_ns)
 }
 
 fn head_of(file: &File) -> io::Result<Vec<u8>> {

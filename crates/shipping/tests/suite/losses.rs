@@ -168,3 +168,20 @@ async fn a_file_that_began_again_at_zero_can_be_deleted_too() {
     node.end().await;
     assert_eq!(loki.lock().texts, ["first", "second", "unnoticed"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_directory_with_a_higher_number_is_not_the_newest_file() {
+    let loki = Loki::start().await;
+    let mut node = Node::stopped(Loki::sink(&loki));
+    node.write_old_file(0, "task.stdout.0", "first\n", 0);
+    std::fs::create_dir(node.logs(0).join("task.stdout.9")).unwrap();
+    node.restart().await;
+    eventually::eventually("the first line", async || loki.lock().texts.len() == 1).await;
+
+    let path = node.logs(0).join("task.stdout.0");
+    let mut deleted = std::fs::File::options().append(true).open(&path).unwrap();
+    std::fs::remove_file(path).unwrap();
+    std::io::Write::write_all(&mut deleted, b"unnoticed\n").unwrap();
+    node.end().await;
+    assert_eq!(loki.lock().texts, ["first", "unnoticed"]);
+}
