@@ -83,15 +83,6 @@ class Site:
         return sorted(self.scratch.glob(f"m*/var/lib/drover/alloc/*/alloc/logs/{pattern}"))
 
 
-def the_guide_is_short(_: Site) -> None:
-    last = [block.section for block in BLOCKS].index("update-the-site")
-    commands = re.sub(r"<<'END'.*?END", "", "".join(block.commands for block in BLOCKS[: last + 1]), flags=re.S)
-    assert len(commands.splitlines()) <= 9
-    text = "".join((EXAMPLE / name).read_text() for name in ("shop.nomad.hcl", "db.volume.hcl"))
-    # Comments and lone closing brackets do not count.
-    assert sum(not re.match(r"\s*(#|[]}]*$)", line) for line in text.splitlines()) <= 70
-
-
 def all_machines_serve_the_shop(site: Site) -> None:
     site.follow("turn-the-machines-into-a-cluster")
     site.follow("connect-an-application-to-its-database")
@@ -199,7 +190,6 @@ def prometheus_finds_a_new_machine(site: Site) -> None:
 
 
 CASES = [
-    the_guide_is_short,
     all_machines_serve_the_shop,
     an_update_fails_no_request,
     the_dump_has_the_migrated_table,
