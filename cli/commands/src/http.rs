@@ -258,11 +258,11 @@ impl ApiClient {
             })?;
         }
         let bytes = bytes::Bytes::from(bytes);
-        let mut backoff = outage::Backoff::default();
+        let mut busy = outage::BusyAgent::default();
         let (response, call) = loop {
             let url = |agent: &Agent| self.url_at(agent, path, query);
             let (response, call) = self.ask(method.clone(), url, headers.clone(), bytes.clone()).await?;
-            match backoff.pause_after(&method, &response) {
+            match busy.pause_after(&method, &response) {
                 Some(pause) => tokio::time::sleep(pause).await,
                 None => break (response, call),
             }

@@ -3,21 +3,15 @@
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use percent_encoding::percent_decode_str;
+use transport::outbound::{self, Outbound, Response};
 use url::Url;
 
 use crate::FetchError;
 use crate::download::Fetched;
 use crate::request::Request;
 use crate::source::Source;
-
-const REDIRECTS_MAX: u32 = 10;
-/// Headers that a redirect does not take to another host.
-const CREDENTIALS: [&str; 2] = ["authorization", "cookie"];
 
 pub(crate) fn download(request: &Request, source: &Source) -> Result<Fetched, FetchError> {
     let path = request.scratch.join("file");
@@ -42,9 +36,10 @@ pub(crate) fn save_signed(
     let ends = |text: &str| ["gz", "gzip"].iter().any(|end| text.ends_with(end));
     let source = crate::source::read(&request.source, &request.options, request.mode)?;
     let is_archive = ends(url.path()) || ends(source.option("archive")) && url.path() == source.url.path();
-    let (head, body) = get(request, signature, url)?.into_parts();
-    let encoding = head.headers.get("content-encoding").map(|name| name.as_bytes().to_ascii_lowercase());
-    let mut reader: Box<dyn Read> = Box::new(body.into_with_config().limit(u64::MAX).reader());
+    let response = get(request, signature, url)?;
+    let encoding =
+        response.headers().get("content-encoding").map(|name| name.as_bytes().to_ascii_lowercase());
+    let mut reader: Box<dyn Read> = Box::new(response.into_reader());
     if matches!(encoding.as_deref(), Some(b"gzip" | b"x-gzip")) && !is_archive {
         reader = Box::new(flate2::read::MultiGzDecoder::new(reader));
     }
@@ -55,65 +50,20 @@ pub(crate) fn save_signed(
     Ok(())
 }
 
-/// Follows redirects itself, because each address may need another proxy and other credentials.
-fn get(
-    request: &Request,
-    mut signature: &[(&str, String)],
-    first: Url,
-) -> Result<ureq::http::Response<ureq::Body>, FetchError> {
-    let (began, allowed) = (Instant::now(), Duration::from_millis(request.limits.http_ms));
-    let mut url = first.clone();
-    for _ in 0..=REDIRECTS_MAX {
-        let mut asked =
-            agent(request, &url, allowed.saturating_sub(began.elapsed()))?.get(without_user(&url).as_str());
-        let mut headers = headers(request, &first, &url);
-        for (name, value) in std::mem::take(&mut signature) {
-            headers.retain(|(other, _)| !other.eq_ignore_ascii_case(name));
-            headers.push(((*name).to_owned(), value.clone()));
-        }
-        for (name, value) in headers {
-            asked = asked.header(name, value);
-        }
-        let answer = asked.call().map_err(|error| FetchError::new(error.to_string()))?;
-        let location = answer.headers().get("location").filter(|_| answer.status().is_redirection());
-        url = match location.map(|location| url.join(&String::from_utf8_lossy(location.as_bytes()))) {
-            Some(next) => {
-                next.map_err(|error| FetchError::new(format!("a redirect cannot be read: {error}")))?
-            }
-            None if answer.status().is_success() => return Ok(answer),
-            None => return Err(FetchError::Status(answer.status().as_u16())),
-        };
+fn get(request: &Request, signature: &[(&str, String)], url: Url) -> Result<Response, FetchError> {
+    let mut get = outbound::Request::get(url);
+    for (name, value) in &request.headers {
+        get = get.header(name, value);
     }
-    Err(FetchError::new(format!("there are more than {REDIRECTS_MAX} redirects")))
-}
-
-/// The job's headers, and the URL's user. Credentials stay on the first host, and are never sent without the TLS that the
-/// first request had.
-fn headers(request: &Request, first: &Url, url: &Url) -> Vec<(String, String)> {
-    let trusted = url.host() == first.host() && (url.scheme() == first.scheme() || url.scheme() == "https");
-    let mut headers: Vec<_> = request.headers.clone().into_iter().collect();
-    headers
-        .retain(|(name, _)| trusted || !CREDENTIALS.iter().any(|secret| name.eq_ignore_ascii_case(secret)));
-    let authorized = headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("authorization"));
-    let has_user = |url: &&Url| !url.username().is_empty() || url.password().is_some();
-    if let Some(url) = [Some(url), trusted.then_some(first)].into_iter().flatten().find(has_user)
-        && !authorized
-    {
-        let pair = format!("{}:{}", url.username(), url.password().unwrap_or_default());
-        let pair: Vec<u8> = percent_decode_str(&pair).collect();
-        headers.push(("Authorization".to_owned(), format!("Basic {}", STANDARD.encode(pair))));
+    for (name, value) in signature {
+        get = get.first_header(name, value);
     }
-    headers
-}
-
-/// The library would send the user and the password undecoded.
-fn without_user(url: &Url) -> Url {
-    let mut url = url.clone();
-    // Both fail only for a URL that cannot have a user.
-    let _ = (url.set_username(""), url.set_password(None));
-    url
-}
-
-fn agent(request: &Request, url: &Url, timeout: Duration) -> Result<ureq::Agent, FetchError> {
-    Ok(cloud::client_settings(url, request.insecure)?.timeout_global(Some(timeout)).build().into())
+    let client = Outbound::within(Duration::from_millis(request.limits.http_ms));
+    let client = client.skipping_verification(request.insecure).following_redirects();
+    let response = client.send(get).map_err(|error| FetchError::new(error.to_string()))?;
+    if response.status().is_success() {
+        Ok(response)
+    } else {
+        Err(FetchError::Status(response.status().as_u16()))
+    }
 }

@@ -1,19 +1,14 @@
 //! Sends one request, with limits on its time and on the size of its answer.
 
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
-use ureq::AsSendBody;
-use ureq::config::ConfigBuilder;
-use ureq::tls::{RootCerts, TlsConfig};
-use ureq::typestate::AgentScope;
+use transport::outbound::{Body, Outbound, OutboundError, Request};
 use url::Url;
 
 use crate::{CloudError, xml};
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest silence within a request whose own limit is longer.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 const METADATA_TIMEOUT: Duration = Duration::from_secs(10);
@@ -46,31 +41,6 @@ pub fn endpoint(text: &str) -> Result<Url, InvalidEndpoint> {
     is_plain.then_some(url).ok_or(InvalidEndpoint)
 }
 
-/// The settings of a client for this URL: the machine's authorities and proxy, and no redirects.
-pub fn client_settings(url: &Url, insecure: bool) -> Result<ConfigBuilder<AgentScope>, CloudError> {
-    // The error leaves the value out, because it may hold a password.
-    let wrong = |_| CloudError::Setting("the proxy in the agent's environment is not a URL".to_owned());
-    let proxy = transport::proxy_for(url).map(|address| ureq::Proxy::new(&address).map_err(wrong));
-    Ok(direct_settings(insecure).proxy(proxy.transpose()?))
-}
-
-fn direct_settings(insecure: bool) -> ConfigBuilder<AgentScope> {
-    #[expect(deprecated, reason = "the other provider needs cmake and minutes to build")]
-    let provider = rustls::crypto::ring::default_provider();
-    let tls = TlsConfig::builder()
-        .root_certs(RootCerts::PlatformVerifier)
-        .disable_verification(insecure)
-        .unversioned_rustls_crypto_provider(Arc::new(provider))
-        .build();
-    ureq::Agent::config_builder()
-        .tls_config(tls)
-        .user_agent(concat!("drover/", env!("CARGO_PKG_VERSION")))
-        .proxy(None)
-        .max_redirects(0)
-        .http_status_as_error(false)
-        .timeout_connect(Some(CONNECT_TIMEOUT))
-}
-
 impl Call {
     pub(crate) fn new(method: &'static str, url: Url, deadline: Instant) -> Call {
         Call { method, url, headers: Vec::new(), deadline, avoids_proxy: false }
@@ -89,28 +59,23 @@ impl Call {
     }
 
     /// Returns the text of a successful answer.
-    pub(crate) fn send(self, body: impl AsSendBody) -> Result<String, CloudError> {
-        let settings =
-            if self.avoids_proxy { direct_settings(false) } else { client_settings(&self.url, false)? };
-        let settings = settings
-            .timeout_global(Some(self.deadline.saturating_duration_since(Instant::now())))
-            .timeout_per_read(Some(SILENCE_MAX))
-            .timeout_per_write(Some(SILENCE_MAX));
-        let mut request = ureq::http::Request::builder().method(self.method).uri(self.url.as_str());
+    pub(crate) fn send(self, body: Body<'_>) -> Result<String, CloudError> {
+        let client = Outbound::within(self.deadline.saturating_duration_since(Instant::now()));
+        let client = client.silent_for_at_most(SILENCE_MAX);
+        let client = if self.avoids_proxy { client.without_proxy() } else { client };
+        let failed = |error: OutboundError| CloudError::Connection(error.to_string());
+        let method = self.method.parse().map_err(|_| failed(OutboundError::Invalid))?;
+        let mut request = Request::new(method, self.url, body);
         for (name, value) in &self.headers {
-            request = request.header(*name, value);
+            request = request.first_header(name, value);
         }
-        let exchange = || -> Result<_, ureq::Error> {
-            let answer = ureq::Agent::from(settings.build()).run(request.body(body)?)?;
-            let status = answer.status();
-            Ok((status, answer.into_body().into_with_config().limit(ANSWER_MAX).read_to_string()?))
-        };
-        // At the level TRACE the library would log the bytes of both directions, with the credentials in them.
-        match tracing::dispatcher::with_default(&tracing::Dispatch::none(), exchange) {
-            Ok((status, text)) if status.is_success() => Ok(text),
-            Ok((status, text)) => Err(CloudError::Status { status: status.as_u16(), code: code_in(&text) }),
-            Err(error) => Err(CloudError::Connection(error.to_string())),
+        let response = client.send(request).map_err(failed)?;
+        let status = response.status();
+        let text = String::from_utf8_lossy(&response.bytes(ANSWER_MAX).map_err(failed)?).into_owned();
+        if status.is_success() {
+            return Ok(text);
         }
+        Err(CloudError::Status { status: status.as_u16(), code: code_in(&text) })
     }
 }
 

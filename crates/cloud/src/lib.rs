@@ -12,7 +12,7 @@ mod pages;
 mod xml;
 
 pub use error::CloudError;
-pub use http::{InvalidEndpoint, client_settings, endpoint};
+pub use http::{InvalidEndpoint, endpoint};
 pub use look_up::{InvalidLookUp, LookUp, Source};
 pub use machine::Provider;
 pub use pages::Page;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use transport::outbound::Body;
 
 use crate::aws::Metadata;
 use crate::http::Call;
@@ -111,8 +112,8 @@ impl Provider {
                 // Azure allows five requests a second, so one request gets the whole document.
                 let mut call = Call::to_metadata("GET", address, "metadata/instance")?;
                 call.url.set_query(Some("api-version=2021-02-01"));
-                let document: Value =
-                    serde_json::from_str(&call.with("metadata", "true").send(())?).map_err(|_| UNREADABLE)?;
+                let document: Value = serde_json::from_str(&call.with("metadata", "true").send(Body::None)?)
+                    .map_err(|_| UNREADABLE)?;
                 AZURE.ask(&|path| {
                     let text = document.pointer(&format!("/{path}")).and_then(Value::as_str);
                     Ok(text.unwrap_or_default().to_owned())

@@ -1,5 +1,6 @@
 //! Connections to and between agents: TCP, TLS, the roles of certificates, limits per address
-//! (`docs/internals/tls.md`), and when a connection is dead (`docs/internals/networks.md`).
+//! (`docs/internals/tls.md`), and when a connection is dead (`docs/internals/networks.md`). It also has the HTTP client
+//! for calls that leave the cluster (`docs/internals/outbound.md`).
 //!
 //! It does not know what a connection carries, or what a role may do.
 
@@ -14,6 +15,7 @@ mod expiry;
 mod grpc;
 mod lane;
 mod names;
+pub mod outbound;
 pub mod pem;
 mod proxy;
 mod refusals;

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use http::header::RETRY_AFTER;
 use http::{Method, Response, StatusCode};
 use tokio::time::{Instant, sleep};
 
@@ -47,11 +46,11 @@ impl Outage {
 
 /// How long one request has waited for an agent that responds with 429.
 #[derive(Default)]
-pub(super) struct Backoff {
+pub(super) struct BusyAgent {
     waited: Duration,
 }
 
-impl Backoff {
+impl BusyAgent {
     const LIMIT: Duration = Duration::from_secs(15);
 
     /// `None` unless the response asks for another attempt of a read. It tells the user of the first pause.
@@ -59,13 +58,13 @@ impl Backoff {
         if method != Method::GET || response.status() != StatusCode::TOO_MANY_REQUESTS {
             return None;
         }
-        let seconds: u32 = response.headers().get(RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
-        let pause = Duration::from_secs(seconds.max(1).into());
-        if self.waited + pause > Backoff::LIMIT {
+        let pause = transport::outbound::retry_after(response.headers())?.max(Duration::from_secs(1));
+        if self.waited.saturating_add(pause) > BusyAgent::LIMIT {
             return None;
         }
         if self.waited.is_zero() {
-            Console::plain().error(format!("The agent is busy; trying again for up to {:?}", Backoff::LIMIT));
+            Console::plain()
+                .error(format!("The agent is busy; trying again for up to {:?}", BusyAgent::LIMIT));
         }
         self.waited += pause;
         Some(pause)

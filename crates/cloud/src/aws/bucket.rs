@@ -8,6 +8,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use jiff::Timestamp;
 use md5::{Digest, Md5};
 use percent_encoding::percent_decode_str;
+use transport::outbound::Body;
 use url::Url;
 
 use super::Keys;
@@ -88,7 +89,9 @@ impl Bucket {
     /// All keys that begin with `prefix`.
     pub fn list(&self, prefix: &str) -> Result<Vec<String>, CloudError> {
         let deadline = Instant::now() + TIMEOUT;
-        pages::all(&|next| Bucket::page(&self.call("GET", self.list_url(prefix, next), deadline).send(())?))
+        pages::all(&|next| {
+            Bucket::page(&self.call("GET", self.list_url(prefix, next), deadline).send(Body::None)?)
+        })
     }
 
     /// Stores a file, which must be at its beginning. The object appears only if all of it has arrived unchanged.
@@ -97,11 +100,11 @@ impl Bucket {
         let file_md5 = md5_of(file).map_err(CloudError::File)?;
         let mut call = Call::new("PUT", self.object_url(key, ""), Instant::now() + UPLOAD_TIMEOUT);
         call.headers = self.headers("PUT", &call.url, file_sha256, &file_md5);
-        call.send(file).map(drop)
+        call.send(Body::File(file)).map(drop)
     }
 
     pub fn delete(&self, key: &str) -> Result<(), CloudError> {
-        self.call("DELETE", self.object_url(key, ""), Instant::now() + TIMEOUT).send(()).map(drop)
+        self.call("DELETE", self.object_url(key, ""), Instant::now() + TIMEOUT).send(Body::None).map(drop)
     }
 
     /// A request without a body.

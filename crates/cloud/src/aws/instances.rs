@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use jiff::Timestamp;
+use transport::outbound::Body;
 use url::Url;
 
 use super::signature::{Signed, sha256};
@@ -46,7 +47,7 @@ impl Instances {
             };
             let mut call = Call::new("POST", url.clone(), deadline);
             call.headers = signed.headers(&keys, Timestamp::now());
-            page(&call.with("content-type", FORM).send(body)?, self.kind)
+            page(&call.with("content-type", FORM).send(Body::Text(&body))?, self.kind)
         });
         found.map_err(|error| error.during(format!("list the instances at {url}")))
     }

@@ -1,6 +1,7 @@
 //! Asks a machine's metadata service for its region and its role's keys, in AWS's second version of that protocol.
 
 use serde::Deserialize;
+use transport::outbound::Body;
 
 use super::Keys;
 use crate::http::Call;
@@ -70,10 +71,12 @@ impl Metadata {
 
     pub(crate) fn session(&self) -> Result<String, CloudError> {
         let call = Call::to_metadata("PUT", &self.0, "latest/api/token")?;
-        call.with("x-aws-ec2-metadata-token-ttl-seconds", "60").send("")
+        call.with("x-aws-ec2-metadata-token-ttl-seconds", "60").send(Body::Text(""))
     }
 
     pub(crate) fn get(&self, session: &str, path: &str) -> Result<String, CloudError> {
-        Call::to_metadata("GET", &self.0, path)?.with("x-aws-ec2-metadata-token", session.trim()).send(())
+        Call::to_metadata("GET", &self.0, path)?
+            .with("x-aws-ec2-metadata-token", session.trim())
+            .send(Body::None)
     }
 }

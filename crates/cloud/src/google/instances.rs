@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use serde_json::Value;
+use transport::outbound::Body;
 use url::Url;
 
 use super::token::{Scope, ask_metadata, metadata_of_machine, token};
@@ -102,7 +103,7 @@ impl Project {
         let found = pages::all(&|next| {
             let url = below(&self.url, path, &[("fields", fields), ("filter", filter), ("pageToken", next)]);
             let call = Call::new("GET", url, self.deadline).with("authorization", &self.authorization);
-            super::page(&call.send(())?, pick)
+            super::page(&call.send(Body::None)?, pick)
         });
         found.map_err(|error| error.during(format!("list {}/{path}", self.url)))
     }

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde_json::json;
+use transport::outbound::Body;
 
 use super::key_file::{AccountKey, InvalidKey};
 use crate::http::{Call, FORM, form};
@@ -47,7 +48,7 @@ pub(crate) fn metadata_of_machine() -> String {
 
 pub(crate) fn ask_metadata(address: &str, path: &str) -> Result<String, CloudError> {
     let call = Call::to_metadata("GET", address, &format!("computeMetadata/v1/{path}"))?;
-    call.with("metadata-flavor", "Google").send(())
+    call.with("metadata-flavor", "Google").send(Body::None)
 }
 
 fn from_key(path: &str, scope: Scope) -> Result<String, CloudError> {
@@ -69,7 +70,7 @@ fn from_key(path: &str, scope: Scope) -> Result<String, CloudError> {
         form(&[("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"), ("assertion", &assertion)]);
     let url = endpoint(address).map_err(InvalidKey::TokenUri)?;
     let call = Call::new("POST", url, Instant::now() + TIMEOUT);
-    token_in(&call.with("content-type", FORM).send(body)?)
+    token_in(&call.with("content-type", FORM).send(Body::Text(&body))?)
 }
 
 fn token_in(answer: &str) -> Result<String, CloudError> {

@@ -2,7 +2,6 @@
 
 use std::io::{self, Write};
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
 use flate2::Compression;
@@ -105,7 +104,7 @@ fn reply_to(head: &Parts, body: &[u8]) -> Result<Reply, SendError> {
     let text = tonic_types::Status::decode(body)
         .map_or_else(|_| String::from_utf8_lossy(body).into_owned(), |status| status.message);
     let why = format!("{} {text:.200}", head.status).trim().to_owned();
-    let pause = retry_after(head).unwrap_or_default();
+    let pause = transport::outbound::retry_after(&head.headers).unwrap_or_default();
     let is_page =
         head.headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"));
     match head.status.as_u16() {
@@ -116,13 +115,4 @@ fn reply_to(head: &Parts, body: &[u8]) -> Result<Reply, SendError> {
         429 => Ok(Reply::Busy { why, pause }),
         _ => Err(SendError::Status { why, pause }),
     }
-}
-
-/// The header has seconds or a date.
-fn retry_after(head: &Parts) -> Option<Duration> {
-    let text = head.headers.get(header::RETRY_AFTER)?.to_str().ok()?;
-    text.parse().ok().map(Duration::from_secs).or_else(|| {
-        let until = jiff::fmt::rfc2822::parse(text).ok()?.timestamp();
-        until.duration_since(jiff::Timestamp::now()).try_into().ok()
-    })
 }

@@ -4,6 +4,8 @@ use api::acl::{AuthMethodConfig, ClientAssertionKey};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::EncodingKey;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
@@ -136,10 +138,10 @@ async fn key_id(key: &ClientAssertionKey) -> Result<String, AssertionError> {
         return (key.key_id_header == "kid").then(|| key.key_id.clone()).ok_or(AssertionError::KeyIdHeader);
     }
     let pem = text_or_file(&key.pem_cert, &key.pem_cert_file, CHOICES).await?;
-    let certificate = ureq::tls::Certificate::from_pem(&pem).map_err(|_| AssertionError::Certificate)?;
+    let certificate = CertificateDer::from_pem_slice(&pem).map_err(|_| AssertionError::Certificate)?;
     match key.key_id_header.as_str() {
-        "x5t#S256" => Ok(URL_SAFE_NO_PAD.encode(Sha256::digest(certificate.der()))),
-        "x5t" => Ok(URL_SAFE_NO_PAD.encode(sha1::Sha1::digest(certificate.der()))),
+        "x5t#S256" => Ok(URL_SAFE_NO_PAD.encode(Sha256::digest(&certificate))),
+        "x5t" => Ok(URL_SAFE_NO_PAD.encode(sha1::Sha1::digest(&certificate))),
         _ => Err(AssertionError::KeyIdHeader),
     }
 }

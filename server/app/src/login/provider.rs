@@ -1,23 +1,27 @@
 //! Talks to an identity provider. Every address comes from an auth method or from the provider's own document.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::acl::AuthMethodConfig;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::DecodingKey;
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::sync::Semaphore;
-use ureq::tls::{PemItem, RootCerts, TlsConfig};
+use transport::outbound::{Outbound, OutboundError, Request, without_login};
+use url::Url;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
 /// Logins need no token, so they must not be able to occupy every blocking thread.
 static CALLS: Semaphore = Semaphore::const_new(16);
 
-pub(super) struct Provider(TlsConfig);
+pub(super) struct Provider(Arc<Outbound>);
 
 /// The provider's discovery document.
 #[derive(Default, Deserialize)]
@@ -34,19 +38,13 @@ pub(super) struct Endpoints {
 impl Provider {
     /// Trusts the certificates in `pem`, or the system's if that is empty.
     pub(super) fn trusting(pem: &str) -> Result<Provider, String> {
-        let certificates: Vec<_> = ureq::tls::parse_pem(pem.as_bytes())
-            .filter_map(|item| if let Ok(PemItem::Certificate(one)) = item { Some(one) } else { None })
-            .collect();
-        let roots = match certificates.as_slice() {
-            [] if pem.trim().is_empty() => RootCerts::PlatformVerifier,
+        let certificates = Vec::from_iter(CertificateDer::pem_slice_iter(pem.as_bytes()).flatten());
+        let client = Outbound::within(TIMEOUT).following_redirects();
+        Ok(Provider(Arc::new(match certificates.as_slice() {
+            [] if pem.trim().is_empty() => client,
             [] => return Err("DiscoveryCaPem or JWKSCACert holds no certificate".to_owned()),
-            some => RootCerts::new_with_certs(some),
-        };
-        #[expect(deprecated, reason = "the other provider needs cmake and minutes to build")]
-        let tls = TlsConfig::builder()
-            .root_certs(roots)
-            .unversioned_rustls_crypto_provider(rustls::crypto::ring::default_provider().into());
-        Ok(Provider(tls.build()))
+            some => client.trusting(some),
+        })))
     }
 
     pub(super) async fn discover(config: &AuthMethodConfig) -> Result<(Provider, Endpoints), String> {
@@ -56,8 +54,9 @@ impl Provider {
             provider.call(&format!("{issuer}/.well-known/openid-configuration"), None, None).await?;
         if endpoints.issuer.trim_end_matches('/') != issuer {
             return Err(format!(
-                "OIDCDiscoveryURL is {issuer}, but the provider calls itself {}",
-                endpoints.issuer
+                "OIDCDiscoveryURL is {}, but the provider calls itself {}",
+                shown(issuer),
+                shown(&endpoints.issuer)
             ));
         }
         Ok((provider, endpoints))
@@ -66,7 +65,8 @@ impl Provider {
     /// The keys of a key set. Kinds that are not supported are skipped.
     pub(super) async fn keys(&self, url: &str) -> Result<Vec<DecodingKey>, String> {
         let set: Value = self.call(url, None, None).await?;
-        let keys = set["keys"].as_array().ok_or_else(|| format!("{url}: the answer is not a key set"))?;
+        let keys =
+            set["keys"].as_array().ok_or_else(|| format!("{}: the answer is not a key set", shown(url)))?;
         Ok(keys
             .iter()
             .filter_map(|key| DecodingKey::from_jwk(&Deserialize::deserialize(trimmed(key)).ok()?).ok())
@@ -81,7 +81,7 @@ impl Provider {
         form: Option<String>,
     ) -> Result<T, String> {
         let body = self.exchange(url, authorization, form).await?;
-        serde_json::from_slice(&body).map_err(|error| format!("{url}: {error}"))
+        serde_json::from_slice(&body).map_err(|error| format!("{}: {error}", shown(url)))
     }
 
     /// Like [`Provider::call`], for an answer of any form.
@@ -91,43 +91,40 @@ impl Provider {
         authorization: Option<String>,
         form: Option<String>,
     ) -> Result<Vec<u8>, String> {
-        let failed = |error: &dyn std::fmt::Display| format!("{url}: {error}");
-        let mut request = http::Request::builder().uri(url).header("accept", "application/json");
-        if let Some(authorization) = authorization {
-            request = request.header("authorization", authorization);
-        }
-        let proxy = transport::proxy_for(&url.parse().map_err(|error| failed(&error))?);
-        // The error leaves the value out, because it may hold a password.
-        let proxy = proxy.map(|address| ureq::Proxy::new(&address)).transpose();
-        let proxy = proxy.map_err(|_| failed(&"the proxy in the agent's environment is not a URL"))?;
-        let config = ureq::Agent::config_builder().tls_config(self.0.clone()).timeout_global(Some(TIMEOUT));
-        let agent = ureq::Agent::from(config.proxy(proxy).http_status_as_error(false).build());
+        let failed = |error: &dyn std::fmt::Display| format!("{}: {error}", shown(url));
+        let target: Url = url.parse().map_err(|error| failed(&error))?;
+        let client = Arc::clone(&self.0);
         let turn = tokio::time::timeout(TIMEOUT, CALLS.acquire())
             .await
             .map_err(|_| failed(&"too many logins are waiting"))?;
         let exchange = runtime::task::spawn_blocking(move || {
             let _turn = turn;
-            let mut answer = match form {
-                Some(form) => agent.run(
-                    request
-                        .method("POST")
-                        .header("content-type", "application/x-www-form-urlencoded")
-                        .body(form)?,
-                )?,
-                None => agent.run(request.body(())?)?,
+            let mut request = match &form {
+                Some(form) => Request::post(target, "application/x-www-form-urlencoded", form),
+                None => Request::get(target),
             };
-            Ok::<_, ureq::Error>((
-                answer.status(),
-                answer.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_vec()?,
-            ))
+            if let Some(authorization) = authorization {
+                request = request.first_header("authorization", &authorization);
+            }
+            let response = client.send(request.header("accept", "application/json"))?;
+            Ok::<_, OutboundError>((response.status(), response.bytes(ANSWER_BYTES_MAX)?))
         });
         let (status, body) =
             exchange.await.map_err(|error| failed(&error))?.map_err(|error| failed(&error))?;
         if !status.is_success() {
             let said: Value = serde_json::from_slice(&body).unwrap_or_default();
-            return Err(format!("{url}: {status} {}", said["error"].as_str().unwrap_or_default()));
+            return Err(format!("{}: {status} {}", shown(url), said["error"].as_str().unwrap_or_default()));
         }
         Ok(body)
+    }
+}
+
+/// A URL for the log. One without a login stays as it is written, because an issuer is compared by its exact text.
+fn shown(url: &str) -> String {
+    match Url::parse(url) {
+        _ if !url.contains('@') => url.to_owned(),
+        Ok(parsed) => without_login(&parsed).into(),
+        Err(_) => "the provider's URL".to_owned(),
     }
 }
 

@@ -4,12 +4,11 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::query::{percent_decode, percent_encode};
-use base64::prelude::{BASE64_STANDARD, Engine};
+use api::query::percent_encode;
 use config::Autoscaling;
 use serde_json::Value;
 use tokio::sync::Semaphore;
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use transport::outbound::{Outbound, Request};
 
 use super::sources::SourceError;
 
@@ -24,19 +23,17 @@ const SECOND_NS: i64 = 1_000_000_000;
 pub(super) struct Prometheus {
     address: String,
     headers: Vec<(String, String)>,
-    agent: Result<ureq::Agent, SourceError>,
+    client: Result<Arc<Outbound>, SourceError>,
     calls: Arc<Semaphore>,
 }
 
 impl Prometheus {
     pub(super) fn new(autoscaling: &Autoscaling) -> Prometheus {
         let calls = Arc::new(Semaphore::new(CALLS_MAX));
-        let (address, login) = without_login(autoscaling.prometheus_address.trim_end_matches('/'));
-        let mut headers = Vec::from_iter(autoscaling.prometheus_headers.clone());
-        if !headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("authorization")) {
-            headers.extend(login.map(|value| ("authorization".to_owned(), value)));
-        }
-        Prometheus { agent: agent(&address, autoscaling), address, headers, calls }
+        // A URL's host would end at the backslash of a user such as `DOMAIN\name`.
+        let address = autoscaling.prometheus_address.trim_end_matches('/').replace('\\', "%5C");
+        let headers = Vec::from_iter(autoscaling.prometheus_headers.clone());
+        Prometheus { client: client(&address, autoscaling).map(Arc::new), address, headers, calls }
     }
 
     /// The points of the window that ends at `end_ns`, oldest first. Without a window, that instant's.
@@ -46,19 +43,23 @@ impl Prometheus {
         end_ns: i64,
         window_ns: Option<i64>,
     ) -> Result<Vec<f64>, SourceError> {
-        let agent = self.agent.clone()?;
+        let client = self.client.clone()?;
         let url = format!("{}/api/v1/{}", self.address, target(expression, end_ns, window_ns));
-        let request =
-            self.headers.iter().fold(agent.get(url), |request, (name, value)| request.header(name, value));
+        let request = Request::get(url.parse().map_err(|error| unreachable(&error))?);
+        let request = self.headers.iter().fold(request, |request, (name, value)| request.header(name, value));
         let (end, window) = (end_ns / SECOND_NS, window_ns.unwrap_or(0) / SECOND_NS);
         let too_early = (end - window) as f64..(end - step(window)) as f64;
         let turn = tokio::time::timeout(TIMEOUT, self.calls.clone().acquire_owned()).await;
         let turn = turn.map_err(|_| unreachable(&"too many queries are waiting"))?;
         let exchange = runtime::task::spawn_blocking(move || {
             let _turn = turn;
-            let mut answer = request.call().map_err(|error| unreachable(&error))?;
-            let body = answer.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_vec();
-            points_of(answer.status().as_u16(), &body.map_err(|error| unreachable(&error))?, &too_early)
+            let response = client.send(request).map_err(|error| unreachable(&error))?;
+            let status = response.status().as_u16();
+            points_of(
+                status,
+                &response.bytes(ANSWER_BYTES_MAX).map_err(|error| unreachable(&error))?,
+                &too_early,
+            )
         });
         exchange.await.map_err(|error| unreachable(&error))?
     }
@@ -68,42 +69,15 @@ fn unreachable(why: &dyn std::fmt::Display) -> SourceError {
     SourceError::Unreachable(why.to_string())
 }
 
-/// Splits off a URL's user and password as the value of a header. The HTTP client would send them undecoded.
-pub(crate) fn without_login(address: &str) -> (String, Option<String>) {
-    let (scheme, rest) = address.split_once("://").unwrap_or_default();
-    let Some(at) = rest.split('/').next().and_then(|host| host.rfind('@')) else {
-        return (address.to_owned(), None);
-    };
-    let (user, password) = rest[..at].split_once(':').unwrap_or((&rest[..at], ""));
-    let login = format!("{}:{}", percent_decode(user, false), percent_decode(password, false));
-    (format!("{scheme}://{}", &rest[at + 1..]), Some(format!("Basic {}", BASE64_STANDARD.encode(login))))
-}
-
-fn authorities(file: &str) -> Result<RootCerts, SourceError> {
-    if file.is_empty() {
-        return Ok(RootCerts::PlatformVerifier);
-    }
-    let all = transport::pem::certificates(file).map_err(|error| unreachable(&error))?;
-    Ok(all.iter().map(|one| Certificate::from_der(one).to_owned()).into())
-}
-
-fn agent(address: &str, autoscaling: &Autoscaling) -> Result<ureq::Agent, SourceError> {
+fn client(address: &str, autoscaling: &Autoscaling) -> Result<Outbound, SourceError> {
     if address.is_empty() {
         return Err(SourceError::NoAddress);
     }
-    let proxy = transport::proxy_for(&address.parse().map_err(|error| unreachable(&error))?);
-    // The error leaves the value out, because it may hold a password.
-    let proxy = proxy.map(|address| ureq::Proxy::new(&address)).transpose();
-    let proxy = proxy.map_err(|_| unreachable(&"the proxy in the agent's environment is not a URL"))?;
-    #[expect(deprecated, reason = "the other provider needs cmake and minutes to build")]
-    let tls = TlsConfig::builder()
-        .root_certs(authorities(&autoscaling.prometheus_ca_file)?)
-        .disable_verification(autoscaling.prometheus_skip_verify)
-        .unversioned_rustls_crypto_provider(rustls::crypto::ring::default_provider().into());
-    let config = ureq::Agent::config_builder().tls_config(tls.build()).timeout_global(Some(TIMEOUT));
-    // A connection that Prometheus has closed meanwhile would fail a query, so none is kept.
-    let config = config.max_idle_connections(0).max_idle_connections_per_host(0);
-    Ok(config.proxy(proxy).max_redirects(0).http_status_as_error(false).build().into())
+    let client = Outbound::within(TIMEOUT).skipping_verification(autoscaling.prometheus_skip_verify);
+    Ok(match autoscaling.prometheus_ca_file.as_str() {
+        "" => client,
+        file => client.trusting(&transport::pem::certificates(file).map_err(|error| unreachable(&error))?),
+    })
 }
 
 pub fn target(expression: &str, end_ns: i64, window_ns: Option<i64>) -> String {

@@ -5,25 +5,31 @@ use std::time::Duration;
 use runtime::Backoff;
 use serde_json::Value;
 use tokio::time::Instant;
+use transport::outbound::{Outbound, OutboundError, Request};
 use url::Url;
-
-use crate::leader::autoscaler::prometheus::without_login;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// With the pause between two rounds, this gives a request each minute.
 const REPEAT_AFTER: Duration = Duration::from_secs(55);
 const PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(2));
+/// A receiver cannot hold back alerts for longer with `Retry-After`.
+const ASKED_PAUSE_MAX: Duration = Duration::from_mins(5);
 
 #[derive(Debug, thiserror::Error)]
 enum Failure {
-    #[error("the response has the status {0}")]
-    Status(http::StatusCode),
+    #[error("the response has the status {status}")]
+    Status { status: http::StatusCode, retry_after: Option<Duration> },
     #[error(transparent)]
-    Proxy(#[from] cloud::CloudError),
-    #[error(transparent)]
-    Network(ureq::Error),
-    #[error("the request or its response is not valid HTTP")]
-    Invalid,
+    Call(#[from] OutboundError),
+}
+
+impl Failure {
+    fn asked_pause(&self) -> Duration {
+        match self {
+            Failure::Status { retry_after: Some(pause), .. } => ASKED_PAUSE_MAX.min(*pause),
+            _ => Duration::ZERO,
+        }
+    }
 }
 
 pub(super) struct Endpoint {
@@ -63,12 +69,12 @@ impl Endpoint {
             return false;
         }
         let url = self.url.clone();
-        let sent = runtime::task::spawn_blocking(move || request(&url, body)).await;
-        if let Err(error) = sent.unwrap_or(Err(Failure::Invalid)) {
+        let sent = runtime::task::spawn_blocking(move || request(url, body)).await;
+        if let Err(error) = sent.unwrap_or(Err(OutboundError::Invalid.into())) {
             tracing::warn!(key = self.key, %error, "cannot deliver a notification; will retry");
             self.failure =
                 Some(format!("The request to server.notifications.{} has failed: {error}", self.key));
-            self.not_before = Instant::now() + self.backoff.next_delay();
+            self.not_before = Instant::now() + self.backoff.next_delay().max(error.asked_pause());
             return false;
         }
         self.failure = None;
@@ -78,30 +84,14 @@ impl Endpoint {
     }
 }
 
-fn request(url: &Url, body: Option<Value>) -> Result<(), Failure> {
-    use ureq::Error::{ConnectProxyFailed, ConnectionFailed, HostNotFound, Io, Timeout, Tls};
-    let settings =
-        cloud::client_settings(url, false)?.timeout_global(Some(TIMEOUT)).http_status_as_error(false);
-    let agent = ureq::Agent::from(settings.build());
-    let (address, login) = without_login(url.as_str());
-    let mut request = http::Request::builder().uri(address);
-    if let Some(login) = login {
-        request = request.header("authorization", login);
+fn request(url: Url, body: Option<Value>) -> Result<(), Failure> {
+    let body = body.map(|body| body.to_string());
+    let response = Outbound::within(TIMEOUT).send(match &body {
+        Some(body) => Request::post(url, "application/json", body),
+        None => Request::get(url),
+    })?;
+    if response.status().is_success() {
+        return Ok(());
     }
-    let response = match body {
-        Some(body) => {
-            let post = request.method("POST").header("content-type", "application/json");
-            post.body(body.to_string()).map(|post| agent.run(post))
-        }
-        None => request.body(()).map(|get| agent.run(get)),
-    };
-    match response {
-        Ok(Ok(response)) if response.status().is_success() => Ok(()),
-        Ok(Ok(response)) => Err(Failure::Status(response.status())),
-        Ok(Err(
-            error @ (ConnectProxyFailed(_) | ConnectionFailed | HostNotFound | Io(_) | Timeout(_) | Tls(_)),
-        )) => Err(Failure::Network(error)),
-        // The other errors may quote the URL.
-        _ => Err(Failure::Invalid),
-    }
+    Err(Failure::Status { status: response.status(), retry_after: response.retry_after() })
 }
