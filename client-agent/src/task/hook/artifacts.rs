@@ -70,9 +70,20 @@ async fn fetch_one(
         };
     fetched.map_err(|why| {
         let source = place.variables(&Budget::default()).text(&artifact.getter_source);
-        let why = format!("failed to download artifact {source:?}: {why}");
+        let why = format!("failed to download artifact {:?}: {why}", without_password(&source));
         HookFailure::retriable(event::artifact_failed(now_ns(), &why))
     })
+}
+
+/// The source for an event and the log. It may be no URL, and so keeps the rest of its text as it is written.
+fn without_password(source: &str) -> String {
+    let masked = || {
+        let (scheme, rest) = source.split_once("://")?;
+        let at = rest.split(['/', '?']).next()?.rfind('@')?;
+        let (user, _) = rest[..at].split_once(':')?;
+        Some(format!("{scheme}://{user}:xxxxx{}", &rest[at..]))
+    };
+    masked().unwrap_or_else(|| source.to_owned())
 }
 
 pub(crate) fn request(
