@@ -25,6 +25,7 @@ mod mistakes;
 mod monitors;
 mod odd_jobs;
 mod operators;
+mod outbound;
 mod own_machine;
 mod own_network;
 mod port_gate;

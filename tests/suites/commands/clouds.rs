@@ -5,7 +5,7 @@ mod attributes;
 mod backups;
 mod joining;
 mod proxies;
-mod stand_in;
+pub(super) mod stand_in;
 mod validation;
 
 use std::path::Path;
@@ -18,7 +18,7 @@ use crate::commands::agent::Agent;
 use crate::commands::hosts::can;
 
 /// Runs a test in a thread with a network of its own, which its threads and processes inherit.
-fn isolated(test: impl FnOnce() + Send + 'static) {
+pub(super) fn isolated(test: impl FnOnce() + Send + 'static) {
     if !can("unshare --net ip link set lo up") {
         return;
     }

@@ -12,11 +12,11 @@ use super::SECRET;
 pub(super) type Answer = (u16, String);
 
 #[derive(Clone)]
-pub(super) struct Asked {
+pub(crate) struct Asked {
     pub(super) method: String,
     pub(super) target: String,
     /// The request line and the headers.
-    pub(super) head: String,
+    pub(crate) head: String,
     pub(super) body: Vec<u8>,
 }
 
@@ -76,7 +76,7 @@ fn metadata(asked: &Asked) -> Option<String> {
     })
 }
 
-fn read(stream: &TcpStream) -> Option<Asked> {
+pub(crate) fn read(stream: &TcpStream) -> Option<Asked> {
     let mut reader = BufReader::new(stream);
     let lines = (&mut reader).lines().map_while(Result::ok);
     let head = lines.take_while(|line| !line.is_empty()).collect::<Vec<_>>().join("\n");
