@@ -9,16 +9,12 @@ import re
 NEWER = [
     (r'(job|pool).*Status \| "pending" \| "running"$|\| "Status +\= pending" \| "Status +\= running"$',
      "a service with an active deployment and no allocation is running, not pending"),
-    (r'\| "(\d warnings?:)?" \| "(?=.*shutdown_delay)(Job Warnings:|\d+ warnings?:|\\n|\* [^*]*shutdown_delay set)+"$',
-     "services without shutdown_delay get a warning"),
     (r"\|.*\|.*\|.*must have at least one main task", "a group needs a main task"),
     (r"Node Limit For Feasibility Checks", "the scheduler configuration has a node limit"),
 ]
 CHOSEN = [
     (r'job plan \| .stdout \| "When running the job[^|]*invalid\." \| "The job is then[^|]*says\."$',
      "the advice below a plan is in Drover's own words"),
-    (r'\| "(\d warnings?:)?" \| "(Job Warnings:|\d+ warnings?:|\\n)*\* (stdin:\d+: )?(Task|Group|Service) \\"',
-     "a job gets warnings about what a node would refuse"),
     (r'\.stderr \| "" \| "Hint: ', "a usual error is followed by a hint"),
     (r'\.Diffs?\.[\w.]* \| \[\] \| \[\{.*"Name": "(Spreads|Lifecycle|RestartPolicy|Stagger|Meta\[\w+\])"',
      "a job's diff names every change"),
@@ -38,8 +34,6 @@ CHOSEN = [
     (r"%!s\(\*string=", "templates see a text where Nomad's see a pointer to it"),
     (r"^job revert.*job versions not found", "job revert takes a prefix of the job's id, also with a tag"),
     (r"^job revert.*can't revert to current version.* is at version \d+ already", "job revert names the present version"),
-    (r'/revert \| \.body\.Warnings \| "" \| "1 warning:\\n\* The present version \d+ is the same as version \d+\."$',
-     "a revert that changes nothing gets a warning"),
 ]
 NONE = '"<no such key>"'
 # The label of a task is its sort and its traits.
@@ -92,7 +86,44 @@ NODES = [
 ]
 REASONS = [(pattern, "newer Nomad: " + reason) for pattern, reason in NEWER] + CHOSEN + NODES
 
+# The warnings that only Drover gives, each as a pattern for its whole line. The patterns hold the values of `blocks.py`
+# that deserve the warning, so the same words about another driver or port are a finding.
+NAME = r'"[^"]*"'
+TASK = rf"Task {NAME} of group {NAME}"
+WARNINGS = [
+    (rf"group {NAME} defines services, but neither the group nor any of its tasks have shutdown_delay set"
+     rf"|task {NAME} in group {NAME} defines services, but has no shutdown_delay set",
+     "newer Nomad: services without shutdown_delay get a warning"),
+    (rf'{TASK}( cannot start)?: the driver "Odd one" is none of docker, podman, exec, raw_exec, java, qemu',
+     "an unknown driver gets a warning"),
+    (rf'{TASK}( cannot start)?: (raw_)?exec: option "command" is required', "a task without a command gets a warning"),
+    (rf'(Group {NAME}|{TASK}): service {NAME}: the group\'s network has no port "(?P<port>http|Odd one)"; '
+     r'write network \{ port "(?P=port)" \{ to = 80 \} \} in the group, with the container\'s own port as to',
+     "a service with an unknown port gets a warning"),
+    (rf"{TASK}: update\.stagger has no effect: min_healthy_time sets the pace of an update",
+     "the stagger of a system job gets a warning"),
+    (rf'group {NAME} references task "" in a service definition, but the task has no shutdown_delay set',
+     "in an invalid job, a service that names no task counts as that of a task without a name"),
+    (r"The present version \d+ is the same as version \d+\.", "a revert that changes nothing gets a warning"),
+]
+HEADING = re.compile(r"(Job Warnings:|\d+ warnings?:)?")
+
+
+def reason_for_warnings(nomad, drover):
+    """The reasons, if the texts differ only by warnings that Drover adds, and `WARNINGS` names every one of them."""
+    if not (isinstance(nomad, str) and isinstance(drover, str) and all(map(HEADING.fullmatch, nomad.split("\n")))):
+        return None
+    reasons = {
+        next((reason for pattern, reason in WARNINGS if re.fullmatch(rf"\* (stdin:\d+: )?(?:{pattern})", line)), None)
+        for line in drover.split("\n")
+        if not HEADING.fullmatch(line)
+    }
+    # The tally counts a difference as a newer Nomad's by its first words, so those reasons come last.
+    return "; ".join(sorted(reasons, key=lambda reason: (reason.startswith("newer"), reason))) if all(reasons) else None
+
 
 def reason_for(label, place, nomad, drover):
+    if reason := reason_for_warnings(nomad, drover):
+        return reason
     line = f"{label} | {place} | {json.dumps(nomad)} | {json.dumps(drover)}"
     return next((reason for pattern, reason in REASONS if re.search(pattern, line)), None)
