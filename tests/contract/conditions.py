@@ -4,14 +4,7 @@ After every write to a job, a deployment, an allocation or a node, the cluster a
 defines that.
 """
 
-import json
-import re
-
 SCHEDULER = "/v1/operator/scheduler/configuration"
-# This is an hour, and a few nanoseconds that make the sum unlike any other number in an answer.
-EXTENSION_NS = 3_600_000_000_007
-HOUR_NS = 3_600 * 10**9
-NEVER_HEALTHY = {"MinHealthyTime": HOUR_NS, "HealthyDeadline": HOUR_NS, "ProgressDeadline": 2 * HOUR_NS}
 
 
 def has_printed(cluster, path):
@@ -39,27 +32,3 @@ NEWEST_FIRST = "/v1/job/svc/evaluations"
 
 def pause_scheduler(cluster, is_paused):
     cluster.call(SCHEDULER, cluster.call(SCHEDULER)["SchedulerConfig"] | {"PauseEvalBroker": is_paused})
-
-
-class Deadlines:
-    """Extends the deadlines of deployments, some of which give a task only five seconds to start."""
-
-    def __init__(self):
-        self.originals = {}
-
-    def extended(self, body):
-        """A copy of a request's body, in which each deadline of its job is an hour later."""
-        body = json.loads(json.dumps(body))
-        for group in body["Job"].get("TaskGroups", []):
-            if body["Job"]["ID"] == "sys":
-                # The recording of this job shows an allocation that runs and is not yet healthy.
-                group["Update"] = dict(NEVER_HEALTHY)
-            for key in {"HealthyDeadline", "ProgressDeadline"} & set(group.get("Update") or {}):
-                original = group["Update"][key]
-                group["Update"][key] += EXTENSION_NS
-                self.originals[str(original + EXTENSION_NS)] = str(original)
-        return body
-
-    def restored(self, answer):
-        """The answer with the scenario's own number wherever it repeats an extended one."""
-        return json.loads(re.sub(r"\d{13,}", lambda found: self.originals.get(found[0], found[0]), json.dumps(answer)))

@@ -5,7 +5,7 @@ import re
 import time
 
 from changes import Cluster
-from conditions import BEFORE, NEWEST_FIRST, UNSCHEDULED_WRITES, Deadlines, pause_scheduler
+from conditions import BEFORE, NEWEST_FIRST, UNSCHEDULED_WRITES, pause_scheduler
 from rig.wait import PATIENCE_SECONDS
 
 import contract
@@ -24,7 +24,7 @@ class Connection(http.client.HTTPConnection):
 class Client(contract.Client):
     def __init__(self, addr, token=None):
         super().__init__(addr, token)
-        self.cluster, self.conditions, self.unscheduled_writes, self.deadlines = Cluster(addr), {}, 0, None
+        self.cluster, self.conditions, self.unscheduled_writes = Cluster(addr), {}, 0
 
     def play(self, name, needs, steps):
         self.cluster.token, self.conditions = self.root, dict(BEFORE.get(name, {}))
@@ -32,7 +32,6 @@ class Client(contract.Client):
         if self.unscheduled_writes:
             pause_scheduler(self.cluster, True)
         if needs in ("dev", "devacl"):
-            self.deadlines = Deadlines()
             self.cluster.await_node()
         steps(self)
         assert not self.conditions, f"no step has the label of these conditions: {list(self.conditions)}"
@@ -40,11 +39,7 @@ class Client(contract.Client):
     def call(self, method, path, body=None, **options):
         if condition := self.conditions.pop(options.get("label") or f"{method} {path}", None):
             condition(self.cluster, path)
-        if self.deadlines and isinstance(body, dict) and "Job" in body:
-            body = self.deadlines.extended(body)
         status, answer, headers = super().call(method, path, body, **options)
-        if self.deadlines and not options.get("quiet"):
-            self.steps[-1]["body"] = self.deadlines.restored(answer)
         if path == NEWEST_FIRST and status == 200 and options.get("quiet"):
             answer.sort(key=lambda evaluation: -evaluation["ModifyIndex"])
         if method != "GET" and status == 200 and SCHEDULED.match(path):

@@ -22,9 +22,11 @@ pub struct Agent {
 }
 
 impl Agent {
-    /// A server without a client.
+    /// A server on loopback, without a client.
     pub fn server(program: &Path) -> Self {
-        let server = "server {\n  enabled = true\n  bootstrap_expect = 1\n}\n";
+        let server = "bind_addr = \"127.0.0.1\"\n\
+                      advertise { http = \"127.0.0.1\"  rpc = \"127.0.0.1\"  serf = \"127.0.0.1\" }\n\
+                      server {\n  enabled = true\n  bootstrap_expect = 1\n}\n";
         Agent::start(program, server, &[], "/v1/status/leader", ":")
     }
 

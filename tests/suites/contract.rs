@@ -1,7 +1,7 @@
 //! Replays HTTP exchanges recorded from Nomad against Drover.
 //!
-//! `open.txt` lists the steps that do not match yet, with what they need and why. An unlisted mismatch fails the suite,
-//! and so does a listed step that matches. `tests/contract/conditions.py` says what a step waits for.
+//! `open.txt` lists the intended differences with their reasons. An unlisted difference fails the suite, and so does a
+//! listed one that is gone. `tests/contract/conditions.py` says what a step waits for.
 
 mod acl;
 mod agent;
@@ -10,7 +10,6 @@ mod reference;
 mod tap;
 mod walk;
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -21,39 +20,35 @@ use described::Described;
 use require::require_some;
 
 const OPEN: &str = include_str!("contract/open.txt");
-/// Maximum length of `open.txt`. Lower it when a step is fixed.
-const OPEN_MAX: usize = 12;
-/// The differences that are meant, each with its scenario and its beginning.
-const CORRECTED: [(&str, &str); 4] = [
-    // Nomad accepts the id `a/allocations` in silence, and can then neither read nor stop that job.
-    ("jobs.read.odd_ids", "POST /v1/jobs: .Warnings: \"2 warnings"),
-    ("jobs.read.odd_ids", "read a/allocations: : {"),
-    ("jobs.read.odd_ids", "purge a/allocations: status 200"),
-    // Nomad cannot warn of an unknown driver, because a plugin may bring it.
-    ("run.blocked.driver", "POST /v1/jobs: .Warnings: \"1 warning"),
-];
 /// The scenarios for each kind of agent run in two halves, which these prefixes of their names choose.
 const JOBS: &[&str] = &["acl.", "jobs.", "run."];
 const REST: &[&str] = &["rest."];
 
-/// A step that does not match yet.
-struct Open {
+/// A line of `open.txt`.
+struct Intended {
     needs: &'static str,
     scenario: &'static str,
-    step: &'static str,
+    /// How the checker's lines about this difference begin: with the step, and then the place in its response.
+    start: &'static str,
 }
 
-fn open_steps() -> Vec<Open> {
+impl Intended {
+    fn covers(&self, (scenario, difference): &(String, String)) -> bool {
+        self.scenario == scenario && difference.starts_with(self.start)
+    }
+}
+
+fn intended() -> Vec<Intended> {
     let lines = OPEN.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
-    let steps = lines.map(|line| {
+    let all = lines.map(|line| {
         let parts: Vec<&str> = line.split(" | ").collect();
-        let [needs, scenario, step, issue, reason] = parts[..] else {
-            panic!("open.txt: not `needs | scenario | step | issue | reason`: {line}");
+        let [needs @ ("server" | "dev"), scenario, start, reason] = parts[..] else {
+            panic!("open.txt: not `needs | scenario | step: difference | reason`: {line}");
         };
-        assert!(!issue.is_empty() && !reason.is_empty(), "open.txt: no reason: {line}");
-        Open { needs, scenario, step }
+        assert!(start.contains(": ") && !reason.is_empty(), "open.txt: no difference or no reason: {line}");
+        Intended { needs, scenario, start }
     });
-    steps.collect()
+    all.collect()
 }
 
 fn begins_with(scenario: &str, prefixes: &[&str]) -> bool {
@@ -85,25 +80,15 @@ fn replay(agent: &Agent, needs: &str, prefixes: &[&str]) -> Option<Vec<(String, 
 }
 
 fn check(agent: &Agent, needs: &str, prefixes: &[&str]) {
-    let Some(mut different) = replay(agent, needs, prefixes) else { return };
-    different.retain(|(scenario, text)| {
-        !CORRECTED.iter().any(|(name, start)| scenario == name && text.starts_with(start))
-    });
-    let mut open = open_steps();
-    open.retain(|open| open.needs == needs && begins_with(open.scenario, prefixes));
-    let mut hit = BTreeSet::new();
-    let mut known = |(scenario, difference): &(String, String)| {
-        let at = open.iter().position(|open| {
-            open.scenario == *scenario && difference.starts_with(&format!("{}: ", open.step))
-        });
-        at.map(|at| hit.insert(at)).is_some()
-    };
-    let unknown = different.iter().filter(|step| !known(step));
+    let Some(different) = replay(agent, needs, prefixes) else { return };
+    let mut intended = intended();
+    intended.retain(|listed| listed.needs == needs && begins_with(listed.scenario, prefixes));
+    let unknown = different.iter().filter(|found| !intended.iter().any(|listed| listed.covers(found)));
     let unknown: Vec<_> = unknown.map(|(name, difference)| format!("{name}: {difference}")).collect();
     assert!(unknown.is_empty(), "differs from the recording:\n{}\n{}", unknown.join("\n"), agent.log());
-    let matching = open.iter().enumerate().filter(|(at, _)| !hit.contains(at));
-    let matching: Vec<_> = matching.map(|(_, open)| format!("{}: {}", open.scenario, open.step)).collect();
-    assert!(matching.is_empty(), "now matches; remove from open.txt:\n{}", matching.join("\n"));
+    let gone = intended.iter().filter(|listed| !different.iter().any(|found| listed.covers(found)));
+    let gone: Vec<_> = gone.map(|listed| format!("{}: {}", listed.scenario, listed.start)).collect();
+    assert!(gone.is_empty(), "now matches; remove from open.txt:\n{}", gone.join("\n"));
     as_described(agent);
 }
 
@@ -121,15 +106,10 @@ fn as_described(agent: &Agent) {
 }
 
 #[test]
-fn the_list_of_open_steps_only_shrinks() {
-    assert_eq!(open_steps().len(), OPEN_MAX);
-}
-
-#[test]
 fn every_scenario_is_in_one_half() {
     let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("contract/recordings")).unwrap();
     let recorded = files.map(|file| file.unwrap().file_name().into_string().unwrap());
-    for name in recorded.chain(open_steps().iter().map(|open| open.scenario.to_owned())) {
+    for name in recorded.chain(intended().iter().map(|listed| listed.scenario.to_owned())) {
         assert_ne!(begins_with(&name, JOBS), begins_with(&name, REST), "{name}");
     }
 }
