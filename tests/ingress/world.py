@@ -127,7 +127,9 @@ class World:
     def await_attention(self, text: str) -> None:
         eventually(f"attention for {text}", lambda: text in " ".join(self.attention().split()))
 
-    def fetch(self, machine: Machine, host: str, path: str = "/", verifies: bool = True, cookie: str = "") -> tuple[int, str, str]:
+    def fetch(
+        self, machine: Machine, host: str, path: str = "/", verifies: bool = True, cookie: str = ""
+    ) -> tuple[int, str, str]:
         """The status, the page, and the serial number of the certificate."""
         context = self.pebble.trust()
         if not verifies:
@@ -136,7 +138,8 @@ class World:
             serial = str((stream.getpeercert() or {}).get("serialNumber"))
             connection = http.client.HTTPConnection(host)
             connection.sock = stream
-            connection.request("GET", path, headers={"X-Forwarded-For": "192.0.2.7"} | ({"Cookie": cookie} if cookie else {}))
+            headers = {"X-Forwarded-For": "192.0.2.7"} | ({"Cookie": cookie} if cookie else {})
+            connection.request("GET", path, headers=headers)
             response = connection.getresponse()
             return response.status, response.read().decode(), serial
 

@@ -156,7 +156,9 @@ impl StateFile {
     /// Removes the file durably. A missing one is not an error.
     pub fn remove(&self) -> io::Result<()> {
         let dir = self.dir()?;
-        dir.remove_file(self.beside(WITNESS))?;
+        if self.is_tracked {
+            dir.remove_file(self.beside(WITNESS))?;
+        }
         dir.remove_file(&self.name)?;
         sync_parent(&self.path())
     }

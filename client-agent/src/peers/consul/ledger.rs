@@ -175,7 +175,7 @@ mod tests {
         assert_eq!(second.due(), [(removed.text(), vec!["left over".to_owned()])]);
         second.forget(&["left over".to_owned()]).await;
         assert!(open().due().is_empty());
-        workdir::Dir::open_trusted(dir.path()).unwrap().remove_file(FILE).unwrap();
+        StateFile::new(dir.path(), FILE).remove().unwrap();
         assert!(!open().is_before_logins(new), "the loss of the file gives no allocation the agent's token");
     }
 }
