@@ -1,11 +1,8 @@
 //! What the agent keeps about a task for its own next start, as JSON in the control directory, which no task reaches.
-//!
-//! Writes run [`in_place`], because a disk that hangs would otherwise take the agent's few async threads.
 
 use std::io;
 use std::time::Duration;
 
-use runtime::blocking::in_place;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use workdir::{Loaded, TaskDirs};
@@ -28,12 +25,10 @@ pub(super) fn read<T: DeserializeOwned>(dirs: &TaskDirs, name: &str) -> Option<T
 }
 
 pub(super) fn write(dirs: &TaskDirs, name: &str, value: &impl Serialize) -> io::Result<()> {
-    in_place(|| {
-        if name.starts_with(OF_START) {
-            dirs.make_held()?;
-        }
-        dirs.state_file(name).store_unsynced(&serde_json::to_vec(value)?)
-    })
+    if name.starts_with(OF_START) {
+        dirs.make_held()?;
+    }
+    dirs.state_file(name).store_unsynced(&serde_json::to_vec(value)?)
 }
 
 /// For a file whose loss costs no more than a restart of the task after one of the agent.
@@ -47,11 +42,11 @@ pub(super) fn write_or_warn(dirs: &TaskDirs, name: &str, value: &impl Serialize)
 pub(super) fn forget(dirs: &TaskDirs, name: &str) {
     let name = name.rsplit('/').next().unwrap_or(name);
     // The file may never have been written.
-    let _ = in_place(|| dirs.open_control().and_then(|control| control.dir(OF_START)?.remove_all(name)));
+    let _ = dirs.open_control().and_then(|control| control.dir(OF_START)?.remove_all(name));
 }
 
 /// Removes the secrets of the task's last start.
 pub(super) fn forget_start(dirs: &TaskDirs) {
     // Most tasks have none, and the rest goes with the allocation's directory.
-    let _ = in_place(|| dirs.forget_held());
+    let _ = dirs.forget_held();
 }

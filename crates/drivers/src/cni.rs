@@ -192,9 +192,7 @@ impl Settings {
                 attachment.namespace = PathBuf::new();
             }
             self.release(&attachment, alloc).await;
-            let _ = runtime::blocking::in_place(|| {
-                root.open_control().and_then(|control| control.remove_file(FILE))
-            });
+            let _ = root.open_control().and_then(|control| control.remove_file(FILE));
         }
     }
 

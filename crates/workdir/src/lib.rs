@@ -2,6 +2,9 @@
 //!
 //! A task can change everything below its directories at any moment, also between a check and a use. So this crate
 //! never gives the kernel a path into them. It opens one name at a time, and works on the handles.
+//!
+//! Each change of a [`Dir`] runs [`runtime::blocking::in_place`]. A disk that hangs would otherwise take the agent's
+//! few async threads, and with them its heartbeats.
 
 mod access_list;
 mod alloc_dir;

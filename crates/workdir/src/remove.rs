@@ -6,6 +6,7 @@ use std::path::Path;
 
 use nix::errno::Errno;
 use nix::unistd::{UnlinkatFlags, unlinkat};
+use runtime::blocking::in_place;
 
 use crate::Dir;
 use crate::dir::existing;
@@ -21,11 +22,11 @@ pub(crate) fn all_of(steps: impl Iterator<Item = io::Result<()>>) -> io::Result<
 impl Dir {
     /// Removes an entry that is no directory. A missing one is not an error.
     pub fn remove_file(&self, name: impl AsRef<Path>) -> io::Result<()> {
-        self.unlink(name.as_ref(), UnlinkatFlags::NoRemoveDir)
+        in_place(|| self.unlink(name.as_ref(), UnlinkatFlags::NoRemoveDir))
     }
 
     pub(crate) fn remove_empty_dir(&self, name: impl AsRef<Path>) -> io::Result<()> {
-        self.unlink(name.as_ref(), UnlinkatFlags::RemoveDir)
+        in_place(|| self.unlink(name.as_ref(), UnlinkatFlags::RemoveDir))
     }
 
     /// Removes an entry with everything below it. A missing one is not an error.
@@ -34,7 +35,10 @@ impl Dir {
     ///
     /// The first of them, after all else is gone. That is `EBUSY` at a mount point, and what is mounted there stays whole.
     pub fn remove_all(&self, name: impl AsRef<Path>) -> io::Result<()> {
-        let name = name.as_ref();
+        in_place(|| self.remove_tree(name.as_ref()))
+    }
+
+    fn remove_tree(&self, name: &Path) -> io::Result<()> {
         if self.remove_unless_filled(name)? {
             return Ok(());
         }

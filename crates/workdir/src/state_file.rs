@@ -227,7 +227,7 @@ impl StateFile {
 
 /// Makes the creation or removal of `path` durable.
 pub fn sync_parent(path: &Path) -> io::Result<()> {
-    path.parent().map_or(Ok(()), |parent| File::open(parent)?.sync_all())
+    path.parent().map_or(Ok(()), |parent| runtime::blocking::in_place(|| File::open(parent)?.sync_all()))
 }
 
 fn without<'a>((prefix, suffix): (&str, &str), name: &'a str) -> Option<&'a str> {

@@ -10,6 +10,7 @@ use std::path::Path;
 use nix::errno::Errno;
 use nix::fcntl::{OFlag, openat, renameat};
 use nix::sys::stat::{Mode, mkdirat};
+use runtime::blocking::in_place;
 
 use crate::dir::existing;
 use crate::found::path_of;
@@ -72,7 +73,8 @@ impl Dir {
     }
 
     pub(crate) fn make_dir(&self, name: &Path, mode: u32) -> io::Result<()> {
-        match mkdirat(&self.handle, self.checked(name)?, Mode::from_bits_truncate(mode)) {
+        let name = self.checked(name)?;
+        match in_place(|| mkdirat(&self.handle, name, Mode::from_bits_truncate(mode))) {
             Err(Errno::EEXIST) => return Ok(()),
             made => made?,
         }
@@ -89,15 +91,17 @@ impl Dir {
         let same = dir.entry(name).ok().filter(holds);
         // Changing the mode in place would also change a file of which this name is a hard link.
         if !same.as_ref().is_some_and(|found| owner.has(found)) {
-            dir.replace(name, bytes, owner, false)?;
+            in_place(|| dir.replace(name, bytes, owner, false))?;
         }
         Ok(same.is_none())
     }
 
     /// Replaces a file of this directory atomically, so that the change survives a power loss.
     pub fn write_durably(&self, name: impl AsRef<Path>, bytes: &[u8], owner: Owner) -> io::Result<()> {
-        self.replace(name.as_ref(), bytes, owner, true)?;
-        File::open(path_of(&self.handle))?.sync_all()
+        in_place(|| {
+            self.replace(name.as_ref(), bytes, owner, true)?;
+            File::open(path_of(&self.handle))?.sync_all()
+        })
     }
 
     /// The directory for a file at this path, and the file's name in it.
@@ -138,12 +142,12 @@ impl Dir {
     /// Opens a file for appending, and creates it with mode 0644 if need be. Anything of that name other than a
     /// regular file with one name is removed first.
     pub fn append(&self, name: impl AsRef<Path>) -> io::Result<File> {
-        self.reopen(name.as_ref(), OFlag::O_APPEND, 0o644)
+        in_place(|| self.reopen(name.as_ref(), OFlag::O_APPEND, 0o644))
     }
 
     /// Like [`Dir::append`], for writing at any offset, and with mode 0600.
     pub fn edit(&self, name: impl AsRef<Path>) -> io::Result<File> {
-        self.reopen(name.as_ref(), OFlag::empty(), 0o600)
+        in_place(|| self.reopen(name.as_ref(), OFlag::empty(), 0o600))
     }
 
     fn reopen(&self, name: &Path, flags: OFlag, mode: u32) -> io::Result<File> {
@@ -174,6 +178,9 @@ impl Dir {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicBool, Ordering};
+
     use std::fs;
     use std::os::unix::fs::symlink;
 
@@ -221,5 +228,28 @@ mod tests {
             (fs::read(&other).unwrap(), fs::metadata(&other).unwrap().mode()),
             (b"same".into(), before)
         );
+    }
+
+    /// The writer never yields, like one whose disk hangs.
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn no_change_keeps_the_other_tasks_from_their_thread() {
+        let changes: [fn(&Dir, u32) -> io::Result<()>; 5] = [
+            |dir, round| dir.write("a", &round.to_be_bytes(), Owner::agent(0o600)).map(drop),
+            |dir, _| dir.write_durably("b", b"", Owner::agent(0o600)),
+            |dir, round| dir.keep_dir(round.to_string(), 0o700).map(drop),
+            |dir, _| dir.remove_file("a"),
+            |dir, _| dir.remove_all("b"),
+        ];
+        for (number, change) in changes.into_iter().enumerate() {
+            let home = tempfile::tempdir().unwrap();
+            let dir = Dir::open_trusted(home.path()).unwrap();
+            let writer = runtime::task::spawn(async move {
+                let has_run = Arc::new(AtomicBool::new(false));
+                let other = Arc::clone(&has_run);
+                runtime::task::spawn(async move { other.store(true, Ordering::Relaxed) });
+                (0..200_000).any(|round| change(&dir, round).is_ok() && has_run.load(Ordering::Relaxed))
+            });
+            assert!(writer.await.unwrap(), "change {number}");
+        }
     }
 }

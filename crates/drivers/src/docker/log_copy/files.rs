@@ -201,9 +201,7 @@ pub(in crate::docker) fn touch(logs: &LogSpec, task: &str) {
 /// Removes the checkpoint of a removed container.
 pub(in crate::docker) fn forget(dirs: &TaskDirs) {
     // A stale checkpoint is harmless, because it names its container.
-    let _ = runtime::blocking::in_place(|| {
-        dirs.open_control().and_then(|control| control.remove_file(PROGRESS_FILE))
-    });
+    let _ = dirs.open_control().and_then(|control| control.remove_file(PROGRESS_FILE));
 }
 
 #[cfg(test)]
