@@ -40,18 +40,18 @@ pub enum JsonError {
 pub fn from_slice<T: DeserializeOwned>(body: &[u8]) -> Result<T, JsonError> {
     let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
     limits::check(body)?;
-    match Tree::parse_object(body) {
-        Some(tree) => from_tree(&tree, None),
-        None => from_value(&parse(body)?),
-    }
+    from_tree(&parse(body)?, None)
 }
 
-fn parse(body: &[u8]) -> Result<serde_json::Value, JsonError> {
+fn parse(body: &[u8]) -> Result<Tree<'_>, JsonError> {
     if body.iter().all(u8::is_ascii_whitespace) {
         return Err(JsonError::Empty);
     }
-    let mut values = serde_json::Deserializer::from_slice(body).into_iter::<serde_json::Value>();
-    values.next().ok_or(JsonError::Empty)?.map_err(|error| JsonError::Syntax(syntax::explain(body, &error)))
+    // Bytes would be checked for UTF-8 text by text, which costs more. What follows the first value may be anything.
+    let text =
+        str::from_utf8(body).unwrap_or_else(|_| body.utf8_chunks().next().map_or("", |chunk| chunk.valid()));
+    let first = serde_json::Deserializer::from_str(text).into_iter().next();
+    first.and_then(Result::ok).ok_or_else(|| JsonError::Syntax(syntax::explain(body)))
 }
 
 /// Reads a value that has been parsed already.

@@ -3,7 +3,9 @@
 //! `serde_json` does the parsing. This scanner rereads a rejected body only to word the error.
 
 /// Describes the syntax error in `body`.
-pub(super) fn explain(body: &[u8], error: &serde_json::Error) -> String {
+pub(super) fn explain(body: &[u8]) -> String {
+    let mut values = serde_json::Deserializer::from_slice(body).into_iter::<serde_json::Value>();
+    let Some(Err(error)) = values.next() else { return "unexpected EOF".to_owned() };
     if error.is_eof() {
         return "unexpected EOF".to_owned();
     }

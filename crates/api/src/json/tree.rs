@@ -1,14 +1,11 @@
 //! Parsed JSON that borrows its texts. A `serde_json::Value` allocates each key and each map's nodes, which was a fifth of
 //! a registration.
-//!
-//! The parser explains no error. `serde_json` does that, and also reads escapes and numbers.
 
 use std::borrow::Cow;
+use std::fmt;
 
+use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Number, Value};
-
-/// Deeper values are left to `serde_json`, which has a limit of its own.
-const DEPTH_MAX: usize = 64;
 
 pub(super) enum Tree<'a> {
     Null,
@@ -21,13 +18,6 @@ pub(super) enum Tree<'a> {
 }
 
 impl<'a> Tree<'a> {
-    /// The object with which `body` begins. `None` does not mean that the body is invalid.
-    pub(super) fn parse_object(body: &'a [u8]) -> Option<Tree<'a>> {
-        let mut parser = Parser { text: str::from_utf8(body).ok()?, at: 0 };
-        parser.take(b'{')?;
-        parser.object(DEPTH_MAX)
-    }
-
     pub(super) fn of(value: &'a Value) -> Tree<'a> {
         match value {
             Value::Null => Tree::Null,
@@ -55,104 +45,75 @@ impl<'a> Tree<'a> {
     }
 }
 
-struct Parser<'a> {
-    text: &'a str,
-    at: usize,
+impl<'a> Deserialize<'a> for Tree<'a> {
+    fn deserialize<D: Deserializer<'a>>(from: D) -> Result<Self, D::Error> {
+        from.deserialize_any(TreeVisitor)
+    }
 }
 
-impl<'a> Parser<'a> {
-    fn value(&mut self, depth_left: usize) -> Option<Tree<'a>> {
-        match self.next_mark()? {
-            b'{' => self.object(depth_left.checked_sub(1)?),
-            b'[' => self.array(depth_left.checked_sub(1)?),
-            b'"' => self.string().map(Tree::String),
-            _ => self.word(),
-        }
+struct TreeVisitor;
+
+impl<'a> Visitor<'a> for TreeVisitor {
+    type Value = Tree<'a>;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("any JSON value")
     }
 
-    /// Like the next three, it begins after the value's first byte.
-    fn object(&mut self, depth_left: usize) -> Option<Tree<'a>> {
-        let mut entries = Vec::new();
-        while self.has_more(b'}', entries.is_empty())? {
-            self.take(b'"')?;
-            let key = self.string()?;
-            self.take(b':')?;
-            entries.push((key, self.value(depth_left)?));
+    fn visit_unit<E>(self) -> Result<Tree<'a>, E> {
+        Ok(Tree::Null)
+    }
+
+    fn visit_bool<E>(self, on: bool) -> Result<Tree<'a>, E> {
+        Ok(Tree::Bool(on))
+    }
+
+    fn visit_i64<E>(self, number: i64) -> Result<Tree<'a>, E> {
+        Ok(Tree::Number(number.into()))
+    }
+
+    fn visit_u64<E>(self, number: u64) -> Result<Tree<'a>, E> {
+        Ok(Tree::Number(number.into()))
+    }
+
+    fn visit_f64<E>(self, number: f64) -> Result<Tree<'a>, E> {
+        Ok(Number::from_f64(number).map_or(Tree::Null, Tree::Number))
+    }
+
+    fn visit_borrowed_str<E>(self, text: &'a str) -> Result<Tree<'a>, E> {
+        Ok(Tree::String(Cow::Borrowed(text)))
+    }
+
+    /// Only a text with an escape is copied.
+    fn visit_str<E>(self, text: &str) -> Result<Tree<'a>, E> {
+        Ok(Tree::String(Cow::Owned(text.to_owned())))
+    }
+
+    fn visit_seq<A: SeqAccess<'a>>(self, mut array: A) -> Result<Tree<'a>, A::Error> {
+        let mut items = Vec::new();
+        while let Some(item) = array.next_element()? {
+            items.push(item);
+        }
+        Ok(Tree::Array(items))
+    }
+
+    fn visit_map<A: MapAccess<'a>>(self, mut object: A) -> Result<Tree<'a>, A::Error> {
+        let mut entries: Vec<(Cow<'a, str>, Tree<'a>)> = Vec::new();
+        while let Some(key) = object.next_key()? {
+            let Tree::String(key) = key else { return Err(de::Error::custom("a key is no string")) };
+            entries.push((key, object.next_value()?));
         }
         // Most keys differ in their first byte, which needs no call to compare.
-        entries.sort_unstable_by(|(one, _), (other, _)| {
+        entries.sort_by(|(one, _), (other, _)| {
             one.as_bytes().first().cmp(&other.as_bytes().first()).then_with(|| one.cmp(other))
         });
-        // The sort has forgotten which of two equal keys came last, so those are left to `serde_json`.
-        entries.windows(2).all(|pair| pair[0].0 != pair[1].0).then_some(Tree::Object(entries))
-    }
-
-    fn array(&mut self, depth_left: usize) -> Option<Tree<'a>> {
-        let mut items = Vec::new();
-        while self.has_more(b']', items.is_empty())? {
-            items.push(self.value(depth_left)?);
-        }
-        Some(Tree::Array(items))
-    }
-
-    fn string(&mut self) -> Option<Cow<'a, str>> {
-        /// `serde_json` is quicker for a longer text, although it copies it.
-        const BORROWED_BYTES_MAX: usize = 128;
-        let start = self.at;
-        let bytes = self.text.as_bytes();
-        let near = &bytes[start..bytes.len().min(start + BORROWED_BYTES_MAX)];
-        if let Some(length) = near.iter().position(|byte| matches!(byte, b'"' | b'\\' | ..b' '))
-            && near[length] == b'"'
-        {
-            self.at += length + 1;
-            return self.text.get(start..start + length).map(Cow::Borrowed);
-        }
-        let quote = start - 1;
-        let mut texts = serde_json::Deserializer::from_str(self.text.get(quote..)?).into_iter::<String>();
-        let text = texts.next()?.ok()?;
-        self.at = quote + texts.byte_offset();
-        Some(Cow::Owned(text))
-    }
-
-    fn word(&mut self) -> Option<Tree<'a>> {
-        let start = self.at - 1;
-        let rest = &self.text.as_bytes()[self.at..];
-        self.at += rest.iter().position(|byte| matches!(byte, b',' | b'}' | b']' | ..=b' '))?;
-        let word = self.text.get(start..self.at)?;
-        Some(match word.as_bytes() {
-            b"null" => Tree::Null,
-            b"true" => Tree::Bool(true),
-            b"false" => Tree::Bool(false),
-            _ => Tree::Number(word.parse().ok()?),
-        })
-    }
-
-    /// Takes the comma before the next entry, or the `end` of the entries.
-    fn has_more(&mut self, end: u8, is_first: bool) -> Option<bool> {
-        match self.next_mark()? {
-            mark if mark == end => Some(false),
-            _ if is_first => {
-                self.at -= 1;
-                Some(true)
+        entries.dedup_by(|later, kept| {
+            let is_repeated = later.0 == kept.0;
+            if is_repeated {
+                std::mem::swap(later, kept);
             }
-            b',' => Some(true),
-            _ => None,
-        }
-    }
-
-    fn take(&mut self, mark: u8) -> Option<()> {
-        (self.next_mark()? == mark).then_some(())
-    }
-
-    /// Takes the next byte that is no white space.
-    #[inline]
-    fn next_mark(&mut self) -> Option<u8> {
-        loop {
-            let byte = *self.text.as_bytes().get(self.at)?;
-            self.at += 1;
-            if !matches!(byte, b' ' | b'\n' | b'\t' | b'\r') {
-                return Some(byte);
-            }
-        }
+            is_repeated
+        });
+        Ok(Tree::Object(entries))
     }
 }

@@ -79,3 +79,12 @@ fn a_body_with_any_byte_changed_is_read_as_serde_json_reads_it() {
         same(format!(r#"{{"{0}":"x{0}"}}"#, "é".repeat(size)).as_bytes());
     }
 }
+
+#[test]
+fn the_last_of_equal_keys_counts_and_stray_bytes_after_the_value_do_not() {
+    let body = b"{\"Name\":\"a\",\"Count\":1,\"Name\":\"b\",\"N\\u0061me\":\"c\\n\"}\xff";
+    let sample: Sample = from_slice(body).unwrap();
+    assert_eq!((sample.name.as_str(), sample.count), ("c\n", Some(1)));
+    let error = from_slice::<Sample>(b"{\"Name\":\"\xff\"}").unwrap_err().to_string();
+    assert!(error.starts_with("invalid unicode code point"), "{error}");
+}
