@@ -65,7 +65,9 @@ async fn step(inner: &Inner) -> bool {
     if inner.identity.has_left() {
         // Coming back by itself would undo the operator's removal.
         if inner.may_log(inner.me.id) {
-            tracing::warn!("this server was removed from its cluster; wipe its data directory to join again");
+            tracing::warn!(
+                "this server was removed from its cluster; remove `server` from its data directory to join again"
+            );
         }
         return false;
     }

@@ -108,7 +108,7 @@ impl Identity {
         if stored.log_begun && !has_log(disk, dir) {
             // The log held this server's votes. Under its old id it might vote twice.
             let why = format!(
-                "the log it belongs to is gone from {}; remove the data directory to join again",
+                "the log it belongs to is gone from {}; remove `server` from the data directory to join again",
                 dir.join("wal").display()
             );
             return Err(IdentityError::Damaged { path, why });

@@ -55,7 +55,7 @@ pub enum StartError {
     State(#[from] LoadError),
     /// The seeds are of another cluster than the data directory.
     #[error(
-        "data directory {dir} belongs to cluster {mine}, but {peer} is of cluster {theirs}; stop the server that is out of date and remove its data directory; an id with a + is that of the survivors in a peers.json"
+        "data directory {dir} belongs to cluster {mine}, but {peer} is of cluster {theirs}; stop the server that is out of date and remove `server` from its data directory; an id with a + is that of the survivors in a peers.json"
     )]
     OtherCluster {
         dir: PathBuf,

@@ -50,7 +50,7 @@ async fn peers_json_recovers_one_survivor_and_keeps_lost_servers_out() {
     cluster.spawn(0).unwrap();
     voters(&cluster, &[0]).await;
     tasks::run(&cluster, "after").await;
-    refuses_to_start(&mut cluster, 1, "remove its data directory").await;
+    refuses_to_start(&mut cluster, 1, "remove `server` from its data directory").await;
     for server in [1, 2] {
         cluster.wipe(server).unwrap();
         cluster.spawn(server).unwrap();

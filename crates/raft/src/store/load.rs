@@ -38,7 +38,7 @@ pub enum LoadError {
     Io { what: &'static str, dir: PathBuf, source: std::io::Error },
     /// The tables hold entries that the log does not have.
     #[error(
-        "tables in {dir} are ahead of the log: applied {applied}, log ends at {last}; remove the data directory to join again"
+        "tables in {dir} are ahead of the log: applied {applied}, log ends at {last}; remove `server` from the data directory to join again"
     )]
     AheadOfLog {
         /// Directory of the tables.
@@ -50,7 +50,7 @@ pub enum LoadError {
     },
     /// Entries between the newest state and the log's first entry are gone.
     #[error(
-        "{dir}: log entries up to {purged} are purged but the newest usable state is at {have:?}; remove the data directory to join again"
+        "{dir}: log entries up to {purged} are purged but the newest usable state is at {have:?}; remove `server` from the data directory to join again"
     )]
     Gap {
         /// Raft's directory.

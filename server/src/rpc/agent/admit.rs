@@ -148,6 +148,6 @@ fn check_cluster(app: &App, theirs: &str, node: &Node) -> Result<(), String> {
     Err(format!(
         "this is cluster {mine}, the agent's state is of cluster {theirs}. Its tasks go on. Restore a backup of its \
          cluster with `drover operator snapshot restore`, or stop the agent, run it once with -end-tasks and \
-         remove its data directory"
+         remove `client` and `alloc` from its data directory"
     ))
 }
