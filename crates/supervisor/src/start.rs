@@ -141,7 +141,11 @@ pub(super) fn make_executable(root: &Dir, path: &Path) -> std::io::Result<()> {
     let found = root.find(path)?;
     match found.metadata().mode() {
         mode if mode & 0o111 == 0o111 => Ok(()),
-        mode if found.metadata().is_file() => found.set_mode((mode | 0o111) & 0o7777),
+        mode if found.metadata().is_file() => match found.set_mode((mode | 0o111) & 0o7777) {
+            // The task's user may still be one who can run it, which the kernel decides.
+            Err(error) if error.kind() == std::io::ErrorKind::ReadOnlyFilesystem => Ok(()),
+            result => result,
+        },
         _ => Err(std::io::ErrorKind::PermissionDenied.into()),
     }
 }

@@ -62,6 +62,10 @@ pub(super) fn run(program: &Path, launch: &Launch) -> io::Result<Infallible> {
 
 /// Explains the kernel's refusal of a file that begins with `header`, where its error alone would mislead.
 fn cause(refusal: Errno, header: &[u8]) -> Option<String> {
+    if refusal == Errno::EACCES {
+        let hint = "the task's user may not run it, or its file system has the option noexec";
+        return Some(format!("{}; {hint}", io::Error::from(refusal)));
+    }
     if !matches!(refusal, Errno::ENOEXEC | Errno::ENOENT) {
         return None;
     }
@@ -103,7 +107,8 @@ mod tests {
         File::open("/proc/self/exe").unwrap().read_exact(&mut own).unwrap();
         assert!(cause(Errno::ENOENT, &own).unwrap().contains("loader"));
         assert!(cause(Errno::ENOEXEC, &own).unwrap().contains("damaged"));
-        assert_eq!(cause(Errno::EACCES, &own), None);
+        assert!(cause(Errno::EACCES, &own).unwrap().contains("the task's user may not run it"));
+        assert_eq!(cause(Errno::EIO, &own), None);
         assert!(cause(Errno::ENOEXEC, b"\xcf\xfa\xed\xfe\x0c").unwrap().contains("macOS"));
         assert_eq!(cause(Errno::ENOEXEC, b"echo ran\n"), None);
         assert_eq!(cause(Errno::ENOENT, b""), None);

@@ -196,3 +196,13 @@ fn the_agents_configuration_and_variables_are_hidden_wherever_they_lie() {
         );
     }
 }
+
+#[test]
+fn a_program_that_only_its_group_may_run_starts_from_a_directory_that_is_read_only() {
+    let prepare = format!(
+        "{OVERLAY}\n{LARGE}\nprintf '#!/bin/sh\\necho ran' >/etc/tool; chown root:daemon /etc/tool; chmod 750 /etc/tool"
+    );
+    let Some(machine) = Machine::start(&prepare, &[], "") else { return };
+    machine.run("tool", ["", "user = \"daemon\"", ""], "true");
+    assert_eq!(machine.0.run(&["alloc", "exec", "-job", "tool", "/etc/tool"]).ok(), "ran\n");
+}
