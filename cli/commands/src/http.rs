@@ -182,9 +182,18 @@ impl ApiClient {
         path: &str,
         query: Query<'_>,
     ) -> Result<impl Stream<Item = Result<Vec<u8>, HttpError>> + use<>, HttpError> {
+        Ok(self.download(path, query).await?.1)
+    }
+
+    /// Like [`ApiClient::stream`], with the response's headers.
+    pub async fn download(
+        &self,
+        path: &str,
+        query: Query<'_>,
+    ) -> Result<(HeaderMap, impl Stream<Item = Result<Vec<u8>, HttpError>> + use<>), HttpError> {
         let (response, call) = self.send(Method::GET, path, query, None).await?;
-        let chunks = response.into_data_stream();
-        Ok(chunks.map(move |chunk| chunk.map(|bytes| bytes.to_vec()).map_err(|e| call.broken(&e))))
+        let (headers, chunks) = (response.headers().clone(), response.into_data_stream());
+        Ok((headers, chunks.map(move |chunk| chunk.map(|bytes| bytes.to_vec()).map_err(|e| call.broken(&e)))))
     }
 
     /// Sends a GET and streams the frames of a file or a log. Unlike plain text, they have heartbeats, which keep a proxy

@@ -54,6 +54,11 @@ impl Keys<'_> {
         variables_of_keys(state, |id| self.app.keystore.get(id).is_none())
     }
 
+    /// The first root key whose file this server has had and cannot read. It may wait for the disk.
+    pub(crate) fn damaged_root_key(self) -> Option<workdir::Damage> {
+        self.app.state().root_keys().find_map(|key| self.app.keystore.load(&key.id).err())
+    }
+
     /// The key in `server.snapshot_key_file`, if that is set.
     pub async fn snapshot_key(self) -> Result<Option<SnapshotKey>, ApiError> {
         let Some(path) = &self.app.options.snapshot_key_file else { return Ok(None) };

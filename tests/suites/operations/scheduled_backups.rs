@@ -88,3 +88,24 @@ async fn a_restart_does_not_start_the_clock_again() {
     cluster.spawn(0).unwrap();
     eventually("an overdue backup", async || backups(dir.path()).get(1).cloned().ok_or("none")).await;
 }
+
+#[tokio::test]
+async fn backups_without_a_damaged_root_key_say_so_and_replace_none_that_has_it() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut cluster = start(1, dir.path(), "1s").await;
+    succeeds_eventually(&cluster, 0, &["var", "put", "-force", "db", "password=hunter2"]).await;
+    eventually("a backup", async || backups(dir.path()).pop().ok_or("none")).await;
+    cluster.kill(0).unwrap();
+    let good = backups(dir.path());
+    for entry in fs::read_dir(cluster.data_dir(0).join("server/keystore")).unwrap() {
+        fs::write(entry.unwrap().path(), "").unwrap();
+    }
+    cluster.spawn(0).unwrap();
+    eventually("more backups than stay", async || backups(dir.path()).get(5).cloned().ok_or("too few")).await;
+    assert!(good.iter().all(|path| path.exists()), "a backup with the key has been deleted");
+
+    let [key, file] = ["key", "manual.snap"].map(|name| dir.path().join(name).display().to_string());
+    let saved = super::drover(&cluster, 0, &["operator", "snapshot", "save", "-key-file", &key, &file]);
+    let said = String::from_utf8_lossy(&saved.stderr);
+    assert!(saved.status.success() && said.contains("lacks the root keys for 1 of its variables"), "{said}");
+}

@@ -2,6 +2,7 @@
 
 use super::key::{self, SnapshotKey};
 use super::{PATH, describe, has_root_keys, with_key};
+use api::snapshot::UNREADABLE_HEADER;
 use commands::args::General;
 use commands::command::shared::job_file::reason;
 use commands::command::shared::now_ns;
@@ -43,8 +44,9 @@ async fn run(args: &SnapshotSave, console: Console) -> Result<u8, Failure> {
     let query: &[(&str, &str)] = if args.stale { &[("stale", "true")] } else { &[] };
     let key = key::to_save(&args.key, console)?;
     let client = with_key(client, key.as_ref());
-    let stream = client.stream(PATH, query).await;
-    let mut stream = std::pin::pin!(stream.map_err(|e| Failure::because("Failed to get snapshot file", &e))?);
+    let download = client.download(PATH, query).await;
+    let (headers, stream) = download.map_err(|e| Failure::because("Failed to get snapshot file", &e))?;
+    let mut stream = std::pin::pin!(stream);
     let failed = |e: std::io::Error| Failure::new(format!("Failed to write {name:?}: {}", reason(&e)));
     let mut file = commands::user_file::create_private(&name).map_err(failed)?;
     while let Some(piece) = stream.next().await {
@@ -64,6 +66,14 @@ async fn run(args: &SnapshotSave, console: Console) -> Result<u8, Failure> {
         return Err(failure);
     }
     console.line(format!("State file written to {name}"));
+    let unreadable = headers.get(UNREADABLE_HEADER).and_then(|count| count.to_str().ok());
+    if let Some(count) = unreadable.filter(|_| key.is_some() || has_root_keys(&name)) {
+        console.error(format!(
+            "Warning: it lacks the root keys for {count} of its variables, because the server does not have them. \
+             Keep your older backups, and run `drover operator attention`."
+        ));
+        return Ok(0);
+    }
     console.error(match key.filter(|_| has_root_keys(&name)) {
         Some(key) => format!(
             "Its root keys are sealed with the key in {}, and with the server's snapshot_key_file if it has one. \

@@ -17,7 +17,7 @@ impl App {
     }
 
     fn first_damaged_file(&self) -> Option<String> {
-        if let Some(damage) = self.state().root_keys().find_map(|key| self.keystore.load(&key.id).err()) {
+        if let Some(damage) = self.keys().damaged_root_key() {
             return Some(format!(
                 "The root key {damage}. Start a server that has it, or run `drover operator snapshot restore` with a \
                  backup that has it"

@@ -35,6 +35,8 @@ enum BackupError {
     Write(String, io::Error),
     #[error("cannot delete old backups in {0}: {1}")]
     Delete(String, io::Error),
+    #[error("it lacks a root key, so the older backups stay: {0}")]
+    DamagedRootKey(workdir::Damage),
     #[error("it has not ended within {} minutes", PATIENCE.as_secs() / 60)]
     Slow,
 }
@@ -75,8 +77,8 @@ pub(super) async fn run(app: Arc<App>) {
             }
             Err(error) => {
                 report.failed(&error);
-                // Only the deletion has failed then, and an early attempt would add one more file.
-                if matches!(error, BackupError::Delete(..)) {
+                // The file has been written then, and an early attempt would add one more.
+                if matches!(error, BackupError::Delete(..) | BackupError::DamagedRootKey(_)) {
                     schedule.interval
                 } else {
                     schedule.interval.min(RETRY)
@@ -96,9 +98,13 @@ async fn back_up(
     let key = app.keys().snapshot_key().await.map_err(|error| BackupError::Key(error.text()))?;
     let (mut saved, _) = app.save_backup(None, key).await.map_err(BackupError::Save)?;
     let (place, retain) = (Arc::clone(place), schedule.retain as usize);
+    let app = Arc::clone(app);
     let written = runtime::task::spawn_blocking(move || {
         let file =
             place.write(&mut saved, at_ns).map_err(|error| BackupError::Write(place.to_string(), error))?;
+        if let Some(damage) = app.keys().damaged_root_key() {
+            return Err(BackupError::DamagedRootKey(damage));
+        }
         place.delete_old(at_ns, retain).map_err(|error| BackupError::Delete(place.to_string(), error))?;
         Ok(file)
     });
