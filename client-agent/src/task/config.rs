@@ -36,7 +36,8 @@ impl ConfigInputs {
     pub(crate) fn of(node: Node) -> Self {
         let node = Arc::new(LiveNode::new(node, String::new(), Default::default()));
         let csi = Arc::new(Csi::open("/nonexistent".as_ref(), Arc::clone(&node), Default::default()));
-        let (env, cores, consul) = Default::default();
+        let consul = Arc::new(Ledger::open("/nonexistent".as_ref(), "/nonexistent".as_ref()));
+        let (env, cores) = Default::default();
         ConfigInputs { node, env, cores, csi, consul, vault: None }
     }
 }
