@@ -19,8 +19,8 @@ use serde_json::{Value, json};
 use state::State;
 
 use app::access::{Requester, RequesterKind};
-use app::error::ApiError;
-use app::message::{Body, Origin, Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Body, Origin, Request, Response};
 use limit::Limits;
 use mask::Mask;
 use overflow::Overflow;

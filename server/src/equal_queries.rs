@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use runtime::metrics::{Events, Gauge, Metrics};
 use tokio::sync::OnceCell;
 
-use app::message::{Request, Response};
+use app::requests::message::{Request, Response};
 
 static WAITING: LazyLock<Gauge> =
     LazyLock::new(|| Metrics::global().gauge("nomad.http.blocking.waiting", &[]));

@@ -1,4 +1,4 @@
-//! The HTTP API. Only this module uses axum: handlers see [`app::message::Request`] and [`app::message::Response`],
+//! The HTTP API. Only this module uses axum: handlers see [`app::requests::message::Request`] and [`app::requests::message::Response`],
 //! so a forwarded request goes through the same router as a direct one.
 //!
 //! A request enters by `serve`, `proxy` or `forwarded`, passes the `pipeline`, and reaches one of the `handlers` by its

@@ -11,10 +11,10 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use state::JobSummary;
 
-use app::answer_memory::{Account, LazyJson};
-use app::error::ApiError;
-use app::job_summary::summary_of;
-use app::message::SharedGzip;
+use app::jobs::summary::summary_of;
+use app::requests::answer_memory::{Account, LazyJson};
+use app::requests::error::ApiError;
+use app::requests::message::SharedGzip;
 
 /// A job with up to this many groups is converted as a whole, which is faster.
 const GROUPS_AT_ONCE: usize = 8;

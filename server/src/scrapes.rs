@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 
-use app::message::Response;
+use app::requests::message::Response;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Format {

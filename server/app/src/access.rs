@@ -3,32 +3,30 @@
 //! [`Access::authenticate`] turns a secret into a [`Caller`], [`Access::authorize`] applies a [`Rule`], and [`Access::revoked`]
 //! waits until a caller loses its rights. With ACLs off, every caller has all rights and nothing is looked up.
 
+pub mod acl;
 mod cache;
-mod caller;
 mod freshness;
+pub(crate) mod identities;
+pub(crate) mod introduction;
 mod jobs;
-mod reader;
+pub mod login;
 mod refusals;
 mod requester;
 mod resolve;
 pub(crate) mod rule;
 pub mod signed;
-mod team;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::{Access, App};
-use crate::message::Request;
+use crate::requests::caller::{Caller, Denial};
+use crate::requests::message::Request;
 
 pub(crate) use cache::Cache;
-pub use caller::{Caller, Denial, Identity, require};
 pub(crate) use freshness::{Freshness, keep_fresh};
-pub(crate) use reader::Source;
-pub use reader::{Guarded, LIST_VOLUMES, READ_VOLUME};
 pub use requester::{Requester, RequesterKind};
 pub use rule::{Rule, Verdict};
-pub use team::Team;
 
 /// How often an open stream checks its caller. A timer, unlike a watch of the tables, also notices an expiry, a jump of
 /// the clock and the loss of the leader.

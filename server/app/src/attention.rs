@@ -24,8 +24,8 @@ use state::{JobSummary, State};
 pub(crate) use self::notes::Notes;
 pub(crate) use self::tokens::RefusedTokens;
 use crate::App;
-use crate::access::require;
-use crate::error::ApiError;
+use crate::requests::caller::require;
+use crate::requests::error::ApiError;
 
 /// The most jobs, nodes or volumes that are listed.
 const LISTED_MAX: usize = 1_000;

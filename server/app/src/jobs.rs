@@ -1,16 +1,30 @@
 //! Registering and stopping jobs.
 
+pub mod admission;
+pub(crate) mod autoscaling;
+pub mod backlog;
+pub mod dispatch;
+pub mod ids;
+pub(crate) mod levels;
+pub mod multiregion;
+pub mod operations;
+pub mod plan;
+pub(crate) mod rebalance;
+pub mod scaling;
+pub mod summary;
+pub(crate) mod whatif;
+
 use api::jobs::RegisterRequest;
-use model::id::{DEFAULT_NAMESPACE, EvalId, JobKey};
+use model::id::{EvalId, JobKey};
 use model::injected_faults::{self, Bug};
 use model::job::Cause;
 use model::{EvalStatus, Evaluation, JobType, Trigger};
 use state::{Command, Outcome, Refusal};
 
 use super::Jobs;
-use super::admission::Registration;
-use crate::access::Caller;
-use crate::error::ApiError;
+use super::jobs::admission::Registration;
+use crate::requests::caller::Caller;
+use crate::requests::error::ApiError;
 
 /// Maximum number of attempts to register a job that keeps resources or counts while it changes concurrently.
 const PRESERVE_TRIES: u32 = 64;
@@ -152,8 +166,4 @@ pub(super) fn written(index: u64, outcome: Outcome, warnings: String) -> Result<
         Outcome::Refused(refusal) => Err(refusal.into()),
         other => Err(ApiError::Internal(format!("unexpected outcome of a job write: {other:?}"))),
     }
-}
-
-pub fn namespace_or_default(namespace: Option<&str>) -> &str {
-    namespace.filter(|namespace| !namespace.is_empty()).unwrap_or(DEFAULT_NAMESPACE)
 }

@@ -1,5 +1,9 @@
 //! Root keys: the leader generates them, every server stores them, and they are used once a majority has them.
 
+pub(crate) mod jwt;
+pub mod keystore;
+pub mod variables;
+
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,9 +17,11 @@ use state::{Command, Table};
 use tokio_util::sync::CancellationToken;
 use transport::Lane;
 
+use sha2::{Digest, Sha256};
+
 use super::{App, Keys};
-use crate::error::ApiError;
-use crate::keystore::Secrets;
+use crate::keys::keystore::Secrets;
+use crate::requests::error::ApiError;
 
 /// Timeout for fetching a key from, or storing it on, another server.
 const PEER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -164,4 +170,9 @@ impl Keys<'_> {
     fn log_store_failure(self, error: &io::Error) {
         tracing::warn!(dir = %self.app.keystore.dir().display(), %error, "failed to store root key");
     }
+}
+
+/// The form in which a node's secret is stored and compared.
+pub fn secret_hash(secret: &str) -> String {
+    hex::encode(Sha256::digest(secret.as_bytes()))
 }

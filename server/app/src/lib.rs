@@ -4,64 +4,24 @@
 //! has those.
 
 pub mod access;
-pub mod acl;
-pub mod admission;
-pub(crate) mod allocs;
-pub mod answer_memory;
 pub mod attention;
-mod autoscaling;
-pub mod backlog;
-mod backup_keys;
-mod backup_notes;
-pub mod consul;
-pub mod copies;
-pub mod csi;
-pub mod dispatch;
-pub mod error;
-pub mod events;
-pub mod exec_stream;
-mod feature_level;
-mod first_release;
-pub mod forward;
-pub(crate) mod health;
-mod identities;
-mod introduction;
-pub mod job_ids;
-pub mod job_operations;
-pub mod job_summary;
+pub mod backups;
 pub mod jobs;
-mod jwt;
-pub(crate) mod keys;
-pub mod keystore;
+pub mod keys;
 pub mod leader;
-pub mod limits;
-pub mod login;
-pub mod long_work;
 pub mod machines;
-pub mod mesh;
-pub mod message;
 pub mod metrics;
-pub mod multiregion;
 pub mod nodes;
 pub mod operations;
 pub mod options;
 mod parts;
-pub mod peers;
-pub mod plan;
 pub mod policies;
-mod rebalance;
 pub(crate) mod regions;
-pub mod restore;
-pub mod route_to_agent;
-pub mod scaling;
-pub mod sessions;
-pub mod short_names;
+pub mod requests;
+pub mod servers;
+pub mod services;
 mod tasks;
-pub mod upload;
-pub mod variables;
-pub(crate) mod watch;
-mod whatif;
-pub mod workers;
+pub mod volumes;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -74,15 +34,15 @@ use tokio::sync::watch::{Receiver, Sender};
 pub use self::parts::{
     Access, Acls, Csi, Identities, Jobs, Keys, Logins, Machines, Mesh, Policies, Regions, Variables,
 };
-use crate::error::ApiError;
-use crate::events::Events;
-use crate::keystore::Keystore;
+use crate::keys::keystore::Keystore;
 use crate::leader::liveness::Liveness;
 use crate::leader::locks::Locks;
-pub use crate::limits::{Limits, SearchLimits};
+use crate::nodes::sessions::Sessions;
 use crate::options::Options;
-use crate::sessions::Sessions;
-use crate::watch::TableWatch;
+use crate::requests::error::ApiError;
+use crate::requests::events::Events;
+pub use crate::requests::limits::{Limits, SearchLimits};
+use crate::requests::watch::TableWatch;
 
 /// The shared state of a server, available to every request.
 pub struct App {
@@ -96,21 +56,21 @@ pub struct App {
     pub metrics: &'static Metrics,
     pub tables: TableWatch,
     pub sessions: Sessions,
-    pub short_names: short_names::Listings,
-    doubts: copies::Doubts,
+    pub short_names: services::short_names::Listings,
+    doubts: nodes::copies::Doubts,
     notes: attention::Notes,
     refused_tokens: attention::RefusedTokens,
     /// See [`Machines::own_ca_pin`].
     own_ca_pin: parking_lot::Mutex<String>,
-    pub peers: peers::Peers,
-    health: health::Health,
-    backup_notes: backup_notes::BackupNotes,
+    pub peers: requests::peers::Peers,
+    health: servers::health::Health,
+    backup_notes: backups::notes::BackupNotes,
     federation: regions::Federation,
     callers: access::Cache,
     freshness: access::Freshness,
     parsed_policies: Arc<policies::Cache>,
-    pub long_work: long_work::LongWork,
-    pub answer_memory: Arc<answer_memory::AnswerMemory>,
+    pub long_work: requests::long_work::LongWork,
+    pub answer_memory: Arc<requests::answer_memory::AnswerMemory>,
     pub keystore: Arc<Keystore>,
     pub events: Events,
     pub leader: LeaderState,
@@ -125,9 +85,9 @@ pub struct App {
 /// What requests share with the tasks in `leader`. Every server has it, and only the leader's is in use.
 pub struct LeaderState {
     pub locks: Locks,
-    pub workers: Sender<workers::Workers>,
+    pub workers: Sender<servers::workers::Workers>,
     pub liveness: Liveness,
-    pub(crate) backlog: backlog::Backlog,
+    pub(crate) backlog: jobs::backlog::Backlog,
     /// The last raft term in which this server, as the leader, has tried to raise the feature level.
     pub(crate) level_tried_in: Sender<u64>,
     pub replication: parking_lot::Mutex<api::replication::ReplicationStatus>,
@@ -193,26 +153,26 @@ impl App {
             tables: TableWatch::new(&state),
             sessions: Sessions::default(),
             short_names: Default::default(),
-            doubts: copies::Doubts::default(),
+            doubts: nodes::copies::Doubts::default(),
             notes: attention::Notes::default(),
             refused_tokens: attention::RefusedTokens::default(),
             own_ca_pin: parking_lot::Mutex::default(),
-            peers: peers::Peers::new(options.raft.transport.clone()),
-            health: health::Health::default(),
-            backup_notes: backup_notes::BackupNotes::default(),
+            peers: requests::peers::Peers::new(options.raft.transport.clone()),
+            health: servers::health::Health::default(),
+            backup_notes: backups::notes::BackupNotes::default(),
             federation: regions::Federation::default(),
             callers: access::Cache::default(),
             freshness: access::Freshness::default(),
             parsed_policies: Arc::default(),
-            long_work: long_work::LongWork::for_this_machine(options.acl.enabled),
-            answer_memory: answer_memory::AnswerMemory::with_caches(options.limits.answer_memory),
+            long_work: requests::long_work::LongWork::for_this_machine(options.acl.enabled),
+            answer_memory: requests::answer_memory::AnswerMemory::with_caches(options.limits.answer_memory),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
             leader: LeaderState {
                 locks: Locks::default(),
-                workers: Sender::new(workers::Workers::new(options.workers)),
+                workers: Sender::new(servers::workers::Workers::new(options.workers)),
                 liveness: Liveness::new(raft.server_id()),
-                backlog: backlog::Backlog::new(options.limits.eval_backlog_max),
+                backlog: jobs::backlog::Backlog::new(options.limits.eval_backlog_max),
                 level_tried_in: Sender::new(0),
                 replication: parking_lot::Mutex::default(),
                 backup_failure: parking_lot::Mutex::default(),

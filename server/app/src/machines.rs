@@ -21,7 +21,7 @@ pub(crate) use self::ca::keep_ca;
 
 pub use self::roster::install_roster;
 pub(crate) use self::roster::review_connections;
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
 use crate::{CommandError, Machines};
 
 impl Machines<'_> {
@@ -98,7 +98,7 @@ impl Machines<'_> {
             return self.change_here(change).await.map(drop);
         };
         let reply = leader.change_membership(Payload { body: model::codec::encode(&change).into() }).await;
-        crate::nodes::from_reply(
+        crate::requests::write_reply::from_reply(
             reply.map_err(|status| CommandError::Unknown(status.message().to_owned()))?.into_inner(),
         )?;
         self.app.catch_up().await.map(drop).map_err(|error| CommandError::Unknown(error.to_string()))

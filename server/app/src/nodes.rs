@@ -1,23 +1,23 @@
 //! Node registration, from whichever server holds the node's session.
 
-use model::ErrorCode;
+pub(crate) mod allocs;
+pub mod copies;
+pub mod exec_stream;
+pub mod route_to_agent;
+pub mod sessions;
+
 use model::Node;
 use model::condition::{ConditionKind, Subject};
-use proto::v1::{RegisterNodeRequest, WriteReply};
-use sha2::{Digest, Sha256};
+use proto::v1::RegisterNodeRequest;
 use state::{Command, Outcome, Refusal};
 use transport::Lane;
 
 use super::{App, CommandError};
+use crate::requests::write_reply::from_reply;
 
 /// Maximum number of attempts while there is no leader.
 const ATTEMPTS: usize = 50;
 const RETRY: std::time::Duration = std::time::Duration::from_millis(100);
-
-/// The form in which a node's secret is stored and compared.
-pub fn secret_hash(secret: &str) -> String {
-    hex::encode(Sha256::digest(secret.as_bytes()))
-}
 
 impl App {
     /// Registers a node through the leader, unless that would change nothing. Agents that only reconnect make no
@@ -92,29 +92,5 @@ impl App {
             return None;
         }
         self.peers.client(&leader.rpc_addr, lane).ok()
-    }
-}
-
-/// Reads what [`reply`] wrote on the leader.
-pub fn from_reply(reply: WriteReply) -> Result<u64, CommandError> {
-    match reply.failure() {
-        _ if reply.not_leader => Err(CommandError::NotLeader),
-        None => Ok(reply.index),
-        Some(ErrorCode::WrongNodeSecret) => Err(CommandError::WrongNodeSecret),
-        Some(ErrorCode::OutcomeUnknown) => Err(CommandError::Unknown(reply.error)),
-        Some(_) => Err(CommandError::Refused(reply.error)),
-    }
-}
-
-/// Converts the result of a forwarded write to a reply.
-pub fn reply(result: Result<u64, CommandError>) -> WriteReply {
-    match result {
-        Ok(index) => WriteReply { index, ..WriteReply::default() },
-        Err(CommandError::NotLeader) => WriteReply { not_leader: true, ..WriteReply::default() },
-        Err(CommandError::Unknown(why)) => WriteReply::failed(ErrorCode::OutcomeUnknown, why),
-        Err(error @ CommandError::WrongNodeSecret) => {
-            WriteReply::failed(ErrorCode::WrongNodeSecret, error.to_string())
-        }
-        Err(error) => WriteReply::failed(ErrorCode::Other, error.to_string()),
     }
 }

@@ -3,7 +3,7 @@
 use state::{Answer, Command, Operation, Outcome};
 
 use super::App;
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
 
 pub struct Operated {
     /// Index of the command.

@@ -40,7 +40,7 @@ pub struct Options {
     pub oidc_issuer: String,
     /// Where client agents register services, and with which identities.
     pub consul: config::Consul,
-    pub consul_search: crate::consul::ConsulSearch,
+    pub consul_search: crate::services::consul::ConsulSearch,
     /// A read of Consul's API shows the services of one namespace.
     pub separate_namespaces: bool,
     pub vault: config::Vault,

@@ -15,7 +15,7 @@ use state::Operation;
 
 pub(super) use self::cache::Cache;
 use super::Policies;
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
 
 /// The most policies that a cluster holds. Each registration evaluates all of them.
 const COUNT_MAX: usize = 500;

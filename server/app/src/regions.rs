@@ -22,8 +22,8 @@ use transport::Target;
 pub(crate) use exchange::keep_in_touch;
 
 use super::Regions;
-use super::peers::Peers;
-use crate::error::ApiError;
+use super::requests::peers::Peers;
+use crate::requests::error::ApiError;
 
 /// What a server holds about the other regions.
 #[derive(Default)]

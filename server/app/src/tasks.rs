@@ -8,7 +8,11 @@ use runtime::task::restarting;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::{App, access, backup_notes, health, keys, leader, machines, regions, sessions, watch};
+use crate::backups::notes;
+use crate::nodes::sessions;
+use crate::requests::watch;
+use crate::servers::health;
+use crate::{App, access, keys, leader, machines, regions};
 
 type Start = fn(Arc<App>, CancellationToken) -> BoxFuture<'static, ()>;
 
@@ -37,7 +41,7 @@ impl App {
                 cancel.run_until_cancelled_owned(access::keep_fresh(app)).map(drop).boxed()
             }),
             ("backup-notes", |app, cancel| {
-                cancel.run_until_cancelled_owned(backup_notes::watch(app)).map(drop).boxed()
+                cancel.run_until_cancelled_owned(notes::watch(app)).map(drop).boxed()
             }),
             ("root-keys", |app, cancel| keys::replicate(app, cancel).boxed()),
             ("node-reports", |app, cancel| sessions::report::report_alive(app, cancel).boxed()),

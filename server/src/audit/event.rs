@@ -10,7 +10,7 @@ use crate::http::path_parameter;
 use crate::http::pipeline::job_names::JobNames;
 use crate::http::pipeline::strangers;
 use app::access::Requester;
-use app::message::{Origin, Request};
+use app::requests::message::{Origin, Request};
 
 /// `path` is the request's, decoded.
 pub(super) fn describe(

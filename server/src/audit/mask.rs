@@ -8,8 +8,8 @@ use serde_json::Value;
 use sorting::Inserted;
 use state::State;
 
-use app::acl::secrets::hash_of;
-use app::message::Request;
+use app::access::acl::secrets::hash_of;
+use app::requests::message::Request;
 
 const MASK: &str = "<redacted>";
 /// Query parameters that carry secrets: a one-time token, the result of an OIDC login, and misplaced tokens.

@@ -20,9 +20,9 @@ use super::pipeline::budget;
 use super::pipeline::router::NO_LEADER_LIMIT;
 use crate::equal_queries::Unchanged;
 use crate::http::HttpApp;
-use app::answer_memory::{Account, LazyJson};
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::answer_memory::{Account, LazyJson};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// The result of a read.
 pub struct Found<T> {

@@ -10,9 +10,9 @@ use super::pipeline::entry::Entry;
 use super::pipeline::{catch_panic, router};
 use super::routes::{Access, Route};
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
-use app::message::{Origin, Request, Response};
+use app::nodes::exec_stream::ExecStream;
+use app::requests::error::ApiError;
+use app::requests::message::{Origin, Request, Response};
 
 /// True if only the leader can answer the request.
 pub(crate) fn needs_leader(request: &Request) -> bool {

@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use app::App;
-use app::long_work::LongWork;
+use app::requests::long_work::LongWork;
 use runtime::metrics::Summary;
 
 use crate::HttpOptions;

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use app::error::ApiError;
+use app::requests::error::ApiError;
 
 /// Parses an id. `table` names the table in errors: `alloc lookup failed: index error: …`. A hexadecimal string of the
 /// right length that is not a UUID yields the nil id, which matches nothing.

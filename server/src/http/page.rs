@@ -9,7 +9,7 @@ use sorting::SliceOrder;
 
 use super::blocking::Found;
 use super::filter_types::FilterView;
-use app::error::ApiError;
+use app::requests::error::ApiError;
 pub use token::Token;
 
 /// The requested page of `items`, which may come in any order. No two may have the same token.

@@ -13,9 +13,9 @@ use parking_lot::Mutex;
 use super::HttpApp;
 use super::blocking::Answer;
 use super::pipeline::{budget, gzip};
-use app::answer_memory::{Account, CountedBuffer, JsonCursor, LazyJson, Purpose, SMALL};
-use app::error::ApiError;
-use app::message::{Body, Origin, Request, Response};
+use app::requests::answer_memory::{Account, CountedBuffer, JsonCursor, LazyJson, Purpose, SMALL};
+use app::requests::error::ApiError;
+use app::requests::message::{Body, Origin, Request, Response};
 
 /// The bytes of a piece before its compression.
 const PIECE: usize = 256 << 10;

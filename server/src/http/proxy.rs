@@ -29,12 +29,12 @@ use super::pipeline::entry::Entry;
 use super::pipeline::listener::accept;
 use super::pipeline::read;
 use super::serve::outgoing;
-use app::answer_memory::{Account, AnswerMemory, RELAYED};
-use app::error::ApiError;
-use app::exec_stream::{ExecStream, open_via_server};
-use app::forward::forward_to_any;
-use app::message::{Body, Origin, Request, Response};
-use app::peers::Peers;
+use app::nodes::exec_stream::{ExecStream, open_via_server};
+use app::requests::answer_memory::{Account, AnswerMemory, RELAYED};
+use app::requests::error::ApiError;
+use app::requests::forward::forward_to_any;
+use app::requests::message::{Body, Origin, Request, Response};
+use app::requests::peers::Peers;
 
 /// Messages of an exec stream buffered in each direction.
 const MESSAGES_MAX: usize = 16;

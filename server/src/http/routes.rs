@@ -16,8 +16,8 @@ use http::Method;
 use crate::http::HttpApp;
 use crate::http::pipeline::turns;
 use app::access::Rule;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 pub use document::openapi_document;
 pub use pattern::Args;
 

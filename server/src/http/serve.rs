@@ -18,9 +18,9 @@ use super::pipeline::listener::accept;
 use super::pipeline::{budget, gzip, read};
 use super::pipeline::{catch_panic, cross_site, router};
 use crate::http::HttpApp;
-use app::answer_memory::keeping;
-use app::error::ApiError;
-use app::message::{Body, Origin, Request, Response};
+use app::requests::answer_memory::keeping;
+use app::requests::error::ApiError;
+use app::requests::message::{Body, Origin, Request, Response};
 
 /// Serves HTTP on one listener until the server stops.
 pub(crate) async fn serve(app: Arc<HttpApp>, listener: TcpListener, cancel: CancellationToken) {

@@ -30,7 +30,7 @@ use super::template_data::Subscriptions;
 use app::App;
 use app::access::signed::SessionSigner;
 use app::metrics::timers;
-use app::sessions::{AgentQueue, SessionGuard, Sessions};
+use app::nodes::sessions::{AgentQueue, SessionGuard, Sessions};
 
 /// Maximum number of messages queued for an agent.
 const QUEUE: usize = 64;
@@ -188,5 +188,7 @@ async fn open(
 }
 
 pub(super) fn send(to_agent: &AgentQueue, body: ToAgent) -> impl Future<Output = Result<(), Status>> {
-    to_agent.send(app::sessions::message(body)).map_err(|_| Status::cancelled("the agent disconnected"))
+    to_agent
+        .send(app::nodes::sessions::message(body))
+        .map_err(|_| Status::cancelled("the agent disconnected"))
 }

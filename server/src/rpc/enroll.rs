@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use app::access::Requester;
-use app::message::{self, Origin};
+use app::requests::message::{self, Origin};
 use enrollment::Claim;
 use enrollment::wire::{self, Refusal, Request, Response};
 use model::machine::JoinToken;

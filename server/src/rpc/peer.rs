@@ -26,12 +26,12 @@ use transport::{Peer, Role};
 use crate::http::HttpApp;
 use crate::http::forwarded;
 use crate::http::handlers::consul::last_known;
-use app::answer_memory::SMALL;
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
-use app::message::{self, Body, Crossing};
-use app::nodes::reply;
-use app::upload::Upload;
+use app::nodes::exec_stream::ExecStream;
+use app::requests::answer_memory::SMALL;
+use app::requests::error::ApiError;
+use app::requests::message::{self, Body, Crossing};
+use app::requests::upload::Upload;
+use app::requests::write_reply::reply;
 
 #[derive(Clone)]
 pub(super) struct PeerService {
@@ -152,7 +152,7 @@ impl PeerService {
         let request = self.admit(request.into_inner(), peer)?;
 
         let is_about_copy = request.copy_order().is_some();
-        let keeps_pieces = request.headers.contains_key(app::forward::KEEPS_PIECES_HEADER);
+        let keeps_pieces = request.headers.contains_key(app::requests::forward::KEEPS_PIECES_HEADER);
         let answer = self.answer(request, peer).await?;
         // Another region decodes its answer, and an old agent keeps only a whole one for an outage.
         let is_read_whole = is_about_copy || !keeps_pieces && answer.headers.contains_key(last_known::HEADER);

@@ -29,7 +29,7 @@ use tonic::Status;
 
 use super::agent::send;
 use app::App;
-use app::sessions::AgentQueue;
+use app::nodes::sessions::AgentQueue;
 
 const TABLES: [Table; 5] = [Table::Mesh, Table::Nodes, Table::Acl, Table::Variables, Table::Services];
 /// Only routes depend on jobs, so other sessions do not wake for them.

@@ -1,7 +1,7 @@
 //! Which refusals end a client agent.
 
 use app::CommandError;
-use app::nodes::{from_reply, reply};
+use app::requests::write_reply::{from_reply, reply};
 use server::rpc::agent::admit::not_registered;
 
 #[test]

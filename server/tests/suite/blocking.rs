@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use app::message::Request;
 use app::options::Options;
+use app::requests::message::Request;
 use bytes::Bytes;
 use http::{HeaderMap, Method};
 use server::http::HttpApp;

@@ -3,8 +3,8 @@
 use std::io::Write;
 use std::sync::{Arc, Mutex};
 
-use app::error::ApiError;
-use app::message::Response;
+use app::requests::error::ApiError;
+use app::requests::message::Response;
 use axum::extract::Request as AxumRequest;
 use http::StatusCode;
 use runtime::metrics::Metrics;

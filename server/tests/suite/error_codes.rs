@@ -1,6 +1,6 @@
 //! The codes of errors, and the sentences that stand for them in the answers of Nomad and of earlier releases.
 
-use app::error::ApiError;
+use app::requests::error::ApiError;
 use model::ErrorCode;
 use state::Refusal;
 

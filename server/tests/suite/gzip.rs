@@ -1,6 +1,6 @@
 //! The compression of answers.
 
-use app::message::{Body, Response};
+use app::requests::message::{Body, Response};
 use http::header::ACCEPT_ENCODING;
 use http::{HeaderMap, HeaderValue};
 use server::http::pipeline::gzip::{compressed, wanted};
@@ -15,7 +15,7 @@ fn accept_encoding_selects_compression() {
 
 #[test]
 fn a_shared_body_is_compressed_once() {
-    let shared = app::message::SharedGzip::default();
+    let shared = app::requests::message::SharedGzip::default();
     let sent = |gzip: bool| {
         let mut answer = Response::text(http::StatusCode::OK, "text");
         answer.shared_gzip = Some(shared.clone());

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use api::job::Job;
 use api::jobs::JobStub;
-use app::answer_memory::Account;
-use app::job_summary::summary_of;
+use app::jobs::summary::summary_of;
+use app::requests::answer_memory::Account;
 use bytes::Bytes;
 use server::json_cache::{JsonCache, PRUNE_MIN_BYTES, encoded};
 use state::JobSummary;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use app::access::{Caller, Identity};
-use app::error::ApiError;
-use app::message::{Body, Request, Response};
+use app::requests::caller::{Caller, Identity};
+use app::requests::error::ApiError;
+use app::requests::message::{Body, Request, Response};
 use http::{HeaderMap, Method, StatusCode};
 use model::acl::Token;
 use server::http::handlers::consul::last_known::{LastKnown, allow};

@@ -1,6 +1,6 @@
 //! Ids and their prefixes in requests.
 
-use app::error::ApiError;
+use app::requests::error::ApiError;
 use server::http::lookup::{begins, id, prefix};
 use uuid::Uuid;
 

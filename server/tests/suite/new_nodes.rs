@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use app::App;
-use app::message::Request;
-use app::route_to_agent::ask_agent;
-use app::sessions::Sessions;
+use app::nodes::route_to_agent::ask_agent;
+use app::nodes::sessions::Sessions;
+use app::requests::message::Request;
 use bytes::Bytes;
 use futures::FutureExt;
 use http::{HeaderMap, Method};

@@ -1,6 +1,6 @@
 //! Tests of route matching and of the order of rows.
 
-use app::error::ApiError;
+use app::requests::error::ApiError;
 use http::Method;
 use server::http::routes::{Route, Verb, pattern, table};
 
@@ -69,5 +69,5 @@ fn the_admission_knows_every_route_of_a_job() {
     let routes = table::all().filter_map(|row| row.path.strip_prefix("/v1/job/*job/"));
     let routes: std::collections::BTreeSet<_> =
         routes.map(|route| route.trim_start_matches("versions/:tag/")).collect();
-    assert_eq!(Vec::from_iter(routes), app::job_ids::JOB_ROUTES);
+    assert_eq!(Vec::from_iter(routes), app::jobs::ids::JOB_ROUTES);
 }

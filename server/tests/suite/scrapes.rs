@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use app::message::Response;
+use app::requests::message::Response;
 use futures::FutureExt;
 use server::scrapes::{Format, Scrapes};
 

@@ -1,6 +1,6 @@
 //! Bodies that arrive slowly, on a paused clock.
 
-use app::error::ApiError;
+use app::requests::error::ApiError;
 use bytes::Bytes;
 use config::Limits;
 use futures::StreamExt;

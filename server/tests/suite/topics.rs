@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use app::message::Request;
+use app::requests::message::Request;
 use server::http::handlers::events::subscription::topics;
 
 fn asked(query: &str) -> Result<BTreeMap<String, Vec<String>>, String> {

@@ -59,7 +59,7 @@ fn read_jobs(server: &Server) -> anyhow::Result<usize> {
     let cache = ::server::json_cache::JsonCache::new(32 << 20);
     let mut reads = 0;
     for (_, job, _) in server.state.jobs() {
-        let read = cache.job(job, &app::answer_memory::Account::UNCOUNTED);
+        let read = cache.job(job, &app::requests::answer_memory::Account::UNCOUNTED);
         black_box(read.map_err(|error| anyhow::anyhow!(error.text()))?);
         reads += 1;
     }

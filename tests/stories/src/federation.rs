@@ -78,7 +78,7 @@ impl Federation {
         self.check()
     }
 
-    /// Does what `server/app/src/multiregion.rs` does for a job that has changed.
+    /// Does what `server/app/src/jobs/multiregion.rs` does for a job that has changed.
     fn roll_out(&mut self, words: &str) {
         let setting =
             |name: &str| words.split(' ').find_map(|word| word.strip_prefix(name)?.strip_prefix('='));

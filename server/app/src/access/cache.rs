@@ -9,7 +9,7 @@ use model::acl::Policy;
 use parking_lot::RwLock;
 use state::State;
 
-use super::Caller;
+use crate::requests::caller::Caller;
 
 /// A map that has reached this many entries starts again.
 const ENTRIES_MAX: usize = 200_000;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use config::Acl;
 
-use super::{Caller, Denial};
+use crate::requests::caller::{Caller, Denial};
 use crate::{Access, App};
 
 const CONFIRM_EVERY: Duration = Duration::from_secs(1);

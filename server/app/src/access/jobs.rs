@@ -5,9 +5,10 @@ use acl::{Right, Scope};
 use model::Job;
 use model::job::{PropagationMode, VolumeKind};
 
-use super::{Caller, Source, require};
 use crate::Access;
-use crate::error::ApiError;
+use crate::requests::caller::{Caller, require};
+use crate::requests::error::ApiError;
+use crate::requests::reader::Source;
 
 impl Caller {
     /// Requires `submit-job` or the narrower capability in the job's namespace.

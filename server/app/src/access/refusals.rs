@@ -3,8 +3,8 @@
 use model::ErrorCode;
 use state::Refusal::{self, *};
 
-use super::{Guarded, Source};
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
+use crate::requests::reader::{Guarded, Source};
 
 impl From<Refusal> for ApiError {
     fn from(refusal: Refusal) -> Self {

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Caller, Denial, Identity};
 use crate::Access;
+use crate::requests::caller::{Caller, Denial, Identity};
 
 /// The `auth` object of an audit line. The default stands for a caller while ACLs are off.
 #[derive(Debug, Default, Serialize, Deserialize)]

@@ -7,10 +7,11 @@ use acl::{Rights, Workload};
 use model::Allocation;
 use state::{State, Table};
 
-use super::caller::Signature;
-use super::{Caller, Denial, Identity};
+use super::acl::secrets::{hash_of, is_uuid};
 use crate::Access;
-use crate::acl::secrets::{hash_of, is_uuid};
+use crate::requests::caller::Signature;
+use crate::requests::caller::{Caller, Denial, Identity};
+use crate::requests::team::Team;
 
 const NO_TOKEN: Denial = Denial::Unknown("ACL token not found");
 pub(super) const NO_KEY: Denial = Denial::Unknown("the signing key is not in this cluster's keyring");
@@ -117,4 +118,14 @@ pub(super) fn workload(alloc: &Allocation, task: &str) -> Arc<Workload> {
         group: alloc.task_group.clone(),
         task: task.to_owned(),
     })
+}
+
+impl Access<'_> {
+    /// The team behind a secret, by what this server knows. It grants no right, so it does not wait for a leader.
+    pub fn team(self, secret: &str) -> Team {
+        if !self.app.acls_enabled() {
+            return Team::Everyone;
+        }
+        self.resolve(secret).map_or(Team::WithoutToken, |caller| caller.team())
+    }
 }

@@ -7,9 +7,9 @@ use acl::{Capability, Right, Rights, Scope};
 use model::{Allocation, NodeId};
 use state::State;
 
-use super::{Caller, Identity};
-use crate::jobs::namespace_or_default;
-use crate::message::Request;
+use crate::requests::caller::{Caller, Identity};
+use crate::requests::message::Request;
+use crate::requests::message::namespace_or_default;
 
 /// Drivers that give a task a file system of its own. A shell in any other task is a shell on the node.
 const ISOLATING_DRIVERS: [&str; 4] = ["docker", "exec", "java", "podman"];

@@ -10,13 +10,13 @@ use proto::v1::{HttpRequestFrame, SessionAccess};
 use serde_json::{Value, json};
 use state::{State, Table};
 
-use super::caller::Signature;
 use super::resolve::{NO_ALLOC, NO_KEY, workload};
-use super::{Denial, Identity};
 use crate::Access;
-use crate::error::ApiError;
-use crate::jwt::{Claims, Jwt};
-use crate::keystore::Secrets;
+use crate::keys::jwt::{Claims, Jwt};
+use crate::keys::keystore::Secrets;
+use crate::requests::caller::Signature;
+use crate::requests::caller::{Denial, Identity};
+use crate::requests::error::ApiError;
 
 /// How far the clocks of two servers may differ, in seconds.
 const CLOCK_SKEW: i64 = 60;

@@ -6,7 +6,7 @@ use scheduler::explain::{Sign, signs};
 use state::Operation;
 
 use crate::App;
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
 
 const JOBS_IN_COMMAND: usize = 256;
 

@@ -4,7 +4,7 @@ use model::condition::{ConditionKind, Fault};
 use proto::v1::BackupReport;
 
 use crate::App;
-use crate::backup_notes::has_changed_key;
+use crate::backups::notes::has_changed_key;
 
 impl App {
     /// The reason of each fault of the backups.

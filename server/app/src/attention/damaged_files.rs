@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use model::condition::ConditionKind;
 
-use crate::{App, backup_notes};
+use crate::App;
+use crate::backups::notes;
 
 impl App {
     /// The fault ends unless the caller repeats this each minute.
@@ -23,7 +24,7 @@ impl App {
                  backup that has it"
             ));
         }
-        let notes = backup_notes::file(self);
+        let notes = notes::file(self);
         notes.is_noted().then(|| {
             format!(
                 "The file {} is damaged or lost, so the server cannot tell whether your backups are usable. Run \

@@ -10,7 +10,7 @@ use state::{Command, Operation, Table};
 use tokio::time::{Instant, sleep};
 
 use crate::App;
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
 
 const RETRY: Duration = Duration::from_secs(1);
 /// A wait ends after this time, because the clock may have been set or the feature level may have risen.

@@ -17,7 +17,7 @@ use state::shared::Shared;
 use tokio::time::sleep;
 
 use crate::App;
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
 
 /// The pause after a failure.
 const AGAIN: Duration = Duration::from_millis(250);

@@ -7,8 +7,8 @@ use model::csi::call::{ControllerCall, Reply};
 use state::{Command, Operation};
 
 use crate::App;
-use crate::csi::unexpected_reply;
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
+use crate::volumes::unexpected_reply;
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 const PAGE_ENTRIES: i32 = 500;

@@ -42,7 +42,7 @@ const TASKS: [(&str, Start); 13] = [
     ("volumes", |app, tenure| super::volumes::run(app, tenure).boxed()),
     ("restored-volumes", |app, tenure| super::restored_volumes::run(app, tenure).boxed()),
     ("autopilot", |app, _| super::autopilot::run(app).boxed()),
-    ("consul", |app, _| crate::consul::look(app).boxed()),
+    ("consul", |app, _| crate::services::consul::look(app).boxed()),
     ("autoscaler", |app, _| super::autoscaler::run(app).boxed()),
     ("backups", |app, _| super::backups::run(app).boxed()),
     ("notifications", |app, _| super::notifications::run(app).boxed()),

@@ -10,7 +10,7 @@ use model::acl::Sealed;
 use model::machine::{CaRoot, ClusterCa, DAY, JoinToken, LIFETIMES, Machine, Trust, USUAL_TOKEN_SECONDS};
 use state::MembershipChange;
 
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
 use crate::{App, Machines};
 
 /// A root is replaced this long before its end, which is the longest lifetime of a certificate.
@@ -103,7 +103,7 @@ impl Machines<'_> {
 
     async fn until_servers_use(self, pin: &str) {
         for server in self.app.raft.members() {
-            while crate::health::ask(self.app, &server)
+            while crate::servers::health::ask(self.app, &server)
                 .await
                 .ok()
                 .flatten()

@@ -61,7 +61,7 @@ impl Machines<'_> {
         }
         if let Some(namesake) =
             self.app.raft.members().iter().find(|member| role.is_server() && member.name == join.name)
-            && crate::health::ask(self.app, namesake).await.is_ok()
+            && crate::servers::health::ask(self.app, namesake).await.is_ok()
         {
             return Err(Refusal::Denied(format!(
                 "the server at {} has the name {}; choose another with -name",
@@ -102,6 +102,6 @@ impl Machines<'_> {
         let unreadable = |error| {
             Refusal::Unavailable(format!("it cannot read its backup key {}: {error}", path.display()))
         };
-        crate::backup_keys::read_key_file(&path).await.map(Some).map_err(unreadable)
+        crate::backups::keys::read_key_file(&path).await.map(Some).map_err(unreadable)
     }
 }

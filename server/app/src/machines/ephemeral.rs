@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::NodeId;
 
 use crate::Machines;
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
 
 /// A living machine also lacks a node after its join, a purge or a `system gc`. A removal is final, so it waits.
 const GRACE_NS: i64 = 3_600 * 1_000_000_000;

@@ -7,8 +7,8 @@ use raft::Member;
 use state::State;
 
 use crate::Machines;
-use crate::access::Caller;
-use crate::error::ApiError;
+use crate::requests::caller::Caller;
+use crate::requests::error::ApiError;
 
 /// A busy server misses single probes, so it counts as failed only after this many.
 const PROBES: usize = 5;
@@ -84,7 +84,7 @@ impl Machines<'_> {
 
     async fn can_vote(self, voter: &Member) -> bool {
         for _ in 0..PROBES {
-            if let Ok(Some(condition)) = crate::health::ask(self.app, voter).await {
+            if let Ok(Some(condition)) = crate::servers::health::ask(self.app, voter).await {
                 return !condition.disk_full;
             }
         }

@@ -8,8 +8,8 @@ use model::machine::{DAY, JoinToken, MachineRole, USUAL_TOKEN_SECONDS};
 use state::MembershipChange;
 
 use crate::Machines;
-use crate::access::Caller;
-use crate::error::ApiError;
+use crate::requests::caller::Caller;
+use crate::requests::error::ApiError;
 
 const SERVER_TTL_MAX: i64 = DAY;
 /// The token in the template of an autoscaling group has to outlast the group.

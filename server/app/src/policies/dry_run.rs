@@ -12,8 +12,8 @@ use state::State;
 use super::cache::Parsed;
 use super::submission::{Shown, Submission};
 use crate::Policies;
-use crate::access::{Caller, require};
-use crate::error::ApiError;
+use crate::requests::caller::{Caller, require};
+use crate::requests::error::ApiError;
 
 /// A dry run judges nothing further after this time, or after this many failures.
 const TIME_LIMIT: Duration = Duration::from_secs(10);

@@ -9,9 +9,9 @@ use state::Scaling;
 use super::submission::Submission;
 use super::verdict::{Judging, Warnings};
 use crate::Policies;
-use crate::access::Caller;
-use crate::error::ApiError;
-use crate::long_work::Turn;
+use crate::requests::caller::Caller;
+use crate::requests::error::ApiError;
+use crate::requests::long_work::Turn;
 
 impl Policies<'_> {
     /// Judges the job as it would be stored. The caller's right to override has been checked.

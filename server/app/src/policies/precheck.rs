@@ -6,7 +6,7 @@ use model::sentinel::Scope;
 
 use super::submission::Submission;
 use crate::Policies;
-use crate::access::Caller;
+use crate::requests::caller::Caller;
 
 impl Policies<'_> {
     /// True if no policy has anything to say about the job. False means only that it must be judged.

@@ -9,9 +9,10 @@ use sentinel::{ConvertError, Subject, Variables};
 use serde::Serialize;
 use state::State;
 
-use crate::access::{Caller, Source};
-use crate::acl::tokens::without_secret;
-use crate::error::ApiError;
+use crate::access::acl::tokens::without_secret;
+use crate::requests::caller::Caller;
+use crate::requests::error::ApiError;
+use crate::requests::reader::Source;
 
 /// What a request would store.
 #[derive(Clone, Copy)]

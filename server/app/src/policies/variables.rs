@@ -5,8 +5,8 @@ use std::sync::Arc;
 use state::State;
 
 use crate::Policies;
-use crate::keystore::Keystore;
-use crate::variables::{Items, decrypt};
+use crate::keys::keystore::Keystore;
+use crate::keys::variables::{Items, decrypt};
 
 struct Stored {
     state: Arc<State>,

@@ -13,8 +13,9 @@ use state::State;
 
 use super::cache::{Cache, Parsed};
 use super::submission::{Shown, Submission};
-use crate::access::{Caller, Guarded};
-use crate::error::ApiError;
+use crate::requests::caller::Caller;
+use crate::requests::error::ApiError;
+use crate::requests::reader::Guarded;
 
 /// The reports of the policies that failed without refusing, or the first refusal.
 pub(super) type Warnings = Result<Vec<String>, ApiError>;

@@ -12,11 +12,11 @@ use tonic::transport::Channel;
 use transport::Lane;
 
 use super::no_path;
-use crate::error::ApiError;
-use crate::exec_stream::{ExecStream, open_via_server};
-use crate::forward::{ForwardResult, forward_to_address};
-use crate::message::{Body, Crossing, Request, Response};
-use crate::multiregion::CopyOrder;
+use crate::nodes::exec_stream::{ExecStream, open_via_server};
+use crate::requests::error::ApiError;
+use crate::requests::forward::{ForwardResult, forward_to_address};
+use crate::requests::message::CopyOrder;
+use crate::requests::message::{Body, Crossing, Request, Response};
 use crate::{App, Regions};
 
 /// How often a request looks whether the overdue regular call to its server has failed.

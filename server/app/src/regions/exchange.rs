@@ -15,7 +15,7 @@ use tonic::{Code, Status};
 use transport::{Lane, Target};
 
 use super::calls::reason;
-use crate::peers::Peers;
+use crate::requests::peers::Peers;
 use crate::{App, Regions};
 
 const EVERY: Duration = Duration::from_secs(1);

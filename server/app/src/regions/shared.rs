@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use tonic::Status;
 
 use crate::Regions;
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
 
 /// A batch is sent when it has this many bytes.
 const BATCH_BYTES: usize = 1 << 20;

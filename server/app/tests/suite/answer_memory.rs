@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use app::access::Team;
-use app::answer_memory::{Account, AnswerMemory, LazyJson, Purpose};
+use app::requests::answer_memory::{Account, AnswerMemory, LazyJson, Purpose};
+use app::requests::team::Team;
 use bytes::Bytes;
 
 const MIB: usize = 1 << 20;

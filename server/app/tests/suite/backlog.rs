@@ -1,6 +1,6 @@
 //! New jobs wait while the scheduler is behind.
 
-use app::backlog::Backlog;
+use app::jobs::backlog::Backlog;
 use futures::FutureExt;
 
 #[tokio::test(start_paused = true)]

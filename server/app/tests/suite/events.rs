@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use app::events::{Events, FURTHER_GROUPS_MAX};
+use app::requests::events::{Events, FURTHER_GROUPS_MAX};
 use raft::Batch;
 use state::Event;
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use app::forward::forward_to_any;
-use app::message::Request;
-use app::peers::Peers;
+use app::requests::forward::forward_to_any;
+use app::requests::message::Request;
+use app::requests::peers::Peers;
 use bytes::Bytes;
 use http::Method;
 use tokio::io::AsyncReadExt;

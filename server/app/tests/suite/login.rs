@@ -1,6 +1,6 @@
 //! The keys of an identity provider.
 
-use app::login::provider::trimmed;
+use app::access::login::provider::trimmed;
 use serde_json::json;
 
 #[test]

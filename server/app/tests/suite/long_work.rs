@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use app::access::{Caller, Identity, Team};
-use app::long_work::LongWork;
+use app::requests::caller::{Caller, Identity};
+use app::requests::long_work::LongWork;
+use app::requests::team::Team;
 use futures::FutureExt;
 
 fn holder(namespace: &str) -> Team {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use app::sessions::pace::{Pace, QUIET};
+use app::nodes::sessions::pace::{Pace, QUIET};
 use tokio::time::Instant;
 
 #[tokio::test(start_paused = true)]

@@ -2,8 +2,8 @@
 
 use std::io;
 
-use app::error::ApiError;
-use app::upload::{PART, Upload, spool};
+use app::requests::error::ApiError;
+use app::requests::upload::{PART, Upload, spool};
 use bytes::Bytes;
 use futures::TryStreamExt;
 

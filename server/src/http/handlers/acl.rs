@@ -15,9 +15,9 @@ use state::{Answer, State, Table};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::json;
-use app::error::ApiError;
-use app::message::{Request, Response};
 use app::operations::Operated;
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 type Answered = Result<Response, ApiError>;
 

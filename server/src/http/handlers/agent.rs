@@ -11,8 +11,8 @@ use model::region::RegionServer;
 use sorting::{Inserted, SliceOrder};
 
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn own(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let me = app.raft.server_id();

@@ -10,8 +10,8 @@ use sorting::SliceOrder;
 use super::system;
 use crate::HttpOptions;
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// Lists the servers known to this agent's client. Fails if the agent runs no client.
 pub(crate) async fn servers(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {

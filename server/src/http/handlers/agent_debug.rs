@@ -4,8 +4,8 @@ use http::StatusCode;
 use serde_json::json;
 
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// Leaves out the environment, which often holds secrets.
 pub(crate) async fn host(app: &HttpApp, request: &Request) -> Result<Response, ApiError> {

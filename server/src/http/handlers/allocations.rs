@@ -16,10 +16,10 @@ use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
 use crate::http::page::{self, Token, seek};
 use crate::http::pieces::Document;
-use app::answer_memory::{Account, LazyJson};
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::answer_memory::{Account, LazyJson};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Allocs];
 /// What [`whole`] reads.

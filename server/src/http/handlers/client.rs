@@ -17,10 +17,10 @@ use crate::http::HttpApp;
 use crate::http::pipeline::{budget, destination, guard};
 use crate::http::{blocking, lookup};
 use app::access::{Permit, Rule, Verdict};
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
-use app::message::{Request, Response};
-use app::route_to_agent::ask_agent;
+use app::nodes::exec_stream::ExecStream;
+use app::nodes::route_to_agent::ask_agent;
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// `/v1/client/fs/…`
 pub(crate) async fn fs(
@@ -286,7 +286,7 @@ async fn open_socket(app: &Arc<HttpApp>, request: &Request) -> Result<ExecStream
     }
     match (open_exec_stream_here(app, request).await, app.known_leader()) {
         (Err(ApiError::NotLeader), Some(leader)) if request.hops == 0 => {
-            app::exec_stream::open_via_server(&app.peers, &leader.rpc_addr, request, 1).await
+            app::nodes::exec_stream::open_via_server(&app.peers, &leader.rpc_addr, request, 1).await
         }
         (opened, _) => opened,
     }

@@ -23,11 +23,11 @@ use tokio::time::{Instant, sleep};
 
 use crate::http::HttpApp;
 use crate::http::blocking;
-use app::access::{Identity, require};
-use app::answer_memory::CountedBuffer;
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::answer_memory::CountedBuffer;
+use app::requests::caller::{Identity, require};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 pub(crate) use audited::intentions as audited_intentions;
 use digest::Digest;
 pub(crate) use writes::write;

@@ -18,10 +18,10 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Token};
-pub(crate) use app::access::LIST_VOLUMES as LIST;
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
+pub(crate) use app::requests::reader::LIST_VOLUMES as LIST;
 pub(crate) use change::{create, delete, deregister, detach, register};
 pub(crate) use provider::{create_snapshots, delete_snapshot, external_volumes, snapshots};
 

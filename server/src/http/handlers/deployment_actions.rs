@@ -11,8 +11,8 @@ use state::{Answer, DeploymentAction, Operation, Refusal};
 
 use crate::http::HttpApp;
 use crate::http::lookup;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn fail(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     change(app, request, known(app, request, id)?, DeploymentAction::Fail).await

@@ -12,9 +12,9 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::lookup;
 use crate::http::page::parse_filter;
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn count(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Evals], |state, options| {

@@ -16,8 +16,8 @@ use http::StatusCode;
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 
 use crate::http::{HttpApp, blocking};
-use app::error::ApiError;
-use app::message::{Body, Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Body, Request, Response};
 use batch::Batch;
 use subscription::Subscription;
 pub(crate) use subscription::checked_topics;

@@ -18,10 +18,10 @@ use super::jobs::key;
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::lookup;
-use app::answer_memory::{Account, LazyJson};
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::answer_memory::{Account, LazyJson};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 const TABLES: [Table; 12] = [
     Table::Mesh,

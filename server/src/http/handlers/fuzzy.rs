@@ -11,10 +11,10 @@ use state::{State, Table};
 use super::search::{contexts, in_context, may_search};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::limits::SearchLimits;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::limits::SearchLimits;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 /// Contexts whose objects have only an id, and are searched by id prefix.
 const BY_PREFIX: [&str; 5] = ["evals", "deployment", "volumes", "scaling_policy", "host_volumes"];

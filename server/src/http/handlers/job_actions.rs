@@ -17,11 +17,11 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::pieces::Document;
 use crate::http::pipeline::destination;
-use app::dispatch::ChildJob;
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
-use app::scaling::check_scaling_request;
+use app::jobs::dispatch::ChildJob;
+use app::jobs::scaling::check_scaling_request;
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 pub(super) fn key_of(request: &Request, id: &str) -> JobKey {
     JobKey::new(namespace_or_default(request.namespace()), id)

@@ -16,14 +16,15 @@ use crate::http::page::{self, Token, seek};
 use crate::http::pieces::Document;
 use crate::http::pipeline::destination;
 use crate::json_cache;
-use app::admission::check_eval_priority;
-use app::answer_memory::LazyJson;
-use app::error::ApiError;
-use app::job_summary::summary_of;
-use app::jobs::{JobWriteResult, namespace_or_default};
-use app::message::{Request, Response};
-use app::multiregion::Stop;
-use app::plan::encoded_diff;
+use app::jobs::JobWriteResult;
+use app::jobs::admission::check_eval_priority;
+use app::jobs::multiregion::Stop;
+use app::jobs::plan::encoded_diff;
+use app::jobs::summary::summary_of;
+use app::requests::answer_memory::LazyJson;
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let meta = request.params.flag("meta")?;

@@ -9,8 +9,8 @@ use state::Table;
 
 use crate::http::blocking::{self, Found};
 use crate::http::{HttpApp, lookup};
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn ca(app: &HttpApp, request: &Request) -> Result<Response, ApiError> {
     Ok(request.respond(&app.machines().describe_ca()?))

@@ -15,9 +15,9 @@ use runtime::trace::{Monitor, MonitorError};
 
 use super::client;
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::forward::{ForwardResult, HOPS_MAX};
-use app::message::{Body, Request, Response};
+use app::requests::error::ApiError;
+use app::requests::forward::{ForwardResult, HOPS_MAX};
+use app::requests::message::{Body, Request, Response};
 
 /// Idle time after which a stream sends a heartbeat frame.
 const HEARTBEAT: Duration = Duration::from_secs(1);

@@ -10,8 +10,8 @@ use state::{Operation, Table};
 
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Namespaces];
 

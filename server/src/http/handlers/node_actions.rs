@@ -15,10 +15,10 @@ use state::{Answer, Command, Operation};
 
 use crate::http::HttpApp;
 use crate::http::lookup;
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
 use app::operations::{Operated, operated};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn drain(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: NodeUpdateDrainRequest = api::json::from_slice(&request.body)?;

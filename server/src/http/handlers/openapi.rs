@@ -7,8 +7,8 @@ use http::StatusCode;
 
 use crate::http::HttpApp;
 use crate::http::routes;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// Built once, because the route table is constant.
 static DOCUMENT: LazyLock<Bytes> = LazyLock::new(|| routes::openapi_document().to_string().into());

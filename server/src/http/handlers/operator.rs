@@ -11,9 +11,9 @@ use crate::http::HttpApp;
 use crate::http::pipeline::budget;
 use crate::http::pipeline::router::NO_LEADER_LIMIT;
 use crate::scrapes::Format;
-use app::answer_memory::{Account, CountedBuffer};
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::answer_memory::{Account, CountedBuffer};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn leader(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let mut leadership = app.leadership.clone();
@@ -64,7 +64,7 @@ pub(crate) async fn metrics(app: &Arc<HttpApp>, request: &Request) -> Result<Res
     let account = match app.acls_enabled() {
         true => budget::account_of(app, request).await,
         // The metrics must be able to show a full budget, and no token can give them a share of their own.
-        false => Account::new(&app.answer_memory, app::access::Team::Management),
+        false => Account::new(&app.answer_memory, app::requests::team::Team::Management),
     };
     let scrape = || {
         publish_gauges(app);

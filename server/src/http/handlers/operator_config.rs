@@ -11,8 +11,8 @@ use state::{Answer, Operation, Table};
 
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn scheduler(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Configurations], |state, _| {

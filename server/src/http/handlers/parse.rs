@@ -7,8 +7,8 @@ use jobspec::{Cancel, Given, Options};
 use serde_json::Value;
 
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// The file name shown in diagnostics.
 const NAME: &str = "input.hcl";

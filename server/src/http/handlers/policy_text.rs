@@ -1,6 +1,6 @@
 //! The check of a submitted ACL or Sentinel policy that their parsers cannot make, because they also read stored ones.
 
-use app::error::ApiError;
+use app::requests::error::ApiError;
 use gotext::line_ends::{BARE_RETURN, bare_return};
 
 /// JSON has no comments, so its line ends do not matter.

@@ -11,9 +11,9 @@ use state::{Operation, State, Table};
 
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use app::access::require;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::caller::require;
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 const SPEC_TABLES: &[Table] = &[Table::Namespaces];
 const USAGE_TABLES: &[Table] = &[Table::Namespaces, Table::Allocs, Table::Variables, Table::Nodes];

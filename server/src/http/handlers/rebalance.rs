@@ -7,9 +7,9 @@ use api::rebalance::RebalanceRequest;
 use model::id::JobKey;
 
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let id = request.params.get("job").filter(|id| !id.is_empty()).map(str::to_owned);

@@ -10,9 +10,9 @@ use state::{State, Table};
 use super::jobs::key;
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 const TABLES: [Table; 2] = [Table::Jobs, Table::Allocs];
 

@@ -10,10 +10,10 @@ use state::{Seek, State, Table};
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::lookup;
-use app::access::require;
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::caller::require;
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 /// Maximum number of matches per context.
 pub(crate) const MATCHES_MAX: usize = 20;

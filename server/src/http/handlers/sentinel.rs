@@ -7,8 +7,8 @@ use state::Table;
 
 use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     require_acls(app)?;

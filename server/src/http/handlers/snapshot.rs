@@ -16,10 +16,10 @@ use tokio_util::io::ReaderStream;
 
 use crate::http::HttpApp;
 use crate::http::blocking::{Found, barrier, indexed, read};
-use app::access::require;
-use app::error::ApiError;
-use app::keystore::snapshot_key::SnapshotKey;
-use app::message::{Body, Request, Response};
+use app::keys::keystore::snapshot_key::SnapshotKey;
+use app::requests::caller::require;
+use app::requests::error::ApiError;
+use app::requests::message::{Body, Request, Response};
 
 /// Chunk size of the download, in bytes.
 const PART: usize = 256 << 10;
@@ -90,7 +90,7 @@ pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request) -> Result<Res
 
 pub(crate) async fn status(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     const TABLES: [Table; 2] = [Table::Nodes, Table::Jobs];
-    read(app, request, &TABLES, |state, _| Found::new(app::restore::status(state))).await
+    read(app, request, &TABLES, |state, _| Found::new(app::backups::restore::status(state))).await
 }
 
 fn uploaded(request: &Request) -> Result<Arc<File>, ApiError> {

@@ -17,9 +17,9 @@ use super::client;
 use super::ui::sockets;
 use crate::http::pipeline::cross_site;
 use crate::http::serve::outgoing;
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
-use app::message::Request;
+use app::nodes::exec_stream::ExecStream;
+use app::requests::error::ApiError;
+use app::requests::message::Request;
 
 /// Largest message, bytes.
 const MESSAGE_BYTES: usize = 256 << 10;

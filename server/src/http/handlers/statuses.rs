@@ -15,10 +15,10 @@ use crate::http::HttpApp;
 use crate::http::blocking;
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Token, seek};
-use app::answer_memory::{Account, LazyJson};
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::answer_memory::{Account, LazyJson};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 const TABLES: [Table; 3] = [Table::Jobs, Table::Allocs, Table::Deployments];
 

@@ -8,8 +8,8 @@ use http::StatusCode;
 use state::{Collect, Command, Operation};
 
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// Maximum rounds of a forced garbage collection. Each round can make more objects collectable.
 const ROUNDS_MAX: usize = 64;

@@ -23,8 +23,8 @@ use ui::shell::{self, Site};
 use ui::{Call, Interrupt, Url, assets};
 
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 use viewer::Viewer;
 use visit::Visit;
 

@@ -8,8 +8,8 @@ use http::StatusCode;
 use serde_json::json;
 
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 type HandlerResult = Result<Response, ApiError>;
 

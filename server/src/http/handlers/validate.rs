@@ -6,8 +6,8 @@ use api::validate::{JobValidateRequest, JobValidateResponse};
 use model::job::warnings::warnings_text;
 
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 pub(crate) async fn job(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: JobValidateRequest = api::json::from_slice(&request.body)?;

@@ -16,9 +16,9 @@ use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::FilterView;
 use crate::http::page::{self, Token};
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Variables];
 
@@ -248,7 +248,7 @@ async fn opened(
     app: &HttpApp,
     request: &Request,
     variable: &Variable,
-) -> Result<app::variables::Items, ApiError> {
+) -> Result<app::keys::variables::Items, ApiError> {
     if !may(request, variable, Capability::Read) {
         return Ok(Default::default());
     }
@@ -259,7 +259,7 @@ async fn opened(
 fn shown(
     request: &Request,
     variable: &Variable,
-    items: Option<app::variables::Items>,
+    items: Option<app::keys::variables::Items>,
     index: u64,
 ) -> Response {
     let answer = VariableDecrypted::new(variable, items);

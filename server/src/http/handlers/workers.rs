@@ -5,9 +5,9 @@ use std::sync::Arc;
 use api::agent::{Schedulers, SchedulersConfig, Worker};
 
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::message::{Request, Response};
-use app::workers::{KINDS, Workers};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
+use app::servers::workers::{KINDS, Workers};
 
 pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (busy, workers) = (app.leads(), app.leader.workers.borrow());

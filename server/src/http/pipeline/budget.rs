@@ -17,11 +17,11 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::http::HttpApp;
 use crate::http::filter_types::GROUPS;
 use crate::http::handlers::ui;
-use app::access::Team;
-use app::answer_memory::{Account, Held, Purpose, RELAYED, SMALL, keeping};
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
-use app::message::{Body, Origin, Request, Response};
+use app::nodes::exec_stream::ExecStream;
+use app::requests::answer_memory::{Account, Held, Purpose, RELAYED, SMALL, keeping};
+use app::requests::error::ApiError;
+use app::requests::message::{Body, Origin, Request, Response};
+use app::requests::team::Team;
 
 /// A stream is asked for more while its connection has fewer bytes than this to write.
 pub(crate) const UNWRITTEN: usize = 16 << 10;

@@ -6,7 +6,7 @@ use std::panic::AssertUnwindSafe;
 use futures::FutureExt;
 use runtime::metrics::Metrics;
 
-use app::error::ApiError;
+use app::requests::error::ApiError;
 
 pub const COUNTER: &str = "nomad.http.panic";
 

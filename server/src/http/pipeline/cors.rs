@@ -4,7 +4,7 @@
 use http::header::{ORIGIN, VARY};
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 
-use app::message::Response;
+use app::requests::message::Response;
 
 /// Paths that pages of any origin may ask for.
 const OPEN: [&str; 4] =

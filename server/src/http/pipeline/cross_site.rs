@@ -8,7 +8,7 @@ use http::header::{CONTENT_SECURITY_POLICY, HOST, ORIGIN, X_CONTENT_TYPE_OPTIONS
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
 
 use crate::http::routes::Route;
-use app::error::ApiError;
+use app::requests::error::ApiError;
 
 /// The header in which browsers state a request's origin. They send it only to trustworthy addresses, such as loopback.
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");

@@ -11,8 +11,8 @@ use tokio::time::Instant;
 
 use crate::http::HttpApp;
 use crate::http::routes::{Route, Verb};
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// A request goes to the region that it names, and from there to the authoritative one.
 const CROSSINGS_MAX: u32 = 2;

@@ -13,9 +13,9 @@ use crate::HttpOptions;
 use crate::audit::Pending;
 use crate::http::HttpApp;
 use app::access::Requester;
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
-use app::message::{Body, Origin, Request, Response};
+use app::nodes::exec_stream::ExecStream;
+use app::requests::error::ApiError;
+use app::requests::message::{Body, Origin, Request, Response};
 
 /// The paths below `/v1/acl/` that give a token to a caller without one.
 const LOGINS: [&str; 5] =

@@ -10,10 +10,11 @@ use tokio::sync::mpsc;
 use super::{router, strangers};
 use crate::http::HttpApp;
 use crate::http::routes::{Access, Route};
-use app::access::{Denial, Permit, Rule, Verdict};
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
-use app::message::{Body, Request, Response};
+use app::access::{Permit, Rule, Verdict};
+use app::nodes::exec_stream::ExecStream;
+use app::requests::caller::Denial;
+use app::requests::error::ApiError;
+use app::requests::message::{Body, Request, Response};
 
 pub(crate) use refusal::{denied, log_hidden, log_refusal};
 

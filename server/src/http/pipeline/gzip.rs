@@ -8,7 +8,7 @@ use flate2::write::GzEncoder;
 use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_LENGTH, VARY};
 use http::{HeaderMap, HeaderValue};
 
-use app::message::{Body, Response};
+use app::requests::message::{Body, Response};
 
 /// A body of more bytes takes so long that other requests must not wait for its thread.
 const LONG: usize = 1 << 20;

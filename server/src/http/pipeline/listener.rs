@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 use transport::{Acceptor, ConnectionLimits, Port, Stream};
 
 use crate::HttpOptions;
-use app::message::Origin;
+use app::requests::message::Origin;
 
 /// Most connections that are being told of the limit. Further ones are closed at once, to save file descriptors.
 const REFUSALS_MAX: usize = 256;

@@ -11,10 +11,11 @@ use futures::StreamExt;
 
 use super::cross_site;
 use super::entry::{Entry, Receiver};
-use app::access::{RequesterKind, require};
-use app::error::ApiError;
-use app::message::{Origin, Request, Response};
-use app::upload::{self, Upload};
+use app::access::RequesterKind;
+use app::requests::caller::require;
+use app::requests::error::ApiError;
+use app::requests::message::{Origin, Request, Response};
+use app::requests::upload::{self, Upload};
 
 /// The time limit of a body begins again after this many bytes, so a slow link passes it and a trickle does not.
 pub const STEP_BYTES: usize = 64 << 10;

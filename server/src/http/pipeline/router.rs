@@ -9,9 +9,9 @@ use tokio::time::Instant;
 use super::{budget, destination, guard};
 use crate::http::HttpApp;
 use crate::http::routes::{Access, Route};
-use app::access::Caller;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::caller::Caller;
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// How long a request is held while there is no leader.
 pub(crate) const NO_LEADER_LIMIT: Duration = Duration::from_secs(5);

@@ -4,9 +4,10 @@ use acl::Scope;
 
 use crate::http::HttpApp;
 use crate::http::handlers::ui;
-use app::access::{Caller, Identity, Requester, RequesterKind};
-use app::error::ApiError;
-use app::message::Request;
+use app::access::{Requester, RequesterKind};
+use app::requests::caller::{Caller, Identity};
+use app::requests::error::ApiError;
+use app::requests::message::Request;
 
 /// In bytes.
 const BODY_MAX: usize = 64 << 10;

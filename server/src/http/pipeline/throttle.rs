@@ -9,7 +9,7 @@ use config::Limits;
 use parking_lot::Mutex;
 
 use app::access::{Requester, RequesterKind};
-use app::error::ApiError;
+use app::requests::error::ApiError;
 
 /// Idle callers are not removed while there are fewer than this.
 pub const SWEEP_MIN: usize = 1_024;

@@ -10,8 +10,8 @@ use tracing::Instrument;
 
 use crate::http::HttpApp;
 use crate::http::routes::Route;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// Answers a read. The handler has a turn only while it computes.
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, route: &Route) -> Result<Response, ApiError> {

@@ -2,9 +2,10 @@
 
 use super::ProxyState;
 use crate::http::routes::Route;
-use app::access::{Rule, Team};
-use app::answer_memory::Account;
-use app::message::Request;
+use app::access::Rule;
+use app::requests::answer_memory::Account;
+use app::requests::message::Request;
+use app::requests::team::Team;
 
 pub(super) fn of_route(state: &ProxyState, request: &Request) -> Account {
     match Route::find(&request.method, &request.path) {

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use http::{HeaderMap, Method, StatusCode};
 
 use super::{ProxyState, from_server, names_no_agent};
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// How long an agent without a session tries to learn whether its servers have turned ACLs on.
 const PROBE_LIMIT: Duration = Duration::from_secs(1);

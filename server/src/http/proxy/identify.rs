@@ -11,7 +11,7 @@ use super::{ProxyState, guarded};
 use crate::HttpOptions;
 use crate::http::pipeline::entry::Receiver;
 use app::access::Requester;
-use app::message::Request;
+use app::requests::message::Request;
 
 /// How long each server has to answer.
 const TIMEOUT: Duration = Duration::from_secs(2);

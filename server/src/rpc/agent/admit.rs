@@ -10,9 +10,9 @@ use model::node::holder::{Claim, ClaimVerdict, MARKS_MAX, NodeAgent};
 use proto::v1::{Hello, Refused};
 use transport::{Peer, Role};
 
-use app::copies::ClaimError;
+use app::keys::secret_hash;
 use app::metrics::timers;
-use app::nodes::secret_hash;
+use app::nodes::copies::ClaimError;
 use app::{App, CommandError};
 
 /// The most characters of an address that is stored for an agent.

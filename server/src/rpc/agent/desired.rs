@@ -13,7 +13,7 @@ use super::admit::Agent;
 use super::send;
 use app::App;
 use app::metrics::timers;
-use app::sessions::{AgentQueue, SessionGuard};
+use app::nodes::sessions::{AgentQueue, SessionGuard};
 
 /// Sends the desired set, and then its changes. The first one is read linearizably, so that a session with a lagging
 /// server never stops what another has just started. `found_consul` is what the agent knows of that.

@@ -12,7 +12,7 @@ use transport::Lane;
 use super::admit::Agent;
 use crate::rpc::peer::malformed;
 use app::App;
-use app::sessions::AgentQueue;
+use app::nodes::sessions::AgentQueue;
 
 /// The index of the restore, if the agent has to send an inventory for it.
 pub(super) async fn owed(app: &App, agent: &Agent, hello: &Hello) -> Result<Option<u64>, Status> {

@@ -21,7 +21,7 @@ use crate::rpc::template_data::Subscriptions;
 use app::App;
 use app::attention::ClockSkew;
 use app::metrics::timers;
-use app::sessions::AgentQueue;
+use app::nodes::sessions::AgentQueue;
 
 /// A session is closed after this many heartbeat TTLs without a message.
 const SILENCE_TTLS: u32 = 10;
@@ -95,9 +95,9 @@ impl Handler<'_> {
                     if self.agent.entry.is_some()
                         && (skew.seconds != told || heartbeat.sequence % TIME_EVERY == 0)
                     {
-                        let _ = self
-                            .to_agent
-                            .try_send(app::sessions::message(ToAgent::TimeNs(self.app.time_for_agents())));
+                        let _ = self.to_agent.try_send(app::nodes::sessions::message(ToAgent::TimeNs(
+                            self.app.time_for_agents(),
+                        )));
                     }
                     // Reading must not wait, so the next heartbeat tries again if the queue is full.
                     if skew.seconds != told
@@ -132,7 +132,7 @@ impl Handler<'_> {
             && let Ok(room) = self.to_agent.try_reserve()
         {
             told.clone_from(&list);
-            room.send(app::sessions::message(ToAgent::Servers(list)));
+            room.send(app::nodes::sessions::message(ToAgent::Servers(list)));
         }
     }
 

@@ -11,9 +11,9 @@ use state::State;
 
 use super::{denied, failed};
 use app::App;
-use app::mesh::joining_consul::not_denied;
-use app::mesh::leaves::{Holder, may_have};
-use app::mesh::leaving_consul::follows_consul;
+use app::services::mesh::joining_consul::not_denied;
+use app::services::mesh::leaves::{Holder, may_have};
+use app::services::mesh::leaving_consul::follows_consul;
 
 const DENIED: &str =
     "Permission denied: the group has no such service in the mesh, and the job lacks mesh-certificate";
@@ -73,7 +73,7 @@ impl Question<'_> {
         let made = match self.read().ok_or_else(|| denied(DENIED))? {
             Read::MayHaveLeaf(service) => Ok(self.may_have(self.rights, service).into()),
             Read::KeptDenies(service) => Ok(serde_json::json!(not_denied(self.state, self.node, service))),
-            _ if mesh.is_consuls() => return Err(failed(app::mesh::ASK_CONSUL)),
+            _ if mesh.is_consuls() => return Err(failed(app::services::mesh::ASK_CONSUL)),
             // The leader closes the mesh before it stores that the node has left.
             _ if self.state.node(self.node).is_some_and(|node| follows_consul(node)) => {
                 return Err(failed("the node has not yet reported that it has left Consul"));

@@ -14,8 +14,8 @@ use tokio::time::Instant;
 
 use super::sources::SourceError;
 use crate::App;
-use crate::message::{Body, Request};
-use crate::route_to_agent::ask_agent;
+use crate::nodes::route_to_agent::ask_agent;
+use crate::requests::message::{Body, Request};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: usize = 8 << 20;

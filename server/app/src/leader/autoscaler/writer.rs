@@ -16,9 +16,9 @@ use tokio::sync::Notify;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::App;
-use crate::access::Caller;
-use crate::error::ApiError;
-use crate::scaling::Asked;
+use crate::jobs::scaling::Asked;
+use crate::requests::caller::Caller;
+use crate::requests::error::ApiError;
 
 /// How long findings are gathered, for each group of the job. So a large job is copied less often than a small one.
 const GATHERING: Duration = Duration::from_millis(5);

@@ -6,7 +6,7 @@ use futures::{StreamExt, TryStreamExt};
 
 use super::ReplicationError;
 use crate::App;
-use crate::error::ApiError;
+use crate::requests::error::ApiError;
 
 /// Each object is a command of its own, because its index identifies it. This many share the log's syncs.
 const IN_FLIGHT: usize = 256;

@@ -8,9 +8,9 @@ use model::acl::Kind;
 
 use super::{Answered, not_empty, same, written};
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::message::Request;
 use app::operations::Operated;
+use app::requests::error::ApiError;
+use app::requests::message::Request;
 
 const NO_NAME: &str = "missing ACL auth-method name";
 const NO_RULE_ID: &str = "missing ACL binding rule ID";

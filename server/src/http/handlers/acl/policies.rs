@@ -13,8 +13,8 @@ use state::State;
 
 use super::{Answered, not_empty};
 use crate::http::HttpApp;
-use app::access::{Caller, Identity, require};
-use app::message::{Request, Response};
+use app::requests::caller::{Caller, Identity, require};
+use app::requests::message::{Request, Response};
 
 const NO_NAME: &str = "Missing Policy Name";
 /// The most characters of an explanation, which may quote the policy.

@@ -7,9 +7,9 @@ use model::acl::{Kind, Object};
 
 use super::{Answered, not_empty};
 use crate::http::HttpApp;
-use app::access::{Identity, require};
-use app::error::ApiError;
-use app::message::Request;
+use app::requests::caller::{Identity, require};
+use app::requests::error::ApiError;
+use app::requests::message::Request;
 
 const READER: &str = "a management token, or one with this role";
 const NO_ID: &str = "missing ACL role ID";

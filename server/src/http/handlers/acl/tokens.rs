@@ -14,10 +14,10 @@ use crate::http::filter_types::{self, FilterView};
 use crate::http::handlers::unsupported;
 use crate::http::lookup;
 use crate::http::page::{self, seek};
-use app::access::{Identity, require};
-use app::acl::tokens::without_secret;
-use app::error::ApiError;
-use app::message::Request;
+use app::access::acl::tokens::without_secret;
+use app::requests::caller::{Identity, require};
+use app::requests::error::ApiError;
+use app::requests::message::Request;
 
 const UNKNOWN: &str = "ACL token not found";
 const NO_ACCESSOR: &str = "Missing Token Accessor";

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use state::State;
 
 use super::written::Written;
-use app::message::Request;
+use app::requests::message::Request;
 
 /// More than the servers accept in one request.
 const LISTED_MAX: usize = 2_000;

@@ -5,10 +5,10 @@ use state::Table;
 use tokio::time::Instant;
 
 use crate::http::HttpApp;
-use app::access::{Identity, require};
-use app::error::ApiError;
-use app::mesh::leaves::{Holder, may_have};
-use app::message::{Request, Response};
+use app::requests::caller::{Identity, require};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
+use app::services::mesh::leaves::{Holder, may_have};
 
 /// The leaf of `name`, or the roots, which every caller may read.
 pub(super) async fn read(

@@ -13,8 +13,8 @@ use sha2::{Digest, Sha256};
 use sorting::SliceOrder;
 use tokio::time::Instant;
 
-use app::access::{Caller, Identity};
-use app::message::{Body, Request, Response};
+use app::requests::caller::{Caller, Identity};
+use app::requests::message::{Body, Request, Response};
 
 /// For how many seconds an answer may be repeated, or [`UNLIMITED`].
 pub(crate) const HEADER: &str = "x-drover-repeat-for";

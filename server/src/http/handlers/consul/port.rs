@@ -16,9 +16,9 @@ use crate::HttpOptions;
 use crate::http::pipeline::listener::accept;
 use crate::http::pipeline::{budget, cross_site, read};
 use crate::http::serve::outgoing;
-use app::answer_memory::AnswerMemory;
-use app::message::{Request, Response};
-use app::peers::Peers;
+use app::requests::answer_memory::AnswerMemory;
+use app::requests::message::{Request, Response};
+use app::requests::peers::Peers;
 
 /// Prometheus holds one connection for each service, far more than the API's default allows.
 const CONNECTIONS_FACTOR: u8 = 100;
@@ -55,7 +55,7 @@ async fn answer(port: Arc<Port>, request: AxumRequest) -> AxumResponse {
             let request = translate(port.node, &head.uri, &head.headers);
             let account = port.upstream.account_of(&request);
             budget::count(&account, None, port.upstream.read(request).await)
-                .unwrap_or_else(app::error::ApiError::into_response)
+                .unwrap_or_else(app::requests::error::ApiError::into_response)
         }
         Method::GET => {
             Response::text(StatusCode::NOT_FOUND, "Drover answers the reads of Consul's API under /v1/.")
@@ -72,7 +72,7 @@ async fn answer(port: Arc<Port>, request: AxumRequest) -> AxumResponse {
                     })
                     .await
             };
-            write.await.unwrap_or_else(app::error::ApiError::into_response)
+            write.await.unwrap_or_else(app::requests::error::ApiError::into_response)
         }
         _ => Response::text(StatusCode::METHOD_NOT_ALLOWED, READ_ONLY).with_header("allow", "GET"),
     })

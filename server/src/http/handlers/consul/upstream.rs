@@ -11,12 +11,12 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::last_known::{self, LastKnown};
-use app::access::Team;
-use app::answer_memory::{Account, AnswerMemory};
-use app::error::ApiError;
-use app::forward::{forward_to_any, says_no_leader};
-use app::message::{Body, Request, Response};
-use app::peers::Peers;
+use app::requests::answer_memory::{Account, AnswerMemory};
+use app::requests::error::ApiError;
+use app::requests::forward::{forward_to_any, says_no_leader};
+use app::requests::message::{Body, Request, Response};
+use app::requests::peers::Peers;
+use app::requests::team::Team;
 
 /// The pause between two questions for a leader.
 const PAUSE: Duration = Duration::from_secs(1);

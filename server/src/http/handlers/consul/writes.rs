@@ -11,10 +11,10 @@ use state::State;
 
 use super::written::Written;
 use crate::http::{HttpApp, blocking};
-use app::access::require;
-use app::error::ApiError;
-use app::mesh::intentions::Change;
-use app::message::{Request, Response};
+use app::requests::caller::require;
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
+use app::services::mesh::intentions::Change;
 
 pub(crate) async fn write(app: &Arc<HttpApp>, request: &Request, path: &str) -> Result<Response, ApiError> {
     if !super::is_of_mesh(path) {

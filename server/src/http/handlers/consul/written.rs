@@ -4,7 +4,7 @@ use catalog::intentions::bare;
 use model::mesh::{Intention, Party};
 use serde_json::Value;
 
-use app::error::ApiError;
+use app::requests::error::ApiError;
 
 /// The keys that Drover refuses unless they are empty or have their default.
 const UNBUILT: [&str; 13] = [

@@ -12,10 +12,10 @@ use super::key_of;
 use crate::csi_view;
 use crate::http::HttpApp;
 use crate::http::lookup;
-use app::csi::Definition;
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
+use app::volumes::Definition;
 
 /// Maximum number of volumes or snapshots in one request.
 pub(super) const AT_ONCE_MAX: usize = 1_000;

@@ -10,9 +10,9 @@ use sorting::Inserted;
 use super::change::{AT_ONCE_MAX, secrets_of};
 use super::key_of;
 use crate::http::HttpApp;
-use app::csi::unexpected_reply;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
+use app::volumes::unexpected_reply;
 
 pub(crate) async fn external_volumes(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (max_entries, starting_token) = page_of(request)?;

@@ -12,8 +12,8 @@ use super::{Subscription, kind};
 use crate::encoded_events::EventKey;
 use crate::http::HttpApp;
 use crate::http::pipeline::budget::{self, UNWRITTEN};
-use app::answer_memory::Account;
-use app::events::{CommandEvents, further_groups};
+use app::requests::answer_memory::Account;
+use app::requests::events::{CommandEvents, further_groups};
 
 /// An event with more groups than this is not encoded on the threads that answer requests.
 const QUICK_GROUPS: usize = 8;

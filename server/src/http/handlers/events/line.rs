@@ -1,8 +1,8 @@
 //! An event as subscribers see it: the names by which they choose it, and the whole object.
 
 use acl::{Rights, Scope};
-use app::answer_memory::Account;
-use app::error::ApiError;
+use app::requests::answer_memory::Account;
+use app::requests::error::ApiError;
 use bytes::Bytes;
 use model::condition::Subject;
 use state::Event;

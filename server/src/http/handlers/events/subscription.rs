@@ -6,10 +6,11 @@ use acl::{Capability, Right, Rights, Scope};
 use state::State;
 
 use super::line::Line;
-use app::access::{Team, require};
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::Request;
+use app::requests::caller::require;
+use app::requests::error::ApiError;
+use app::requests::message::Request;
+use app::requests::message::namespace_or_default;
+use app::requests::team::Team;
 
 /// Maximum number of topics per stream.
 const TOPICS_MAX: usize = 256;

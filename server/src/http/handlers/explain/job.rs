@@ -12,8 +12,8 @@ use state::State;
 
 use super::{NO_PLACEMENTS, by_group, placements, score};
 use app::App;
-use app::answer_memory::{Account, CountedBuffer, LazyJson};
-use app::error::ApiError;
+use app::requests::answer_memory::{Account, CountedBuffer, LazyJson};
+use app::requests::error::ApiError;
 
 /// Number of failures to list for a group or a deployment. A system job may fail on every node.
 const FAILURES_MAX: usize = 20;

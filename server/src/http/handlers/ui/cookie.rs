@@ -5,7 +5,7 @@ use ui::Interrupt;
 
 use super::viewer::Viewer;
 use crate::http::HttpApp;
-use app::message::{Request, Response};
+use app::requests::message::{Request, Response};
 
 const DAY_SECONDS: u32 = 86_400;
 /// The viewer's token, sealed.

@@ -1,6 +1,6 @@
 //! Serves the book that the packages install beside the binary, below `/ui/manual`.
 
-use app::message::Response;
+use app::requests::message::Response;
 use http::StatusCode;
 
 /// From the directory above the binary's.

@@ -10,9 +10,9 @@ use ui::{Absence, Regions};
 
 use super::viewer::Viewer;
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
-use app::message::{Request, Response};
+use app::nodes::exec_stream::ExecStream;
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// Has `region` show the page or carry out the form.
 pub(super) async fn page(viewer: &Viewer, region: &str) -> Result<Response, Absence> {

@@ -8,7 +8,7 @@ use super::CATCH_UP_LIMIT;
 use super::cookie::{self, PREFERENCES, SIGN_IN, TOKEN};
 use super::viewer::Viewer;
 use super::visit::Visit;
-use app::message::Response;
+use app::requests::message::Response;
 
 /// Where OIDC providers send the browser back to. It is Nomad's path, so existing auth methods keep working.
 const CALLBACK: &str = "/ui/settings/tokens";

@@ -14,9 +14,9 @@ use super::viewer::Viewer;
 use super::visit::Visit;
 use super::{logs, regions, rooms, terminal};
 use crate::http::HttpApp;
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
-use app::message::Request;
+use app::nodes::exec_stream::ExecStream;
+use app::requests::error::ApiError;
+use app::requests::message::Request;
 
 pub(in crate::http) const PREFIX: &str = "/ui/socket/";
 /// An empty message at this interval keeps proxies from closing a socket, and lets the browser notice a dead one.

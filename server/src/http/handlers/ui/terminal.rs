@@ -12,8 +12,8 @@ use ui::{Call, encode};
 
 use super::sockets::Output;
 use super::viewer::Viewer;
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
+use app::nodes::exec_stream::ExecStream;
+use app::requests::error::ApiError;
 
 /// The least time between two updates of the screen.
 const FRAME: Duration = Duration::from_millis(20);

@@ -13,10 +13,10 @@ use crate::http::HttpApp;
 use crate::http::handlers::client;
 use crate::http::pipeline::entry::Entry;
 use crate::http::pipeline::{destination, router};
-use app::access::Denial;
-use app::error::ApiError;
-use app::exec_stream::ExecStream;
-use app::message::{Body, Request, Response};
+use app::nodes::exec_stream::ExecStream;
+use app::requests::caller::Denial;
+use app::requests::error::ApiError;
+use app::requests::message::{Body, Request, Response};
 
 /// How long a page waits for what it can do without, such as the usage that a silent client would report.
 const OPTIONAL_LIMIT: Duration = Duration::from_secs(1);

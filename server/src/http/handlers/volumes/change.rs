@@ -15,9 +15,9 @@ use tokio::time::Instant;
 use super::{definition, find, users};
 use crate::http::HttpApp;
 use crate::http::handlers::client;
-use app::error::ApiError;
-use app::jobs::namespace_or_default;
-use app::message::{Request, Response};
+use app::requests::error::ApiError;
+use app::requests::message::namespace_or_default;
+use app::requests::message::{Request, Response};
 
 /// How long to wait for the node to re-register.
 const REGISTERED_LIMIT: Duration = Duration::from_secs(15);

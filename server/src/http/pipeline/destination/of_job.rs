@@ -5,7 +5,7 @@ use model::job::defaults::DEFAULT_REGION;
 
 use crate::http::HttpApp;
 use crate::http::pipeline::job_names::JobNames;
-use app::message::Request;
+use app::requests::message::Request;
 
 /// The other region that has to answer. A body that cannot be read names none; the handler then says what is wrong.
 ///

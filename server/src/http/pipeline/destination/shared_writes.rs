@@ -5,7 +5,7 @@ use serde::Deserialize;
 use crate::http::HttpApp;
 use crate::http::pipeline::strangers;
 use crate::http::routes::{Route, Verb};
-use app::message::Request;
+use app::requests::message::Request;
 
 /// Every write to these paths, and to those below them, is one.
 const ALWAYS: [&str; 10] = [

@@ -8,10 +8,11 @@ use transport::{cut_for_log, may_log_refusal};
 use crate::http::HttpApp;
 use crate::http::handlers::{client, events};
 use crate::http::routes::{Route, Verb};
-use app::access::{Denial, Rule};
-use app::admission::require_job;
-use app::error::ApiError;
-use app::message::{Request, Response};
+use app::access::Rule;
+use app::jobs::admission::require_job;
+use app::requests::caller::Denial;
+use app::requests::error::ApiError;
+use app::requests::message::{Request, Response};
 
 /// Logs an error if it is a refusal.
 pub(crate) fn log_refusal(request: &Request, error: &ApiError) {

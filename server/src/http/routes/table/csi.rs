@@ -13,7 +13,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Read a CSI volume
     ///
     /// - 404: The volume is unknown.
-    Get "/v1/volume/csi/:volume" Read [Namespace(app::access::READ_VOLUME)] => csi::read(volume),
+    Get "/v1/volume/csi/:volume" Read [Namespace(app::requests::reader::READ_VOLUME)] => csi::read(volume),
         query("@read").answers(&[Json(Volume::schema)]);
     /// Register a CSI volume
     ///

@@ -1,0 +1,214 @@
+//! Restores a saved snapshot. Its rows go through the raft log like any other write, so all servers agree on what was
+//! restored and when. Only the final command changes the visible state.
+
+mod report;
+mod takeover;
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::snapshot::RestoreReport;
+use model::id::Seed;
+use raft::{SnapshotArchive, SnapshotError};
+use state::command::restore::chain;
+use state::{Command, Outcome, Refusal, RestoreStep, RestoredRow};
+use tokio::sync::mpsc;
+
+pub use self::report::status;
+use crate::keys::keystore::snapshot_key::SnapshotKey;
+use crate::requests::error::ApiError;
+use crate::{App, CommandError};
+
+/// Maximum bytes of rows per command. A larger row is sent alone.
+const PART_BYTES: usize = 512 << 10;
+/// Parts read ahead while one is being committed.
+const PARTS_AHEAD: usize = 2;
+/// How long to wait before a full queue is tried again.
+const BUSY_BACKOFF: Duration = Duration::from_millis(50);
+/// Maximum number of attempts at one restore.
+const TRIES: usize = 5;
+
+/// Why a restore attempt failed.
+enum RestoreError {
+    /// This leader began a new tenure, as it does after every restore, which discarded the uploaded parts.
+    PartsDiscarded,
+    Failed(ApiError),
+}
+
+impl<E: Into<ApiError>> From<E> for RestoreError {
+    fn from(error: E) -> RestoreError {
+        RestoreError::Failed(error.into())
+    }
+}
+
+impl App {
+    /// Checks the snapshot in a file as a restore does, and says what that would change.
+    pub async fn preview_restore(
+        self: &Arc<Self>,
+        file: Arc<File>,
+        keys: &[SnapshotKey],
+    ) -> Result<RestoreReport, ApiError> {
+        Ok(self.examine(SnapshotArchive::of(file), keys).await?.0)
+    }
+
+    /// Restores the snapshot in a file. Returns the resulting state index and what has changed. Runs to completion even
+    /// if the caller disconnects. Fails on a follower.
+    ///
+    /// A caller that does not read the report would take a restore without the variables for a success, so it is refused.
+    pub async fn restore(
+        self: &Arc<Self>,
+        file: Arc<File>,
+        keys: &[SnapshotKey],
+        reads_report: bool,
+    ) -> Result<(u64, RestoreReport), ApiError> {
+        let archive = SnapshotArchive::of(file);
+        let (report, root_keys) = self.examine(archive.clone(), keys).await?;
+        if report.unreadable_variables > 0 && !reads_report {
+            return Err(ApiError::BadRequest(format!(
+                "nothing was restored: {} of the snapshot's variables could not be read, because it was saved without \
+                 root keys or their key is not in server.snapshot_key_file; `drover operator snapshot restore` takes the \
+                 key with -key-file, and without one restores all the rest, as this request does with ?report=true",
+                report.unreadable_variables
+            )));
+        }
+        self.keys().take_root_keys(root_keys).await?;
+        let app = self.clone();
+        let work = runtime::task::spawn(async move { app.restore_checked(archive).await });
+        let index = work.await.map_err(|error| ApiError::Internal(error.to_string()))??;
+        for token in report.changes.iter().filter(|change| change.revoked) {
+            tracing::warn!(
+                accessor = token.id,
+                name = token.note,
+                "a deleted token works again after the restore"
+            );
+        }
+        if let variables @ 1.. = report.unreadable_variables {
+            tracing::warn!(variables, "restored variables cannot be read: no server has their root key");
+        }
+        Ok((index, report))
+    }
+
+    /// Changes nothing. Also returns the files of the snapshot's root keys.
+    async fn examine(
+        self: &Arc<Self>,
+        archive: SnapshotArchive,
+        keys: &[SnapshotKey],
+    ) -> Result<(RestoreReport, BTreeSet<Vec<u8>>), ApiError> {
+        let (now, cluster, now_ns) = (self.state(), self.raft.cluster_id(), self.clock.now_ns());
+        let read = runtime::task::spawn_blocking(move || {
+            let saved = archive.state()?;
+            let knows_since = now.saved_by(cluster).comes_after(&saved);
+            let changes = report::changes(&now, &saved, knows_since, now_ns).into();
+            Ok((changes, !knows_since || now.awaits_nodes(), saved, archive.sealed_keys()?))
+        });
+        let refused = |error: SnapshotError| ApiError::BadRequest(format!("invalid snapshot: {error}"));
+        let (changes, incomplete, saved, sealed) =
+            read.await.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
+        self.require_level(saved.feature_level(), "this snapshot").await?;
+        let (root_keys, unreadable_variables) = self.keys().open_root_keys(&saved, &sealed, keys).await?;
+        Ok((RestoreReport { changes, incomplete, unreadable_variables }, root_keys))
+    }
+
+    async fn restore_checked(&self, archive: SnapshotArchive) -> Result<u64, ApiError> {
+        let _only_one = self
+            .restoring
+            .try_lock()
+            .map_err(|_held| ApiError::Internal("another snapshot is being restored".to_owned()))?;
+        let id = self.seed();
+        tracing::info!(restore = %id.0, "restoring a snapshot");
+        let restored = self.restore_as(id, &archive).await;
+        match &restored {
+            Ok(index) => {
+                tracing::warn!(restore = %id.0, index, "a snapshot was restored");
+                // The log before the restore is obsolete. A raft snapshot saves replaying it on startup.
+                if let Err(error) = self.raft.take_snapshot().await {
+                    tracing::warn!(%error, "failed to take a raft snapshot after the restore");
+                }
+            }
+            Err(error) => {
+                tracing::warn!(restore = %id.0, ?error, "snapshot restore failed");
+                // A failure is harmless: the next leader or the next restore also discards the parts.
+                let _ = self.step(RestoreStep::Abandon { id }).await;
+            }
+        }
+        restored
+    }
+
+    async fn restore_as(&self, id: Seed, archive: &SnapshotArchive) -> Result<u64, ApiError> {
+        for _ in 0..TRIES {
+            match self.try_restore(id, archive.clone()).await {
+                Ok(index) => return Ok(index),
+                Err(RestoreError::Failed(error)) => return Err(error),
+                Err(RestoreError::PartsDiscarded) => {
+                    tracing::info!(restore = %id.0, "restarting snapshot restore")
+                }
+            }
+        }
+        Err(interrupted())
+    }
+
+    async fn try_restore(&self, id: Seed, archive: SnapshotArchive) -> Result<u64, RestoreError> {
+        self.step(RestoreStep::Begin { id }).await?;
+        let (sender, mut parts) = mpsc::channel(PARTS_AHEAD);
+        let reading = runtime::task::spawn_blocking(move || read_parts(&archive, &sender));
+        let (mut number, mut digest) = (0, Vec::new());
+        while let Some(rows) = parts.recv().await {
+            digest = chain(&digest, &rows);
+            self.step(RestoreStep::Part { id, number, rows }).await?;
+            number += 1;
+        }
+        let read = reading.await.map_err(|error| ApiError::Internal(error.to_string()))?;
+        read.map_err(|error| ApiError::Internal(format!("the snapshot could not be read again: {error}")))?;
+        self.step(RestoreStep::Commit { id, parts: number, digest }).await
+    }
+
+    /// Commits one step, retrying while the proposal queue is full.
+    async fn step(&self, step: RestoreStep) -> Result<u64, RestoreError> {
+        loop {
+            let committed = match self.propose(Command::Restore { step: step.clone() }).await {
+                Err(CommandError::Busy) => {
+                    tokio::time::sleep(BUSY_BACKOFF).await;
+                    continue;
+                }
+                // Do not let the router retry: a new leader has discarded the parts sent so far.
+                Err(CommandError::NotLeader) if !matches!(step, RestoreStep::Begin { .. }) => {
+                    return Err(RestoreError::Failed(interrupted()));
+                }
+                committed => committed?,
+            };
+            return match committed.outcome {
+                Outcome::Refused(Refusal::RestoreInterrupted) => Err(RestoreError::PartsDiscarded),
+                Outcome::Refused(refusal) => {
+                    Err(RestoreError::Failed(ApiError::Internal(refusal.to_string())))
+                }
+                _ => Ok(committed.index),
+            };
+        }
+    }
+}
+
+fn interrupted() -> ApiError {
+    ApiError::Internal(Refusal::RestoreInterrupted.to_string())
+}
+
+/// Batches rows into parts until the archive ends or the receiver is dropped. Blocks.
+fn read_parts(archive: &SnapshotArchive, to: &mpsc::Sender<Vec<RestoredRow>>) -> Result<(), SnapshotError> {
+    let mut rows = archive.rows()?;
+    let (mut part, mut bytes) = (Vec::new(), 0);
+    while let Some((key, value)) = rows.next()? {
+        let row = RestoredRow::new(&key, value);
+        if bytes > 0 && bytes + row.size() > PART_BYTES {
+            bytes = 0;
+            if to.blocking_send(std::mem::take(&mut part)).is_err() {
+                return Ok(());
+            }
+        }
+        bytes += row.size();
+        part.push(row);
+    }
+    // The receiver may have been dropped.
+    let _ = to.blocking_send(part);
+    Ok(())
+}
