@@ -35,13 +35,12 @@ pub(crate) mod tls;
 mod warnings;
 
 pub(crate) use client::client_errors;
+pub(crate) use error::AgentError;
 pub(crate) use membership::is_only_server;
+pub(crate) use settings::Flags;
 
-use crate::command::agent::AgentArgs;
-use commands::console::Console;
 use consul_search::ConsulSearch;
 use data_dir::DataDir;
-use error::AgentError;
 use futures::FutureExt;
 use proxy::Local;
 use reload::Reloader;
@@ -54,27 +53,20 @@ use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use transport::Transport;
 
-/// Runs an agent until it is signalled to stop. Returns the exit status.
-pub(crate) async fn run(args: &AgentArgs) -> u8 {
-    let console = Console::plain();
-    client_agent::raise_open_files();
-    if let Err(error) = demo::end_with_the_demo() {
-        console.error(format!("==> This agent may outlive its demo: {error}"));
-    }
-    match until_ended(args, console).await {
-        Ok(()) => 0,
-        Err(error) => {
-            console.error(format!("==> {error}"));
-            1
-        }
-    }
+/// Prints a line for the person who has started the agent.
+#[derive(Clone, Copy)]
+pub(crate) struct Console {
+    pub(crate) output: fn(&str),
+    pub(crate) error: fn(&str),
 }
 
-async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentError> {
-    let settings = settings::load(args)?;
+/// Runs an agent until it is signalled to stop.
+pub(crate) async fn run(flags: &Flags, console: Console) -> Result<(), AgentError> {
+    client_agent::raise_open_files();
+    let settings = settings::load(flags)?;
     let config = &settings.config;
     nomad_state::refuse(config)?;
-    if args.end_tasks {
+    if flags.end_tasks {
         return end_tasks(config).await;
     }
     let transport = Transport::default();
@@ -104,19 +96,21 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
             return Err(error);
         }
     };
-    console.line(banner::text(&settings, &running));
+    (console.output)(&banner::text(&settings, &running));
     for warning in settings.warnings.iter().chain(&tls_warnings) {
         tracing::warn!("{warning}");
     }
-    let reloader = Reloader::new(args, &settings, &running);
+    let reloader = Reloader::new(flags, &settings, &running);
     if let Some(renewal) = renewal::Renewal::of(&settings, &running, reloader.additional_names.subscribe()) {
         let shutdown = shutdown.clone();
         let renewing = restarting("renewal", move || renewal.clone().run(shutdown.clone()));
         running.front.spawn(running.cancel.child_token().run_until_cancelled_owned(renewing));
     }
     warnings::Warnings::of(config, &running).start(&running);
-    let listening =
-        runtime::task::spawn(vital("signals", on_signals(signals, asked, reloader, trace, shutdown.clone())));
+    let listening = runtime::task::spawn(vital(
+        "signals",
+        on_signals(signals, asked, reloader, trace, shutdown.clone(), console),
+    ));
     if config.client.drain_on_shutdown.is_some() && !config.leave_on_interrupt {
         tracing::warn!(
             "drain_on_shutdown needs leave_on_interrupt to act on SIGINT, which Drover's unit for systemd sends"
@@ -287,6 +281,7 @@ async fn on_signals(
     mut reloader: Reloader,
     trace: trace::Trace,
     end: Shutdown,
+    console: Console,
 ) -> trace::Trace {
     systemd::tell(systemd::READY);
     loop {
@@ -296,7 +291,7 @@ async fn on_signals(
             Some(()) = reloads.next() => drop(reloader.reload(&trace)),
             Some(caller) = asked.recv() => drop(caller.send(reloader.reload(&trace))),
             Some(()) = dumps.next() => {
-                Console::plain().error(Metrics::global().to_prometheus());
+                (console.error)(&Metrics::global().to_prometheus());
             }
         }
     }

@@ -5,7 +5,6 @@
 
 pub mod args;
 mod attach;
-pub mod certificate;
 pub mod command;
 pub mod complete;
 pub mod console;

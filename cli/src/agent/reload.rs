@@ -3,7 +3,6 @@
 use super::error::AgentError;
 use super::sockets::Addresses;
 use super::{client, settings, systemd, tls};
-use crate::command::agent::AgentArgs;
 use client_agent::ClientAgent;
 use config::Config;
 use config::Written;
@@ -29,7 +28,7 @@ const RELOADED: [&str; 13] = [
 ];
 
 pub(super) struct Reloader {
-    args: AgentArgs,
+    flags: settings::Flags,
     /// The names and addresses of the certificate that is in use.
     certificate_names: Vec<String>,
     /// `tls.additional_names`, which the renewal follows.
@@ -45,11 +44,15 @@ pub(super) struct Reloader {
 }
 
 impl Reloader {
-    pub(super) fn new(args: &AgentArgs, settings: &settings::Settings, running: &super::Running) -> Reloader {
+    pub(super) fn new(
+        flags: &settings::Flags,
+        settings: &settings::Settings,
+        running: &super::Running,
+    ) -> Reloader {
         let config = &settings.config;
         Reloader {
-            args: args.clone(),
-            certificate_names: commands::certificate::names_in(&config.tls.cert_file),
+            flags: flags.clone(),
+            certificate_names: transport::certificate::names_in(&config.tls.cert_file),
             additional_names: tokio::sync::watch::Sender::new(config.tls.additional_names.clone()),
             started_with: config.clone(),
             written_at_start: settings.written.clone(),
@@ -76,7 +79,7 @@ impl Reloader {
     }
 
     fn apply(&mut self, trace: &Trace) -> Result<(), AgentError> {
-        let settings::Settings { config: new, written, .. } = settings::load(&self.args)?;
+        let settings::Settings { config: new, written, .. } = settings::load(&self.flags)?;
         let for_client = client::reloaded(&new, &self.addresses);
         // An interface that was missing from the start must not keep a certificate from being renewed.
         if new.client.network_interface != self.started_with.client.network_interface
@@ -114,7 +117,7 @@ impl Reloader {
     /// A certificate that is renewed without its additional names locks out the users of those names.
     fn warn_of_lost_names(&mut self, cert_file: &str) {
         let mut lost =
-            std::mem::replace(&mut self.certificate_names, commands::certificate::names_in(cert_file));
+            std::mem::replace(&mut self.certificate_names, transport::certificate::names_in(cert_file));
         lost.retain(|name| !self.certificate_names.contains(name));
         if !lost.is_empty() && !cert_file.is_empty() {
             let names = lost.join(", ");

@@ -1,9 +1,18 @@
 //! Merges and validates configuration files and flags, at startup and on SIGHUP.
 
 use super::error::AgentError;
-use crate::command::agent::AgentArgs;
 use config::Config;
 use std::path::PathBuf;
+
+/// What the command line says.
+#[derive(Clone)]
+pub(crate) struct Flags {
+    pub(crate) dev: bool,
+    pub(crate) config: Vec<PathBuf>,
+    pub(crate) overrides: config::Overrides,
+    pub(crate) has_encrypt: bool,
+    pub(crate) end_tasks: bool,
+}
 
 pub(super) struct Settings {
     pub(super) config: Config,
@@ -19,11 +28,10 @@ pub(super) struct Settings {
 }
 
 /// Loads the files, applies the flags and validates the result.
-pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
-    let overrides = args.overrides().map_err(AgentError::Flag)?;
-    let loaded = config::load(&args.config, args.dev)?;
+pub(super) fn load(flags: &Flags) -> Result<Settings, AgentError> {
+    let loaded = config::load(&flags.config, flags.dev)?;
     let mut config = loaded.config;
-    overrides.apply(&mut config);
+    flags.overrides.clone().apply(&mut config);
     render_addresses_to_join(&mut config)?;
     config.render_consul_address()?;
     config.validate()?;
@@ -50,7 +58,7 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
                 .to_owned(),
         );
     }
-    warnings.extend(args.encrypt.as_ref().map(|_| format!("-encrypt has no effect: {}", config::NO_GOSSIP)));
+    warnings.extend(flags.has_encrypt.then(|| format!("-encrypt has no effect: {}", config::NO_GOSSIP)));
     let joined = [&config.server.join(), &config.client.server_join];
     if joined.iter().any(|join| !join.start_join.is_empty()) {
         warnings.push(
@@ -63,7 +71,7 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
     Ok(Settings {
         config,
         grant,
-        config_paths: args.config.clone(),
+        config_paths: flags.config.clone(),
         files: loaded.files,
         written: loaded.written,
         warnings,

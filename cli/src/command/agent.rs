@@ -78,7 +78,23 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &AgentArgs, _console: Console) -> Result<u8, Failure> {
-    Ok(crate::agent::run(args).await)
+    let console = crate::agent::Console {
+        output: |text| Console::plain().line(text),
+        error: |text| Console::plain().error(text),
+    };
+    let failure = |cause: String| Failure::new(format!("==> {cause}"));
+    if let Err(error) = demo::end_with_the_demo() {
+        (console.error)(&format!("==> This agent may outlive its demo: {error}"));
+    }
+    let flags = crate::agent::Flags {
+        dev: args.dev,
+        config: args.config.clone(),
+        overrides: args.overrides().map_err(failure)?,
+        has_encrypt: args.encrypt.is_some(),
+        end_tasks: args.end_tasks,
+    };
+    crate::agent::run(&flags, console).await.map_err(|error| failure(error.to_string()))?;
+    Ok(0)
 }
 
 impl AgentArgs {

@@ -6,6 +6,7 @@
 
 mod acceptor;
 mod agent;
+pub mod certificate;
 mod client;
 mod connector;
 mod credentials;

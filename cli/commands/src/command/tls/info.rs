@@ -1,10 +1,10 @@
 //! `tls ca info` and `tls cert info`: show each certificate of a file.
 
-use crate::certificate::{dns_name, ip_address};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::output;
+use transport::certificate::{dns_name, ip_address};
 use x509_parser::certificate::X509Certificate;
 
 type Rows = Vec<[String; 2]>;
