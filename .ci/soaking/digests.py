@@ -8,7 +8,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 
 # What cargo reads for the binary, and what it does not read below those paths.
-PRODUCT = ("Cargo.*", "rust-toolchain.toml", ".cargo", "cli", "client-agent", "crates", "proto", "server")
+PRODUCT = ("Cargo.*", "rust-toolchain.toml", ".cargo", "agent", "cli", "client-agent", "crates", "proto", "server")
 TESTS_OF_THE_PRODUCT = ("*/tests", "*/tests.rs")
 
 

@@ -1,11 +1,8 @@
-//! The commands that use the server's or the client agent's code, and the tree of all commands.
+//! The tree of all commands.
 
 pub(crate) mod agent;
-mod cluster;
-mod config;
 #[cfg(test)]
 mod reference;
-mod snapshot;
 #[cfg(test)]
 mod tests;
 mod version;
@@ -18,9 +15,9 @@ pub(crate) fn root() -> Command {
         agent: agent::command(),
         version: version::command(),
         demo: demo::command(),
-        cluster: cluster::command(),
-        config: config::command(),
-        import: import::command(crate::agent::client_errors),
-        operator_snapshot: snapshot::command(),
+        cluster: machine::cluster::command(),
+        config: machine::config::command(),
+        import: import::command(::agent::client_errors),
+        operator_snapshot: machine::snapshot::command(),
     })
 }

@@ -1,8 +1,5 @@
-//! The program `drover`: the agent, and the commands of the crates `commands`, `import` and `demo`.
-//!
-//! The agent converts its configuration to options, and starts a server, a client agent or both.
+//! The program `drover`: it hands its words to the agent, or to a command of `commands`, `machine`, `import` or `demo`.
 
-mod agent;
 mod command;
 mod counts;
 

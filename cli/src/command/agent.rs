@@ -78,7 +78,7 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &AgentArgs, _console: Console) -> Result<u8, Failure> {
-    let console = crate::agent::Console {
+    let console = agent::Console {
         output: |text| Console::plain().line(text),
         error: |text| Console::plain().error(text),
     };
@@ -86,14 +86,14 @@ async fn run(args: &AgentArgs, _console: Console) -> Result<u8, Failure> {
     if let Err(error) = demo::end_with_the_demo() {
         (console.error)(&format!("==> This agent may outlive its demo: {error}"));
     }
-    let flags = crate::agent::Flags {
+    let flags = agent::Flags {
         dev: args.dev,
         config: args.config.clone(),
         overrides: args.overrides().map_err(failure)?,
         has_encrypt: args.encrypt.is_some(),
         end_tasks: args.end_tasks,
     };
-    crate::agent::run(&flags, console).await.map_err(|error| failure(error.to_string()))?;
+    agent::run(&flags, console).await.map_err(|error| failure(error.to_string()))?;
     Ok(0)
 }
 

@@ -23,8 +23,7 @@ fn every_key_is_read_or_named_at_the_start() {
     assert!(keys.len() > 100, "only {} keys were found; has their declaration changed?", keys.len());
     let readers = [
         "crates/config/src",
-        "cli/src/agent",
-        "cli/src/agent.rs",
+        "agent/src",
         "client-agent/src",
         "server/app/src/metrics",
         "server/app/src/leader/autoscaler",

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-const ROOTS: [&str; 7] = ["crates", "proto", "server", "client-agent", "cli", "bench", "tests"];
+const ROOTS: [&str; 8] = ["crates", "proto", "server", "client-agent", "agent", "cli", "bench", "tests"];
 const LINES_MAX: usize = 500;
 const NAMES_REFUSED: [&str; 6] = ["mod.rs", "utils.rs", "util.rs", "common.rs", "helpers.rs", "manager.rs"];
 

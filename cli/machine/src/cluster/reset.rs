@@ -41,7 +41,7 @@ async fn run(args: &ClusterReset, console: Console) -> Result<u8, Failure> {
     checks::writable(&dir.path)?;
     let keys = MachineDir::of(&config.data_dir);
     // A damaged grant is a reason for a reset, and no obstacle.
-    if keys.grant().ok().flatten().is_some_and(|grant| crate::agent::is_only_server(&config, &grant)) {
+    if keys.grant().ok().flatten().is_some_and(|grant| agent::is_only_server(&config, &grant)) {
         console.error("Warning: This is the cluster's only server, so a reset ends the cluster.");
     }
     let question =
@@ -54,7 +54,7 @@ async fn run(args: &ClusterReset, console: Console) -> Result<u8, Failure> {
     }
     require_stopped(&config)?;
     if config.client.enabled {
-        crate::agent::end_tasks(&config).await.map_err(|error| Failure::new(error.to_string()))?;
+        agent::end_tasks(&config).await.map_err(|error| Failure::new(error.to_string()))?;
     }
     let suffix = format!("former-{}", enrollment::now());
     // The configuration goes last, because a repeated command needs it.

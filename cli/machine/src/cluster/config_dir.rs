@@ -73,7 +73,7 @@ impl ConfigDir {
         let mut faults: Vec<String> = errors.iter().map(ToString::to_string).collect();
         if faults.is_empty() {
             faults.extend(loaded.config.faults().iter().map(ToString::to_string));
-            faults.extend(crate::agent::client_errors(&loaded.config));
+            faults.extend(agent::client_errors(&loaded.config));
             faults.extend(loaded.newly_refused);
         }
         if faults.is_empty() {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use thiserror::Error;
 
 #[derive(Debug, Error)]
-pub(crate) enum AgentError {
+pub enum AgentError {
     #[error("{0}")]
     Flag(String),
     #[error("Error loading configuration: {0}")]

@@ -4,7 +4,7 @@ mod validate;
 
 use commands::definition::Command;
 
-pub(super) fn command() -> Command {
+pub fn command() -> Command {
     let subcommands = vec![validate::command()];
     Command::group("config", "Interact with agent configuration files", subcommands)
 }

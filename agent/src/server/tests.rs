@@ -2,7 +2,7 @@
 
 use super::*;
 
-const MANUAL: &str = include_str!("../../../../docs/reference/configuration.md");
+const MANUAL: &str = include_str!("../../../docs/reference/configuration.md");
 /// The state stores 0 for its default.
 const STORED_AS_ZERO: &str = "job_tracked_versions";
 

@@ -6,12 +6,12 @@ use std::path::PathBuf;
 
 /// What the command line says.
 #[derive(Clone)]
-pub(crate) struct Flags {
-    pub(crate) dev: bool,
-    pub(crate) config: Vec<PathBuf>,
-    pub(crate) overrides: config::Overrides,
-    pub(crate) has_encrypt: bool,
-    pub(crate) end_tasks: bool,
+pub struct Flags {
+    pub dev: bool,
+    pub config: Vec<PathBuf>,
+    pub overrides: config::Overrides,
+    pub has_encrypt: bool,
+    pub end_tasks: bool,
 }
 
 pub(super) struct Settings {

@@ -4,7 +4,7 @@ use config::Config;
 use transport::{Role, Settings, TlsError, Transport};
 
 /// Reads the certificates into `transport`. Returns warnings about settings that work but protect less than it seems.
-pub(crate) fn load(config: &Config, transport: &Transport) -> Result<Vec<String>, TlsError> {
+pub fn load(config: &Config, transport: &Transport) -> Result<Vec<String>, TlsError> {
     let tls = &config.tls;
     let dir = super::membership::dir(config);
     // After an error the files may still work, and loading them says so if not.

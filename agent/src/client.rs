@@ -231,7 +231,7 @@ fn log_group(client: &Client) -> Result<Option<u32>, AgentError> {
 }
 
 /// Errors in plugin blocks and client-only values. For most of them the agent only warns, as earlier releases did.
-pub(crate) fn client_errors(config: &Config) -> Vec<String> {
+pub fn client_errors(config: &Config) -> Vec<String> {
     let of = |driver: &str| own(config, driver);
     let mut faults = RawExecSettings::read(&of("raw_exec")).1;
     faults.extend(QemuSettings::read(&of("qemu")).1);

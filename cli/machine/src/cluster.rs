@@ -15,7 +15,7 @@ mod text;
 
 use commands::definition::Command;
 
-pub(super) fn command() -> Command {
+pub fn command() -> Command {
     let mut all = vec![init::command(), join::command(), reset::command()];
     all.extend(commands::command::cluster::commands());
     Command::group("cluster", "Set up a secure cluster, and add and remove machines", all)

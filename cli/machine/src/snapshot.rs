@@ -19,7 +19,7 @@ use std::path::Path;
 
 const PATH: &str = "/v1/operator/snapshot";
 
-pub(super) fn command() -> Command {
+pub fn command() -> Command {
     let subcommands =
         vec![save::command(), inspect::command(), restore::command(), status::command(), state::command()];
     Command::group("snapshot", "Save, inspect and restore snapshots of the cluster state", subcommands)

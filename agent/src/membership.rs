@@ -48,6 +48,6 @@ pub(super) fn check_key(config: &Config) -> Result<(), AgentError> {
 }
 
 /// True if this machine was its cluster's only server when it last ran.
-pub(crate) fn is_only_server(config: &Config, grant: &Grant) -> bool {
+pub fn is_only_server(config: &Config, grant: &Grant) -> bool {
     config.server.enabled && config.rpc_advertise(config.ports.rpc).is_ok_and(|own| grant.servers == [own])
 }

@@ -45,7 +45,7 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
     faults.extend(invalid.iter().map(ToString::to_string));
     faults.extend(loaded.tolerated);
     faults.extend(loaded.newly_refused);
-    let mut of_client = crate::agent::client_errors(&loaded.config);
+    let mut of_client = agent::client_errors(&loaded.config);
     of_client.retain(|fault| !faults.contains(fault));
     faults.extend(of_client);
     if let ([only], 1) = (invalid.as_slice(), faults.len()) {
@@ -56,7 +56,7 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
         console.error("WARNING: mTLS is not configured - Nomad is not secure without mTLS!");
     }
     // Only a warning, because the certificates are often not on the machine that validates.
-    let tls = crate::agent::tls::load(&loaded.config, &transport::Transport::default());
+    let tls = agent::tls::load(&loaded.config, &transport::Transport::default());
     let tls = tls.unwrap_or_else(|error| vec![format!("an agent would not start here: {error}")]);
     let only_here = only_here.iter().map(|fault| format!("this would not work on this machine: {fault}"));
     let warnings =

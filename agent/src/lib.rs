@@ -1,7 +1,7 @@
 //! Starts a server, a client agent or both from the configuration, and runs them until a signal arrives.
 //!
 //! The startup order keeps failures harmless: configuration and ports are checked before any directory is touched, and
-//! the server is up before the client agent connects. Only this module wires the two together.
+//! the server is up before the client agent connects. Only this crate wires the two together.
 
 mod artifacts;
 mod banner;
@@ -31,13 +31,13 @@ mod sockets;
 mod systemd;
 mod telemetry;
 mod through_consul;
-pub(crate) mod tls;
+pub mod tls;
 mod warnings;
 
-pub(crate) use client::client_errors;
-pub(crate) use error::AgentError;
-pub(crate) use membership::is_only_server;
-pub(crate) use settings::Flags;
+pub use client::client_errors;
+pub use error::AgentError;
+pub use membership::is_only_server;
+pub use settings::Flags;
 
 use consul_search::ConsulSearch;
 use data_dir::DataDir;
@@ -55,13 +55,13 @@ use transport::Transport;
 
 /// Prints a line for the person who has started the agent.
 #[derive(Clone, Copy)]
-pub(crate) struct Console {
-    pub(crate) output: fn(&str),
-    pub(crate) error: fn(&str),
+pub struct Console {
+    pub output: fn(&str),
+    pub error: fn(&str),
 }
 
 /// Runs an agent until it is signalled to stop.
-pub(crate) async fn run(flags: &Flags, console: Console) -> Result<(), AgentError> {
+pub async fn run(flags: &Flags, console: Console) -> Result<(), AgentError> {
     client_agent::raise_open_files();
     let settings = settings::load(flags)?;
     let config = &settings.config;
@@ -135,7 +135,7 @@ pub(crate) async fn run(flags: &Flags, console: Console) -> Result<(), AgentErro
 }
 
 /// Stops the tasks that an earlier agent has left running.
-pub(crate) async fn end_tasks(config: &config::Config) -> Result<(), AgentError> {
+pub async fn end_tasks(config: &config::Config) -> Result<(), AgentError> {
     let engines = client::engines(config)?;
     let (state, allocs) = (config.client_state_dir(), config.alloc_dir());
     client_agent::end_tasks(&state, &allocs, engines).await.map_err(AgentError::EndTasks)
