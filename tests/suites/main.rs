@@ -1,17 +1,29 @@
 //! The suites, as one program so that they are linked once. `docs/internals/testing.md` says what each checks.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
+mod agent;
+mod api;
 mod arch;
+mod attention;
+mod backups;
 mod chaos;
-mod commands;
+mod cli;
 mod contract;
 mod costs;
-mod failover;
 mod fuzz;
-mod lifecycle;
-mod operations;
-mod promises;
-mod provider;
+mod import;
+mod jobs;
+mod machines;
+mod networking;
+mod nodes;
+mod regions;
 mod rig;
+mod scheduling;
+mod security;
+mod servers;
 mod session;
+mod setups;
+mod tasks;
 mod ui;
+mod upgrades;
+mod volumes;

@@ -5,7 +5,7 @@ use tests::cluster::Cluster;
 
 use super::site;
 use super::visitor::{Seen, Visitor};
-use crate::provider;
+use crate::setups::provider;
 
 /// Policies, each of which is tried on every page.
 const POLICIES: [(&str, &str); 5] = [

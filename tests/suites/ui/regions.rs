@@ -9,7 +9,7 @@ use tests::region::join;
 
 use super::site;
 use super::visitor::{Seen, Visitor};
-use crate::provider;
+use crate::setups::provider;
 
 #[tokio::test]
 async fn the_chosen_region_holds_until_the_visitor_leaves_it() {

@@ -15,7 +15,7 @@ use super::repository;
 use crate::contract::agent::Agent;
 use crate::contract::described::Described;
 use crate::contract::tap::Exchange;
-use crate::provider;
+use crate::setups::provider;
 
 const PAUSE: Duration = Duration::from_millis(200);
 /// How long the tap may take to record a request before that is sent again. Only requests with a time limit are.

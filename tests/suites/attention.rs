@@ -1,0 +1,8 @@
+//! How the cluster tells what is wrong: conditions, reasons, notifications, metrics and traces.
+
+mod conditions;
+mod metrics;
+mod notifications;
+mod reasons;
+mod trace;
+mod warnings;

@@ -1,0 +1,29 @@
+//! Command lines for a cluster, run in the directory of the suite's job files.
+
+use std::process::Stdio;
+
+use tests::cluster::Cluster;
+use tokio::process::Command;
+
+/// The command of a line whose words are separated by single blanks.
+pub(crate) fn command(cluster: &Cluster, line: &str) -> Command {
+    let mut command = Command::new(tests::bin());
+    command.args(line.split(' ')).env("NOMAD_ADDR", cluster.address(0));
+    command.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/suites/setups/jobs"));
+    command.stdout(Stdio::piped()).kill_on_drop(true);
+    command
+}
+
+/// Runs a line, asserts its exit status and returns both outputs.
+pub(crate) async fn run(cluster: &Cluster, line: &str, status: i32) -> String {
+    let output = command(cluster, line).output().await.unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(status), "{line}: {text}");
+    text
+}
+
+/// Asserts a line's exit status and that its output contains `part`.
+pub(crate) async fn prints(cluster: &Cluster, line: &str, status: i32, part: &str) {
+    let text = run(cluster, line, status).await;
+    assert!(text.contains(part), "{line} does not print {part:?}:\n{text}");
+}

@@ -1,0 +1,4 @@
+//! Host volumes and CSI volumes.
+
+pub(crate) mod csi;
+mod dynamic;
