@@ -35,10 +35,11 @@ impl ConsulSearch {
             let found = look(&self.config).await;
             self.beside.send_if_modified(|before| std::mem::replace(before, found.clone()) != found);
             // A server without a leader may not have read its log yet.
-            let has_news =
-                |server: &&Arc<server::App>| server.knows_leader() && server.unused_consul().is_some();
+            let has_news = |server: &&Arc<server::App>| {
+                server.knows_leader() && server.services().unused_consul().is_some()
+            };
             if let Some(server) = server.as_ref().filter(|_| !has_warned).filter(has_news) {
-                tracing::warn!("services go to {}", server.where_services_go());
+                tracing::warn!("services go to {}", server.services().where_services_go());
                 has_warned = true;
             }
         }

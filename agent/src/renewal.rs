@@ -98,11 +98,9 @@ impl Renewal {
         match &self.server {
             Some(server) => {
                 // An only voter leads whatever the others have decided, also after a recovery without it.
-                let has_peer = server
-                    .raft
-                    .members()
-                    .iter()
-                    .any(|member| member.id != server.raft.server_id() && server.reachable(member.id));
+                let has_peer = server.raft.members().iter().any(|member| {
+                    member.id != server.raft.server_id() && server.servers().reachable(member.id)
+                });
                 let is_confirmed = has_peer || self.other_servers().is_empty();
                 is_confirmed && server.knows_leader() && server.raft.last_contact() < SILENCE_MAX
             }
@@ -183,7 +181,7 @@ impl Renewal {
     fn other_servers(&self) -> Vec<String> {
         let mut known = Vec::new();
         if let Some(server) = &self.server {
-            known.extend(server.known_leader().map(|leader| leader.rpc_addr));
+            known.extend(server.servers().known_leader().map(|leader| leader.rpc_addr));
             known.extend(server.machines().server_addresses());
         } else if let Some(client) = &self.client {
             known.extend(client.server().map(|address| address.to_string()));

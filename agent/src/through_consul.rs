@@ -77,7 +77,7 @@ impl ThroughConsul {
         let forms = |server: &server::App| {
             self.config.server_joins_through_consul() && server.raft.cluster_id().is_none()
         };
-        let is_wanted = server.is_some_and(|server| server.uses_found_consul() || forms(server))
+        let is_wanted = server.is_some_and(|server| server.services().uses_found_consul() || forms(server))
             || client.is_some_and(ClientAgent::uses_consul);
         self.config.consul.is_written
             || is_wanted && beside.is_some_and(|beside| beside.borrow().url().is_some())

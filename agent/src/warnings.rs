@@ -66,7 +66,7 @@ impl Warnings {
                 [(CertificateExpires, self.expiring()), (AuditLogUnbounded, self.audit_size.clone())]
             {
                 if let Some(server) = &self.server {
-                    server.note_own_warning(kind, text.as_deref());
+                    server.attention().note_own_warning(kind, text.as_deref());
                 } else if let Some(client) = &self.client {
                     client.set_fault(kind, text);
                 }
@@ -79,7 +79,7 @@ impl Warnings {
         let Some(server) = &self.server else { return };
         let mut is_filling = false;
         loop {
-            is_filling = server.look_at_disks(self.server_dirs.clone(), is_filling).await;
+            is_filling = server.attention().look_at_disks(self.server_dirs.clone(), is_filling).await;
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }

@@ -56,10 +56,13 @@ impl Access<'_> {
             refused => refused,
         };
         match &found {
-            Ok(caller) => caller.token().into_iter().for_each(|token| self.app.note_use_of(token)),
-            Err(_) => {
-                self.former_token(secret).into_iter().for_each(|token| self.app.note_refusal_of(&token))
+            Ok(caller) => {
+                caller.token().into_iter().for_each(|token| self.app.attention().note_use_of(token))
             }
+            Err(_) => self
+                .former_token(secret)
+                .into_iter()
+                .for_each(|token| self.app.attention().note_refusal_of(&token)),
         }
         found
     }

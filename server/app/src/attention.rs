@@ -23,7 +23,7 @@ use state::{JobSummary, State};
 
 pub(crate) use self::notes::Notes;
 pub(crate) use self::tokens::RefusedTokens;
-use crate::App;
+use crate::Attentions;
 use crate::requests::caller::require;
 use crate::requests::error::ApiError;
 
@@ -79,13 +79,13 @@ fn may_read(rights: &Rights, subject: SubjectType, namespace: &str) -> bool {
     }
 }
 
-impl App {
+impl Attentions<'_> {
     /// What needs attention and may be read with these rights. `namespace` may be `*`, and limits jobs and volumes.
     ///
     /// # Errors
     /// Fails for an unknown namespace, and if the caller may read nothing. An empty list would say that all is well.
-    pub fn attention(&self, rights: &Rights, namespace: &str) -> Result<AttentionList, ApiError> {
-        let state = self.state();
+    pub fn for_reader(self, rights: &Rights, namespace: &str) -> Result<AttentionList, ApiError> {
+        let state = self.app.state();
         let is_asked = |name: &str| namespace == "*" || namespace == name;
         let asked = || state.namespaces("").map(|one| one.name.as_str()).filter(|name| is_asked(name));
         let reads =
@@ -122,7 +122,7 @@ impl App {
     }
 
     /// `reads` gets a type of subject, and its namespace if it has one.
-    pub(crate) fn list_attention(&self, state: &State, reads: &dyn Fn(SubjectType, &str) -> bool) -> Listing {
+    pub(crate) fn list_attention(self, state: &State, reads: &dyn Fn(SubjectType, &str) -> bool) -> Listing {
         let mut list = Listing { items: self.cluster_items(), omitted: Vec::new() };
         list.items.retain(|item| reads(item.subject, &item.namespace));
         if reads(SubjectType::Node, "") {
@@ -161,11 +161,11 @@ impl App {
     /// The namespaces take turns, so that one team's backlog hides no other's job. In each, batch work comes last.
     /// `kind_of` gives a job's worst condition in this region.
     pub(crate) fn jobs_needing_attention<'a>(
-        &self,
+        self,
         state: &'a State,
         kind_of: impl Fn(&Job, &JobSummary) -> Option<ConditionKind>,
     ) -> Vec<(&'a Job, ConditionKind)> {
-        let failed_elsewhere = self.leader.failed_elsewhere.lock().clone();
+        let failed_elsewhere = self.app.leader.failed_elsewhere.lock().clone();
         let mut jobs = Vec::new();
         for (key, job, summary) in state.jobs() {
             let is_blocked = || {
@@ -184,17 +184,17 @@ impl App {
     }
 
     /// The items of all subjects but jobs, nodes and volumes, and the warnings about the ingress.
-    pub(crate) fn cluster_items(&self) -> Vec<Item> {
+    pub(crate) fn cluster_items(self) -> Vec<Item> {
         let mut items = self.server_items();
         let faults = self.backup_faults().into_iter().chain(self.replication_faults());
         items.extend(faults.map(|fault| Item::new(fault.kind.policy().subjects[0], String::new(), fault)));
         items.extend(self.noted());
-        items.extend(ingress::warnings(&self.state()));
+        items.extend(ingress::warnings(&self.app.state()));
         items
     }
 
-    fn replication_faults(&self) -> Vec<Fault> {
-        let replication = self.leader.replication.lock().clone();
+    fn replication_faults(self) -> Vec<Fault> {
+        let replication = self.app.leader.replication.lock().clone();
         let mut faults = Vec::new();
         if !replication.error.is_empty() {
             let reason = format!("Nothing is copied from the authoritative region: {}.", replication.error);

@@ -65,7 +65,7 @@ impl Jobs<'_> {
             let again = may_repeat.then(|| request.clone());
             let Registration { job, based_on, submission, eval_priority, warnings, mistakes } =
                 self.admit_registration(caller, request, path_id, namespace).await?;
-            self.app.require_level_for(&job).await?;
+            self.require_level_for(&job).await?;
             let key = job.key();
             if injected_faults::is_active(Bug::EnforceIndexEarly) {
                 let now = self.app.state().job(&key).map_or(0, |job| job.job_modify_index);

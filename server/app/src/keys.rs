@@ -121,7 +121,7 @@ impl Keys<'_> {
     /// 1970) on. Returns the index and the key's id. Fails on a follower.
     pub async fn rotate_key(self, publish_time_ns: Option<i64>) -> Result<(u64, String), ApiError> {
         if publish_time_ns.is_some() {
-            self.app.require_level(FeatureLevel::RELEASE_0_3, "a prepublished root key").await?;
+            self.app.servers().require_level(FeatureLevel::RELEASE_0_3, "a prepublished root key").await?;
         }
         let (keystore, mint) = (Arc::clone(&self.app.keystore), self.app.mint.clone());
         let made = runtime::task::spawn_blocking(move || keystore.make(&mint)).await;

@@ -23,16 +23,18 @@ pub mod services;
 mod tasks;
 pub mod volumes;
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use controllers::leader::Now;
 use raft::{Committed, Leadership, ProposeError, Raft};
 use runtime::{Clock, Metrics, Mint};
 use state::{Command, Envelope, Outcome, State, Urgency};
 use tokio::sync::watch::{Receiver, Sender};
 
 pub use self::parts::{
-    Access, Acls, Csi, Identities, Jobs, Keys, Logins, Machines, Mesh, Policies, Regions, Variables,
+    Access, Acls, Attentions, Backups, Csi, Identities, Jobs, Keys, Logins, Machines, Mesh, Nodes, Policies,
+    Regions, Requests, Servers, Services, Variables,
 };
 use crate::keys::keystore::Keystore;
 use crate::leader::liveness::Liveness;
@@ -46,6 +48,8 @@ use crate::requests::watch::TableWatch;
 
 /// The shared state of a server, available to every request.
 pub struct App {
+    /// See [`App::shared`].
+    itself: Weak<App>,
     pub options: Options,
     pub raft: Raft,
     pub leadership: Receiver<Leadership>,
@@ -144,7 +148,8 @@ impl From<CommandError> for ApiError {
 impl App {
     pub fn new(options: Options, raft: Raft) -> Arc<App> {
         let state = raft.state();
-        Arc::new(App {
+        Arc::new_cyclic(|itself| App {
+            itself: itself.clone(),
             leadership: raft.leadership(),
             clock: Clock::system(),
             started_ns: Clock::system().now_ns(),
@@ -185,6 +190,12 @@ impl App {
             options,
             raft,
         })
+    }
+
+    /// For a handle whose work outlives its call.
+    #[expect(clippy::expect_used, reason = "an app exists only in its Arc, so a borrowed one is alive")]
+    pub(crate) fn shared(&self) -> Arc<App> {
+        self.itself.upgrade().expect("the app is alive")
     }
 
     /// The newest state that this server has applied.
@@ -233,6 +244,11 @@ impl App {
         self.options.acl.enabled
     }
 
+    /// This instant on both of the server's clocks.
+    pub fn now(&self) -> Now {
+        Now { ticks_ns: self.clock.ticks().as_ns(), wall_ns: self.clock.now_ns() }
+    }
+
     /// Monotonic milliseconds from an arbitrary origin. Used for timeouts and never stored.
     pub fn now_ms(&self) -> u64 {
         u64::try_from(self.clock.ticks().as_ns() / 1_000_000).unwrap_or(0)
@@ -243,7 +259,7 @@ impl App {
         if matches!(command, Command::RegisterJob { .. }) && self.state().table_index(state::Table::Jobs) == 0
         {
             // The last moment for that. Boxed, because this rare path would enlarge the future of every write.
-            Box::pin(self.take_found_consul()).await;
+            Box::pin(self.services().take_found_consul()).await;
         }
         let _admitted = match command.urgency() {
             Urgency::NewWork => {
@@ -258,7 +274,7 @@ impl App {
     pub(crate) async fn propose_despite_backlog(&self, command: Command) -> Result<Committed, CommandError> {
         if !self.state().has_level(self.options.raft.feature_level) {
             // Boxed, because this rare path would otherwise enlarge the future of every write.
-            Box::pin(self.check_servers_read(&command)).await?;
+            Box::pin(self.servers().check_servers_read(&command)).await?;
         }
         let envelope =
             Envelope { trace: runtime::trace::current_traceparent(), now_ns: self.clock.now_ns(), command };

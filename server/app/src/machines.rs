@@ -50,7 +50,8 @@ impl Machines<'_> {
 
     /// All members, by name.
     pub fn list(self, state: &State) -> Vec<api::machines::Machine> {
-        let (servers, leader) = (self.servers(state), self.app.known_leader().map(|leader| leader.id));
+        let (servers, leader) =
+            (self.servers(state), self.app.servers().known_leader().map(|leader| leader.id));
         let show = |machine: &Arc<Machine>| {
             let (server, node) =
                 (servers.iter().find(|(_, owner)| owner.id == machine.id), state.node(machine.id));
@@ -59,7 +60,7 @@ impl Machines<'_> {
                 _ if !machine.role.is_server() => "",
                 None => "absent",
                 Some((member, _)) if Some(member.id) == leader => "leader",
-                Some((member, _)) if !self.app.reachable(member.id) => "unreachable",
+                Some((member, _)) if !self.app.servers().reachable(member.id) => "unreachable",
                 Some((member, _)) if member.voter => "voter",
                 Some(_) => "standby",
             };
@@ -94,7 +95,7 @@ impl Machines<'_> {
 
     /// Commits a change through the leader, and waits until this server has applied it.
     async fn change_anywhere(self, change: MembershipChange) -> Result<(), CommandError> {
-        let Some(mut leader) = self.app.leader_client(Lane::Requests) else {
+        let Some(mut leader) = self.app.nodes().leader_client(Lane::Requests) else {
             return self.change_here(change).await.map(drop);
         };
         let reply = leader.change_membership(Payload { body: model::codec::encode(&change).into() }).await;

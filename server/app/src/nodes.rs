@@ -12,27 +12,27 @@ use proto::v1::RegisterNodeRequest;
 use state::{Command, Outcome, Refusal};
 use transport::Lane;
 
-use super::{App, CommandError};
+use super::{CommandError, Nodes};
 use crate::requests::write_reply::from_reply;
 
 /// Maximum number of attempts while there is no leader.
 const ATTEMPTS: usize = 50;
 const RETRY: std::time::Duration = std::time::Duration::from_millis(100);
 
-impl App {
+impl Nodes<'_> {
     /// Registers a node through the leader, unless that would change nothing. Agents that only reconnect make no
     /// writes, so they neither wait for a busy log nor add to it.
-    pub async fn register_node(&self, mut node: Node) -> Result<(), CommandError> {
-        self.mesh().keep_following(&mut node);
-        if self.state().has_registered(&node) {
-            self.raft.read_barrier().await.map_err(|error| CommandError::Refused(error.to_string()))?;
-            if self.state().has_registered(&node) {
+    pub async fn register_node(self, mut node: Node) -> Result<(), CommandError> {
+        self.app.mesh().keep_following(&mut node);
+        if self.app.state().has_registered(&node) {
+            self.app.raft.read_barrier().await.map_err(|error| CommandError::Refused(error.to_string()))?;
+            if self.app.state().has_registered(&node) {
                 return Ok(());
             }
         }
         let message = RegisterNodeRequest { node: model::codec::encode(&node).into() };
         for _ in 0..ATTEMPTS {
-            if self.leads() {
+            if self.app.leads() {
                 match self.register_node_here(node.clone()).await {
                     Err(CommandError::NotLeader) => {}
                     decided => return decided.map(drop),
@@ -55,10 +55,10 @@ impl App {
     }
 
     /// Registers a node on this server, which must be the leader.
-    pub async fn register_node_here(&self, node: Node) -> Result<u64, CommandError> {
-        self.mesh().before_node_changes(&node).await?;
-        let command = Command::RegisterNode { node: Box::new(node), seed: self.seed() };
-        let committed = self.propose(command).await?;
+    pub async fn register_node_here(self, node: Node) -> Result<u64, CommandError> {
+        self.app.mesh().before_node_changes(&node).await?;
+        let command = Command::RegisterNode { node: Box::new(node), seed: self.app.seed() };
+        let committed = self.app.propose(command).await?;
         match committed.outcome {
             Outcome::Refused(Refusal::WrongNodeSecret) => Err(CommandError::WrongNodeSecret),
             Outcome::Refused(refusal) => Err(CommandError::Refused(refusal.to_string())),
@@ -67,10 +67,11 @@ impl App {
     }
 
     /// This server's clock, ns since 1970. 0 if the leader has found it to be off.
-    pub fn time_for_agents(&self) -> i64 {
-        let (state, me) = (self.state(), self.raft.server_id());
+    pub fn time_for_agents(self) -> i64 {
+        let (state, me) = (self.app.state(), self.app.raft.server_id());
         let is_me = |subject: &Subject| {
-            self.raft
+            self.app
+                .raft
                 .members()
                 .into_iter()
                 .any(|member| member.id == me && *subject == Subject::Server(member.name))
@@ -79,18 +80,18 @@ impl App {
             condition.each().iter().any(|own| own.kind == ConditionKind::ClockOff && own.well_since_ns == 0)
                 && is_me(subject)
         });
-        if is_off { 0 } else { self.clock.now_ns() }
+        if is_off { 0 } else { self.app.clock.now_ns() }
     }
 
     /// A gRPC client for the leader. `None` if no leader is known or this server leads.
     pub(crate) fn leader_client(
-        &self,
+        self,
         lane: Lane,
     ) -> Option<proto::v1::server_client::ServerClient<tonic::transport::Channel>> {
-        let leader = self.leadership.borrow().leader.clone()?;
-        if leader.id == self.raft.server_id() {
+        let leader = self.app.leadership.borrow().leader.clone()?;
+        if leader.id == self.app.raft.server_id() {
             return None;
         }
-        self.peers.client(&leader.rpc_addr, lane).ok()
+        self.app.peers.client(&leader.rpc_addr, lane).ok()
     }
 }

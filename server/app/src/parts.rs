@@ -1,5 +1,5 @@
 //! The parts of [`App`]. Each is a handle with the use cases of one subject, as in `app.keys().active_key()`, and its
-//! methods are in the module of its name.
+//! methods are in that subject's folder.
 
 use super::App;
 
@@ -75,7 +75,67 @@ pub struct Variables<'a> {
     pub(super) app: &'a App,
 }
 
+/// What needs attention, and the warnings that this server notes.
+#[derive(Clone, Copy)]
+pub struct Attentions<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Saving and restoring the state.
+#[derive(Clone, Copy)]
+pub struct Backups<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Registering nodes, their allocations' reports, and their clones.
+#[derive(Clone, Copy)]
+pub struct Nodes<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Forwarding a request to the leader or to another server.
+#[derive(Clone, Copy)]
+pub struct Requests<'a> {
+    pub(super) app: &'a App,
+}
+
+/// The health and the feature level of this region's servers.
+#[derive(Clone, Copy)]
+pub struct Servers<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Whether the services go to a Consul.
+#[derive(Clone, Copy)]
+pub struct Services<'a> {
+    pub(super) app: &'a App,
+}
+
 impl App {
+    pub fn attention(&self) -> Attentions<'_> {
+        Attentions { app: self }
+    }
+
+    pub fn backups(&self) -> Backups<'_> {
+        Backups { app: self }
+    }
+
+    pub fn nodes(&self) -> Nodes<'_> {
+        Nodes { app: self }
+    }
+
+    pub fn requests(&self) -> Requests<'_> {
+        Requests { app: self }
+    }
+
+    pub fn servers(&self) -> Servers<'_> {
+        Servers { app: self }
+    }
+
+    pub fn services(&self) -> Services<'_> {
+        Services { app: self }
+    }
+
     pub fn access(&self) -> Access<'_> {
         Access { app: self }
     }

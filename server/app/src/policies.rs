@@ -30,9 +30,12 @@ impl Policies<'_> {
                 "a cluster holds at most {COUNT_MAX} Sentinel policies"
             )));
         }
-        self.app.require_level(FeatureLevel::REGIONS, "a Sentinel policy").await?;
+        self.app.servers().require_level(FeatureLevel::REGIONS, "a Sentinel policy").await?;
         if program.has_newer_imports() {
-            self.app.require_level(FeatureLevel::RELEASE_0_3, "the import collection or nomad_var").await?;
+            self.app
+                .servers()
+                .require_level(FeatureLevel::RELEASE_0_3, "the import collection or nomad_var")
+                .await?;
         }
         Ok(self.app.operate(Operation::PutSentinelPolicy { policy: Box::new(policy) }).await?.index)
     }

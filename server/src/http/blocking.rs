@@ -138,8 +138,8 @@ pub async fn read<T: Answer>(
     };
     let reads_services = tables.contains(&Table::Services);
     if reads_services {
-        app.require_known_services()?;
-        app.until_services_are_current().await;
+        app.backups().require_known_services()?;
+        app.backups().until_services_are_current().await;
     }
     let mut unchanged = match run(options.wait_ns == 0, false) {
         ControlFlow::Break(response) => return Ok(response),
@@ -155,14 +155,14 @@ pub async fn read<T: Answer>(
             () = app.tables.changed(tables, unchanged.tables_index, deadline) => {}
             // A server that is cut off would see no change, and its caller should turn to another.
             Ok(()) = leadership.changed(), if !options.stale => {
-                if app.known_leader().is_none() {
+                if app.servers().known_leader().is_none() {
                     Box::pin(barrier(app)).await?;
                 }
                 continue;
             }
         }
         if reads_services {
-            app.until_services_are_current().await;
+            app.backups().until_services_are_current().await;
         }
         let newest = app.state().index();
         let step = match Instant::now() < deadline {

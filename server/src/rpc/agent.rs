@@ -102,7 +102,7 @@ async fn run_session(
     mut messages: Streaming<AgentMessage>,
     to_agent: AgentQueue,
 ) -> Result<(), Status> {
-    let found_consul = app.uses_found_consul();
+    let found_consul = app.services().uses_found_consul();
     // Boxed, so that thousands of open sessions keep no room for their openings.
     let opened = Box::pin(open(&app, refusals, peer, &mut messages, &to_agent)).await?;
     let Some((agent, signer, session_guard)) = opened else { return Ok(()) };
@@ -115,7 +115,7 @@ async fn run_session(
         ended = answering => ended,
         ended = reading => ended,
         () = app.access().signer_removed(signer.as_deref()) => Err(Status::unavailable("the session's key was removed")),
-        () = app.found_consul_changes(found_consul) => Err(Status::unavailable(CONSUL_TAKEN)),
+        () = app.services().found_consul_changes(found_consul) => Err(Status::unavailable(CONSUL_TAKEN)),
         () = session_guard.ended.cancelled() => Err(Status::unavailable("the agent must reconnect")),
     };
     tracing::info!(node = %agent.node_id, "agent session closed");
@@ -151,7 +151,7 @@ async fn open(
         .await
         .map_err(|error| Status::unavailable(format!("{error:?}")))?;
     let owed = inventory::owed(app, &agent, &hello).await?;
-    let consul_is_found = app.uses_found_consul();
+    let consul_is_found = app.services().uses_found_consul();
     let welcome = Welcome {
         // Agents of 0.3.0 know only the URL.
         consul_url: if consul_is_found {
@@ -170,9 +170,9 @@ async fn open(
         servers: app.machines().server_addresses(),
         answers: true,
         signs: true,
-        root_keys: app.root_keys_after_restore(),
+        root_keys: app.backups().root_keys_after_restore(),
         wants_inventory: owed.is_some(),
-        time_ns: app.time_for_agents(),
+        time_ns: app.nodes().time_for_agents(),
     };
     send(to_agent, ToAgent::Welcome(welcome)).await?;
     let run = agent.entry.as_ref().map(|entry| entry.run).unwrap_or_default();

@@ -219,7 +219,7 @@ impl PeerService {
             let now_ms = self.app.now_ms();
             self.app.leader.liveness.note(batch.server_id, heard.into_iter(), ended.into_iter(), now_ms);
         }
-        Ok(Response::new(AliveReply { accepted, condition: Some(self.app.condition()) }))
+        Ok(Response::new(AliveReply { accepted, condition: Some(self.app.servers().condition()) }))
     }
 
     async fn register_node(
@@ -227,7 +227,7 @@ impl PeerService {
         request: Request<RegisterNodeRequest>,
     ) -> Result<Response<WriteReply>, Status> {
         let node = decode(&request.into_inner().node).map_err(malformed("node"))?;
-        Ok(Response::new(reply(self.app.register_node_here(node).await)))
+        Ok(Response::new(reply(self.app.nodes().register_node_here(node).await)))
     }
 
     async fn update_allocs(
@@ -237,7 +237,7 @@ impl PeerService {
         let message = request.into_inner();
         let node_id: NodeId = message.node_id.parse().map_err(malformed("node id"))?;
         Ok(Response::new(reply(
-            self.app.update_allocs_here(node_id, &message.secret_hash, &message.updates).await,
+            self.app.nodes().update_allocs_here(node_id, &message.secret_hash, &message.updates).await,
         )))
     }
 
@@ -248,7 +248,9 @@ impl PeerService {
         let message = request.into_inner();
         let node_id: NodeId = message.node_id.parse().map_err(malformed("node id"))?;
         let part = decode(&message.part).map_err(malformed("inventory"))?;
-        Ok(Response::new(reply(self.app.take_inventory_here(node_id, message.restored_index, part).await)))
+        Ok(Response::new(reply(
+            self.app.backups().take_inventory_here(node_id, message.restored_index, part).await,
+        )))
     }
 
     async fn fetch_root_key(
@@ -264,14 +266,14 @@ impl PeerService {
         let AgentPing { node_id, except_run } = request.into_inner();
         let (node, run) =
             (node_id.parse().map_err(malformed("node id"))?, except_run.parse().map_err(malformed("run"))?);
-        Ok(Response::new(AgentPong { answers: self.app.agent_answers_here(node, run).await }))
+        Ok(Response::new(AgentPong { answers: self.app.nodes().agent_answers_here(node, run).await }))
     }
 
     async fn note_copy(&self, request: Request<CopyRequest>) -> Result<Response<WriteReply>, Status> {
         let CopyRequest { node_id, copy } = request.into_inner();
         let (node, copy) =
             (node_id.parse().map_err(malformed("node id"))?, decode(&copy).map_err(malformed("copy"))?);
-        Ok(Response::new(reply(self.app.note_copy_here(node, copy).await)))
+        Ok(Response::new(reply(self.app.nodes().note_copy_here(node, copy).await)))
     }
 
     async fn change_membership(&self, request: Request<Payload>) -> Result<Response<WriteReply>, Status> {

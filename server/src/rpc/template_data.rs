@@ -106,7 +106,7 @@ impl Subscriptions {
             if std::mem::take(&mut behind) {
                 app.raft.read_barrier().await.map_err(|error| Status::unavailable(error.to_string()))?;
             }
-            app.until_services_are_current().await;
+            app.backups().until_services_are_current().await;
             let state = app.state();
             let rights = |question: &DataQuestion| rights_of(app, &state, node, question);
             // This server may not have the allocation yet, and its arrival wakes no session.

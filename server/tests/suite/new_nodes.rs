@@ -18,7 +18,7 @@ async fn reaches_the_agent(ask: impl AsyncFnOnce(&Arc<App>, &Request, NodeId)) {
     let app = leader(dir.path()).await;
     let id = "11111111-1111-4111-8111-111111111111".parse().unwrap();
     let node = Node { id, status: NodeStatus::Ready, ..Node::default() };
-    app.register_node_here(node).await.unwrap();
+    app.nodes().register_node_here(node).await.unwrap();
     let request = Request::new(Method::GET, "/v1/client/stats", HeaderMap::new(), Bytes::new(), 0);
     let mut asking = Box::pin(ask(&app, &request, id));
     assert!((&mut asking).now_or_never().is_none(), "the request has not waited for the session");
@@ -39,7 +39,8 @@ async fn a_plain_request_waits() {
 
 #[tokio::test]
 async fn a_shell_waits() {
-    reaches_the_agent(async |app, request, node| drop(app.open_exec_stream(request, node).await)).await;
+    reaches_the_agent(async |app, request, node| drop(app.nodes().open_exec_stream(request, node).await))
+        .await;
 }
 
 #[tokio::test]

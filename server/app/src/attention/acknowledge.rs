@@ -5,21 +5,21 @@ use model::{FeatureLevel, JobKey, JobStatus};
 use scheduler::explain::{Sign, signs};
 use state::Operation;
 
-use crate::App;
+use crate::Attentions;
 use crate::requests::error::ApiError;
 
 const JOBS_IN_COMMAND: usize = 256;
 
-impl App {
+impl Attentions<'_> {
     /// Returns the kinds that are acknowledged for the job and its children. What is still going wrong is not among them.
     ///
     /// # Errors
     /// Fails for an unknown job, and until all servers run 0.5.0.
-    pub async fn acknowledge(&self, key: JobKey) -> Result<Vec<ConditionKind>, ApiError> {
-        self.require_level(FeatureLevel::RELEASE_0_5, "an acknowledgment").await?;
-        let state = self.state();
+    pub async fn acknowledge(self, key: JobKey) -> Result<Vec<ConditionKind>, ApiError> {
+        self.app.servers().require_level(FeatureLevel::RELEASE_0_5, "an acknowledgment").await?;
+        let state = self.app.state();
         let job = state.job(&key).ok_or_else(|| ApiError::NotFound("job not found".to_owned()))?;
-        let now_ns = self.clock.now_ns();
+        let now_ns = self.app.clock.now_ns();
         let prefix = format!("{}/", job.id);
         let children = state.jobs_with_prefix(&job.namespace, &prefix).map(|(child, _)| child);
         let mut kinds = Vec::new();
@@ -47,7 +47,8 @@ impl App {
             changes.push((subject, Conditions::of(each, stored)));
         }
         for changes in changes.chunks(JOBS_IN_COMMAND) {
-            self.operate(Operation::SetConditions { tenure: state.tenure(), changes: changes.to_vec() })
+            self.app
+                .operate(Operation::SetConditions { tenure: state.tenure(), changes: changes.to_vec() })
                 .await?;
         }
         Ok(kinds)

@@ -3,23 +3,23 @@
 use model::condition::{ConditionKind, Fault};
 use proto::v1::BackupReport;
 
-use crate::App;
+use crate::Attentions;
 use crate::backups::notes::has_changed_key;
 
-impl App {
+impl Attentions<'_> {
     /// The reason of each fault of the backups.
-    pub fn backup_warnings(&self) -> Vec<String> {
+    pub fn backup_warnings(self) -> Vec<String> {
         self.backup_faults().into_iter().map(|fault| fault.reason).collect()
     }
 
-    pub(crate) fn backup_faults(&self) -> Vec<Fault> {
+    pub(crate) fn backup_faults(self) -> Vec<Fault> {
         let mut faults = Vec::new();
-        let failure = self.backup_failure();
+        let failure = self.app.servers().backup_failure();
         if !failure.is_empty() {
             let reason = format!("The last scheduled backup failed: {failure}.");
             faults.push(Fault { kind: ConditionKind::BackupFailed, reason });
         }
-        if let count @ 1.. = self.backup_notes.report().unwrap_or_default().variables_without_key {
+        if let count @ 1.. = self.app.backup_notes.report().unwrap_or_default().variables_without_key {
             let reason = format!(
                 "The last backup lacks the root keys for {count} of its variables, so new servers could not read them. \
                  Set server.snapshot_key_file on every server, and save a new backup."
@@ -27,7 +27,7 @@ impl App {
             faults.push(Fault { kind: ConditionKind::NoRootKeys, reason });
         }
         faults.extend(of_keys(&self.backup_reports()));
-        if let count @ 1.. = self.keys().unreadable_variables(&self.state()) {
+        if let count @ 1.. = self.app.keys().unreadable_variables(&self.app.state()) {
             let reason = format!(
                 "The root key is missing for {count} of the cluster's variables. Restore a backup with its key, copy the \
                  files of a former server's keystore directory to a new one's, or write those variables again."
@@ -38,14 +38,15 @@ impl App {
     }
 
     /// The names and reports of the servers that answer. A silent one needs attention by itself.
-    fn backup_reports(&self) -> Vec<(String, BackupReport)> {
-        let answering = self.raft.members().into_iter().filter(|member| self.reachable(member.id));
+    fn backup_reports(self) -> Vec<(String, BackupReport)> {
+        let answering =
+            self.app.raft.members().into_iter().filter(|member| self.app.servers().reachable(member.id));
         let reports = answering.filter_map(|member| {
-            let is_own = member.id == self.raft.server_id();
+            let is_own = member.id == self.app.raft.server_id();
             let report = if is_own {
-                self.backup_notes.report()
+                self.app.backup_notes.report()
             } else {
-                self.seen(member.id).condition.backups.clone()
+                self.app.servers().seen(member.id).condition.backups.clone()
             };
             Some((member.name, report?))
         });

@@ -1,30 +1,29 @@
 //! Reports the files of this server that are damaged or lost, and that it cannot get back from another server.
 
-use std::sync::Arc;
-
 use model::condition::ConditionKind;
 
-use crate::App;
+use crate::Attentions;
 use crate::backups::notes;
 
-impl App {
+impl Attentions<'_> {
     /// The fault ends unless the caller repeats this each minute.
-    pub(crate) async fn report_damaged_files(self: &Arc<Self>) {
-        let app = Arc::clone(self);
-        let Ok(sentence) = runtime::task::spawn_blocking(move || app.first_damaged_file()).await else {
+    pub(crate) async fn report_damaged_files(self) {
+        let app = self.app.shared();
+        let Ok(sentence) = runtime::task::spawn_blocking(move || app.attention().first_damaged_file()).await
+        else {
             return;
         };
         self.note_own_warning(ConditionKind::FileDamaged, sentence.as_deref());
     }
 
-    fn first_damaged_file(&self) -> Option<String> {
-        if let Some(damage) = self.keys().damaged_root_key() {
+    fn first_damaged_file(self) -> Option<String> {
+        if let Some(damage) = self.app.keys().damaged_root_key() {
             return Some(format!(
                 "The root key {damage}. Start a server that has it, or run `drover operator snapshot restore` with a \
                  backup that has it"
             ));
         }
-        let notes = notes::file(self);
+        let notes = notes::file(self.app);
         notes.is_noted().then(|| {
             format!(
                 "The file {} is damaged or lost, so the server cannot tell whether your backups are usable. Run \

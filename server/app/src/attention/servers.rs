@@ -9,11 +9,11 @@ use raft::Member;
 use sorting::{Inserted, SliceOrder};
 
 use super::Item;
-use crate::App;
+use crate::Attentions;
 
-impl App {
+impl Attentions<'_> {
     /// A sentence for each server and machine that needs attention or has a warning.
-    pub fn warnings_about_machines(&self) -> Vec<String> {
+    pub fn warnings_about_machines(self) -> Vec<String> {
         let noted = self.noted().into_iter().filter(|item| item.subject != SubjectType::Token);
         let conditions = self.server_items().into_iter().chain(noted).flat_map(|item| item.conditions.each());
         let sentences = conditions.map(|condition| match condition.well_since_ns {
@@ -25,8 +25,8 @@ impl App {
 
     /// One lost probe says little, so a silent server counts only once the leader has stored that. The rest counts at
     /// once, because servers that cannot write store nothing.
-    pub(super) fn server_items(&self) -> Vec<Item> {
-        let state = self.state();
+    pub(super) fn server_items(self) -> Vec<Item> {
+        let state = self.app.state();
         let items = self.server_faults().into_iter().filter_map(|(name, faults)| {
             let evident = faults.into_iter().filter(|fault| fault.kind.policy().delay == Delay::Evident);
             let conditions = Conditions::present(state.condition(&Subject::Server(name.clone())), evident)?;
@@ -35,15 +35,15 @@ impl App {
         items.collect()
     }
 
-    pub(crate) fn server_faults(&self) -> ServerFaults {
-        let followers = self.followers();
+    pub(crate) fn server_faults(self) -> ServerFaults {
+        let followers = self.app.servers().followers();
         let of_member = |(member, skew): (Member, i64)| {
             let Member { id, name, rpc_addr, .. } = member;
             let mut faults = Vec::new();
             let mut add = |kind, reason| faults.push(Fault { kind, reason });
             let behind = followers.iter().find(|follower| follower.id == id && !follower.obstacle.is_empty());
             // A server that is silent or cannot write falls behind too.
-            match (self.seen(id).fault, behind) {
+            match (self.app.servers().seen(id).fault, behind) {
                 (Some(fault @ health::Fault::DiskFull), _) => {
                     add(ConditionKind::CannotWrite, format!("Server {name} cannot write: {fault}."));
                 }
@@ -57,8 +57,11 @@ impl App {
                     let behind = behind.map(|behind| {
                         format!("Server {name} is not catching up with the leader: {}.", behind.obstacle)
                     });
-                    let path =
-                        self.leader_beyond_large_probes(id).map(|leader| wrong_mtu(&name, &leader.name));
+                    let path = self
+                        .app
+                        .servers()
+                        .leader_beyond_large_probes(id)
+                        .map(|leader| wrong_mtu(&name, &leader.name));
                     if let Some(reason) =
                         behind.into_iter().chain(path).reduce(|first, second| format!("{first} {second}"))
                     {
@@ -66,7 +69,7 @@ impl App {
                     }
                 }
             }
-            if skew != 0 && self.reachable(id) {
+            if skew != 0 && self.app.servers().reachable(id) {
                 let reason =
                     format!("The clock of server {name} is {} the other servers'.", skew_in_words(skew));
                 add(ConditionKind::ClockOff, reason);
@@ -77,9 +80,9 @@ impl App {
     }
 
     /// By how many seconds each server's clock is ahead of the median, which blames this server too if it is the one.
-    pub(crate) fn server_skews(&self) -> Vec<(Member, i64)> {
-        let members = self.raft.members();
-        let ahead = |member: &Member| self.seen(member.id).skew.seconds;
+    pub(crate) fn server_skews(self) -> Vec<(Member, i64)> {
+        let members = self.app.raft.members();
+        let ahead = |member: &Member| self.app.servers().seen(member.id).skew.seconds;
         let mut all: Vec<_> = members.iter().filter_map(ahead).collect();
         all.order();
         let median = all.get(all.len() / 2).copied().unwrap_or(0);

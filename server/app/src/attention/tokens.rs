@@ -8,7 +8,7 @@ use model::condition::ConditionKind;
 use parking_lot::Mutex;
 
 use super::notes::{About, NOTE_MS, printable};
-use crate::App;
+use crate::Attentions;
 
 const DAY_MS: u64 = 86_400_000;
 const SECOND_NS: i64 = 1_000_000_000;
@@ -29,9 +29,9 @@ struct Refusals {
     last_ms: u64,
 }
 
-impl App {
-    pub(crate) fn note_use_of(&self, token: &Token) {
-        if token.expires_ns != 0 && token.expires_soon(self.clock.now_ns()) {
+impl Attentions<'_> {
+    pub(crate) fn note_use_of(self, token: &Token) {
+        if token.expires_ns != 0 && token.expires_soon(self.app.clock.now_ns()) {
             let end = rfc3339(token.expires_ns / SECOND_NS * SECOND_NS);
             let reason = format!("The token “{}” is in use, and expires at {end}.", printable(&token.name));
             // A nightly job uses its token once a day.
@@ -45,9 +45,9 @@ impl App {
     }
 
     /// The caller has shown the secret of this token, which has expired or was deleted.
-    pub(crate) fn note_refusal_of(&self, token: &Token) {
-        let now_ms = self.now_ms();
-        let mut tokens = self.refused_tokens.0.lock();
+    pub(crate) fn note_refusal_of(self, token: &Token) {
+        let now_ms = self.app.now_ms();
+        let mut tokens = self.app.refused_tokens.0.lock();
         let goes_on = |refusals: &Refusals| now_ms.saturating_sub(refusals.last_ms) < PAUSE_MS;
         if !tokens.get(&token.accessor_id).is_some_and(goes_on) {
             tokens.retain(|_, refusals| goes_on(refusals));
@@ -62,7 +62,7 @@ impl App {
         // The operator cannot stop the thief of a revoked token, so the condition ends after a day.
         let lasted_ms = now_ms.saturating_sub(refusals.first_ms);
         if refusals.count >= REFUSALS_MIN && (REFUSED_FOR_MS..DAY_MS).contains(&lasted_ms) {
-            let end = if token.is_expired(self.clock.now_ns()) { "has expired" } else { "was deleted" };
+            let end = if token.is_expired(self.app.clock.now_ns()) { "has expired" } else { "was deleted" };
             let reason =
                 format!("The token “{}” {end}, and a client keeps sending it.", printable(&token.name));
             let about = About::Token(token.accessor_id.clone());

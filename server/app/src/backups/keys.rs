@@ -15,25 +15,25 @@ use super::notes::{self, Saved};
 use crate::keys::keystore::Secrets;
 use crate::keys::keystore::snapshot_key::SnapshotKey;
 use crate::requests::error::ApiError;
-use crate::{App, Keys};
+use crate::{Backups, Keys};
 
 const IF_LOST: &str = "if that key is lost, start the servers without server.snapshot_key_file, and restore the rest with -no-key";
 
-impl App {
+impl Backups<'_> {
     /// Saves the state, with its root keys sealed by the key that the operator has sent and by the server's own. Also
     /// returns how many of the variables new servers could not read from it.
     pub async fn save_backup(
-        self: &Arc<Self>,
+        self,
         sent_key: Option<SnapshotKey>,
         own_key: Option<SnapshotKey>,
     ) -> io::Result<(SavedSnapshot, u64)> {
         let keys: Vec<_> = sent_key.iter().cloned().chain(own_key).collect();
         if !keys.is_empty() {
-            self.keys().fetch_missing_keys().await;
+            self.app.keys().fetch_missing_keys().await;
         }
         let count = Arc::new(AtomicU64::new(0));
         let seal = {
-            let app = Arc::clone(self);
+            let app = self.app.shared();
             let count = Arc::clone(&count);
             move |state: &State| {
                 let is_left_out = |id: &str| keys.is_empty() || app.keystore.get(id).is_none();
@@ -41,9 +41,10 @@ impl App {
                 app.keys().seal_root_keys(state, &keys)
             }
         };
-        let snapshot = self.raft.save_snapshot(self.clock.now_ns(), seal).await?;
+        let snapshot = self.app.raft.save_snapshot(self.app.clock.now_ns(), seal).await?;
         let variables_without_key = count.load(Ordering::Relaxed);
-        notes::update(self, Some(Saved { sent_key: sent_key.as_ref(), variables_without_key })).await;
+        notes::update(&self.app.shared(), Some(Saved { sent_key: sent_key.as_ref(), variables_without_key }))
+            .await;
         Ok((snapshot, variables_without_key))
     }
 }

@@ -46,7 +46,7 @@ pub(crate) struct Saved<'a> {
 pub(crate) async fn watch(app: Arc<App>) {
     loop {
         update(&app, None).await;
-        app.report_damaged_files().await;
+        app.attention().report_damaged_files().await;
         tokio::time::sleep(LOOK_EVERY).await;
     }
 }
@@ -60,7 +60,7 @@ pub(crate) async fn update(app: &Arc<App>, saved: Option<Saved<'_>>) {
     };
     let mut notes = before;
     for member in app.raft.members() {
-        if let Some(report) = &app.seen(member.id).condition.backups {
+        if let Some(report) = &app.servers().seen(member.id).condition.backups {
             notes.take_newer(report);
         }
     }

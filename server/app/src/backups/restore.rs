@@ -19,7 +19,7 @@ use tokio::sync::mpsc;
 pub use self::report::status;
 use crate::keys::keystore::snapshot_key::SnapshotKey;
 use crate::requests::error::ApiError;
-use crate::{App, CommandError};
+use crate::{Backups, CommandError};
 
 /// Maximum bytes of rows per command. A larger row is sent alone.
 const PART_BYTES: usize = 512 << 10;
@@ -43,10 +43,10 @@ impl<E: Into<ApiError>> From<E> for RestoreError {
     }
 }
 
-impl App {
+impl Backups<'_> {
     /// Checks the snapshot in a file as a restore does, and says what that would change.
     pub async fn preview_restore(
-        self: &Arc<Self>,
+        self,
         file: Arc<File>,
         keys: &[SnapshotKey],
     ) -> Result<RestoreReport, ApiError> {
@@ -58,7 +58,7 @@ impl App {
     ///
     /// A caller that does not read the report would take a restore without the variables for a success, so it is refused.
     pub async fn restore(
-        self: &Arc<Self>,
+        self,
         file: Arc<File>,
         keys: &[SnapshotKey],
         reads_report: bool,
@@ -73,9 +73,9 @@ impl App {
                 report.unreadable_variables
             )));
         }
-        self.keys().take_root_keys(root_keys).await?;
-        let app = self.clone();
-        let work = runtime::task::spawn(async move { app.restore_checked(archive).await });
+        self.app.keys().take_root_keys(root_keys).await?;
+        let app = self.app.shared();
+        let work = runtime::task::spawn(async move { app.backups().restore_checked(archive).await });
         let index = work.await.map_err(|error| ApiError::Internal(error.to_string()))??;
         for token in report.changes.iter().filter(|change| change.revoked) {
             tracing::warn!(
@@ -92,11 +92,11 @@ impl App {
 
     /// Changes nothing. Also returns the files of the snapshot's root keys.
     async fn examine(
-        self: &Arc<Self>,
+        self,
         archive: SnapshotArchive,
         keys: &[SnapshotKey],
     ) -> Result<(RestoreReport, BTreeSet<Vec<u8>>), ApiError> {
-        let (now, cluster, now_ns) = (self.state(), self.raft.cluster_id(), self.clock.now_ns());
+        let (now, cluster, now_ns) = (self.app.state(), self.app.raft.cluster_id(), self.app.clock.now_ns());
         let read = runtime::task::spawn_blocking(move || {
             let saved = archive.state()?;
             let knows_since = now.saved_by(cluster).comes_after(&saved);
@@ -106,24 +106,25 @@ impl App {
         let refused = |error: SnapshotError| ApiError::BadRequest(format!("invalid snapshot: {error}"));
         let (changes, incomplete, saved, sealed) =
             read.await.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
-        self.require_level(saved.feature_level(), "this snapshot").await?;
-        let (root_keys, unreadable_variables) = self.keys().open_root_keys(&saved, &sealed, keys).await?;
+        self.app.servers().require_level(saved.feature_level(), "this snapshot").await?;
+        let (root_keys, unreadable_variables) = self.app.keys().open_root_keys(&saved, &sealed, keys).await?;
         Ok((RestoreReport { changes, incomplete, unreadable_variables }, root_keys))
     }
 
-    async fn restore_checked(&self, archive: SnapshotArchive) -> Result<u64, ApiError> {
+    async fn restore_checked(self, archive: SnapshotArchive) -> Result<u64, ApiError> {
         let _only_one = self
+            .app
             .restoring
             .try_lock()
             .map_err(|_held| ApiError::Internal("another snapshot is being restored".to_owned()))?;
-        let id = self.seed();
+        let id = self.app.seed();
         tracing::info!(restore = %id.0, "restoring a snapshot");
         let restored = self.restore_as(id, &archive).await;
         match &restored {
             Ok(index) => {
                 tracing::warn!(restore = %id.0, index, "a snapshot was restored");
                 // The log before the restore is obsolete. A raft snapshot saves replaying it on startup.
-                if let Err(error) = self.raft.take_snapshot().await {
+                if let Err(error) = self.app.raft.take_snapshot().await {
                     tracing::warn!(%error, "failed to take a raft snapshot after the restore");
                 }
             }
@@ -136,7 +137,7 @@ impl App {
         restored
     }
 
-    async fn restore_as(&self, id: Seed, archive: &SnapshotArchive) -> Result<u64, ApiError> {
+    async fn restore_as(self, id: Seed, archive: &SnapshotArchive) -> Result<u64, ApiError> {
         for _ in 0..TRIES {
             match self.try_restore(id, archive.clone()).await {
                 Ok(index) => return Ok(index),
@@ -149,7 +150,7 @@ impl App {
         Err(interrupted())
     }
 
-    async fn try_restore(&self, id: Seed, archive: SnapshotArchive) -> Result<u64, RestoreError> {
+    async fn try_restore(self, id: Seed, archive: SnapshotArchive) -> Result<u64, RestoreError> {
         self.step(RestoreStep::Begin { id }).await?;
         let (sender, mut parts) = mpsc::channel(PARTS_AHEAD);
         let reading = runtime::task::spawn_blocking(move || read_parts(&archive, &sender));
@@ -165,9 +166,9 @@ impl App {
     }
 
     /// Commits one step, retrying while the proposal queue is full.
-    async fn step(&self, step: RestoreStep) -> Result<u64, RestoreError> {
+    async fn step(self, step: RestoreStep) -> Result<u64, RestoreError> {
         loop {
-            let committed = match self.propose(Command::Restore { step: step.clone() }).await {
+            let committed = match self.app.propose(Command::Restore { step: step.clone() }).await {
                 Err(CommandError::Busy) => {
                     tokio::time::sleep(BUSY_BACKOFF).await;
                     continue;

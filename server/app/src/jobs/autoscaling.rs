@@ -6,12 +6,17 @@ use model::Job;
 use sorting::Inserted;
 use state::State;
 
-use crate::{App, Jobs};
+use crate::Jobs;
 
-impl App {
+impl Jobs<'_> {
     /// One sentence for each of the job's groups that has a policy with checks.
-    pub fn autoscaler_status(&self, state: &State, job: &Job) -> Vec<String> {
-        controllers::autoscale::status(state, job, self.options.autoscaling.enabled, self.clock.now_ns())
+    pub fn autoscaler_status(self, state: &State, job: &Job) -> Vec<String> {
+        controllers::autoscale::status(
+            state,
+            job,
+            self.app.options.autoscaling.enabled,
+            self.app.clock.now_ns(),
+        )
     }
 }
 

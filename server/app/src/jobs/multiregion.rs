@@ -10,7 +10,6 @@ mod stop;
 pub use stop::Stop;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use api::jobs::RegisterRequest;
 use http::{Method, StatusCode};
@@ -21,32 +20,32 @@ use sorting::Inserted;
 
 use self::copy::{Checked, CopyAnswer};
 use super::JobWriteResult;
-use crate::App;
 use crate::requests::error::ApiError;
 use crate::requests::message::{CopyOrder, Request, Response};
+use crate::{App, Jobs};
 
 /// How often a registration begins again because another one of the same job came between.
 const TRIES: u32 = 5;
 
 /// A registration on its way to the regions.
 struct Registration<'a> {
-    app: &'a Arc<App>,
+    app: &'a App,
     request: &'a Request,
     body: &'a RegisterRequest,
     path_id: &'a str,
     regions: Vec<&'a str>,
 }
 
-impl App {
+impl Jobs<'_> {
     /// Registers a copy of the job in each region of its block. Returns the result of this region's.
     pub async fn register_in_regions(
-        self: &Arc<Self>,
+        self,
         request: &Request,
         body: &RegisterRequest,
         block: &Multiregion,
         path_id: &str,
     ) -> Result<JobWriteResult, ApiError> {
-        let all = Registration { app: self, request, body, path_id, regions: block.names().collect() };
+        let all = Registration { app: self.app, request, body, path_id, regions: block.names().collect() };
         let mut conflict = None;
         for _ in 0..if body.enforce_index.0 { 1 } else { TRIES } {
             let checks = all.check().await?;
@@ -137,13 +136,13 @@ impl Registration<'_> {
     async fn stop_removed(&self, checks: &[Checked], written: &mut JobWriteResult) {
         let Some(check) = checks.first() else { return };
         let key = JobKey::new(&check.namespace, &check.job_id);
-        let left = self.app.left_regions(self.request, &key, &self.regions).await;
+        let left = self.app.jobs().left_regions(self.request, &key, &self.regions).await;
         let left = left.inspect_err(|unknown| written.warn(&unknown.to_string())).unwrap_or_default();
         let before = checks.iter().flat_map(|check| &check.regions).chain(&left).map(String::as_str);
         let removed: BTreeSet<_> = before.filter(|region| !self.regions.contains(region)).inserted();
         let request = stop::request_like(self.request, Method::DELETE, &key);
         for region in removed {
-            let outcome = match self.app.order_copy(region, &request, CopyOrder::Stop).await {
+            let outcome = match self.app.jobs().order_copy(region, &request, CopyOrder::Stop).await {
                 // The job there is no longer a copy of this one.
                 Ok(answer) if answer.is_empty() => continue,
                 Ok(_) => "The job was stopped there.".to_owned(),
@@ -159,21 +158,23 @@ impl Registration<'_> {
         if region == self.app.regions().own() {
             return self.app.jobs().carry_out(order, self.request, self.body.clone(), self.path_id).await;
         }
-        let answer = self.app.order_copy(region, self.request, order).await?;
+        let answer = self.app.jobs().order_copy(region, self.request, order).await?;
         serde_json::from_slice(&answer)
             .map_err(|error| ApiError::Internal(format!("region \"{region}\": {error}")))
     }
 }
 
-impl App {
+impl Jobs<'_> {
     /// Passes the request to another region with an order. Returns the body of its answer. An error names the region.
     async fn order_copy(
-        self: &Arc<Self>,
+        self,
         region: &str,
         request: &Request,
         order: CopyOrder,
     ) -> Result<bytes::Bytes, ApiError> {
         let answer = self
+            .app
+            .regions()
             .forward_to_region(region, request, !matches!(order, CopyOrder::Check { .. }), Some(order))
             .await;
         let answer = answer.unwrap_or_else(ApiError::into_response);

@@ -21,7 +21,7 @@ pub(crate) async fn run(app: Arc<App>) {
         let seen = |member: &raft::Member| ServerStatus {
             id: member.id,
             voter: member.voter,
-            answers: app.reachable(member.id),
+            answers: app.servers().reachable(member.id),
         };
         let members = app.raft.members();
         let servers: Vec<ServerStatus> = members.iter().map(seen).collect();
@@ -37,7 +37,7 @@ pub(crate) async fn run(app: Arc<App>) {
             }
         }
         if servers.iter().all(|server| server.answers) {
-            app.probe_unanswered().await;
+            app.servers().probe_unanswered().await;
         }
     }
 }

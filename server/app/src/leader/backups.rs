@@ -96,7 +96,7 @@ async fn back_up(
     at_ns: i64,
 ) -> Result<String, BackupError> {
     let key = app.keys().snapshot_key().await.map_err(|error| BackupError::Key(error.text()))?;
-    let (mut saved, _) = app.save_backup(None, key).await.map_err(BackupError::Save)?;
+    let (mut saved, _) = app.backups().save_backup(None, key).await.map_err(BackupError::Save)?;
     let (place, retain) = (Arc::clone(place), schedule.retain as usize);
     let app = Arc::clone(app);
     let written = runtime::task::spawn_blocking(move || {

@@ -13,9 +13,9 @@ const PAUSE: Duration = Duration::from_secs(5);
 pub(super) async fn run(app: &App) {
     let mut failures = 0;
     loop {
-        app.probe_found_own_disk_full().await;
+        app.servers().probe_found_own_disk_full().await;
         let voters = app.raft.members().into_iter().filter(|member| member.voter);
-        let voters: Vec<_> = voters.map(|voter| (voter.id, app.seen(voter.id).fault)).collect();
+        let voters: Vec<_> = voters.map(|voter| (voter.id, app.servers().seen(voter.id).fault)).collect();
         let Some(to) = successor(app.raft.server_id(), &voters, failures) else { continue };
         tracing::warn!("the leader's disk is full; another server is to take over");
         if let Err(error) = app.raft.transfer_leadership(to).await {

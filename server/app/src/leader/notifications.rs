@@ -59,13 +59,13 @@ pub(super) async fn run(app: Arc<App>) {
         }
         let failures = slack.iter().chain(&alertmanager).chain(&heartbeat).filter_map(Endpoint::failure);
         let text = Vec::from_iter(failures).join(". ");
-        app.note_own_warning(ConditionKind::WebhookFails, (!text.is_empty()).then_some(&text));
+        app.attention().note_own_warning(ConditionKind::WebhookFails, (!text.is_empty()).then_some(&text));
     }
 }
 
 fn list(app: &App) -> Listed {
     let mut notices = Vec::new();
-    let Listing { items, omitted } = app.list_attention(&app.state(), &|_, _| true);
+    let Listing { items, omitted } = app.attention().list_attention(&app.state(), &|_, _| true);
     for Item { subject, namespace, id, conditions } in items {
         for condition in conditions.each() {
             notices.push(Notice {

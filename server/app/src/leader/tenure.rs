@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use controllers::leader::{Assignment, Leader, Now, Settings, Topic, Verdict};
+use controllers::leader::{Assignment, Leader, Settings, Topic, Verdict};
 use futures::future::{BoxFuture, FutureExt};
 use runtime::Ticks;
 use runtime::task::restarting;
@@ -219,7 +219,7 @@ impl<'a> Tenure<'a> {
         node_status::report(&app.leader.liveness, leader, state, now);
         if now.ticks_ns >= self.probes_due_ns {
             self.probes_due_ns = now.ticks_ns + 1_000_000_000;
-            leader.attention.note_servers(state, app.server_faults(), now);
+            leader.attention.note_servers(state, app.attention().server_faults(), now);
         }
         leader.on_tick(state, now);
         app.leader.findings.lock().clone_from(leader.attention.findings());
@@ -260,11 +260,4 @@ fn start_tasks(app: &Arc<App>, tenure: u64, turns: &Turns) -> JoinSet<()> {
     let (app, active) = (app.clone(), turns.subscribe());
     tasks.spawn(restarting("turns", move || super::turns::run(app.clone(), tenure, active.clone())));
     tasks
-}
-
-impl App {
-    /// This instant on both of the server's clocks.
-    pub fn now(&self) -> Now {
-        Now { ticks_ns: self.clock.ticks().as_ns(), wall_ns: self.clock.now_ns() }
-    }
 }

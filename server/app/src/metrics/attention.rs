@@ -20,7 +20,7 @@ pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
     let findings =
         Attention::present_findings(state, app.now()).unwrap_or_else(|| app.leader.findings.lock().clone());
     let of_job = |job: &Job| conditions(state, &findings, &Subject::Job(job.key()));
-    let jobs = app.jobs_needing_attention(state, |job, _| Some(of_job(job)?.kind));
+    let jobs = app.attention().jobs_needing_attention(state, |job, _| Some(of_job(job)?.kind));
     for (job, kind) in first(scrape, &jobs) {
         let mut labels = job_labels(&job.namespace, &job.id, &job.parent_id);
         if of_job(job).is_some_and(|present| present.is_ending(now_ns)) {
@@ -41,7 +41,7 @@ pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
         );
     }
     let (warnings, items): (Vec<_>, Vec<_>) =
-        app.cluster_items().into_iter().partition(|item| item.conditions.kind.is_warning());
+        app.attention().cluster_items().into_iter().partition(|item| item.conditions.kind.is_warning());
     warn(state, &warnings, scrape);
     let about = |subject| items.iter().filter(move |item| item.subject == subject);
     let servers = about(SubjectType::Server).count();
@@ -61,7 +61,7 @@ pub(super) fn collect(app: &App, state: &State, scrape: &mut Scrape) {
     for (kind, count) in counts {
         scrape.gauge("nomad.attention.items", &scrape.labels([("kind", kind)]), count as f64);
     }
-    for (member, seconds) in app.server_skews() {
+    for (member, seconds) in app.attention().server_skews() {
         scrape.gauge(
             "nomad.clock_skew_seconds",
             &scrape.labels([("server", member.name.as_str())]),

@@ -10,7 +10,7 @@ use transport::Lane;
 
 use crate::requests::error::ApiError;
 use crate::requests::write_reply::from_reply;
-use crate::{App, CommandError};
+use crate::{CommandError, Nodes};
 
 pub struct StopResult {
     pub index: u64,
@@ -23,16 +23,16 @@ fn delays_shutdown(group: &TaskGroup) -> bool {
         || group.tasks.iter().any(|task| task.shutdown_delay_ns > 0)
 }
 
-impl App {
+impl Nodes<'_> {
     /// Writes an agent's encoded updates through the leader, which alone decodes them. Retries are safe, because `apply`
     /// skips known updates.
     pub async fn update_allocs(
-        &self,
+        self,
         node_id: NodeId,
         secret_hash: &str,
         updates: Vec<Bytes>,
     ) -> Result<u64, CommandError> {
-        if self.leads() {
+        if self.app.leads() {
             return self.update_allocs_here(node_id, secret_hash, &updates).await;
         }
         let Some(mut leader) = self.leader_client(Lane::Requests) else {
@@ -51,12 +51,12 @@ impl App {
 
     /// Stops an allocation so that the scheduler replaces it.
     pub async fn stop_alloc(
-        &self,
+        self,
         id: AllocId,
         no_shutdown_delay: bool,
         reschedule: bool,
     ) -> Result<StopResult, ApiError> {
-        let state = self.state();
+        let state = self.app.state();
         let unknown = || ApiError::NotFound("allocation not found".into());
         let alloc = state.alloc(id).ok_or_else(unknown)?;
         let transition = DesiredTransition {
@@ -66,7 +66,7 @@ impl App {
             ..DesiredTransition::default()
         };
         let eval = Evaluation {
-            id: EvalId(self.mint.uuid()),
+            id: EvalId(self.app.mint.uuid()),
             namespace: alloc.namespace.clone(),
             priority: alloc.job.priority,
             kind: alloc.job.kind.clone(),
@@ -79,7 +79,7 @@ impl App {
         };
         let eval_id = eval.id;
         let command = Command::TransitionAllocs { transitions: vec![(id, transition)], evals: vec![eval] };
-        let committed = self.propose(command).await?;
+        let committed = self.app.propose(command).await?;
         match committed.outcome {
             Outcome::Refused(refusal) => Err(refusal.into()),
             _ => Ok(StopResult { index: committed.index, eval_id }),
@@ -87,8 +87,8 @@ impl App {
     }
 
     /// Marks a job's allocations to skip their `shutdown_delay` when they are stopped.
-    pub async fn skip_shutdown_delays(&self, job: &JobKey) -> Result<(), ApiError> {
-        let state = self.state();
+    pub async fn skip_shutdown_delays(self, job: &JobKey) -> Result<(), ApiError> {
+        let state = self.app.state();
         let skip = DesiredTransition { no_shutdown_delay: Some(true), ..DesiredTransition::default() };
         let transitions: Vec<_> = state
             .allocs_of_job(job)
@@ -97,28 +97,29 @@ impl App {
             .map(|alloc| (alloc.id, skip))
             .collect();
         if !transitions.is_empty() {
-            self.propose(Command::TransitionAllocs { transitions, evals: Vec::new() }).await?;
+            self.app.propose(Command::TransitionAllocs { transitions, evals: Vec::new() }).await?;
         }
         Ok(())
     }
 
     /// Writes an agent's updates on this server, which must be the leader.
     pub async fn update_allocs_here(
-        &self,
+        self,
         node_id: NodeId,
         secret_hash: &str,
         updates: &[Bytes],
     ) -> Result<u64, CommandError> {
-        let known = self.state().node(node_id).is_some_and(|node| node.secret_hash == secret_hash);
+        let known = self.app.state().node(node_id).is_some_and(|node| node.secret_hash == secret_hash);
         if !known {
             return Err(CommandError::Refused("node secret does not match".to_owned()));
         }
         let updates: Result<_, _> = updates.iter().map(|update| model::codec::decode(update)).collect();
         let mut updates: Vec<model::AllocUpdate> =
             updates.map_err(|error| CommandError::Refused(error.to_string()))?;
-        let now_ns = self.clock.now_ns();
+        let now_ns = self.app.clock.now_ns();
         updates.iter_mut().for_each(|update| update.limit_times(now_ns));
-        let committed = self.propose(Command::UpdateAllocs { node_id, updates, seed: self.seed() }).await?;
+        let committed =
+            self.app.propose(Command::UpdateAllocs { node_id, updates, seed: self.app.seed() }).await?;
         match committed.outcome {
             Outcome::Refused(refusal) => Err(CommandError::Refused(refusal.to_string())),
             _ => Ok(committed.index),

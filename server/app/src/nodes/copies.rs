@@ -13,7 +13,7 @@ use transport::Lane;
 use uuid::Uuid;
 
 use super::sessions::AgentRequest;
-use crate::{App, CommandError};
+use crate::{CommandError, Nodes};
 
 /// How long a holder has to answer. An agent waits three seconds for its welcome.
 const ANSWER_LIMIT: Duration = Duration::from_secs(2);
@@ -32,24 +32,24 @@ pub enum ClaimError {
     Undecided(String),
 }
 
-impl App {
+impl Nodes<'_> {
     /// The entry with which an agent that knows the node's secret registers.
     pub async fn judge_claim(
-        &self,
+        self,
         id: NodeId,
         claim: &Claim,
         address: &str,
     ) -> Result<NodeAgent, ClaimError> {
-        let stored = || self.state().node(id).cloned();
+        let stored = || self.app.state().node(id).cloned();
         let mut node = stored();
         // `apply` refuses an entry that follows another holder than the present one, so only a refusal needs the barrier.
         if claim.verdict(node.as_deref()) == ClaimVerdict::Copy
-            || !self.state().has_rule(Rule::NodesHaveOneHolder)
+            || !self.app.state().has_rule(Rule::NodesHaveOneHolder)
         {
-            self.raft.read_barrier().await.map_err(|error| ClaimError::Undecided(error.to_string()))?;
+            self.app.raft.read_barrier().await.map_err(|error| ClaimError::Undecided(error.to_string()))?;
             node = stored();
         }
-        let admission = match self.state().has_rule(Rule::NodesHaveOneHolder) {
+        let admission = match self.app.state().has_rule(Rule::NodesHaveOneHolder) {
             true => claim.admission(node.as_deref(), self.ping_holder(claim, node.as_deref()).await),
             false => Admission::Admitted,
         };
@@ -74,7 +74,7 @@ impl App {
         Err(ClaimError::Copy(node.copy_advice(address)))
     }
 
-    async fn ping_holder(&self, claim: &Claim, node: Option<&Node>) -> Pings {
+    async fn ping_holder(self, claim: &Claim, node: Option<&Node>) -> Pings {
         let Some(node) = node.filter(|_| claim.verdict(node) == ClaimVerdict::Successor) else {
             return Pings::Unanswered;
         };
@@ -85,8 +85,8 @@ impl App {
         }
     }
 
-    fn doubted_since(&self, node: NodeId, run: Uuid) -> Instant {
-        let mut doubts = self.doubts.lock();
+    fn doubted_since(self, node: NodeId, run: Uuid) -> Instant {
+        let mut doubts = self.app.doubts.lock();
         doubts.retain(|id, (other, since)| {
             since.elapsed() < SERVER_PATIENCE * 100 && (*id != node || *other == run)
         });
@@ -96,15 +96,16 @@ impl App {
     /// True if an agent other than the run `except` answers for the node at any server. Heartbeats would not prove that,
     /// because those of an agent that has just ended are still on their way. If this `waits`, a holder that is between two
     /// sessions has time to return. `None` if no agent has answered, and a server has not either.
-    pub async fn holder_answers(&self, node: NodeId, except: Uuid, waits: bool) -> Option<bool> {
+    pub async fn holder_answers(self, node: NodeId, except: Uuid, waits: bool) -> Option<bool> {
         let until = Instant::now() + ANSWER_LIMIT - ASK_AGAIN;
         let ask_once = async |id: u64, address: &str| {
-            if id == self.raft.server_id() {
+            if id == self.app.raft.server_id() {
                 return Some(self.agent_answers_here(node, except).await);
             }
             let ping = AgentPing { node_id: node.text(), except_run: except.to_string() };
             Some(
-                self.peers
+                self.app
+                    .peers
                     .client(address, Lane::Liveness)
                     .ok()?
                     .ping_agent(ping)
@@ -115,7 +116,7 @@ impl App {
             )
         };
         let mut asking = FuturesUnordered::new();
-        for member in self.raft.members() {
+        for member in self.app.raft.members() {
             asking.push(
                 async move {
                     loop {
@@ -143,20 +144,20 @@ impl App {
         timeout(ANSWER_LIMIT + ASK_AGAIN, all).await.ok().flatten()
     }
 
-    /// Like [`App::holder_answers`] for this server's sessions. Any answer counts, so agents of 0.3 give one too.
-    pub async fn agent_answers_here(&self, node: NodeId, except: Uuid) -> bool {
+    /// Like [`Nodes::holder_answers`] for this server's sessions. Any answer counts, so agents of 0.3 give one too.
+    pub async fn agent_answers_here(self, node: NodeId, except: Uuid) -> bool {
         let request = AgentRequest {
             method: "GET",
             target: "/v1/client/ping",
             body: Default::default(),
             conversation: false,
         };
-        let answer = async { self.sessions.ask(node, request).await?.frames.recv().await };
-        self.sessions.run_of(node).is_some_and(|run| run != except)
+        let answer = async { self.app.sessions.ask(node, request).await?.frames.recv().await };
+        self.app.sessions.run_of(node).is_some_and(|run| run != except)
             && matches!(timeout(ANSWER_LIMIT, answer).await, Ok(Some(_)))
     }
 
-    async fn note_copy(&self, node: NodeId, copy: NodeAgent) -> Result<u64, CommandError> {
+    async fn note_copy(self, node: NodeId, copy: NodeAgent) -> Result<u64, CommandError> {
         let Some(mut leader) = self.leader_client(Lane::Requests) else {
             return self.note_copy_here(node, copy).await;
         };
@@ -169,7 +170,11 @@ impl App {
     }
 
     /// Lists a copy on this server, which must be the leader.
-    pub async fn note_copy_here(&self, node_id: NodeId, copy: NodeAgent) -> Result<u64, CommandError> {
-        Ok(self.propose(Command::Operate { operation: Operation::NoteCopy { node_id, copy } }).await?.index)
+    pub async fn note_copy_here(self, node_id: NodeId, copy: NodeAgent) -> Result<u64, CommandError> {
+        Ok(self
+            .app
+            .propose(Command::Operate { operation: Operation::NoteCopy { node_id, copy } })
+            .await?
+            .index)
     }
 }

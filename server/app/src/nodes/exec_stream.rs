@@ -12,11 +12,11 @@ use transport::Lane;
 
 use super::route_to_agent::{Route, no_path, route};
 use super::sessions::AgentRequest;
-use crate::App;
 use crate::requests::error::ApiError;
 use crate::requests::forward::wire;
 use crate::requests::message::Request;
 use crate::requests::peers::Peers;
+use crate::{App, Nodes};
 
 /// Messages buffered in each direction.
 const MESSAGES_MAX: usize = 16;
@@ -52,16 +52,12 @@ impl ExecStream {
     }
 }
 
-impl App {
-    pub async fn open_exec_stream(
-        self: &Arc<Self>,
-        request: &Request,
-        node: NodeId,
-    ) -> Result<ExecStream, ApiError> {
-        match route(self, node, request.hops).await.ok_or_else(|| no_path(node))? {
-            Route::Here => open_local(self, request, node).await,
+impl Nodes<'_> {
+    pub async fn open_exec_stream(self, request: &Request, node: NodeId) -> Result<ExecStream, ApiError> {
+        match route(self.app, node, request.hops).await.ok_or_else(|| no_path(node))? {
+            Route::Here => open_local(&self.app.shared(), request, node).await,
             Route::Through(next) => {
-                open_via_server(&self.peers, &next.rpc_addr, request, request.hops + 1).await
+                open_via_server(&self.app.peers, &next.rpc_addr, request, request.hops + 1).await
             }
         }
     }

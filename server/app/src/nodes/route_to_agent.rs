@@ -29,7 +29,7 @@ pub(crate) enum Route {
 pub async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
     match route(app, node, request.hops).await.ok_or_else(|| no_path(node))? {
         Route::Here => ask_here(app, request, node).await,
-        Route::Through(next) => match app.forward_to(&next, request).await? {
+        Route::Through(next) => match app.requests().forward_to(&next, request).await? {
             ForwardResult::Answer(response) => Ok(response),
             ForwardResult::NoEffect => Err(no_path(node)),
         },

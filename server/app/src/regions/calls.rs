@@ -1,7 +1,6 @@
 //! Carries requests and calls to another region, and gives them up when its server falls silent.
 
 use std::error::Error;
-use std::sync::Arc;
 use std::time::Duration;
 
 use controllers::directory::SILENT_MS;
@@ -12,27 +11,27 @@ use tonic::transport::Channel;
 use transport::Lane;
 
 use super::no_path;
+use crate::Regions;
 use crate::nodes::exec_stream::{ExecStream, open_via_server};
 use crate::requests::error::ApiError;
 use crate::requests::forward::{ForwardResult, forward_to_address};
 use crate::requests::message::CopyOrder;
 use crate::requests::message::{Body, Crossing, Request, Response};
-use crate::{App, Regions};
 
 /// How often a request looks whether the overdue regular call to its server has failed.
 const RECHECK_MS: u64 = 100;
 
-impl App {
+impl Regions<'_> {
     /// Has a server of `region` answer the request. `changes` says that it may have effects: it is then sent to a second
     /// server only if it cannot have reached the first.
     pub async fn forward_to_region(
-        self: &Arc<Self>,
+        self,
         region: &str,
         request: &Request,
         changes: bool,
         order: Option<CopyOrder>,
     ) -> Result<Response, ApiError> {
-        let (regions, request) = (self.regions(), crossing(request, region, order));
+        let (regions, request) = (self.app.regions(), crossing(request, region, order));
         for address in regions.answering(region)? {
             let peers = regions.peers(region);
             let passing = forward_to_address(&peers, region, &address, &request, 0);
@@ -55,11 +54,11 @@ impl App {
 
     /// Opens an exec stream, or a socket of the web interface, through a server of `region`.
     pub async fn open_stream_in_region(
-        self: &Arc<Self>,
+        self,
         region: &str,
         request: &Request,
     ) -> Result<ExecStream, ApiError> {
-        let (regions, request) = (self.regions(), crossing(request, region, None));
+        let (regions, request) = (self.app.regions(), crossing(request, region, None));
         let (peers, mut last) = (regions.peers(region), unreachable(region));
         for address in regions.answering(region)? {
             let opened = tokio::select! {
@@ -75,10 +74,10 @@ impl App {
     }
 
     /// A streamed body ends with an error, so that its reader does not take it for complete.
-    fn until_silent(self: &Arc<Self>, region: &str, address: String, mut response: Response) -> Response {
+    fn until_silent(self, region: &str, address: String, mut response: Response) -> Response {
         response.body = match response.body {
             Body::Stream(parts) => {
-                let (app, region) = (self.clone(), region.to_owned());
+                let (app, region) = (self.app.shared(), region.to_owned());
                 let silence = async move {
                     app.regions().silent(&region, &address).await;
                     Some(Err(std::io::Error::other(format!("region {region} has stopped answering"))))
@@ -92,13 +91,8 @@ impl App {
         response
     }
 
-    fn stream_until_silent(
-        self: &Arc<Self>,
-        region: &str,
-        address: String,
-        stream: ExecStream,
-    ) -> ExecStream {
-        let (app, region) = (self.clone(), region.to_owned());
+    fn stream_until_silent(self, region: &str, address: String, stream: ExecStream) -> ExecStream {
+        let (app, region) = (self.app.shared(), region.to_owned());
         stream.until(async move { app.regions().silent(&region, &address).await })
     }
 }

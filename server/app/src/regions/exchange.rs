@@ -190,7 +190,7 @@ impl Regions<'_> {
 
     /// A server of this region, as member lists show it.
     pub fn entry_of(self, member: raft::Member) -> RegionServer {
-        let serf_port = u16::try_from(self.app.seen(member.id).condition.serf_port).unwrap_or(0);
+        let serf_port = u16::try_from(self.app.servers().seen(member.id).condition.serf_port).unwrap_or(0);
         let raft::Member { id, name, datacenter, rpc_addr, .. } = member;
         RegionServer { id, name, datacenter, rpc_addr, serf_port }
     }

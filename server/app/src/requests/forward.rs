@@ -19,7 +19,7 @@ use super::error::ApiError;
 use super::message::{Body, Request, Response};
 use super::peers::Peers;
 use super::upload::Upload;
-use crate::App;
+use crate::Requests;
 
 /// Maximum number of times that a request is forwarded.
 pub const HOPS_MAX: u32 = 3;
@@ -89,21 +89,21 @@ pub fn says_no_leader(response: &Response) -> bool {
     response.status.is_server_error() && response.error_code() == ErrorCode::NoLeader
 }
 
-impl App {
+impl Requests<'_> {
     /// Forwards a request to the leader. Returns [`ApiError::NotLeader`] if none is known or the request never reached
     /// it.
-    pub async fn forward_to_leader(&self, request: &Request) -> Result<Response, ApiError> {
-        let leader = self.leadership.borrow().leader.clone();
-        let Some(leader) = leader.filter(|leader| leader.id != self.raft.server_id()) else {
+    pub async fn forward_to_leader(self, request: &Request) -> Result<Response, ApiError> {
+        let leader = self.app.leadership.borrow().leader.clone();
+        let Some(leader) = leader.filter(|leader| leader.id != self.app.raft.server_id()) else {
             return Err(ApiError::NotLeader);
         };
         // A dead host sends no TCP reset, so without this the request would hang until the keepalive expires.
-        let mut leadership = self.leadership.clone();
+        let mut leadership = self.app.leadership.clone();
         let replaced = async {
             let other = |now: &Leadership| now.leader.as_ref().is_some_and(|now| now.id != leader.id);
             // The channel closes when raft stops, which also ends the wait.
             let _ = leadership.wait_for(other).await;
-            tokio::time::sleep(self.raft.stretched(OLD_LEADER_GRACE)).await;
+            tokio::time::sleep(self.app.raft.stretched(OLD_LEADER_GRACE)).await;
         };
         let passed = tokio::select! {
             passed = self.forward_to(&leader, request) => passed?,
@@ -117,8 +117,8 @@ impl App {
         }
     }
 
-    pub async fn forward_to(&self, to: &Member, request: &Request) -> Result<ForwardResult, ApiError> {
-        forward_to_address(&self.peers, &to.name, &to.rpc_addr, request, request.hops + 1).await
+    pub async fn forward_to(self, to: &Member, request: &Request) -> Result<ForwardResult, ApiError> {
+        forward_to_address(&self.app.peers, &to.name, &to.rpc_addr, request, request.hops + 1).await
     }
 }
 

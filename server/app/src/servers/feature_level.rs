@@ -6,26 +6,26 @@ use model::FeatureLevel;
 use raft::LevelError;
 use state::Command;
 
-use crate::{App, CommandError};
+use crate::{CommandError, Servers};
 
 /// How long a write waits for a new leader's attempt to raise the level.
 const ATTEMPT_LIMIT: Duration = Duration::from_secs(5);
 
-impl App {
+impl Servers<'_> {
     /// Checks that the cluster has `level`. `what` names the request, as the subject of the error's sentence.
     ///
     /// # Errors
     /// [`CommandError::Refused`], with the servers that hold the level back.
-    pub async fn require_level(&self, level: FeatureLevel, what: &str) -> Result<(), CommandError> {
-        if self.state().has_level(level) {
+    pub async fn require_level(self, level: FeatureLevel, what: &str) -> Result<(), CommandError> {
+        if self.app.state().has_level(level) {
             return Ok(());
         }
         self.await_first_attempt().await;
-        let present = self.state().feature_level();
+        let present = self.app.state().feature_level();
         if present >= level {
             return Ok(());
         }
-        let remedy = match self.raft.agree_on_level(level).await {
+        let remedy = match self.app.raft.agree_on_level(level).await {
             Err(LevelError::NotLeader) => return Err(CommandError::NotLeader),
             Ok(()) | Err(LevelError::Busy) => "it is about to rise, so try again".to_owned(),
             Err(servers @ (LevelError::Older(_) | LevelError::Silent(_))) => servers.to_string(),
@@ -36,7 +36,7 @@ impl App {
     }
 
     /// Refuses a command that a member could not read. Every proposal passes here until the level has risen.
-    pub(crate) async fn check_servers_read(&self, command: &Command) -> Result<(), CommandError> {
+    pub(crate) async fn check_servers_read(self, command: &Command) -> Result<(), CommandError> {
         // These two make up the attempt for which the others wait.
         if matches!(command, Command::BeginTenure { .. } | Command::RaiseFeatureLevel { .. }) {
             return Ok(());
@@ -47,13 +47,13 @@ impl App {
     }
 
     /// Waits while a new leader is about to raise the level, so that a new cluster has it before its first write.
-    async fn await_first_attempt(&self) {
-        let mut leadership = self.leadership.clone();
+    async fn await_first_attempt(self) {
+        let mut leadership = self.app.leadership.clone();
         let term = leadership.borrow().term;
-        if !self.raft.members_below(self.options.raft.feature_level).is_empty() {
+        if !self.app.raft.members_below(self.app.options.raft.feature_level).is_empty() {
             return;
         }
-        let mut tried_in = self.leader.level_tried_in.subscribe();
+        let mut tried_in = self.app.leader.level_tried_in.subscribe();
         tokio::select! {
             _ = tried_in.wait_for(|tried_in| *tried_in >= term) => {}
             _ = leadership.wait_for(|now| !now.is_leader || now.term != term) => {}

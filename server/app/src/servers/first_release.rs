@@ -7,19 +7,19 @@ use sorting::SliceOrder;
 use state::{Command, Operation, RestoreStep};
 
 use super::health;
-use crate::{App, CommandError};
+use crate::{CommandError, Servers};
 
-impl App {
-    pub(crate) async fn check_first_release_reads(&self, command: &Command) -> Result<(), CommandError> {
+impl Servers<'_> {
+    pub(crate) async fn check_first_release_reads(self, command: &Command) -> Result<(), CommandError> {
         let Some(what) = of_second_release(command) else { return Ok(()) };
         let mut names = Vec::new();
-        for member in self.raft.members() {
+        for member in self.app.raft.members() {
             let mut reports = self.seen(member.id).reports;
             if member.feature_level() > FeatureLevel::FIRST || reports == Some(true) {
                 continue;
             }
             // The last probe may be older than the server's upgrade, or there may have been none.
-            if let Ok(report) = health::ask(self, &member).await {
+            if let Ok(report) = health::ask(self.app, &member).await {
                 reports = Some(report.is_some());
             }
             // A server that has never answered is not counted, so that a failed one does not block these writes.

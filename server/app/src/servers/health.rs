@@ -15,7 +15,7 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use transport::Lane;
 
-use crate::App;
+use crate::{App, Servers};
 
 /// Interval and timeout of a probe.
 const PROBE: Duration = Duration::from_secs(1);
@@ -54,7 +54,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
         let config = app.state().autopilot_configuration();
         let (mut reports, mut round) = (BTreeMap::new(), BTreeMap::new());
         for (server, answer) in servers.iter().zip(answers) {
-            let mut seen = Arc::unwrap_or_clone(app.seen(server.id));
+            let mut seen = Arc::unwrap_or_clone(app.servers().seen(server.id));
             let mut fault = answer.as_ref().err().copied();
             seen.reports = answer.as_ref().ok().map(Option::is_some).or(seen.reports);
             if let Ok(Some(condition)) = answer {
@@ -83,7 +83,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
         if is_unanswered {
             app.health.unanswered.notify_one();
         }
-        if app.seen(app.raft.server_id()).fault == Some(Fault::DiskFull) {
+        if app.servers().seen(app.raft.server_id()).fault == Some(Fault::DiskFull) {
             app.health.own_disk_full.notify_waiters();
         }
         tokio::select! {
@@ -96,7 +96,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
 /// Probes one server. `None` if it replies without a health report.
 pub(crate) async fn ask(app: &App, server: &Member) -> Result<Option<Condition>, Fault> {
     if server.id == app.raft.server_id() {
-        return Ok(Some(app.condition()));
+        return Ok(Some(app.servers().condition()));
     }
     let mut client = app.peers.client(&server.rpc_addr, Lane::Liveness).map_err(|_| Fault::Silent)?;
     let nothing = AliveBatch { server_id: app.raft.server_id(), probe: true, ..AliveBatch::default() };
@@ -119,87 +119,87 @@ fn follower(follower: &raft::Follower) -> Follower {
     }
 }
 
-impl App {
+impl Servers<'_> {
     /// This server's own health report.
-    pub fn condition(&self) -> Condition {
-        let stats = self.raft.stats();
+    pub fn condition(self) -> Condition {
+        let stats = self.app.raft.stats();
         // A long transfer holds up the answers that count as a leader's contact. One without a majority gives way.
-        let last_contact = if self.leads() { Duration::ZERO } else { self.raft.last_contact() };
+        let last_contact = if self.app.leads() { Duration::ZERO } else { self.app.raft.last_contact() };
         Condition {
             term: stats.term,
-            time_ns: self.clock.now_ns(),
+            time_ns: self.app.clock.now_ns(),
             applied: stats.applied_log_index.unwrap_or(0),
             last_contact_ms: u64::try_from(last_contact.as_millis()).unwrap_or(u64::MAX),
-            disk_full: self.raft.is_disk_full(),
-            large_probes_lost: self.health.large_probes_lost.load().to_vec(),
-            serf_port: self.options.serf_port.into(),
-            backup_failure: self.leader.backup_failure.lock().clone(),
-            backups: self.backup_notes.report(),
-            ca_pin: self.machines().own_ca_pin(),
-            notes: self.own_notes(),
-            followers: self.raft.followers().iter().map(follower).collect(),
+            disk_full: self.app.raft.is_disk_full(),
+            large_probes_lost: self.app.health.large_probes_lost.load().to_vec(),
+            serf_port: self.app.options.serf_port.into(),
+            backup_failure: self.app.leader.backup_failure.lock().clone(),
+            backups: self.app.backup_notes.report(),
+            ca_pin: self.app.machines().own_ca_pin(),
+            notes: self.app.attention().own_notes(),
+            followers: self.app.raft.followers().iter().map(follower).collect(),
         }
     }
 
     /// How the other servers follow the leader. A follower knows from its probes.
-    pub fn followers(&self) -> Vec<Follower> {
+    pub fn followers(self) -> Vec<Follower> {
         match self.known_leader() {
-            Some(leader) if leader.id != self.raft.server_id() => {
+            Some(leader) if leader.id != self.app.raft.server_id() => {
                 self.seen(leader.id).condition.followers.clone()
             }
-            _ => self.raft.followers().iter().map(follower).collect(),
+            _ => self.app.raft.followers().iter().map(follower).collect(),
         }
     }
 
     /// Why the leader's last scheduled backup failed; empty if it did not. A follower knows from its probes.
-    pub(crate) fn backup_failure(&self) -> String {
+    pub(crate) fn backup_failure(self) -> String {
         match self.known_leader() {
-            Some(leader) if leader.id != self.raft.server_id() => {
+            Some(leader) if leader.id != self.app.raft.server_id() => {
                 self.seen(leader.id).condition.backup_failure.clone()
             }
-            _ => self.leader.backup_failure.lock().clone(),
+            _ => self.app.leader.backup_failure.lock().clone(),
         }
     }
 
     /// A server's health at the last probe.
-    pub fn seen(&self, server: u64) -> Arc<ProbeResult> {
-        let fault = (server != self.raft.server_id()).then_some(Fault::Silent);
+    pub fn seen(self, server: u64) -> Arc<ProbeResult> {
+        let fault = (server != self.app.raft.server_id()).then_some(Fault::Silent);
         let unprobed = || ProbeResult {
             condition: Condition::default(),
             fault,
             reports: None,
-            since_ns: self.started_ns,
+            since_ns: self.app.started_ns,
             skew: ClockSkew::default(),
         };
-        self.health.round.load().get(&server).cloned().unwrap_or_else(|| Arc::new(unprobed()))
+        self.app.health.round.load().get(&server).cloned().unwrap_or_else(|| Arc::new(unprobed()))
     }
 
     /// True if the server answered the last probe.
-    pub fn reachable(&self, server: u64) -> bool {
+    pub fn reachable(self, server: u64) -> bool {
         self.seen(server).fault != Some(Fault::Silent)
     }
 
     /// Waits for a round of probes in which a server was silent. Only one task may wait.
-    pub(crate) async fn probe_unanswered(&self) {
-        self.health.unanswered.notified().await;
+    pub(crate) async fn probe_unanswered(self) {
+        self.app.health.unanswered.notified().await;
     }
 
     /// Waits for a round of probes in which this server's disk was full.
-    pub(crate) async fn probe_found_own_disk_full(&self) {
-        self.health.own_disk_full.notified().await;
+    pub(crate) async fn probe_found_own_disk_full(self) {
+        self.app.health.own_disk_full.notified().await;
     }
 
     /// The leader, if this server hears one. A leader without a majority does not count.
-    pub fn known_leader(&self) -> Option<Member> {
-        self.leadership.borrow().leader.clone()
+    pub fn known_leader(self) -> Option<Member> {
+        self.app.leadership.borrow().leader.clone()
     }
 
     /// Returns whether there is a leader and all members are healthy, and how many more voters may fail.
-    pub fn cluster_health(&self) -> (bool, usize) {
+    pub fn cluster_health(self) -> (bool, usize) {
         if self.known_leader().is_none() {
             return (false, 0);
         }
-        let members = self.raft.members();
+        let members = self.app.raft.members();
         let healthy = |member: &Member| self.seen(member.id).fault.is_none();
         let voters = || members.iter().filter(|member| member.voter);
         let spare = voters().filter(|voter| healthy(voter)).count().saturating_sub(voters().count() / 2 + 1);

@@ -17,7 +17,7 @@ pub const ASK_CONSUL: &str =
 impl Mesh<'_> {
     /// True if the proxies take their certificates and intentions from a real Consul.
     pub fn is_consuls(self) -> bool {
-        !self.app.options.consul.address.is_empty() || self.app.uses_found_consul()
+        !self.app.options.consul.address.is_empty() || self.app.services().uses_found_consul()
     }
 
     /// # Errors

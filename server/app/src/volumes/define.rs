@@ -28,7 +28,7 @@ impl Csi<'_> {
             return Err(ApiError::Refused(format!("validation: {}", faults.join(", "))));
         }
         known_plugin(&self.app.state(), &asked.volume.plugin_id)?;
-        self.app.require_level(FeatureLevel::STORAGE, "CSI volumes").await?;
+        self.app.servers().require_level(FeatureLevel::STORAGE, "CSI volumes").await?;
         self.merged(asked)
     }
 

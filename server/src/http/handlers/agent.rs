@@ -26,7 +26,7 @@ pub(crate) async fn own(app: &Arc<HttpApp>, request: &Request) -> Result<Respons
         ("leader".to_owned(), text(&app.leads())),
         ("leader_addr".to_owned(), leader),
         ("bootstrap".to_owned(), text(&(app.options.raft.bootstrap_expect == 1))),
-        ("services".to_owned(), app.where_services_go()),
+        ("services".to_owned(), app.services().where_services_go()),
         ("known_regions".to_owned(), text(&app.regions().alive().len())),
     ]
     .into();
@@ -98,10 +98,10 @@ pub(crate) async fn health(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
         |ok: bool, fault: &str| HealthOf { ok, message: if ok { "ok".into() } else { fault.to_owned() } };
     if asked.is_empty() || asked == "server" {
         // Leader contact is checked now; everything else comes from the last probe.
-        let fault = app.seen(app.raft.server_id()).fault.filter(|fault| *fault != Fault::CutOff);
+        let fault = app.servers().seen(app.raft.server_id()).fault.filter(|fault| *fault != Fault::CutOff);
         let health = match fault {
             Some(fault) => well(false, &fault.to_string()),
-            None => well(app.known_leader().is_some(), "No cluster leader"),
+            None => well(app.servers().known_leader().is_some(), "No cluster leader"),
         };
         answer.insert("server", health);
     }
@@ -139,7 +139,7 @@ pub(crate) async fn members(app: &Arc<HttpApp>, request: &Request) -> Result<Res
 }
 
 fn member_of(app: &HttpApp, member: raft::Member) -> Member {
-    let status = if app.reachable(member.id) { Status::Alive } else { Status::Failed };
+    let status = if app.servers().reachable(member.id) { Status::Alive } else { Status::Failed };
     let zone = member.zone().map(|zone| ("ap_zone".to_owned(), zone.to_owned()));
     let abstains = member.abstains().then(|| ("nonvoter".to_owned(), "1".to_owned()));
     let mut shown = shown(&member.region.clone(), app.regions().entry_of(member), status);

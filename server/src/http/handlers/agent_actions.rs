@@ -86,7 +86,7 @@ pub(crate) async fn force_leave(app: &Arc<HttpApp>, request: &Request) -> Result
         |member: &&raft::Member| member.name == name || format!("{}.{}", member.name, member.region) == name;
     let Some(member) = members.iter().find(named) else { return force_out_abroad(app, request, name).await };
     // A reachable server would just rejoin.
-    if !app.reachable(member.id) {
+    if !app.servers().reachable(member.id) {
         system::remove(app, member.id).await?;
     }
     Ok(Response::empty(StatusCode::OK))
@@ -97,7 +97,7 @@ async fn force_out_abroad(app: &Arc<HttpApp>, request: &Request, name: &str) -> 
     let how = if request.params.flag("prune").unwrap_or(false) { Departure::Pruned } else { Departure::Left };
     match app.regions().force_out(name, how).await? {
         Some(region) if request.crossings() == 0 => {
-            match app.forward_to_region(&region, request, true, None).await {
+            match app.regions().forward_to_region(&region, request, true, None).await {
                 Ok(answer) => return Ok(answer),
                 Err(error) => tracing::info!(
                     name,

@@ -99,7 +99,7 @@ pub(crate) async fn stop(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
     if !app.state().alloc(id).is_some_and(|alloc| request.allows(&alloc.namespace)) {
         return Err(ApiError::NotFound("allocation not found".into()));
     }
-    let stopped = app.stop_alloc(id, no_shutdown_delay, reschedule).await?;
+    let stopped = app.nodes().stop_alloc(id, no_shutdown_delay, reschedule).await?;
     let answer = AllocStopResponse { eval_id: stopped.eval_id.text(), index: stopped.index };
     Ok(request.respond(&answer).with_header("x-nomad-index", stopped.index))
 }

@@ -282,9 +282,9 @@ async fn open_socket(app: &Arc<HttpApp>, request: &Request) -> Result<ExecStream
         return super::ui::sockets::open(app, request).await;
     }
     if let Some(region) = destination::asked_for(app, request) {
-        return app.open_stream_in_region(region, request).await;
+        return app.regions().open_stream_in_region(region, request).await;
     }
-    match (open_exec_stream_here(app, request).await, app.known_leader()) {
+    match (open_exec_stream_here(app, request).await, app.servers().known_leader()) {
         (Err(ApiError::NotLeader), Some(leader)) if request.hops == 0 => {
             app::nodes::exec_stream::open_via_server(&app.peers, &leader.rpc_addr, request, 1).await
         }
@@ -309,7 +309,7 @@ async fn open_exec_stream_here(app: &Arc<HttpApp>, request: &Request) -> Result<
             return Err(ApiError::NotFound(format!("Unknown allocation {id:?}")));
         }
     }
-    let stream = app.open_exec_stream(request, node).await?;
+    let stream = app.nodes().open_exec_stream(request, node).await?;
     let permit =
         Permit { app: app.shared(), request: request.clone(), rule: &Rule::Exec, subject: id.to_owned() };
     Ok(if app.acls_enabled() { guard::until_ended(permit, stream) } else { stream })

@@ -66,7 +66,7 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> R
         return Box::pin(certificates::read(app, request, path.strip_prefix(LEAF), &query)).await;
     }
     if !path.starts_with("status/") {
-        app.require_known_services()?;
+        app.backups().require_known_services()?;
     }
     until_new(app, request, path, &query).await
 }
@@ -90,7 +90,7 @@ async fn until_new(
     let mut first_digest = None;
     let mut has_changed = false;
     loop {
-        app.until_services_are_current().await;
+        app.backups().until_services_are_current().await;
         if key.is_some() {
             app.keys().fetch_missing_keys().await;
         }
@@ -205,7 +205,7 @@ fn read_catalog(
         sees_namespace: &|namespace| only.is_none_or(|only| only == namespace) && reads(namespace),
         own_services: own_services(state, request),
         sees_nodes: rights.cluster(Scope::Node, Capability::Read),
-        leader: app.known_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),
+        leader: app.servers().known_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),
         servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
     };
     catalog.answer(path, query, encoder)

@@ -74,12 +74,12 @@ pub(crate) async fn attention(app: &Arc<HttpApp>, request: &Request) -> Result<R
     let (listing, rights) = (app.clone(), request.caller.rights.clone());
     // This reads every job, so keep it off the request threads.
     let turn = app.long_work.turn(&request.caller.team()).await;
-    let list = turn.run(move || listing.attention(&rights, &namespace)).await?;
+    let list = turn.run(move || listing.attention().for_reader(&rights, &namespace)).await?;
     Ok(request.respond(&list))
 }
 
 pub(crate) async fn acknowledge(app: &HttpApp, request: &Request, job: &str) -> Result<Response, ApiError> {
-    let kinds = app.acknowledge(super::job_actions::key_of(request, job)).await?;
+    let kinds = app.attention().acknowledge(super::job_actions::key_of(request, job)).await?;
     let kinds = kinds.iter().map(|kind| kind.as_str().to_owned()).collect();
     Ok(request.respond(&api::attention::Acknowledged { kinds }))
 }

@@ -84,7 +84,7 @@ pub(crate) async fn plan(app: &Arc<HttpApp>, request: &Request, id: &str) -> Res
     if body.job.as_ref().is_some_and(|job| job.id.as_deref() != Some(id)) {
         return Err(bad("Job ID does not match"));
     }
-    let plan = app.plan_with_left_regions(request, body).await?;
+    let plan = app.jobs().plan_with_left_regions(request, body).await?;
     let response = match request.copy_order() {
         // Another region decodes it as a whole.
         Some(_) => plan.json.whole(&plan.account)?.into_json_response(),

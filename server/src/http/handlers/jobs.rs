@@ -111,7 +111,7 @@ pub(crate) async fn update(
             let (app, request, path_id) = (app.clone(), request.clone(), path_id.to_owned());
             // Spawned, so that a client that hangs up does not leave the job in some regions only.
             let all = runtime::task::spawn(async move {
-                app.register_in_regions(&request, &body, &block, &path_id).await
+                app.jobs().register_in_regions(&request, &body, &block, &path_id).await
             });
             all.await.map_err(|error| ApiError::OutcomeUnknown(error.to_string()))??
         }
@@ -156,7 +156,7 @@ pub(crate) async fn deregister(
         request.caller.require(Right::In(key.namespace(), &[Capability::SubmitJob, Capability::PurgeJob]))?;
     }
     let stop = Stop { purge, global, no_shutdown_delay, eval_priority };
-    let Some(written) = app.stop_job(request, key, stop).await? else {
+    let Some(written) = app.jobs().stop_job(request, key, stop).await? else {
         return Ok(Response::empty(http::StatusCode::OK));
     };
     let answer = DeregisterResponse {

@@ -98,7 +98,7 @@ fn names_other_node(app: &HttpApp, request: &Request) -> Result<bool, ApiError> 
 async fn from_other_server(app: &Arc<HttpApp>, request: &Request) -> Result<Option<Response>, ApiError> {
     let other = other_server(app, request.param("server_id"))?;
     let Some(member) = other.filter(|_| request.hops < HOPS_MAX) else { return Ok(None) };
-    match app.forward_to(&member, request).await? {
+    match app.requests().forward_to(&member, request).await? {
         ForwardResult::Answer(response) => Ok(Some(response)),
         ForwardResult::NoEffect => Err(ApiError::Internal(format!("server {} was not reached", member.name))),
     }

@@ -114,7 +114,7 @@ pub(crate) async fn copies(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
     let node_id = NodeId(lookup::id(id, "node")?);
     let admit = (!body.admit.is_empty()).then(|| lookup::id(&body.admit, "copy")).transpose()?;
     if let Some(run) = admit
-        && app.holder_answers(node_id, run, true).await == Some(true)
+        && app.nodes().holder_answers(node_id, run, true).await == Some(true)
     {
         let text = "the node's present agent still answers; stop it and run it once with -end-tasks, or both machines would run the same tasks";
         return Err(ApiError::Refused(text.to_owned()));
@@ -131,7 +131,7 @@ pub(crate) async fn reclaim(app: &Arc<HttpApp>, request: &Request, id: &str) -> 
             .ok_or(ApiError::from(state::Refusal::UnknownNode))
     };
     let (node, former) = (find(id)?, find(&body.former_node_id)?);
-    app.require_level(model::FeatureLevel::RELEASE_0_4, "node reclaim").await?;
+    app.servers().require_level(model::FeatureLevel::RELEASE_0_4, "node reclaim").await?;
     if !former.is_unreachable() {
         return Err(state::Refusal::FormerNodeIsUp.into());
     }

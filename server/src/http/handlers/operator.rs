@@ -40,7 +40,7 @@ pub(crate) async fn replication(app: &Arc<HttpApp>, request: &Request) -> Result
 }
 
 pub(crate) async fn raft_configuration(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let leader = app.known_leader().map(|leader| leader.id);
+    let leader = app.servers().known_leader().map(|leader| leader.id);
     let server = |member: raft::Member| RaftServer {
         id: member.id.to_string(),
         node: format!("{}.{}", member.name, member.region),
@@ -95,7 +95,7 @@ fn publish_gauges(app: &HttpApp) {
     gauge("nomad.server.sessions", app.sessions.count() as f64);
     gauge("nomad.http.answers.memory_used", app.answer_memory.used() as f64);
     gauge("nomad.http.answers.memory_limit", app.answer_memory.total() as f64);
-    let (healthy, failure_tolerance) = app.cluster_health();
+    let (healthy, failure_tolerance) = app.servers().cluster_health();
     gauge("nomad.raft.is_leader", f64::from(app.leads()));
     gauge("nomad.raft.disk_full", f64::from(app.raft.is_disk_full()));
     gauge("nomad.nomad.autopilot.healthy", f64::from(healthy));

@@ -56,10 +56,10 @@ pub(crate) async fn set_autopilot(app: &Arc<HttpApp>, request: &Request) -> Resu
 
 /// Reports the servers' health as this server sees it.
 pub(crate) async fn autopilot_health(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let leader = app.known_leader().map(|leader| leader.id);
-    let (members, followers) = (app.raft.members(), app.followers());
+    let leader = app.servers().known_leader().map(|leader| leader.id);
+    let (members, followers) = (app.raft.members(), app.servers().followers());
     let server = |member: &raft::Member| {
-        let seen = app.seen(member.id);
+        let seen = app.servers().seen(member.id);
         let last_contact_ns = i64::try_from(seen.condition.last_contact_ms.saturating_mul(1_000_000));
         let follower = followers.iter().find(|follower| follower.id == member.id);
         let progress = match follower {
@@ -78,7 +78,7 @@ pub(crate) async fn autopilot_health(app: &Arc<HttpApp>, request: &Request) -> R
             id: member.id.to_string(),
             name: format!("{}.{}", member.name, member.region),
             address: member.rpc_addr.clone(),
-            serf_status: if app.reachable(member.id) { "alive" } else { "failed" }.to_owned(),
+            serf_status: if app.servers().reachable(member.id) { "alive" } else { "failed" }.to_owned(),
             version: runtime::COMPAT_VERSION.to_owned(),
             leader: leader == Some(member.id),
             last_contact: GoDuration(last_contact_ns.unwrap_or(i64::MAX)),
@@ -91,7 +91,7 @@ pub(crate) async fn autopilot_health(app: &Arc<HttpApp>, request: &Request) -> R
     };
     let servers: Vec<_> = members.iter().map(server).collect();
     let voters: Vec<_> = members.iter().filter(|member| member.voter).map(|m| m.id.to_string()).collect();
-    let (healthy, failure_tolerance) = app.cluster_health();
+    let (healthy, failure_tolerance) = app.servers().cluster_health();
     let answer = AutopilotHealth {
         failure_tolerance: failure_tolerance as u64,
         healthy,

@@ -44,6 +44,7 @@ pub(crate) async fn save(app: &Arc<HttpApp>, request: &Request) -> Result<Respon
         );
     }
     let (saved, variables_without_key) = app
+        .backups()
         .save_backup(sent_key, own_key)
         .await
         .map_err(|error| ApiError::Internal(format!("failed to write snapshot: {error}")))?;
@@ -74,7 +75,8 @@ fn lists_the_capability(app: &HttpApp, request: &Request) -> bool {
 /// Replaces the state with an uploaded snapshot.
 pub(crate) async fn restore(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let wants_report = request.params.flag("report")?;
-    let (index, report) = app.restore(uploaded(request)?, &keys(app, request).await?, wants_report).await?;
+    let (index, report) =
+        app.backups().restore(uploaded(request)?, &keys(app, request).await?, wants_report).await?;
     let response = match wants_report {
         true => request.respond(&report).with_header("x-nomad-index", index),
         false => Response::written(index),
@@ -84,7 +86,7 @@ pub(crate) async fn restore(app: &Arc<HttpApp>, request: &Request) -> Result<Res
 
 /// This has a path of its own, because an older server would ignore a parameter and restore.
 pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let report = app.preview_restore(uploaded(request)?, &keys(app, request).await?).await?;
+    let report = app.backups().preview_restore(uploaded(request)?, &keys(app, request).await?).await?;
     Ok(request.respond(&report))
 }
 

@@ -54,7 +54,8 @@ impl Destination {
         route: &Route,
     ) -> Result<Response, ApiError> {
         let before = app.state().index();
-        let answer = app.forward_to_region(&self.region, request, route.row.changes(), None).await?;
+        let answer =
+            app.regions().forward_to_region(&self.region, request, route.row.changes(), None).await?;
         if self.is_copied_back && answer.status.is_success() && answer.headers.contains_key("x-nomad-index") {
             app.tables.changed(&state::shared::TABLES, before, Instant::now() + COPY_WAIT).await;
         }

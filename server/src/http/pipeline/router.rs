@@ -48,7 +48,7 @@ async fn answer(app: &Arc<HttpApp>, request: &mut Request, route: &Route) -> Res
     match answered {
         // This server is too far behind to answer.
         Err(ApiError::NotLeader) if request.hops == 0 && !is_about_this_agent(app, request, route) => {
-            Box::pin(app.forward_to_leader(request)).await
+            Box::pin(app.requests().forward_to_leader(request)).await
         }
         answered => answered,
     }
@@ -99,7 +99,7 @@ async fn write(app: &Arc<HttpApp>, request: &Request, route: &Route) -> Result<R
             true => route.answer(app, request).await,
             // The forwarding server retries.
             false if request.hops > 0 => return Err(ApiError::NotLeader),
-            false => Box::pin(app.forward_to_leader(request)).await,
+            false => Box::pin(app.requests().forward_to_leader(request)).await,
         };
         match answered {
             // The request had no effect, so a retry is safe.

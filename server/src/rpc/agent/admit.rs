@@ -60,7 +60,7 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello, peer: &Peer) -> Result<A
             app.sessions.knocked(node_id);
         }
         if let Some(claim) = &claim {
-            let judged = app.judge_claim(node_id, claim, &address(&node, peer.ip)).await;
+            let judged = app.nodes().judge_claim(node_id, claim, &address(&node, peer.ip)).await;
             let refusal = |error: ClaimError| Refused {
                 is_copy: matches!(error, ClaimError::Copy(_)),
                 ..refuse(error.to_string(), false)
@@ -76,7 +76,7 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello, peer: &Peer) -> Result<A
     let entry = node.holder.clone();
     let (name, node_pool) = (node.name.clone(), node.node_pool.clone());
     let _timing = timers::REGISTER_NODE.start();
-    match app.register_node(node).await {
+    match app.nodes().register_node(node).await {
         Ok(()) => {
             Ok(Agent { node_id, secret_hash, name, node_pool, takes_changes: hello.takes_changes, entry })
         }

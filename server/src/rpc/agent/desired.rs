@@ -29,7 +29,7 @@ pub(super) async fn push_desired(
     loop {
         let woken = session_guard.wake.notified();
         let (set, traceparent) = desired(app, agent)?;
-        if app.uses_found_consul() != found_consul {
+        if app.services().uses_found_consul() != found_consul {
             return Err(Status::unavailable(super::CONSUL_TAKEN));
         }
         let allocs = set.allocs.len();

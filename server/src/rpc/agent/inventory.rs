@@ -74,7 +74,7 @@ async fn take_parts(
 }
 
 async fn take(app: &App, agent: &Agent, restored_index: u64, part: Inventory) -> Result<(), Status> {
-    app.take_inventory(agent.node_id, restored_index, part).await.map_err(unavailable)?;
+    app.backups().take_inventory(agent.node_id, restored_index, part).await.map_err(unavailable)?;
     app.raft.read_barrier().await.map(drop).map_err(unavailable)
 }
 

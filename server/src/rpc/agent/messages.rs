@@ -96,7 +96,7 @@ impl Handler<'_> {
                         && (skew.seconds != told || heartbeat.sequence % TIME_EVERY == 0)
                     {
                         let _ = self.to_agent.try_send(app::nodes::sessions::message(ToAgent::TimeNs(
-                            self.app.time_for_agents(),
+                            self.app.nodes().time_for_agents(),
                         )));
                     }
                     // Reading must not wait, so the next heartbeat tries again if the queue is full.
@@ -205,7 +205,7 @@ async fn re_register(app: &Arc<App>, agent: &Agent, node: &[u8]) -> Result<(), S
         holder: agent.entry.clone(),
         ..node
     };
-    app.register_node(node).await.map_err(|error| Status::unavailable(error.to_string()))
+    app.nodes().register_node(node).await.map_err(|error| Status::unavailable(error.to_string()))
 }
 
 async fn take_status(app: &Arc<App>, agent: &Agent, batch: StatusBatch) -> StatusAck {
@@ -213,7 +213,7 @@ async fn take_status(app: &Arc<App>, agent: &Agent, batch: StatusBatch) -> Statu
     let mut ack = StatusAck { batch: batch.batch, ..StatusAck::default() };
     // A batch of an agent of 0.2 can be too large for one command.
     for part in proto::parts::parts(batch.updates.into_iter(), |update| update.len()) {
-        match app.update_allocs(agent.node_id, &agent.secret_hash, part).await {
+        match app.nodes().update_allocs(agent.node_id, &agent.secret_hash, part).await {
             Ok(index) => ack.index = index,
             Err(error) => ack.error = error.to_string(),
         }

@@ -55,7 +55,7 @@ impl Acls<'_> {
             )
         })?;
         if config.assertion().is_some() {
-            self.app.require_level(FeatureLevel::RELEASE_0_3, "OIDCClientAssertion").await?;
+            self.app.servers().require_level(FeatureLevel::RELEASE_0_3, "OIDCClientAssertion").await?;
             let fault = logins.prepare_assertion(config, &credentials).await.err();
             let fault =
                 fault.map(|error| format!("invalid config: invalid client assertion config: {error}"));

@@ -10,23 +10,23 @@ use transport::Lane;
 
 use crate::requests::error::ApiError;
 use crate::requests::write_reply::from_reply;
-use crate::{App, CommandError};
+use crate::{Backups, CommandError};
 
 /// How often a read of services looks whether the nodes have reported.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
-impl App {
+impl Backups<'_> {
     /// Writes a part of a node's inventory through the leader.
     pub async fn take_inventory(
-        &self,
+        self,
         node: NodeId,
         restored_index: u64,
         part: Inventory,
     ) -> Result<u64, CommandError> {
-        if self.leads() {
+        if self.app.leads() {
             return self.take_inventory_here(node, restored_index, part).await;
         }
-        let mut leader = self.leader_client(Lane::Requests).ok_or(CommandError::NotLeader)?;
+        let mut leader = self.app.nodes().leader_client(Lane::Requests).ok_or(CommandError::NotLeader)?;
         let request = InventoryRequest {
             node_id: node.text(),
             restored_index,
@@ -38,18 +38,18 @@ impl App {
 
     /// Writes it on this server, which must be the leader.
     pub async fn take_inventory_here(
-        &self,
+        self,
         node_id: NodeId,
         restored_index: u64,
         part: Inventory,
     ) -> Result<u64, CommandError> {
         let ids: Vec<_> = part.allocs.iter().map(|found| found.alloc.id).collect();
         let operation = Operation::TakeInventory { node_id, restored_index, part: Box::new(part) };
-        let committed = self.propose(Command::Operate { operation }).await?;
+        let committed = self.app.propose(Command::Operate { operation }).await?;
         if let Outcome::Refused(refusal) = committed.outcome {
             return Err(CommandError::Refused(refusal.to_string()));
         }
-        let state = self.state();
+        let state = self.app.state();
         for own in state
             .takeover()
             .iter()
@@ -63,19 +63,19 @@ impl App {
     }
 
     /// An agent renews the identities that none of these keys has signed. `None` if no backup was ever restored.
-    pub fn root_keys_after_restore(&self) -> Option<RootKeyIds> {
-        let state = self.state();
+    pub fn root_keys_after_restore(self) -> Option<RootKeyIds> {
+        let state = self.app.state();
         (state.restored_index() > 0)
             .then(|| RootKeyIds { ids: state.root_keys().map(|key| key.id.clone()).collect() })
     }
 
     /// # Errors
     /// The server waits for a restore. A proxy keeps its routes after an error, and drops them after an empty list.
-    pub fn require_known_services(&self) -> Result<(), ApiError> {
+    pub fn require_known_services(self) -> Result<(), ApiError> {
         // A key that was left in the configuration must not hide the services of a working cluster.
         let is_new =
             |state: &state::State| state.restored_index() == 0 && state.table_index(Table::Services) == 0;
-        if self.options.await_restore && is_new(&self.state()) {
+        if self.app.options.await_restore && is_new(&self.app.state()) {
             let text =
                 "the services are unknown until a backup is restored, because server.await_restore is set";
             return Err(ApiError::Internal(text.to_owned()));
@@ -85,11 +85,11 @@ impl App {
 
     /// Waits for the nodes in the first seconds after a restore. The backup's services are where they were at its time,
     /// and a proxy that read them would send requests to nothing.
-    pub async fn until_services_are_current(&self) {
+    pub async fn until_services_are_current(self) {
         let are_outdated = || {
-            let state = self.state();
+            let state = self.app.state();
             let is_recent = |takeover: &Takeover| {
-                self.clock.now_ns().abs_diff(takeover.began_ns) < Takeover::RECONNECT_NS.unsigned_abs()
+                self.app.clock.now_ns().abs_diff(takeover.began_ns) < Takeover::RECONNECT_NS.unsigned_abs()
             };
             state.takeover().is_some_and(is_recent) && state.awaited_nodes().next().is_some()
         };

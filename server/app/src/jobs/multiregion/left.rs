@@ -3,14 +3,12 @@
 //! No copy in the new regions knows of them, so the region that the caller has addressed is asked. Asking all regions
 //! would stop another job that only has the same id.
 
-use std::sync::Arc;
-
 use api::job::Job;
 use api::plan::PlanRequest;
 use http::{Method, StatusCode};
 use model::id::JobKey;
 
-use crate::App;
+use crate::Jobs;
 use crate::jobs::plan::{EncodedPlan, LeftRegions};
 use crate::requests::error::ApiError;
 use crate::requests::message::Request;
@@ -24,10 +22,10 @@ pub(super) struct CopyUnknown {
     why: String,
 }
 
-impl App {
+impl Jobs<'_> {
     /// Plans a job in this region, and names the regions that it would leave altogether.
     pub async fn plan_with_left_regions(
-        self: &Arc<Self>,
+        self,
         request: &Request,
         body: PlanRequest,
     ) -> Result<EncodedPlan, ApiError> {
@@ -45,18 +43,18 @@ impl App {
                 Err(unknown) => LeftRegions { warnings: vec![unknown.to_string()], names: Vec::new() },
             }
         };
-        self.jobs().plan_job(&request.caller, body, request.namespace(), left).await
+        self.plan_job(&request.caller, body, request.namespace(), left).await
     }
 
     /// The regions in the block of the addressed region's copy, if that runs and `kept` has none of them.
     pub(super) async fn left_regions(
-        self: &Arc<Self>,
+        self,
         request: &Request,
         key: &JobKey,
         kept: &[&str],
     ) -> Result<Vec<String>, CopyUnknown> {
         let region = request.param("region");
-        if kept.contains(&region) || !self.regions().knows(region) {
+        if kept.contains(&region) || !self.app.regions().knows(region) {
             return Ok(Vec::new());
         }
         let copy = self.copy_in(region, request, key).await;
@@ -68,15 +66,10 @@ impl App {
     }
 
     /// Reads another region's copy with the caller's token.
-    async fn copy_in(
-        self: &Arc<Self>,
-        region: &str,
-        request: &Request,
-        key: &JobKey,
-    ) -> Result<Option<Job>, ApiError> {
+    async fn copy_in(self, region: &str, request: &Request, key: &JobKey) -> Result<Option<Job>, ApiError> {
         let mut read = super::stop::request_like(request, Method::GET, key);
         read.headers.remove(http::header::ACCEPT_ENCODING);
-        let answer = self.forward_to_region(region, &read, false, None).await?;
+        let answer = self.app.regions().forward_to_region(region, &read, false, None).await?;
         let body = answer.body.whole().await?;
         match answer.status {
             StatusCode::OK => Ok(Some(api::json::from_slice(&body)?)),

@@ -1,12 +1,10 @@
 //! Stops a job, and a multiregion job also in its other regions.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use http::Method;
 use model::id::JobKey;
 
-use crate::App;
+use crate::Jobs;
 use crate::jobs::JobWriteResult;
 use crate::requests::error::ApiError;
 use crate::requests::message::CopyOrder;
@@ -22,27 +20,28 @@ pub struct Stop {
     pub eval_priority: i64,
 }
 
-impl App {
+impl Jobs<'_> {
     /// Returns `None` if another region has ordered the stop of its job, and that id is another job's here.
     ///
     /// # Errors
     /// Also if the job is stopped here, but not in all of its regions.
     pub async fn stop_job(
-        self: &Arc<Self>,
+        self,
         request: &Request,
         key: JobKey,
         stop: Stop,
     ) -> Result<Option<JobWriteResult>, ApiError> {
         let [earlier, later] = match request.copy_order() {
-            Some(_) if self.state().job(&key).is_none_or(|job| job.multiregion.is_none()) => return Ok(None),
+            Some(_) if self.app.state().job(&key).is_none_or(|job| job.multiregion.is_none()) => {
+                return Ok(None);
+            }
             None if stop.global => self.other_regions_of(&key),
             _ => Default::default(),
         };
-        let stop_here =
-            |purge| self.jobs().deregister_job(&request.caller, key.clone(), purge, stop.eval_priority);
+        let stop_here = |purge| self.deregister_job(&request.caller, key.clone(), purge, stop.eval_priority);
         let mut failures = self.stop_in(&later, request).await;
         if stop.no_shutdown_delay {
-            self.skip_shutdown_delays(&key).await?;
+            self.app.nodes().skip_shutdown_delays(&key).await?;
         }
         if !earlier.is_empty() && stop.purge {
             stop_here(false).await?;
@@ -63,15 +62,15 @@ impl App {
     }
 
     /// The regions before this one in the job's block, and those after it.
-    fn other_regions_of(&self, key: &JobKey) -> [Vec<String>; 2] {
-        let block = self.state().job(key).and_then(|job| job.multiregion.clone()).unwrap_or_default();
+    fn other_regions_of(self, key: &JobKey) -> [Vec<String>; 2] {
+        let block = self.app.state().job(key).and_then(|job| job.multiregion.clone()).unwrap_or_default();
         let mut names = block.names().map(str::to_owned);
-        [names.by_ref().take_while(|name| name != self.regions().own()).collect(), names.collect()]
+        [names.by_ref().take_while(|name| name != self.app.regions().own()).collect(), names.collect()]
     }
 
     /// Passes a request that stops a job to these regions, and returns the failures. The last region comes first, so
     /// that stopping one does not give the next its turn.
-    async fn stop_in(self: &Arc<Self>, regions: &[String], request: &Request) -> Vec<String> {
+    async fn stop_in(self, regions: &[String], request: &Request) -> Vec<String> {
         let mut failures = Vec::new();
         for region in regions.iter().rev() {
             let stopped = Box::pin(self.order_copy(region, request, CopyOrder::Stop)).await;

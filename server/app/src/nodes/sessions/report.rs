@@ -97,7 +97,7 @@ async fn report_to_leader(app: &App, unreported: &BTreeMap<NodeId, SessionEvent>
         );
         return true;
     }
-    let Some(mut leader) = app.leader_client(Lane::Liveness) else {
+    let Some(mut leader) = app.nodes().leader_client(Lane::Liveness) else {
         return false;
     };
     let texts = |wanted: SessionEvent| of(wanted).map(|node| node.to_string()).collect();

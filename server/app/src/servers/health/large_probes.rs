@@ -12,7 +12,7 @@ use raft::Member;
 use sorting::Inserted;
 use transport::Lane;
 
-use crate::App;
+use crate::{App, Servers};
 
 /// More than a jumbo frame holds.
 const BYTES: usize = 10_000;
@@ -25,11 +25,14 @@ pub(crate) async fn run(app: Arc<App>) {
     let mut losses = BTreeMap::<u64, u32>::new();
     loop {
         tokio::time::sleep(PAUSE).await;
-        let mut peers = if app.leads() { app.raft.members() } else { Vec::from_iter(app.known_leader()) };
-        peers.retain(|peer| peer.id != app.raft.server_id() && app.reachable(peer.id));
+        let mut peers =
+            if app.leads() { app.raft.members() } else { Vec::from_iter(app.servers().known_leader()) };
+        peers.retain(|peer| peer.id != app.raft.server_id() && app.servers().reachable(peer.id));
         let answers = futures::future::join_all(peers.iter().map(|peer| arrives(&app, peer))).await;
-        let lost =
-            peers.iter().zip(answers).filter(|(peer, has_arrived)| !has_arrived && app.reachable(peer.id));
+        let lost = peers
+            .iter()
+            .zip(answers)
+            .filter(|(peer, has_arrived)| !has_arrived && app.servers().reachable(peer.id));
         losses =
             lost.map(|(peer, _)| (peer.id, losses.get(&peer.id).map_or(1, |count| count + 1))).inserted();
         let lasting = losses.iter().filter(|(_, count)| **count >= LOSSES_MIN).map(|(id, _)| *id);
@@ -56,9 +59,9 @@ async fn arrives(app: &App, peer: &Member) -> bool {
     has_arrived
 }
 
-impl App {
+impl Servers<'_> {
     /// The leader, if large probes between it and this server are lost in either direction.
-    pub(crate) fn leader_beyond_large_probes(&self, server: u64) -> Option<Member> {
+    pub(crate) fn leader_beyond_large_probes(self, server: u64) -> Option<Member> {
         let loses =
             |from, to| self.reachable(from) && self.seen(from).condition.large_probes_lost.contains(&to);
         self.known_leader().filter(|leader| loses(leader.id, server) || loses(server, leader.id))

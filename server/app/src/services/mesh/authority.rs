@@ -37,6 +37,7 @@ impl Mesh<'_> {
         } else {
             let target = format!("/v1/consul/v1/{}", model::mesh::ROOTS);
             self.app
+                .requests()
                 .forward_to_leader(&Request::new(
                     http::Method::GET,
                     &target,

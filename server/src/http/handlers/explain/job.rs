@@ -43,7 +43,7 @@ pub(super) fn explanation(
         groups.push_item(&shown)?;
     }
     let mut waits = Vec::from_iter(untold.into_iter().map(|notice| notice.text.clone()));
-    waits.extend(app.autoscaler_status(state, job));
+    waits.extend(app.jobs().autoscaler_status(state, job));
     waits.extend(app.mesh().broken_upstreams(state, job));
     let progress = explain::progress(state, job, are_ready, &notices);
     let is_halted_by_notice = halted.is_empty() && matches!(progress, Progress::Halted(_));

@@ -17,7 +17,9 @@ use app::requests::message::{Request, Response};
 /// Has `region` show the page or carry out the form.
 pub(super) async fn page(viewer: &Viewer, region: &str) -> Result<Response, Absence> {
     let (app, request) = (&viewer.app, with_token(viewer));
-    match Box::pin(app.forward_to_region(region, &request, request.method != Method::GET, None)).await {
+    match Box::pin(app.regions().forward_to_region(region, &request, request.method != Method::GET, None))
+        .await
+    {
         Ok(response) => Ok(response),
         Err(ApiError::OutcomeUnknown(_)) => Err(Absence::OutcomeUnknown),
         Err(_) if app.regions().knows(region) => Err(Absence::Unreachable),
@@ -26,7 +28,7 @@ pub(super) async fn page(viewer: &Viewer, region: &str) -> Result<Response, Abse
 }
 
 pub(super) async fn socket(viewer: &Viewer, region: &str) -> Result<ExecStream, ApiError> {
-    viewer.app.open_stream_in_region(region, &with_token(viewer)).await
+    viewer.app.regions().open_stream_in_region(region, &with_token(viewer)).await
 }
 
 /// What pages are told about the regions.

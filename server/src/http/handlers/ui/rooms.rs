@@ -77,12 +77,12 @@ async fn keep(visit: Visit, key: RoomKey, room: Room) {
 async fn update(visit: &Visit, room: &Room) -> Option<()> {
     let app = &visit.viewer.app;
     let circumstances = async || {
-        let has_leader = app.known_leader().is_some();
+        let has_leader = app.servers().known_leader().is_some();
         (
             app.state().last_index(&Table::ALL),
             has_leader,
-            app.backup_warnings(),
-            app.warnings_about_machines(),
+            app.attention().backup_warnings(),
+            app.attention().warnings_about_machines(),
             visit.viewer.rights().await.session,
         )
     };

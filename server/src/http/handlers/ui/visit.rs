@@ -39,8 +39,9 @@ impl Visit {
         let app = &self.viewer.app;
         let rights = self.viewer.rights().await;
         let (state, now_ns) = (app.state(), app.clock.now_ns());
-        let has_leader = app.known_leader().is_some();
-        let (backup_warnings, server_warnings) = (app.backup_warnings(), app.warnings_about_machines());
+        let has_leader = app.servers().known_leader().is_some();
+        let (backup_warnings, server_warnings) =
+            (app.attention().backup_warnings(), app.attention().warnings_about_machines());
         let regions = regions::view(app, self.absence);
         let filter = page::parse_filter(self.url.param("filter"));
         let filter = filter.map(|filter| filter.map(|filter| (filter, statuses::filter_view())));
@@ -66,7 +67,7 @@ impl Visit {
                         has_leader,
                         backup_warnings: &backup_warnings,
                         server_warnings: &server_warnings,
-                        autoscaler_status: &|job| app.autoscaler_status(&state, job),
+                        autoscaler_status: &|job| app.jobs().autoscaler_status(&state, job),
                         release_of: &|id| release_of(app, id),
                         log_refusal: &|missing| log_refusal(&self.viewer.request.path, missing),
                         regions: &regions,
