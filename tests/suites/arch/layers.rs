@@ -1,4 +1,5 @@
-//! Checks that no layer of the client agent uses a higher one, and that the state asks for levels in one place.
+//! Checks that no layer of the client agent or of the server's use cases uses a higher one, and that the state asks
+//! for levels in one place.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -9,6 +10,10 @@ use super::files::{root, sources};
 
 /// The modules of `client-agent/src`, the lowest first.
 const LAYERS: [&str; 9] = ["clock", "options", "peers", "node", "task", "alloc", "api", "session", "agent"];
+
+/// The modules of `server/app/src`, the lowest first.
+const SUBJECTS: &str = "parts requests operations servers keys access policies nodes volumes services backups machines \
+                        regions jobs attention metrics leader options tasks";
 
 /// The first name of every path that starts at the crate's root, in a file that is `depth` modules below it.
 /// A group or a glob counts as a name, because it could hide a layer.
@@ -35,6 +40,35 @@ fn no_layer_of_the_client_agent_uses_a_higher_one() {
         upwards.extend(refused.map(|name| format!("{} uses crate::{name}", inner.display())));
     }
     assert!(upwards.is_empty(), "{upwards:#?}");
+}
+
+#[test]
+fn no_subject_of_the_server_imports_a_higher_one_or_extends_the_app() {
+    let top = root().join("server/app/src");
+    let subjects: Vec<_> = SUBJECTS.split_whitespace().collect();
+    let group = Regex::new(r"use (crate::|(?:super::)+)\{([^;]*)\};").unwrap();
+    let mut faults = Vec::new();
+    for path in sources() {
+        let Some(inner) = path.strip_prefix(&top).ok().filter(|inner| *inner != "lib.rs") else { continue };
+        let subject = inner.iter().next().unwrap().to_string_lossy().replace(".rs", "");
+        let height = subjects.iter().position(|known| *known == subject);
+        let higher = &subjects[height.unwrap_or_else(|| panic!("{subject} is not in the list")) + 1..];
+        let code = fs::read_to_string(&path).unwrap();
+        let ungrouped = group.replace_all(&code, |found: &regex::Captures<'_>| {
+            found[2]
+                .split(',')
+                .map(|name| format!("use {}{};", &found[1], name.trim()))
+                .collect::<Vec<_>>()
+                .concat()
+        });
+        let named = named_from_root(&ungrouped, inner.iter().count());
+        let refused = named.iter().filter(|name| higher.contains(&name.as_str()));
+        faults.extend(refused.map(|name| format!("{} uses crate::{name}", inner.display())));
+        if code.contains("\nimpl App {") && !["parts", "operations", "tasks"].contains(&subject.as_str()) {
+            faults.push(format!("{} adds methods to App, and not to its subject's handle", inner.display()));
+        }
+    }
+    assert!(faults.is_empty(), "{faults:#?}");
 }
 
 #[test]
