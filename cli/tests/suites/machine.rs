@@ -1,17 +1,19 @@
 //! A directory and four ports on loopback, which stand for a machine and the home of its user.
 
 use std::fs::{self, File};
-use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
 use serde_json::Value;
+use tests::agent_process::AgentProcess;
 use tests::eventually::blocking::eventually;
 
 pub(crate) struct Machine {
+    /// Comes first, so that it ends before its directory is removed.
+    agent: Option<AgentProcess>,
     dir: tempfile::TempDir,
     /// HTTP, RPC, serf and DNS.
     pub(crate) ports: Vec<u16>,
-    agent: Option<Child>,
 }
 
 impl Machine {
@@ -77,9 +79,9 @@ impl Machine {
     }
 
     pub(crate) fn start(&mut self) {
-        let log = File::create(self.path("agent.log")).unwrap();
-        let mut agent = self.command("agent -config etc");
-        self.agent = Some(agent.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap());
+        let started =
+            AgentProcess::start(&mut self.command(""), &[], Path::new("etc"), self.path("agent.log"));
+        self.agent = Some(started.unwrap());
     }
 
     fn command(&self, words: &str) -> Command {
@@ -91,14 +93,6 @@ impl Machine {
         command.env("XDG_CONFIG_HOME", self.path("home"));
         command.env("DOCKER_HOST", format!("unix://{}", self.path("no-engine").display()));
         command
-    }
-}
-
-impl Drop for Machine {
-    fn drop(&mut self) {
-        if let Some(agent) = &mut self.agent {
-            let _ended = agent.kill().and_then(|()| agent.wait());
-        }
     }
 }
 
