@@ -6,9 +6,11 @@ in them ends with the script. So several scripts can run side by side with the s
 
 import json
 import os
+import signal
 import subprocess
 import sys
 import tempfile
+import threading
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -39,17 +41,36 @@ def run(*words: str | Path, stdin: str = "", env: dict[str, str] | None = None) 
 
 
 def isolate() -> Path:
-    """Runs the script again in new namespaces. Only that run returns, with a directory that is removed after it."""
+    """Runs the script again in new namespaces. Only that run returns, with a directory that is removed after it.
+
+    If the first run gets SIGTERM or SIGINT, or is killed, the second gets SIGTERM.
+    """
     if "RIG_SCRATCH" not in os.environ:
         with tempfile.TemporaryDirectory(prefix="rig") as scratch:
             os.chmod(scratch, 0o755)
-            done = subprocess.run([*APART, sys.executable, "-B", *sys.argv], env=os.environ | {"RIG_SCRATCH": scratch})
-        sys.exit(done.returncode)
+            status = _run_again(scratch)
+        sys.exit(status)
+    threading.Thread(target=_end_with_pipe, args=[int(os.environ.pop("RIG_PIPE"))], daemon=True).start()
     run("ip", "link", "set", "lo", "up")
     for bridge, address in (("private", "10.0.0.100"), ("public", OUTSIDE)):
         run("ip", "link", "add", bridge, "up", "address", "02:00:00:00:00:01", "type", "bridge")
         run("ip", "address", "add", f"{address}/24", "dev", bridge)
     return Path(os.environ.pop("RIG_SCRATCH"))
+
+
+def _run_again(scratch: str) -> int:
+    """Neither `unshare` nor the shell passes a signal on, so closing a pipe tells the second run to end."""
+    reader, writer = os.pipe()
+    with open(writer, "wb", buffering=0) as pipe:
+        for number in (signal.SIGTERM, signal.SIGINT):
+            signal.signal(number, lambda *_: pipe.close())
+        env = os.environ | {"RIG_SCRATCH": scratch, "RIG_PIPE": str(reader)}
+        return subprocess.run([*APART, sys.executable, "-B", *sys.argv], env=env, pass_fds=[reader]).returncode
+
+
+def _end_with_pipe(reader: int) -> None:
+    os.read(reader, 1)
+    os.kill(os.getpid(), signal.SIGTERM)
 
 
 class Machine:
