@@ -4,10 +4,10 @@ Usage: run.py DROVER docker|exec [WORD...]. With words, only the first case and 
 """
 
 import sys
-import time
 from pathlib import Path
 
 import orders
+import rig
 import routes
 from rig.machines import isolate
 from world import World
@@ -20,21 +20,19 @@ def show_logs(world: World) -> None:
 
 
 def main(drover: str, driver: str, *words: str) -> None:
-    world = World(isolate(), Path(drover).resolve(), driver)
-    cases = routes.CASES + orders.CASES + [routes.LAST[driver]]
-    chosen = [case for case in cases if not words or any(word in case.__name__ for word in words)]
-    try:
-        world.start()
-        for case in [orders.three_proxies_make_one_order, *chosen]:
-            began = time.monotonic()
-            case(world)
-            print(f"ok {driver} {case.__name__} ({time.monotonic() - began:.0f} s)", flush=True)
-    except Exception:
-        show_logs(world)
-        raise
-    finally:
+    scratch = isolate()
+
+    def start(clean_up: rig.CleanUp) -> World:
+        print(f"driver {driver}", flush=True)
+        world = World(scratch, Path(drover).resolve(), driver)
         for machine in world.machines:
-            machine.end()
+            clean_up.callback(machine.end)
+        clean_up.on_failure(lambda: show_logs(world))
+        world.start()
+        return world
+
+    cases = [orders.three_proxies_make_one_order, *routes.CASES, *orders.CASES, routes.LAST[driver]]
+    rig.main(cases, words and [cases[0].__name__, *(f"*{word}*" for word in words)], world=start)
 
 
 if __name__ == "__main__":

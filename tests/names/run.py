@@ -1,13 +1,14 @@
-"""Checks short names and separate namespaces on a cluster from `cluster init`. Usage: run.py DROVER
+"""Checks short names and separate namespaces on a cluster from `cluster init`. Usage: run.py DROVER [CASE...]
 
-It needs root, dockerd, dig, cc and musl-gcc. One machine is the server, and the other runs the tasks.
+It needs root, dockerd, dig, cc and musl-gcc. One machine is the server, and the other runs the tasks. The first
+case always runs, because it starts the tasks that the others ask.
 """
 
 import json
 import sys
-import time
 from pathlib import Path
 
+import rig
 from rig.images import archive, install_binaries, load
 from rig.machines import Machine, form_cluster, isolate, run
 from rig.wait import eventually
@@ -185,21 +186,23 @@ CASES = [
 ]
 
 
-def main(drover: str) -> None:
-    world = World(isolate(), Path(drover).resolve())
-    try:
+def show_logs(world: World) -> None:
+    print(*(f"{task}: {world.log(task)[-3:]}" for task in ASKERS), sep="\n")
+    print(world.node.agent and world.node.agent.tail())
+
+
+def main(drover: str, *names: str) -> None:
+    scratch = isolate()
+
+    def start(clean_up: rig.CleanUp) -> World:
+        world = World(scratch, Path(drover).resolve())
+        clean_up.callback(world.server.end)
+        clean_up.callback(world.node.end)
+        clean_up.on_failure(lambda: show_logs(world))
         world.start()
-        for case in CASES:
-            began = time.monotonic()
-            case(world)
-            print(f"ok {case.__name__} ({time.monotonic() - began:.0f} s)", flush=True)
-    except Exception:
-        print(*(f"{task}: {world.log(task)[-3:]}" for task in ASKERS), sep="\n")
-        print(world.node.agent and world.node.agent.tail())
-        raise
-    finally:
-        world.node.end()
-        world.server.end()
+        return world
+
+    rig.main(CASES, names and [CASES[0].__name__, *names], world=start)
 
 
 if __name__ == "__main__":
