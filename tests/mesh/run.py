@@ -13,8 +13,10 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from functools import partial
 from pathlib import Path
 
+import rig
 from basics import sh
 from cluster import Mesh
 from rig.cgroups import remove_cgroups
@@ -28,21 +30,16 @@ CASES = {
 }
 
 
-def holds(program: str, name: str) -> bool:
+def run_apart(program: str, name: str, clean_up: rig.CleanUp) -> None:
     folder = tempfile.mkdtemp(prefix="mesh.")
     os.chmod(folder, 0o755)
+    clean_up.callback(lambda: clean_up.failed or shutil.rmtree(folder))
+    clean_up.callback(remove_cgroups, f"{Path(folder).name}-*")
     env = {key: value for key, value in os.environ.items() if not re.match("(?i)NOMAD_|CONSUL_|.*_proxy$", key)}
     words = [*APART, sys.executable, "-B", __file__, program, name]
-    try:
-        done = subprocess.run(words, env=env | {"MESH_DIR": folder}, capture_output=True, text=True, timeout=420)
-    finally:
-        remove_cgroups(f"{Path(folder).name}-*")
-    print(
-        f"FAIL {name}, with logs in {folder}:\n{done.stderr[-1500:]}" if done.returncode else f"ok {name}", flush=True
-    )
-    if done.returncode == 0:
-        shutil.rmtree(folder)
-    return done.returncode == 0
+    done = subprocess.run(words, env=env | {"MESH_DIR": folder}, capture_output=True, text=True, timeout=420)
+    if done.returncode:
+        raise rig.Failure(f"{done.stderr[-1500:]}The logs are in {folder}.")
 
 
 drover = os.path.abspath(sys.argv[1])
@@ -51,4 +48,4 @@ if "MESH_DIR" in os.environ:
     sh("mount -t tmpfs none /run; mount -t tmpfs none /var/lib")
     CASES[sys.argv[2]](Mesh(drover, os.environ["MESH_DIR"]))
 else:
-    sys.exit(not all([holds(drover, name) for name in sys.argv[2:] or CASES]))
+    rig.main({name: partial(run_apart, drover, name) for name in CASES}, sys.argv[2:])

@@ -7,7 +7,6 @@ Standard error gets the measurements.
 JOBS=2 runs two cases at once. KEEP=1 keeps the logs. SERVER='raft_multiplier = 5' adds to every server's block.
 """
 
-import concurrent.futures
 import json
 import os
 import shutil
@@ -15,9 +14,11 @@ import subprocess
 import sys
 import tempfile
 import traceback
+from functools import partial
 
 import broken
 import full_disk
+import rig
 import slow
 from basics import Setup, Wrong, now, sleep, spawn
 from net import Net
@@ -89,7 +90,7 @@ CASES = {
 
 
 def inside(case, binary, folder):
-    net, stall, began = Net(binary, folder), [0], now()
+    net, stall = Net(binary, folder), [0]
 
     def watch():
         while True:
@@ -107,14 +108,16 @@ def inside(case, binary, folder):
         verdict = ["FAIL", "did not get as far as the question: %s" % setup]
     except Exception:
         verdict = ["FAIL", "the test broke: " + " ".join(traceback.format_exc().split()[-40:])]
-    net.note("%.0f s, load %.1f, longest stall %.0f ms" % (now() - began, os.getloadavg()[0], stall[0] * 1000))
+    net.note("load %.1f, longest stall %.0f ms" % (os.getloadavg()[0], stall[0] * 1000))
     print(json.dumps([*verdict, "; ".join(net.notes)]), flush=True)
     os._exit(0)
 
 
-def outside(binary, name):
+def outside(binary, name, clean_up):
     folder = tempfile.mkdtemp(prefix=name[:24] + "-")
     os.chmod(folder, 0o755)
+    if not os.environ.get("KEEP"):
+        clean_up.callback(shutil.rmtree, folder, ignore_errors=True)
     env = {
         k: v
         for k, v in os.environ.items()
@@ -147,25 +150,20 @@ def outside(binary, name):
         verdict, seen, notes = "FAIL", "no verdict (%s)" % type(error).__name__, ""
     if os.environ.get("KEEP"):
         notes += "; logs in " + folder
-    else:
-        shutil.rmtree(folder, ignore_errors=True)
-    print("%s %s%s" % (verdict, name, ": " + seen if seen else ""), flush=True)
-    print("    (%s)" % notes, file=sys.stderr, flush=True)
-    return verdict
+    sys.stderr.write("    (%s: %s)\n" % (name, notes))
+    if verdict != "ok":
+        raise rig.Failure(seen)
 
 
-def main(cases):
-    names = sys.argv[2:] or list(cases)
-    if len(sys.argv) < 2 or set(names) - set(cases):
-        sys.exit(__doc__ + "\nCases: " + " ".join(cases))
+def main():
+    if len(sys.argv) < 2:
+        sys.exit(__doc__ + "\nCases: " + " ".join(CASES))
     binary = os.path.abspath(shutil.which(sys.argv[1]) or sys.argv[1])
     if "NETWORKS_DIR" in os.environ:
-        inside(cases[names[0]], binary, os.environ["NETWORKS_DIR"])
-    with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", 1))) as pool:
-        verdicts = list(pool.map(lambda name: outside(binary, name), names))
-    print("%d of %d hold" % (verdicts.count("ok"), len(verdicts)))
-    sys.exit(verdicts.count("ok") != len(verdicts))
+        inside(CASES[sys.argv[2]], binary, os.environ["NETWORKS_DIR"])
+    cases = {name: partial(outside, binary, name) for name in CASES}
+    rig.main(cases, sys.argv[2:], jobs=int(os.environ.get("JOBS", 1)))
 
 
 if __name__ == "__main__":
-    main(CASES)
+    main()
