@@ -3,14 +3,14 @@
 
 import argparse
 import doctest
-import signal
 import sys
 import tempfile
-import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import output
+import rig
 from page import Block, blocks
 from places import (
     ROOT,
@@ -113,40 +113,49 @@ def run_block(terminal: Terminal, block: Block, adapt: Callable[[str], str]) -> 
     )
 
 
-def run_page(page: str, options: argparse.Namespace) -> bool:
+def run_page(page: str, options: argparse.Namespace, clean_up: rig.CleanUp) -> None:
     pages = [CONTINUES[page], page] if page in CONTINUES else [page]
     steps = [(source, block) for source in pages for block in blocks_of(source)]
-    began, ran, compared = time.monotonic(), 0, 0
-    with tempfile.TemporaryDirectory() as scratch, PAGES[page](page, options, Path(scratch)) as place:
-        if place is None:
-            return True
-        terminal, adapt = place
-        with_docker = [block for _, block in steps if block.needs_docker]
-        if with_docker and not start_engine(page, terminal):
-            for block in with_docker:
-                block.not_run = "it needs Docker"
-        for source in pages:
-            hooks = Path(__file__).with_name(f"{Path(source).stem.lower()}.bash")
-            terminal.paste(f"at_the_end() {{ :; }}\n{hooks.read_text() if hooks.exists() else ''}", BLOCK_LIMIT)
-        for source, block in [*steps, (page, Block(after="at_the_end"))]:
-            if reason := block.not_run or ("" if options.whole else block.slow):
-                print(f"{source}:{block.line}: not run, {reason}: {block.commands.splitlines()[0].split('  ')[0]}")
-                continue
-            try:
-                printed = run_block(terminal, block, adapt)
-            except (Differs, Stuck) as error:
-                print(f"{source}:{block.line}: error: {error}")
-                for log in sorted(Path(scratch).glob("home/*.log")):
-                    print(f"--- the end of {log.name}:", *log.read_text().splitlines()[-15:], sep="\n")
-                return False
-            if options.verbose:
-                print(f"--- {source}:{block.line}\n{printed}", end="")
-            ran, compared = ran + bool(block.commands), compared + (block.output is not None)
-    print(f"{page}: {ran} blocks ran and {compared} outputs match, in {time.monotonic() - began:.0f} s")
-    return ran > 0
+    ran, compared = 0, 0
+    scratch = Path(clean_up.enter_context(tempfile.TemporaryDirectory()))
+    place = clean_up.enter_context(PAGES[page](page, options, scratch))
+    if place is None:
+        raise rig.Skipped
+    clean_up.on_failure(lambda: show_logs(scratch))
+    terminal, adapt = place
+    with_docker = [block for _, block in steps if block.needs_docker]
+    if with_docker and not start_engine(page, terminal):
+        for block in with_docker:
+            block.not_run = "it needs Docker"
+    for source in pages:
+        hooks = Path(__file__).with_name(f"{Path(source).stem.lower()}.bash")
+        terminal.paste(f"at_the_end() {{ :; }}\n{hooks.read_text() if hooks.exists() else ''}", BLOCK_LIMIT)
+    for source, block in [*steps, (page, Block(after="at_the_end"))]:
+        if reason := block.not_run or ("" if options.whole else block.slow):
+            print(f"{source}:{block.line}: not run, {reason}: {block.commands.splitlines()[0].split('  ')[0]}")
+            continue
+        try:
+            printed = run_block(terminal, block, adapt)
+        except (Differs, Stuck) as error:
+            raise rig.Failure(f"{source}:{block.line}: error: {error}") from None
+        if options.verbose:
+            print(f"--- {source}:{block.line}\n{printed}", end="")
+        ran, compared = ran + bool(block.commands), compared + (block.output is not None)
+    if not ran:
+        raise rig.Failure("no block has run")
+    print(f"{page}: {ran} blocks ran and {compared} outputs match")
 
 
-def main() -> int:
+def show_logs(scratch: Path) -> None:
+    for log in sorted(scratch.glob("home/*.log")):
+        print(f"--- the end of {log.name}:", *log.read_text().splitlines()[-15:], sep="\n")
+
+
+def the_comparison_of_outputs(_: rig.CleanUp) -> None:
+    assert doctest.testmod(output).failed == 0
+
+
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("drover", type=lambda path: Path(path).resolve(), help="the program, with chaos beside it")
     parser.add_argument("pages", nargs="*", help=f"some of {', '.join(PAGES)}; all unless given")
@@ -155,13 +164,12 @@ def main() -> int:
     parser.add_argument("--port", type=int, default=17000, help="where the search for the compose ports begins")
     parser.add_argument("--verbose", action="store_true", help="show what each block printed")
     options = parser.parse_intermixed_args()
-    if unknown := set(options.pages) - set(PAGES):
-        parser.error(f"not a tested page: {', '.join(unknown)}")
     sys.stdout.reconfigure(line_buffering=True)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    results = [doctest.testmod(output).failed == 0] + [run_page(page, options) for page in options.pages or PAGES]
-    return 0 if all(results) else 1
+    # Every page relies on the comparison, so its examples always run.
+    first = {"output.py": the_comparison_of_outputs}
+    pages = {page: partial(run_page, page, options) for page in PAGES}
+    rig.main(first | pages, options.pages and [*first, *options.pages])
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()
