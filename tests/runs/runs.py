@@ -7,7 +7,8 @@
 A case is NAME.nomad.hcl, whose job is called NAME too, and NAME.json, its recorded outcome. README.md says which
 agent a run needs and which directives a case can hold. Standard library only. Exit status 1 when a case differs.
 """
-import argparse, base64, concurrent.futures, glob, json, os, re, sys, time
+import argparse, base64, functools, glob, json, os, re, time
+import rig
 from agent import Agent, Trouble, quoted
 from outcome import difference, event, lines, normalise, pretty, reworded, timeless, without
 from rig.wait import attempts, within
@@ -230,6 +231,13 @@ def attempt(mode, agent, path, timeout):
     return wrong
 
 
+def judge(options, agent, path, _clean_up):
+    wrong = attempt(options.mode, agent, path, options.timeout)
+    if wrong:
+        brief = [line[:240] for line in wrong[:30]] + ["  ... (-v shows all)"] * (len(wrong) > 30)
+        raise rig.Failure("\n".join(wrong if options.verbose else brief))
+
+
 def main():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("mode", choices=["check", "record"])
@@ -238,26 +246,17 @@ def main():
     p.add_argument("--only", default="", metavar="PREFIX")
     p.add_argument("--jobs", type=int, default=4, help="cases at the same time")
     p.add_argument("--timeout", type=float, default=90, help="seconds a job may take to settle")
-    p.add_argument("-v", "--verbose", action="store_true", help="name the cases that match, and show differences in full")
+    p.add_argument("-v", "--verbose", action="store_true", help="show differences in full")
     a = p.parse_args()
     agent = Agent(a.addr)
     try:
         agent.get("/v1/status/leader")
     except OSError as e:
         raise SystemExit(f"no agent answers at {a.addr}: {e}")
-    paths = sorted(glob.glob(os.path.join(a.dir, a.only + "*.nomad.hcl")))
-    good = 0
-    with concurrent.futures.ThreadPoolExecutor(a.jobs) as pool:
-        for path, wrong in zip(paths, pool.map(lambda path: attempt(a.mode, agent, path, a.timeout), paths)):
-            name = os.path.basename(path).removesuffix(".nomad.hcl")
-            good += not wrong
-            if wrong or a.verbose:
-                print(f"{name}: {'differs' if wrong else 'matches' if a.mode == 'check' else 'recorded'}")
-            shown = wrong if a.verbose else [line[:240] for line in wrong[:30]] + ["  ... (-v shows all)"] * (len(wrong) > 30)
-            print("".join(line + "\n" for line in shown), end="", flush=True)
-    print(f"{good} of {len(paths)} cases {'match' if a.mode == 'check' else 'recorded'}")
-    return 0 if good == len(paths) else 1
+    paths = sorted(glob.glob(os.path.join(a.dir, "*.nomad.hcl")))
+    cases = {os.path.basename(path).removesuffix(".nomad.hcl"): functools.partial(judge, a, agent, path) for path in paths}
+    rig.main(cases, [a.only + "*"], jobs=a.jobs)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()
