@@ -12,8 +12,10 @@ import sys
 import tempfile
 import threading
 import time
+from functools import partial
 from pathlib import Path
 
+import rig
 from programs import Programs, fetch, start_cluster, start_readers
 from rig.wait import eventually
 
@@ -79,7 +81,9 @@ class Load(threading.Thread):
         return failed[-1] - failed[0] + 0.05 if failed else 0
 
 
-def scenario(programs, binary, is_drover):
+def scenario(binary, is_drover, clean_up):
+    scratch = clean_up.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
+    programs = Programs(Path(scratch), clean_up)
     api, command, second_agent = start_cluster(programs, binary, is_drover)
     proxies, targets = start_readers(programs, api, is_drover)
     loads = {name: Load(url) for name, url in proxies.items()}
@@ -144,9 +148,8 @@ def main():
     needs = ("traefik", "prometheus", "haproxy", "busybox")
     if any([subprocess.call([REQUIRE, "readers of services", need]) for need in needs]):
         return
-    for binary, is_drover in zip(sys.argv[1:], (True, False)):
-        with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch, Programs(Path(scratch)) as programs:
-            scenario(programs, os.path.abspath(binary), is_drover)
+    binaries = zip(("drover", "nomad"), map(os.path.abspath, sys.argv[1:]))
+    rig.main({name: partial(scenario, binary, name == "drover") for name, binary in binaries})
 
 
 if __name__ == "__main__":

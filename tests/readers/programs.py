@@ -1,6 +1,5 @@
 """Starts a cluster and the unmodified readers of its services, on fixed ports of one loopback address."""
 
-import contextlib
 import http.client
 import json
 import os
@@ -54,20 +53,19 @@ def fetch(url):
         return None
 
 
-class Programs(contextlib.ExitStack):
-    """Child processes with their files; they end in reverse order when the block is left."""
+class Programs:
+    """Child processes with their files; they end in reverse order with the case."""
 
-    def __init__(self, directory):
-        super().__init__()
-        self.dir = directory
-        self.push(lambda error, *_: error and print((directory / "log").read_text()[-4000:]))
+    def __init__(self, directory, clean_up):
+        self.dir, self.clean_up = directory, clean_up
+        clean_up.on_failure(lambda: print((directory / "log").read_text()[-4000:]))
 
     def file(self, name, text):
         (self.dir / name).write_text(text)
         return str(self.dir / name)
 
     def start(self, *words):
-        self.enter_context(Process(words, self.dir / "log", cwd=self.dir))
+        self.clean_up.enter_context(Process(words, self.dir / "log", cwd=self.dir))
 
 
 def start_cluster(programs, binary, is_drover):
@@ -79,7 +77,7 @@ def start_cluster(programs, binary, is_drover):
     def agent(name, host, ports, more):
         text = AGENT % dict(name=name, host=host, server=HOST, ports=ports, ports_end=ports + 3999) + more
         words = [binary, "agent", f"-data-dir={programs.dir / name}", "-config", programs.file(f"{name}.hcl", text)]
-        return programs.enter_context(Agent(words, f"http://{host}:4646", programs.dir / "log"))
+        return programs.clean_up.enter_context(Agent(words, f"http://{host}:4646", programs.dir / "log"))
 
     def command(*words):
         subprocess.run([binary, *words], env=os.environ | {"NOMAD_ADDR": api}, check=True, capture_output=True)
@@ -101,7 +99,7 @@ def start_cluster(programs, binary, is_drover):
         command("job", "stop", "-purge", "-detach", "-no-shutdown-delay", "web")
         within(30, collected)
 
-    programs.callback(remove_tasks)
+    programs.clean_up.callback(remove_tasks)
     return api, command, second
 
 
