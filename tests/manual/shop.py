@@ -5,10 +5,10 @@ import os
 import re
 import shutil
 import sys
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import rig
 from page import blocks
 from places import PASTED, ROOT
 from rig.api import Api
@@ -189,6 +189,10 @@ def prometheus_finds_a_new_machine(site: Site) -> None:
     )
 
 
+def every_block_has_run(site: Site) -> None:
+    assert not site.left, f"the block in line {site.left[0].line} has not run"
+
+
 CASES = [
     all_machines_serve_the_shop,
     an_update_fails_no_request,
@@ -200,25 +204,32 @@ CASES = [
     the_sink_gets_the_lines,
     the_password_changes,
     prometheus_finds_a_new_machine,
+    every_block_has_run,
 ]
 
 
+def show_logs(site: Site) -> None:
+    for log in [*site.logs("*.stderr.*"), *site.home.glob("*.log")]:
+        print(f"--- {log.name}", *log.read_text(errors="replace").splitlines()[-8:], sep="\n")
+
+
+def end_machines(site: Site) -> None:
+    site.terminal.paste("end_machines", 180)
+    for machine in site.machines:
+        machine.end()
+
+
 def main(drover: str) -> None:
-    site = Site(isolate(), Path(drover).resolve())
-    try:
-        for case in CASES:
-            began = time.monotonic()
-            case(site)
-            print(f"ok {case.__name__} ({time.monotonic() - began:.0f} s)", flush=True)
-        assert not site.left, f"the block in line {site.left[0].line} has not run"
-    except Exception:
-        for log in [*site.logs("*.stderr.*"), *site.home.glob("*.log")]:
-            print(f"--- {log.name}", *log.read_text(errors="replace").splitlines()[-8:], sep="\n")
-        raise
-    finally:
-        site.terminal.paste("end_machines", 180)
-        for machine in site.machines:
-            machine.end()
+    scratch = isolate()
+
+    def start(clean_up: rig.CleanUp) -> Site:
+        site = Site(scratch, Path(drover).resolve())
+        clean_up.callback(end_machines, site)
+        clean_up.on_failure(lambda: show_logs(site))
+        return site
+
+    # Each case goes on in the guides where the previous one has stopped, so none can be selected.
+    rig.main(CASES, world=start)
 
 
 if __name__ == "__main__":
