@@ -89,7 +89,7 @@ impl MachineDir {
     /// The file is missing or damaged.
     pub fn key(&self) -> Result<Key, Error> {
         let path = self.key_file();
-        self.stored_key()?.ok_or_else(|| Error::Damaged(Damage { path, cause: workdir::DamageCause::Lost }))
+        self.stored_key()?.ok_or(Error::Damaged(Damage { path, cause: workdir::DamageCause::Lost }))
     }
 
     fn stored_key(&self) -> Result<Option<Key>, Error> {

@@ -160,11 +160,11 @@ impl Attentions<'_> {
 
     /// The namespaces take turns, so that one team's backlog hides no other's job. In each, batch work comes last.
     /// `kind_of` gives a job's worst condition in this region.
-    pub(crate) fn jobs_needing_attention<'a>(
+    pub(crate) fn jobs_needing_attention(
         self,
-        state: &'a State,
+        state: &State,
         kind_of: impl Fn(&Job, &JobSummary) -> Option<ConditionKind>,
-    ) -> Vec<(&'a Job, ConditionKind)> {
+    ) -> Vec<(&Job, ConditionKind)> {
         let failed_elsewhere = self.app.leader.failed_elsewhere.lock().clone();
         let mut jobs = Vec::new();
         for (key, job, summary) in state.jobs() {

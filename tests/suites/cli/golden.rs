@@ -69,8 +69,7 @@ fn compare(name: &str, exit: i32, words: &[&str]) {
         .unwrap();
     let done = Done(output);
     let printed = done.text() + &done.errors();
-    let file =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("suites/cli/golden").join(format!("{name}.txt"));
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("suites/cli/golden").join(format!("{name}.txt"));
     let wanted = std::fs::read_to_string(&file).unwrap_or_default();
     assert_eq!(printed, wanted, "{words:?} is not {}, but:\n{printed}", file.display());
     assert_eq!(done.exit(), Some(exit), "{words:?}");

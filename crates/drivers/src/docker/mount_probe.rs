@@ -57,6 +57,7 @@ impl Docker {
     }
 
     /// `None` if the engine runs outside of the agent's namespace of processes.
+    #[expect(clippy::disallowed_methods, reason = "the operator has named the engine's socket")]
     async fn engine_pid(&self) -> Option<i32> {
         let socket = UnixStream::connect(&self.settings.socket).await.ok()?;
         socket.peer_cred().ok()?.pid().filter(|pid| *pid > 0)

@@ -282,6 +282,7 @@ impl Upkeep {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "this is the machine's own file")]
 fn forwards() -> bool {
     !std::fs::read("/proc/sys/net/ipv4/ip_forward").is_ok_and(|value| value.starts_with(b"0"))
 }
