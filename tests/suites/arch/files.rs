@@ -55,7 +55,9 @@ fn the_program_has_one_stable_sort() {
     let mut sorting = sources();
     sorting.retain(|path| {
         let name = path.strip_prefix(root()).unwrap().to_string_lossy();
-        let exempt = ["tests", "bench/", "key_walk", "crates/sorting", "command/reference.rs"];
+        // Every object of a request is sorted in `tree.rs`, where the shared sort would allocate for each.
+        let exempt =
+            ["tests", "bench/", "key_walk", "crates/sorting", "command/reference.rs", "json/tree.rs"];
         let text = fs::read_to_string(path).unwrap();
         let outside_tests = text.split("\nmod tests {").next().unwrap();
         !exempt.iter().any(|part| name.contains(part)) && sorts.is_match(outside_tests)
