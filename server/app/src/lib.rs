@@ -1,6 +1,6 @@
 //! A server's use cases, which validate requests, generate ids, propose commands and read state.
 //!
-//! `leader/` runs the controllers while this server leads. No route, handler or page is known here: the crate `server`
+//! Each subject has a folder, which `ARCHITECTURE.md` lists. No route, handler or page is known here: the crate `server`
 //! has those.
 
 pub mod access;

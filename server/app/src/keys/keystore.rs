@@ -1,7 +1,7 @@
 //! The secret parts of root keys: one file per key, mode 0600, on every server.
 //!
 //! They never appear in a command or row, and a backup holds them only sealed. Servers exchange them directly
-//! (`app/keys.rs`). A root key signs (RSA, 2048 bits) and encrypts variables (AES-256-GCM).
+//! (`keys.rs`). A root key signs (RSA, 2048 bits) and encrypts variables (AES-256-GCM).
 
 mod signing_key;
 pub mod snapshot_key;
