@@ -1,4 +1,4 @@
-"""Sets up one shop, and plays the steps that run.py names on standard input. Usage: cluster.py DROVER DRIVER FOLDER
+"""Sets up one shop, and plays the steps that run.py names on standard input. Usage: cluster.py DROVER SHAPE FOLDER
 
 Each result is a line of JSON on standard output. What has happened goes to standard error, and the logs to FOLDER.
 """
@@ -10,10 +10,12 @@ from contextlib import ExitStack, redirect_stdout, suppress
 from dataclasses import asdict
 from pathlib import Path
 
-from host import DATA
 from judge import CLEAR_SECONDS, Judge
 from report import Result
+from rig.fleet import root_for
+from rig.host import DATA
 from rig.machines import isolate
+from rig.shape import Shape
 from rig.wait import eventually
 from shop import Shop, note
 from steps import STEPS
@@ -32,21 +34,18 @@ def keep_evidence(shop: Shop, folder: Path) -> None:
     (folder / "allocations.json").write_text(allocations.stdout)
 
 
-def switch_off(shop: Shop) -> None:
-    for host in shop.hosts:
-        host.cut_power()
-
-
-def main(drover: str, driver: str, folder: str) -> None:
-    shop = Shop(isolate(), Path(drover), driver)
+def main(drover: str, names: str, folder: str) -> None:
+    shape = Shape.parse(names)
+    root = root_for(shape)
+    shop = Shop(isolate(), Path(drover), shape, root)
     with redirect_stdout(sys.stderr), ExitStack() as ending:
-        ending.callback(switch_off, shop)
+        ending.callback(shop.fleet.switch_off)
         ending.callback(keep_evidence, shop, Path(folder))
         shop.open()
         judge = Judge(shop)
         eventually("a new site that needs no attention", judge.is_calm, CLEAR_SECONDS)
         for line in sys.stdin:
-            result = Result(line.strip(), driver)
+            result = Result(line.strip(), shop.driver)
             shop.spread_out()
             note(f"=== {result.name}")
             judge.play([STEPS[name] for name in result.name.split("+")], result)

@@ -9,7 +9,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from host import DATA
+from rig.host import DATA
 from report import Result
 from rig.sink import Line
 from rig.wait import eventually, within

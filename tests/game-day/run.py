@@ -13,11 +13,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from report import HEADING, Result
-from shop import ROOT
+from rig.shape import HELP, Shape
+from shop import ROOT, can_run_on, driver_of
 from step import can_overlap
 from steps import STEPS
 
-DRIVERS = ["docker", "exec"]
+# Each driver with its machines, as far as --shape says nothing else.
+DRIVERS = {"docker": Shape(engine="docker"), "exec": Shape()}
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -26,21 +28,37 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("steps", nargs="*", help="steps in their order, and A+B for two at once; default: all")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="draws order, drivers and pairs")
     parser.add_argument("--driver", choices=DRIVERS, help="default: the seed draws one for each step")
+    parser.add_argument("--shape", default="", help=f"of the machines; {HELP}")
     parser.add_argument("--clusters", type=int, default=4, help="how many run side by side; default: 4")
     parser.add_argument("--pairs", type=int, default=6, help="how many pairs a run of all steps adds; default: 6")
     parser.add_argument("--list", action="store_true", help="only print what would run")
     arguments = parser.parse_intermixed_args()
+    try:
+        arguments.shapes = shapes_by_driver(arguments.shape, arguments.driver)
+    except ValueError as error:
+        parser.error(str(error))
     for name in (name for given in arguments.steps for name in given.split("+")):
         if name not in STEPS:
             parser.error(f"there is no step {name}; --list prints all")
     for name in arguments.steps:
-        if not drivers_for(name, arguments.driver):
+        if not drivers_for(name, arguments.shapes):
             parser.error(f"{name} needs another driver")
     return arguments
 
 
-def drivers_for(name: str, chosen: str | None) -> list[str]:
-    offered = [chosen] if chosen else DRIVERS
+def shapes_by_driver(text: str, chosen: str | None) -> dict[str, Shape]:
+    """A shape that has an engine decides the driver."""
+
+    def fits(shape: Shape) -> bool:
+        return can_run_on(shape) and chosen in (None, driver_of(shape))
+
+    shapes = [Shape.parse(text, default, fits) for default in DRIVERS.values()]
+    if not any(map(fits, shapes)):
+        raise ValueError("the shop needs a private IPv4 address, and uses Docker exactly if the machines have it")
+    return {driver_of(shape): shape for shape in shapes if fits(shape)}
+
+
+def drivers_for(name: str, offered: dict[str, Shape]) -> list[str]:
     return [driver for driver in offered if all(driver in STEPS[part].drivers for part in name.split("+"))]
 
 
@@ -52,12 +70,13 @@ def draw(arguments: argparse.Namespace) -> list[Result]:
         pairs = [f"{a.name}+{b.name}" for a, b in itertools.permutations(real, 2) if can_overlap(a, b)]
         names = [*STEPS, *chance.sample(pairs, arguments.pairs)]
         chance.shuffle(names)
-    return [Result(name, chance.choice(drivers)) for name in names if (drivers := drivers_for(name, arguments.driver))]
+    return [Result(name, chance.choice(drivers)) for name in names if (drivers := drivers_for(name, arguments.shapes))]
 
 
 class Day:
-    def __init__(self, drover: Path, waiting: list[Result], folder: Path) -> None:
+    def __init__(self, drover: Path, shapes: dict[str, Shape], waiting: list[Result], folder: Path) -> None:
         self.drover = drover
+        self.shapes = shapes
         self.waiting = waiting
         self.folder = folder
         self.results: list[Result] = []
@@ -72,14 +91,15 @@ class Day:
             return found
 
     def work(self) -> None:
-        while first := self._take(DRIVERS):
+        while first := self._take(list(DRIVERS)):
             self._use_cluster(first)
 
     def _use_cluster(self, step: Result | None) -> None:
         """Plays steps on a new cluster until one breaks a rule, so that no step inherits a fault."""
         folder = self.folder / f"cluster{next(self._numbers)}"
         folder.mkdir()
-        words = [sys.executable, "-B", Path(__file__).with_name("cluster.py"), self.drover, step.driver, folder]
+        shape = str(self.shapes[step.driver])
+        words = [sys.executable, "-B", Path(__file__).with_name("cluster.py"), self.drover, shape, folder]
         with (
             (folder / "diary").open("w") as diary,
             subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=diary, text=True) as cluster,
@@ -105,8 +125,9 @@ def main() -> int:
         sys.exit("Docker's engine is not installed. `--driver exec` works without it.")
     (ROOT / "target/game-day").mkdir(parents=True, exist_ok=True)
     folder = Path(tempfile.mkdtemp(prefix=f"{arguments.seed}-", dir=ROOT / "target/game-day"))
-    print(f"seed {arguments.seed}, {len(waiting)} steps, logs in {folder}\n{HEADING}", flush=True)
-    day = Day(arguments.drover.resolve(), waiting, folder)
+    shapes = " and ".join(map(str, arguments.shapes.values()))
+    print(f"seed {arguments.seed}, {len(waiting)} steps on {shapes}, logs in {folder}\n{HEADING}", flush=True)
+    day = Day(arguments.drover.resolve(), arguments.shapes, waiting, folder)
     with ThreadPoolExecutor(arguments.clusters) as pool:
         for worker in [pool.submit(day.work) for _ in range(arguments.clusters)]:
             worker.result()

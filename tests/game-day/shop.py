@@ -12,18 +12,19 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from host import Host
 from monitor import Monitor, targets_up
-from rig.images import install_binaries, load_ingress
-from rig.machines import COMMAND_SECONDS, OWN_ETC, Failed, run
+from rig.fleet import Fleet
+from rig.host import Host
+from rig.images import BINARIES, install_binaries, load_ingress
+from rig.machines import COMMAND_SECONDS, Failed
 from rig.pebble import Pebble
 from rig.postgres import install_entrypoint, load_postgres
+from rig.shape import PRIVATE, Shape
 from rig.sink import Sink
 from rig.wait import eventually
 from visitor import HOST, Visitor
 
 ROOT = Path(__file__).resolve().parents[2]
-BINARIES = Path("/usr/local/sbin")
 JOB = "shop.mesh.nomad.hcl"
 POLICY = 'namespace "%s" { variables { path "nomad/jobs/shop" { capabilities = ["%s"] } } }'
 # All that differs in the example's files on machines without Docker.
@@ -47,28 +48,35 @@ def note(text: str) -> None:
     print(time.strftime("%H:%M:%S"), text, flush=True)
 
 
+def driver_of(shape: Shape) -> str:
+    return "docker" if shape.has_docker else "exec"
+
+
+def can_run_on(shape: Shape) -> bool:
+    """The shop's tasks call each other in bridges and between machines."""
+    return PRIVATE in shape.networks
+
+
 class Shop:
-    def __init__(self, scratch: Path, drover: Path, driver: str) -> None:
+    def __init__(self, scratch: Path, drover: Path, shape: Shape, root: Path | None) -> None:
         self.scratch = scratch
-        self.driver = driver
+        self.driver = driver_of(shape)
         self.home = scratch / "home"
         shutil.copytree(ROOT / "deploy/examples/shop", self.home)
         shutil.copy(ROOT / "deploy/prometheus/alerts.yml", self.home)
-        if driver == "exec":
+        if self.driver == "exec":
             for file, (old, new) in itertools.product(self.home.glob("*.hcl"), FOR_EXEC.items()):
                 file.write_text(file.read_text().replace(old, new))
         self.pebble = Pebble(scratch)
         self.visitor = Visitor(self.pebble.trust())
-        install_binaries(["traefik", "lego", "prometheus", str(ROOT / "tests/manual/stand-ins/systemctl")])
-        # A copy, because a build may replace the binary during the run.
-        shutil.copy(drover, BINARIES / "drover")
-        self.env = install_entrypoint(BINARIES) | {"UNIT": str(ROOT / "deploy/systemd/drover.service")}
+        install_binaries(["traefik", "lego", "prometheus"])
+        self.fleet = Fleet(scratch, drover, shape, root)
+        self.env = self.fleet.env = install_entrypoint(BINARIES, root)
         if engine := shutil.which("dockerd"):
             self.env["PATH"] += f":{Path(engine).parent}"
-        run("sh", "-ec", OWN_ETC, scratch / "etc")
         self.sink = Sink()
         # All machines that have ever existed, and the members of the cluster.
-        self.hosts: list[Host] = []
+        self.hosts = self.fleet.hosts
         self.members: list[Host] = []
         self.releases = 0
         self.databases = 1
@@ -99,8 +107,7 @@ class Shop:
         eventually("the first row", lambda: self.visitor.acknowledged)
 
     def new_host(self) -> Host:
-        host = Host(len(self.hosts) + 1, self.scratch, BINARIES / "drover", self.env, self.driver == "docker")
-        self.hosts.append(host)
+        host = self.fleet.add(len(self.hosts) + 1)
         shutil.copy(self.home / "log-sink.hcl", host.dir / "config")
         if self.driver == "docker":
             load_ingress([host], self.scratch)

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Starts the Nomad that docs/start/coming-from-nomad.md begins with on the machines of machines.bash: with TLS, ACLs,
+# Starts the Nomad that docs/start/coming-from-nomad.md begins with on the page's machines: with TLS, ACLs,
 # logins to Consul, Traefik on two machines, a web service and a database. visitor.py uses the site until the page ends.
 # The variables in what ssh sends are meant to be those of this shell.
 # shellcheck disable=SC2029,SC2087
@@ -16,7 +16,7 @@ start_consul() {
 
 # start_agent NUMBER ROLE
 start_agent() {
-    ssh "root@10.0.0.$1" 'mount -t tmpfs none /etc/nomad.d && cat >/etc/nomad.d/nomad.hcl' <<END || return
+    ssh "root@10.0.0.$1" 'mkdir /etc/nomad.d && cat >/etc/nomad.d/nomad.hcl' <<END || return
 data_dir             = "/var/lib/nomad"
 disable_update_check = true
 acl { enabled = true }
@@ -52,7 +52,7 @@ consul {
 plugin "raw_exec" { config { enabled = true } }
 END
     scp nomad-agent-ca.pem "global-$2"-*.pem "root@10.0.0.$1:/etc/nomad.d/" || return
-    ssh "root@10.0.0.$1" "echo \$\$ >/run/nomad.pid && exec $NOMAD_BIN agent -config /etc/nomad.d" >"nomad$1.log" 2>&1 &
+    ssh "root@10.0.0.$1" "echo \$\$ >/run/nomad.main && exec $NOMAD_BIN agent -config /etc/nomad.d" >"nomad$1.log" 2>&1 &
 }
 
 # job NAME JOB_SETTINGS GROUP_SETTINGS: runs the script on standard input.
@@ -160,7 +160,7 @@ acl {
   tokens { master = "$CONSUL_HTTP_TOKEN" agent = "$CONSUL_HTTP_TOKEN" }
 }
 END
-    mkdir /etc/nomad.d && nomad tls ca create && nomad tls cert create -client &&
+    nomad tls ca create && nomad tls cert create -client &&
         nomad tls cert create -server -additional-ipaddress=10.0.0.{1,2,3} || return
     local n name
     for n in 1 2 3 11 12; do start_consul $n; done

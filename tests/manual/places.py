@@ -5,11 +5,16 @@ import re
 import shlex
 import socket
 import subprocess
+import sys
 from argparse import Namespace
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from rig.cgroups import remove_cgroups
+from rig.fleet import root_for
+from rig.host import STAND_INS
+from rig.shape import Shape
 from terminal import ISOLATED, Stuck, Terminal
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -17,6 +22,8 @@ ROOT = Path(__file__).resolve().parents[2]
 PORTS = {"HTTP1": 14646, "HTTP2": 24646, "HTTP3": 34646, "HTTP4": 15646, "RPC1": 14647, "RPC2": 24647}
 # The words in whose place a reader pastes what `cluster init` has printed. machines.bash sets variables of these names.
 PASTED = re.compile(r"\b(?:FIRST_TOKEN|SECOND_TOKEN|CA_PIN|MANAGEMENT_TOKEN|BACKUP_KEY)\b")
+# The machines as the pages describe them.
+ONE_PRIVATE_ADDRESS = Shape("nat")
 SHORT_CHAOS = "--time 0 --faults KillLeader,MinorityLeads --rate 10 --min-rate 0"
 
 # A terminal, and a function that adapts the text of a block to the place. None if the machine lacks something.
@@ -95,14 +102,32 @@ def small_cluster(page: str, options: Namespace, scratch: Path) -> Place:
 
 
 @contextmanager
-def machines(page: str, options: Namespace, scratch: Path) -> Place:
-    has_programs = all(require(page, need) for need in ("promtool", "nsenter"))
-    if not (has_programs and require(page, "root", "test", str(os.geteuid()), "=", "0")):
+def machines(page: str, options: Namespace, scratch: Path, shape: Shape | None = None) -> Place:
+    """They have the shape of the options, unless the page needs a certain one."""
+    shape = shape or options.shape
+    has_programs = all(require(page, need) for need in ("promtool", "nsenter", "nft", "pgrep", "mkfs.ext4"))
+    is_root = require(page, "root", "test", str(os.geteuid()), "=", "0")
+    if not (has_programs and is_root and require(page, "a loop device", "losetup", "--find")):
         yield None
         return
-    begin = f"make_machines {shlex.quote(str(ROOT))}"
-    with prepared(page, options, scratch, "machines.bash", begin, "end_machines") as place:
-        yield place and (place[0], lambda text: PASTED.sub(r'"$\g<0>"', text))
+    # The page has another home, and so another cache.
+    variables = {"CHECKOUT": ROOT, "MACHINES": scratch, "DROVER_DEBIAN_ROOT": root_for(shape) or ""}
+    make = [sys.executable, "-B", Path(__file__).with_name("make_machines.py"), options.drover, scratch, shape]
+    begin = [
+        shlex.join(["export", *(f"{name}={value}" for name, value in variables.items())]),
+        f"PATH={shlex.quote(str(STAND_INS))}:$PATH",
+        shape.adapt(Path(__file__).with_name("machines.bash").read_text()),
+        shlex.join(map(str, make)),
+    ]
+    try:
+        with empty_directory(page, options, scratch) as place:
+            if place:
+                status, printed = place[0].paste("\n".join(begin), 600)
+                if status:
+                    raise OSError(f"cannot make the machines: {printed}")
+            yield place and (place[0], lambda text: shape.adapt(PASTED.sub(r'"$\g<0>"', text)))
+    finally:
+        remove_cgroups(f"{scratch.name}-m*")
 
 
 @contextmanager
@@ -111,7 +136,7 @@ def machines_with_engines(page: str, options: Namespace, scratch: Path) -> Place
     if not (has_plugins and can_start_engine(page)):
         yield None
         return
-    with machines(page, options, scratch) as place:
+    with machines(page, options, scratch, ONE_PRIVATE_ADDRESS) as place:
         yield place
 
 
@@ -153,7 +178,7 @@ def beside_nomad(page: str, options: Namespace, scratch: Path) -> Place:
     if not (require(page, need, "test", "-n", nomad) and has_programs and has_postgres(page)):
         yield None
         return
-    with machines(page, options, scratch) as place:
+    with machines(page, options, scratch, ONE_PRIVATE_ADDRESS) as place:
         if place:
             place[0].paste(f"NOMAD_BIN={shlex.quote(os.path.abspath(nomad))}", 60)
         yield place

@@ -5,10 +5,11 @@
 
 four_machines_have_public_addresses() {
     local n
-    ip address add 203.0.113.100/24 dev lan
-    for n in 1 2 3 4; do ssh "root@10.0.0.$n" ip address add "203.0.113.$n/24" dev eth0 || return; done
+    # Both networks share one link here, and nothing translates addresses.
+    nft delete table ip cloud && ip link delete public && ip address add 203.0.113.100/24 dev private || return
+    for n in 1 2 3 4; do ssh "root@10.0.0.$n" ip address add "203.0.113.$n/24" dev eth1 || return; done
     for n in 3 4; do
-        ssh "root@10.0.0.$n" "ip address del 10.0.0.$n/24 dev eth0 && ip route replace default dev eth0" || return
+        ssh "root@10.0.0.$n" "ip address del 10.0.0.$n/24 dev eth1 && ip route replace default dev eth1" || return
     done
     start_engine_on 10.0.0.1 && start_engine_on 10.0.0.3 || return
     ssh root@10.0.0.1 drover cluster init && read_what_init_printed || return
@@ -18,9 +19,7 @@ four_machines_have_public_addresses() {
 
 # start_engine_on ADDRESS
 start_engine_on() {
-    ssh "root@$1" dockerd --storage-driver vfs --exec-opt native.cgroupdriver=cgroupfs >"$HOME/engine-$1.log" 2>&1 &
-    eventually ssh "root@$1" docker version >/dev/null 2>&1
-    ssh "root@$1" "$CHECKOUT/tests/fixtures/busybox-image" busybox:1
+    ssh "root@$1" systemctl start docker && ssh "root@$1" "$CHECKOUT/tests/fixtures/busybox-image" busybox:1
 }
 
 responds() { curl -s -o /dev/null --max-time 5 "http://$1"; }
@@ -52,6 +51,6 @@ at_the_end() {
         only_www_is_public 3 172.17.0.1 "808$n" "909$n" || return
     done
     only_www_is_public 2 10.0.0.2 8082 9092 && only_www_is_public 4 127.0.0.1 8082 9092 || return
-    ssh root@10.0.0.11 'ip address add 192.168.0.11/24 dev eth0 && drover cluster init' 2>&1 |
-        grep '10.0.0.11 (eth0), 192.168.0.11 (eth0)' && a_closed_port_is_named
+    ssh root@10.0.0.11 'ip address add 192.168.0.11/24 dev eth1 && drover cluster init' 2>&1 |
+        grep '10.0.0.11 (eth1), 192.168.0.11 (eth1)' && a_closed_port_is_named
 }

@@ -5,7 +5,7 @@ a_secret_is_stored() { drover var put app/db password=secret; }
 
 at_the_end() {
     NOMAD_TOKEN='' drover job status 2>&1 | grep 'Permission denied' || return
-    ! sed -sn '1,/agent started/p' ~/10.0.0.*.log | grep -E 'WARNING|(WARN|ERROR) (drover|config)' || return
+    ! sed -sn '1,/agent started/p' "$MACHINES"/m*/agent.log | grep -E 'WARNING|(WARN|ERROR) (drover|config)' || return
     drover context list | grep 10.0.0.2 | grep 10.0.0.3 || return
     ssh root@10.0.0.1 drover cluster init | grep '^Nothing changed' || return
     ssh root@10.0.0.2 drover cluster join 10.0.0.1 "$FIRST_TOKEN" | grep '^Nothing changed' || return

@@ -15,8 +15,10 @@ new_servers() {
 the_three_machines_are_lost() {
     a_node_has_joined && drover operator snapshot save -no-key backup.snap || return
     local n
-    for n in 1 2 3; do end_machine "10.0.0.$n" || return; done
-    ssh root@10.0.0.1 'for folder in /etc/drover /var/lib /var/backups; do mount -t tmpfs -o mode=755 none $folder; done'
+    for n in 1 2 3; do
+        ssh "root@10.0.0.$n" 'systemctl stop drover && drover agent -config /etc/drover -end-tasks' || return
+    done
+    ssh root@10.0.0.1 'find /etc/drover -mindepth 1 ! -name rig.hcl -delete && rm -r /var/lib/drover /var/backups/* ~/.config' || return
     at_the_end() {
         eventually drover node meta read -node-id "$(drover node status -quiet -filter 'Name == "machine11"')"
         join_as both 10.0.0.4 && join_as both 10.0.0.5 && three_servers_are_healthy && the_secret_is_back

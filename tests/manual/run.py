@@ -13,6 +13,7 @@ import output
 import rig
 from page import Block, blocks
 from places import (
+    ONE_PRIVATE_ADDRESS,
     ROOT,
     beside_nomad,
     checkout_with_docker,
@@ -25,6 +26,7 @@ from places import (
     with_dig,
     with_postgres,
 )
+from rig.shape import HELP, Shape
 from rig.wait import attempts
 from terminal import Stuck, Terminal
 
@@ -129,7 +131,8 @@ def run_page(page: str, options: argparse.Namespace, clean_up: rig.CleanUp) -> N
             block.not_run = "it needs Docker"
     for source in pages:
         hooks = Path(__file__).with_name(f"{Path(source).stem.lower()}.bash")
-        terminal.paste(f"at_the_end() {{ :; }}\n{hooks.read_text() if hooks.exists() else ''}", BLOCK_LIMIT)
+        functions = f"at_the_end() {{ :; }}\n{hooks.read_text() if hooks.exists() else ''}"
+        terminal.paste(options.shape.adapt(functions) if PAGES[page] is machines else functions, BLOCK_LIMIT)
     for source, block in [*steps, (page, Block(after="at_the_end"))]:
         if reason := block.not_run or ("" if options.whole else block.slow):
             print(f"{source}:{block.line}: not run, {reason}: {block.commands.splitlines()[0].split('  ')[0]}")
@@ -147,8 +150,8 @@ def run_page(page: str, options: argparse.Namespace, clean_up: rig.CleanUp) -> N
 
 
 def show_logs(scratch: Path) -> None:
-    for log in sorted(scratch.glob("home/*.log")):
-        print(f"--- the end of {log.name}:", *log.read_text().splitlines()[-15:], sep="\n")
+    for log in sorted([*scratch.glob("home/*.log"), *scratch.glob("m*/agent.log")]):
+        print(f"--- the end of {log.relative_to(scratch)}:", *log.read_text().splitlines()[-15:], sep="\n")
 
 
 def the_comparison_of_outputs(_: rig.CleanUp) -> None:
@@ -162,11 +165,15 @@ def main() -> None:
     parser.add_argument("--whole", action="store_true", help="run the slow blocks too, and deploy/chaos at full length")
     parser.add_argument("--hide-checkout", action="store_true", help="hide the checkout from pages that need none")
     parser.add_argument("--port", type=int, default=17000, help="where the search for the compose ports begins")
+    shape = partial(Shape.parse, default=ONE_PRIVATE_ADDRESS)
+    parser.add_argument("--shape", type=shape, default="", help=f"of the machines in the pages on clusters; {HELP}")
     parser.add_argument("--verbose", action="store_true", help="show what each block printed")
     options = parser.parse_intermixed_args()
     sys.stdout.reconfigure(line_buffering=True)
     # Every page relies on the comparison, so its examples always run.
     first = {"output.py": the_comparison_of_outputs}
+    if options.shape != ONE_PRIVATE_ADDRESS:
+        print(f"the machines have the shape {options.shape}")
     pages = {page: partial(run_page, page, options) for page in PAGES}
     rig.main(first | pages, options.pages and [*first, *options.pages])
 

@@ -1,86 +1,29 @@
-"""Runs the two guides of the shop on three machines with Docker, and visits it from outside. Usage: shop.py DROVER"""
+"""Runs the two guides of the shop on machines of one shape, and visits it from outside.
 
+On a shape where they cannot work, it checks that the first command that cannot says why.
+"""
+
+import argparse
 import json
-import os
 import re
 import shutil
-import sys
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import rig
-from page import blocks
-from places import PASTED, ROOT
+from make_machines import install_alert_rules
 from rig.api import Api
-from rig.images import load_ingress, load_prometheus
-from rig.machines import OWN_ETC, Machine, isolate, run
-from rig.pebble import Pebble
-from rig.postgres import load_postgres
+from rig.fleet import root_for
+from rig.images import load_prometheus
+from rig.machines import isolate, run
+from rig.runner import Case
+from rig.shape import HELP, Shape
 from rig.sink import Sink
 from rig.wait import eventually
-from run import run_block
-from terminal import Terminal
-
-BLOCKS = blocks(ROOT / "docs/start/site.md") + blocks(ROOT / "docs/start/site-operations.md")
-EXAMPLE = ROOT / "deploy/examples/shop"
-SHOP, STAGING = "shop.example.com", "staging.example.com"
-INSTALLED = """for dir in /etc/drover /var/lib /var/backups; do mkdir -p "$0$dir"; mount --bind "$0$dir" $dir; done
-mkdir -p /run/systemd/system /var/lib/root"""
-
-
-class Site:
-    def __init__(self, scratch: Path, drover: Path) -> None:
-        self.scratch, self.home, self.pebble = (scratch, scratch / "home", Pebble(scratch))
-        (scratch / "root.pem").write_text(self.pebble.root_pem)
-        shutil.copytree(EXAMPLE, self.home)
-        run("sh", "-ec", OWN_ETC, scratch / "etc")
-        self.binary = drover
-        self.machines = [self.add_machine(number) for number in (1, 2, 3)]
-        for machine in self.machines:
-            machine.start_engine()
-        load_ingress(self.machines, scratch)
-        load_postgres(self.machines, scratch)
-        for host in (SHOP, STAGING):
-            self.pebble.point(host, [machine.public for machine in self.machines])
-        env = {"HOME": self.home, "TMPDIR": scratch, "MACHINES": scratch, "CHECKOUT": ROOT}
-        env |= {"DROVER_ACME_DIRECTORY": self.pebble.directory, "DROVER_ACME_CA_FILE": self.pebble.ca_file}
-        env["UNIT"] = ROOT / "deploy/systemd/drover.service"
-        env["PATH"] = f"{ROOT}/tests/manual/stand-ins:{drover.parent}:{os.environ['PATH']}"
-        self.terminal, self.left = Terminal([], self.home, env, scratch), list(BLOCKS)
-        self.paste(Path(__file__).with_name("machines.bash").read_text())
-
-    def add_machine(self, number: int) -> Machine:
-        machine = Machine(number, self.scratch, self.binary)
-        machine.run("sh", "-ec", INSTALLED, machine.dir)
-        # The stand-in for ssh enters the namespaces of this process.
-        (self.scratch / machine.private).write_text(str(machine.pid))
-        return machine
-
-    def paste(self, commands: str) -> str:
-        status, printed = self.terminal.paste(commands, 600)
-        assert status == 0, printed
-        return printed
-
-    def follow(self, section: str) -> None:
-        assert self.left[0].section == section, self.left[0].section
-        while self.left and self.left[0].section == section:
-            run_block(self.terminal, self.left.pop(0), lambda text: PASTED.sub(r'"$\g<0>"', text))
-
-    def visit(self, host: str, path: str = "/", method: str = "GET") -> set[str]:
-        """The pages that the three machines give. Raises `Failed` if a request fails."""
-        curl = ["curl", "-q", "-sSf", "-m30", "--noproxy", "*", "--cacert", self.scratch / "root.pem", "-X", method]
-        return {run(*curl, "--resolve", f"{host}:443:{one.public}", f"https://{host}{path}") for one in self.machines}
-
-    def await_page(self, host: str, path: str, text: str) -> None:
-        eventually(f"{text!r} at {host}{path}", lambda: self.visit(host, path) == {text}, 240)
-
-    def volume(self, name: str) -> Path:
-        listed = json.loads(self.paste("drover operator api -X GET '/v1/volumes?type=host'"))
-        wanted = next(volume["ID"] for volume in listed if volume["Name"] == name)
-        return next(self.scratch.glob(f"m*/var/lib/drover/host_volumes/{wanted}"))
-
-    def logs(self, pattern: str) -> list[Path]:
-        return sorted(self.scratch.glob(f"m*/var/lib/drover/alloc/*/alloc/logs/{pattern}"))
+from shop_shapes import no_network_needs_attention, obstacles, the_first_command_that_cannot_work_says_why, turning_on
+from shop_site import BLOCKS, SHOP, STAGING, Site
 
 
 def all_machines_serve_the_shop(site: Site) -> None:
@@ -174,14 +117,13 @@ def the_password_changes(site: Site) -> None:
 
 
 def prometheus_finds_a_new_machine(site: Site) -> None:
-    run("mount", "-t", "tmpfs", "none", "/usr/share/doc")
-    run("install", "-D", ROOT / "deploy/prometheus/alerts.yml", "/usr/share/doc/drover/alerts.yml")
+    install_alert_rules()
     load_prometheus(site.machines, site.scratch)
     site.follow("watch-every-machine")
     found = json.loads(site.paste("drover service info -json prometheus"))[0]
     api = Api(f"http://{found['Address']}:{found['Port']}")
     assert api.call("/api/v1/rules")["data"]["groups"]
-    site.add_machine(4)
+    site.fleet.add(4)
     site.paste("join_as node 10.0.0.4")
     eventually(
         "four targets that are up",
@@ -193,9 +135,8 @@ def every_block_has_run(site: Site) -> None:
     assert not site.left, f"the block in line {site.left[0].line} has not run"
 
 
-CASES = [
-    all_machines_serve_the_shop,
-    an_update_fails_no_request,
+TO_THE_FIRST_UPDATE = [all_machines_serve_the_shop, an_update_fails_no_request, no_network_needs_attention]
+AFTER_THE_FIRST_UPDATE = [
     the_dump_has_the_migrated_table,
     staging_and_a_tenant_get_no_production_traffic,
     an_emptied_volume_gets_no_database_until_a_restore,
@@ -208,29 +149,50 @@ CASES = [
 ]
 
 
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("drover", type=lambda path: Path(path).resolve())
+    parser.add_argument("--shape", type=partial(Shape.parse, default=Shape(engine="docker")), default="", help=HELP)
+    parser.add_argument("--machines", type=int, choices=(1, 3), default=3, help="one suffices for the first update")
+    end = parser.add_mutually_exclusive_group()
+    end.add_argument("--first-update", action="store_true", help="end after the first update")
+    end.add_argument("--turn-on", choices=("ufw", "firewalld", "nftables"), help="end with this firewall's start")
+    return parser.parse_args()
+
+
+def choose_cases(options: argparse.Namespace) -> list[Case] | dict[str, Case]:
+    if obstacles(options.shape, options.machines):
+        return [the_first_command_that_cannot_work_says_why]
+    if options.turn_on:
+        return {"all_machines_serve_the_shop": all_machines_serve_the_shop} | turning_on(options.turn_on)
+    return TO_THE_FIRST_UPDATE + ([] if options.first_update else AFTER_THE_FIRST_UPDATE)
+
+
 def show_logs(site: Site) -> None:
-    for log in [*site.logs("*.stderr.*"), *site.home.glob("*.log")]:
-        print(f"--- {log.name}", *log.read_text(errors="replace").splitlines()[-8:], sep="\n")
+    for log in [*site.logs("*.stderr.*"), *sorted(site.scratch.glob("m*/agent.log"))]:
+        print(f"--- {log}", *log.read_text(errors="replace").splitlines()[-8:], sep="\n")
+    print(site.terminal.paste("timeout 20 drover operator attention", 60)[1])
 
 
-def end_machines(site: Site) -> None:
-    site.terminal.paste("end_machines", 180)
-    for machine in site.machines:
-        machine.end()
-
-
-def main(drover: str) -> None:
+def main() -> None:
+    options = parse_arguments()
+    root = root_for(replace(options.shape, firewall=options.turn_on or options.shape.firewall))
     scratch = isolate()
 
     def start(clean_up: rig.CleanUp) -> Site:
-        site = Site(scratch, Path(drover).resolve())
-        clean_up.callback(end_machines, site)
+        print(f"the machines have the shape {options.shape}", flush=True)
+        site = Site(scratch, options.drover, options.shape, root)
+        clean_up.callback(site.fleet.switch_off)
         clean_up.on_failure(lambda: show_logs(site))
+        for number in range(1, options.machines + 1):
+            site.fleet.add(number)
+        if not obstacles(options.shape, options.machines):
+            site.prepare()
         return site
 
     # Each case goes on in the guides where the previous one has stopped, so none can be selected.
-    rig.main(CASES, world=start)
+    rig.main(choose_cases(options), world=start)
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    main()

@@ -1,5 +1,6 @@
 """Checks `rig.main` from outside, with small scripts. It uses `unittest`, because a broken runner would pass itself."""
 
+import doctest
 import os
 import re
 import signal
@@ -8,6 +9,8 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+
+import shape
 
 TESTS = Path(__file__).resolve().parents[1]
 # Each test adds a call of `rig.main` to this script.
@@ -139,6 +142,11 @@ class Runner(unittest.TestCase):
         script = self.interrupt("isolate(); rig.main([waits], world=world)", signal.SIGTERM)
         self.expect(script, 143, "interrupted waits (s)", "cleaned up", "0 of 1 cases passed")
         self.assertEqual(os.listdir(self.folder), ["script.py"])
+
+
+class Shapes(unittest.TestCase):
+    def test_the_examples(self) -> None:
+        self.assertEqual(doctest.testmod(shape).failed, 0)
 
 
 if __name__ == "__main__":

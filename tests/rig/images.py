@@ -9,10 +9,12 @@ import shutil
 import subprocess
 import tarfile
 from collections.abc import Mapping, Sequence
+from functools import cache
 from pathlib import Path
 
 from .machines import Machine, run
 
+BINARIES = Path("/usr/local/sbin")
 DEFAULTS_FILE = Path(__file__).resolve().parents[2] / "crates/api/src/default_images.rs"
 DEFAULTS = dict(re.findall(r'pub const (\w+): &str = "(.+)";', DEFAULTS_FILE.read_text()))
 # The defaults of `drover setup ingress`, each with the place of its binary in the official image.
@@ -80,6 +82,11 @@ def load_prometheus(machines: Sequence[Machine], scratch: Path) -> None:
 def install_binaries(binaries: Sequence[str] = ("traefik", "lego")) -> None:
     """Puts binaries where `exec` tasks find them. Call it after `isolate`, and before the machines are made."""
     sources = [found(binary) for binary in binaries]
-    run("mount", "-t", "tmpfs", "-o", "mode=755", "none", "/usr/local/sbin")
+    _cover_binaries()
     for source in sources:
-        shutil.copy(source, "/usr/local/sbin")
+        shutil.copy(source, BINARIES)
+
+
+@cache
+def _cover_binaries() -> None:
+    run("mount", "-t", "tmpfs", "-o", "mode=755", "none", BINARIES)

@@ -1,4 +1,4 @@
-"""Machines in network namespaces, each with a private and a public address, and a Docker engine if it asks for one.
+"""Machines in network namespaces, with the addresses of a shape, and a Docker engine for each that asks for one.
 
 The script first moves into namespaces of its own. They have no route to the real machine's network, and every process
 in them ends with the script. So several scripts can run side by side with the same addresses. All of it needs root.
@@ -16,16 +16,22 @@ from pathlib import Path
 from typing import Any
 
 from .process import Process
+from .shape import PRIVATE, PUBLIC, Network, Shape
 from .wait import eventually
 
 # The script's own address in the public network.
-OUTSIDE = "203.0.113.100"
+OUTSIDE = PUBLIC.gateway
+DEVICES = {"public": "eth0", "private": "eth1"}
+PLAIN = Shape()
 COMMAND_SECONDS = 600
 # Runs a command in namespaces that end with it. The shell is the first process, because Python collects no orphans.
 APART = ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", '"$@"; exit $?', "sh"]
 # Replaces /etc by the directory $0, which has room for /etc/drover and names no real resolver.
 OWN_ETC = """mkdir -p "$0/drover"; cp -L /etc/passwd /etc/group /etc/hosts /etc/ld.so.cache "$0"
 cp -a /etc/alternatives "$0"; echo nameserver 10.0.0.100 >"$0/resolv.conf"; mount --bind "$0" /etc"""
+
+# As a cloud does. Visitors are in the script's own network, so their packets pass its hook `output`.
+NAT = "table ip cloud { chain output { type nat hook output priority -100; ip daddr %s dnat to %s; }; }"
 
 
 class Failed(OSError):
@@ -51,11 +57,21 @@ def isolate() -> Path:
             status = _run_again(scratch)
         sys.exit(status)
     threading.Thread(target=_end_with_pipe, args=[int(os.environ.pop("RIG_PIPE"))], daemon=True).start()
-    run("ip", "link", "set", "lo", "up")
-    for bridge, address in (("private", "10.0.0.100"), ("public", OUTSIDE)):
-        run("ip", "link", "add", bridge, "up", "address", "02:00:00:00:00:01", "type", "bridge")
-        run("ip", "address", "add", f"{address}/24", "dev", bridge)
+    lay_links()
     return Path(os.environ.pop("RIG_SCRATCH"))
+
+
+def lay_links() -> None:
+    """Makes the private and the public link in the script's network, which must be a new one."""
+    run("ip", "link", "set", "lo", "up")
+    for network in (PRIVATE, PUBLIC):
+        run("ip", "link", "add", network.link, "up", "address", "02:00:00:00:00:01", "type", "bridge")
+        run(*_address_command(network, network.gateway, network.link))
+
+
+def _address_command(network: Network, address: str, device: str) -> list[str]:
+    # Without nodad, an address of IPv6 is unusable for its first second.
+    return ["ip", "address", "replace", f"{address}/{network.bits}", "dev", device, *["nodad"] * network.is_ipv6]
 
 
 def _run_again(scratch: str) -> int:
@@ -74,11 +90,17 @@ def _end_with_pipe(reader: int) -> None:
 
 
 class Machine:
-    """Its cables are the script's devices `privateN` and `publicN`, and its files lie in `dir`."""
+    """Its cables are the script's devices `privateN` and `publicN`, and its files lie in `dir`.
 
-    def __init__(self, number: int, scratch: Path, drover: Path) -> None:
-        self.number, self.name, self.binary = number, f"m{number}", drover
-        self.private, self.public = f"10.0.0.{number}", f"203.0.113.{number}"
+    Its agent listens at `private`, which is a public address if it has no other. Visitors reach it at `public`.
+    """
+
+    def __init__(self, number: int, scratch: Path, drover: Path, shape: Shape = PLAIN) -> None:
+        self.number, self.name, self.binary, self.shape = number, f"m{number}", drover, shape
+        public = next((network for network in shape.networks if network.link == "public"), PUBLIC)
+        self.private, self.public = f"{shape.networks[0].prefix}{number}", f"{public.prefix}{number}"
+        if shape.addresses == "nat":
+            run("nft", "-f", "-", stdin=NAT % (self.public, self.private))
         self.dir = scratch / self.name
         self.dir.mkdir()
         self.env = {name: os.environ[name] for name in ("PATH", "DROVER_TEST_SIGNING_KEY") if name in os.environ}
@@ -95,16 +117,24 @@ class Machine:
         self.move_into(holder.pid)
 
     def move_into(self, pid: int, *more_namespaces: str) -> None:
-        """Makes the namespaces of this process the machine's, and connects them to the two networks."""
+        """Makes the namespaces of this process the machine's, and connects them to its links."""
         self.pid = pid
         self._enter = ["nsenter", f"--target={pid}", "--net", "--mount", "--uts", *more_namespaces]
-        for bridge, device, address in (("public", "eth0", self.public), ("private", "eth1", self.private)):
-            peer = ["peer", "name", device, "netns", str(pid)]
-            run("ip", "link", "add", f"{bridge}{self.number}", "up", "master", bridge, "type", "veth", *peer)
-            self.run("sh", "-ec", f"ip address add {address}/24 dev {device}; ip link set {device} up")
-        self.run("sh", "-ec", f"hostname {self.name}; ip link set lo up; ip route add default via {OUTSIDE}")
+        for link in self.links():
+            peer = ["peer", "name", DEVICES[link], "netns", str(pid)]
+            run("ip", "link", "add", f"{link}{self.number}", "up", "master", link, "type", "veth", *peer)
+        commands = [f"echo {self.name} >/proc/sys/kernel/hostname", "ip link set lo up"]
+        for network in self.shape.networks:
+            run(*_address_command(network, network.gateway, network.link))
+            device = DEVICES[network.link]
+            commands.append(" ".join(_address_command(network, f"{network.prefix}{self.number}", device)))
+            commands += [f"ip link set {device} up", f"ip route replace default via {network.gateway}"]
+        self.run("sh", "-ec", "; ".join(commands))
         # This hides the real machine's Docker and systemd.
         self.run("sh", "-ec", "mount -t tmpfs -o mode=755 none /run; mount --make-rshared /")
+
+    def links(self) -> list[str]:
+        return [link for link in DEVICES if any(network.link == link for network in self.shape.networks)]
 
     def run(self, *words: str | Path, stdin: str = "") -> str:
         return run(*self._enter, *words, stdin=stdin, env=self.env)

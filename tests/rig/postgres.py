@@ -56,11 +56,15 @@ def load_postgres(machines: Sequence[Machine], scratch: Path) -> None:
     root.unlink()
 
 
-def install_entrypoint(folder: Path) -> dict[str, str]:
-    """Gives `exec` tasks the image's entry point. Returns the variables that they must inherit from their agent."""
+def install_entrypoint(folder: Path, root: Path | None) -> dict[str, str]:
+    """Gives `exec` tasks the image's entry point. Returns the variables that they must inherit from their agent.
+
+    `root` has the machines' programs, unless those are the real machine's.
+    """
     script = folder / "docker-entrypoint.sh"
     # Their user can write only to the task's own directories.
     script.write_bytes(ENTRYPOINT.replace(b'\nexec "$@"', b'\nexec "$@" -k "$PGHOST"'))
     script.chmod(0o755)
-    path = f"{folder}:{run('pg_config', '--bindir').strip()}:/usr/sbin:/usr/bin:/sbin:/bin"
+    bindir = (run("chroot", root, "pg_config", "--bindir") if root else run("pg_config", "--bindir")).strip()
+    path = f"{folder}:{bindir}:/usr/sbin:/usr/bin:/sbin:/bin"
     return {"PATH": path, "PGDATA": "/var/lib/postgresql/data", "PGHOST": "/local"}

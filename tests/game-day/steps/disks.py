@@ -1,6 +1,6 @@
 """Disks fill up, fail or are missing, and files vanish."""
 
-from host import DATA
+from rig.host import DATA
 from step import Place, accident
 
 VOLUMES = f"{DATA}/host_volumes"

@@ -5,7 +5,7 @@ import shutil
 import time
 from collections.abc import Iterator
 
-from host import DATA, Host
+from rig.host import DATA, Host
 from rig.wait import eventually
 from shop import Shop, note
 from step import Place, accident, chore

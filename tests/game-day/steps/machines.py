@@ -1,6 +1,6 @@
 """Whole machines lose their power, pause, or are copied and reinstalled."""
 
-from host import DATA
+from rig.host import DATA
 from rig.machines import run
 from step import Place, accident
 

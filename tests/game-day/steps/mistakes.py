@@ -2,7 +2,7 @@
 
 import signal
 
-from host import DATA
+from rig.host import DATA
 from shop import WEB
 from step import Place, accident
 

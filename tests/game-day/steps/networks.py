@@ -23,8 +23,7 @@ def firewall_is_reloaded(shop, host):
     # Docker's rules are not Drover's to repair.
     if shop.driver == "docker":
         assert "systemctl restart docker" in (host.dir / "agent.log").read_text()
-        host.stop_docker()
-        host.start_docker()
+        host.systemctl("restart", "docker")
 
 
 @accident(Place.DATABASE_HOST, Place.WEB_HOST)

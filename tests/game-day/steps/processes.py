@@ -2,7 +2,7 @@
 
 import signal
 
-from host import send
+from rig.host import send
 from rig.wait import eventually
 from shop import DB_SIDECAR, POSTGRES, TRAEFIK, WEB
 from step import Place, accident
@@ -61,9 +61,9 @@ def stray_process_takes_the_port(shop, host):
 
 @accident(Place.DATABASE_HOST, drivers=("docker",))
 def docker_stops(shop, host):
-    host.stop_docker()
+    host.systemctl("stop", "docker")
     yield
-    host.start_docker()
+    host.systemctl("start", "docker")
 
 
 @accident()

@@ -156,7 +156,7 @@ def agents_die_during_a_release(shop):
     shop.release(flags="-detach")
     eventually("the first stop", lambda: before - {alloc["ID"] for alloc in shop.allocs("web")})
     for host in shop.members:
-        host.sh("kill -KILL $(cat /run/drover.pid)")
+        host.sh("kill -KILL $(cat /run/drover.main)")
     yield
     for host in shop.members:
         host.systemctl("start")

@@ -1,41 +1,46 @@
-"""A machine that can lose its power: it has its own processes, control groups, boot id and disk."""
+"""A machine as Drover's package leaves it, with the firewall and the engines of its shape.
+
+It has its own processes, control groups, boot id and small disk, so it can lose its power.
+"""
 
 import fcntl
+import json
 import os
 import re
+import shutil
 import signal
 import struct
 import uuid
+from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from rig.cgroups import remove_cgroups
-from rig.machines import Machine, run
-from rig.process import Process
-from rig.wait import eventually
+from .cgroups import remove_cgroups
+from .firewalls import blocks_for
+from .images import BINARIES
+from .machines import Machine, run
+from .process import Process
+from .shape import PRIVATE, Shape
+from .wait import eventually
 
+CHECKOUT = Path(__file__).resolve().parents[2]
+STAND_INS = CHECKOUT / "tests/rig/stand-ins"
 DATA = "/var/lib/drover"
 EXT4_IOC_SHUTDOWN = 0x8004587D
 WITHOUT_FLUSH = 2
-MOUNTS = """
-mount -o loop,noinit_itable "$0/disk" /var/lib
-mount --bind "$0/config" /etc/drover
-mkdir -p /var/lib/backups
-mount --bind /var/lib/backups /var/backups
-mount --bind "$0/boot_id" /proc/sys/kernel/random/boot_id
-mkdir -p /run/systemd/system
-"""
+# Nothing of systemd runs, and crun refuses a real machine that has both versions of cgroups.
+PODMAN_SETTINGS = '[engine]\ncgroup_manager = "cgroupfs"\nevents_logger = "file"\nruntime = "runc"\n'
 
 
 class Host(Machine):
-    """It has Drover's usual directories, and the stand-in for systemctl runs its agent."""
+    """The stand-in for systemctl runs its services. `fleet.py` makes it, with the programs of `root` if that is set."""
 
-    def __init__(self, number: int, scratch: Path, drover: Path, env: dict[str, str], has_docker: bool) -> None:
+    def __init__(self, number: int, scratch: Path, shape: Shape, root: Path | None, env: Mapping[str, str]) -> None:
+        self._root = root
         self._env = env
-        self._has_docker = has_docker
         self._cgroup = f"{scratch.name}-m{number}"
         self.is_on = False
-        super().__init__(number, scratch, drover)
+        super().__init__(number, scratch, BINARIES / "drover", shape)
 
     def boot(self) -> None:
         """Starts all but the agent."""
@@ -43,29 +48,59 @@ class Host(Machine):
             self._install()
         (self.dir / "boot_id").write_text(f"{uuid.uuid4()}\n")
         namespaces = ["--net", "--uts", "--ipc", "--pid", "--mount-proc", "--kill-child"]
-        # The shell is the first process, because it collects orphans.
-        words = ["unshare", *namespaces, "sh", "-c", "echo booted; while :; do sleep infinity; done"]
+        root = [self._root, self.dir.parent, CHECKOUT, BINARIES] if self._root else []
         (self.dir / "console").write_text("")
+        words = ["unshare", *namespaces, CHECKOUT / "tests/rig/boot", self.dir, *root]
         self._power = Process(words, self.dir / "console")
-        eventually(f"the boot of {self.name}", lambda: self._power.log.read_text() == "booted\n")
+        eventually(f"the boot of {self.name}", lambda: self._power.has_ended() or "booted" in self._power.tail())
+        assert not self._power.has_ended(), self._power.tail()
         self.move_into(int(run("pgrep", "--parent", str(self._power.pid))), "--ipc", "--pid")
         self.is_on = True
-        self.run("sh", "-ec", MOUNTS, self.dir)
-        if self._has_docker:
-            self.start_docker()
+        self._let_ssh_in()
+        self._start_services()
 
     def _install(self) -> None:
-        self.env |= self._env | {"HOME": str(self.dir), "JOURNAL": str(self.dir / "agent.log")}
+        self.env["PATH"] = f"{BINARIES}:{'/usr/sbin:/usr/bin' if self._root else self.env['PATH']}"
+        self.env["DROVER_TEST_SIGNING_KEY"] = str(CHECKOUT / "tests/fixtures/signing-key.der")
+        self.env |= {"HOME": str(self.dir), "JOURNALS": str(self.dir), **self._env}
+        self.env["UNIT"] = str(CHECKOUT / "deploy/systemd/drover.service")
         (self.dir / "config").mkdir()
+        shutil.copy(CHECKOUT / "deploy/agent.hcl", self.dir / "config")
         (self.dir / "config/rig.hcl").write_text(f'client {{ cgroup_parent = "{self._cgroup}" }}\n')
         run("mkfs.ext4", "-q", "-m0", "-N50000", "-Jsize=16", self.dir / "disk", "8G")
+        # The images stay off the disk, so that a step which fills or copies it deals only with Drover's files.
+        docker = {"data-root": str(self.dir / "docker"), "exec-opts": ["native.cgroupdriver=cgroupfs"]}
+        settings = {
+            "docker/daemon.json": json.dumps(docker | {"cgroup-parent": f"/{self._cgroup}"}),
+            "containers/containers.conf.d/rig.conf": PODMAN_SETTINGS,
+            "machine-id": f"{uuid.uuid4().hex}\n",
+            "resolv.conf": f"nameserver {self.shape.networks[0].gateway}\n",
+        }
+        etc = self.dir / ("changes/etc" if self._root else "etc")
+        if not self._root:
+            shutil.copytree(self.dir.parent / "etc", etc, symlinks=True)
+        for name, text in settings.items():
+            (etc / name).parent.mkdir(parents=True, exist_ok=True)
+            (etc / name).write_text(text)
 
-    def start_docker(self) -> None:
-        self.start_engine(f"--cgroup-parent=/{self._cgroup}")
+    def _let_ssh_in(self) -> None:
+        """The stand-ins for ssh and scp find the machine under its address, and under the one that the manual shows."""
+        self.path("/run/environment").write_text("".join(f"{name}={value}\n" for name, value in self.env.items()))
+        for address in (self.private, f"{PRIVATE.prefix}{self.number}"):
+            (self.dir.parent / address).write_text(str(self.pid))
 
-    def stop_docker(self) -> None:
-        self.sh("kill $(cat /run/docker.pid)")
-        eventually("the end of the engine", self.engine.has_ended)
+    def _start_services(self) -> None:
+        self.sh("mkdir -p /run/systemd/system")
+        # Docker learns of firewalld through this bus, also of one that starts later.
+        if self._root:
+            self.systemctl("start", "dbus")
+        if self.shape.has_firewall:
+            for block in blocks_for(self.shape.firewall):
+                self.sh(self.shape.adapt(block))
+        if self.shape.has_docker:
+            self.systemctl("start", "docker")
+        if self.shape.has_podman:
+            self.systemctl("start", "podman.socket")
 
     def sh(self, line: str) -> str:
         return self.run("sh", "-ec", line)
@@ -73,8 +108,8 @@ class Host(Machine):
     def path(self, inside: str) -> Path:
         return Path(f"/proc/{self.pid}/root{inside}")
 
-    def systemctl(self, verb: str) -> None:
-        self.run("systemctl", verb, "drover")
+    def systemctl(self, verb: str, unit: str = "drover") -> None:
+        self.run("systemctl", verb, unit)
 
     def power_on(self) -> None:
         self.boot()
@@ -83,8 +118,7 @@ class Host(Machine):
     def shut_down(self) -> None:
         self.path("/run/stopping").touch()
         self.systemctl("stop")
-        if self._has_docker:
-            self.stop_docker()
+        self.systemctl("stop", "docker")
         self.run("sync", "--file-system", "/var/lib")
         self.cut_power()
 
@@ -98,8 +132,6 @@ class Host(Machine):
         for cable in self.cables():
             run("ip", "link", "delete", cable)
         os.kill(self.pid, signal.SIGKILL)
-        if self.engine:
-            self.engine.kill()
         eventually(f"the end of {self.name}", self._power.has_ended)
         eventually("the release of its disk", lambda: not run("losetup", "--associated", self.dir / "disk"))
         remove_cgroups(self._cgroup)
@@ -116,7 +148,7 @@ class Host(Machine):
             os.close(folder)
 
     def cables(self) -> list[str]:
-        return [f"private{self.number}", f"public{self.number}"]
+        return [f"{link}{self.number}" for link in self.links()]
 
     def pause(self) -> None:
         for cable in self.cables():
@@ -129,10 +161,7 @@ class Host(Machine):
             run("ip", "link", "set", cable, "master", cable.rstrip("0123456789"))
 
     def _signal_all(self, number: int) -> None:
-        # nsenter stops with its child, so the engine's is continued too.
         self.sh(f"kill -{number:d} -1")
-        if self.engine:
-            self.engine.signal(number)
 
     def task_processes(self, pattern: str) -> list[int]:
         """The processes of this machine's tasks whose command line or control group matches."""
