@@ -219,15 +219,17 @@ fn legacy_network(network: &model::node::NodeNetwork) -> Network {
     Network { cidr, device, ip, mbits, mode }
 }
 
+/// An address is listed once for each of its names, as in Nomad.
 fn network(network: &model::node::NodeNetwork) -> NodeNetwork {
-    let address = NodeAddress {
+    let address = |alias: &str| NodeAddress {
         address: network.ip.clone(),
-        alias: network.aliases.first().map_or("default", String::as_str).to_owned(),
+        alias: alias.to_owned(),
         family: if network.ip.contains(':') { "ipv6" } else { "ipv4" }.to_owned(),
         ..NodeAddress::default()
     };
+    let names = network.aliases.iter().map(String::as_str);
     NodeNetwork {
-        addresses: vec![address],
+        addresses: names.chain(network.aliases.is_empty().then_some("default")).map(address).collect(),
         device: network.device.clone(),
         mac_address: String::new(),
         mode: network.mode.clone(),
