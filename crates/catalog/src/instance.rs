@@ -1,5 +1,8 @@
 //! A registration together with its node.
 
+use std::net::Ipv4Addr;
+
+use model::node::addresses::is_loopback;
 use model::service_registration::Health;
 use model::{Node, ServiceRegistration};
 use state::State;
@@ -26,6 +29,36 @@ impl<'a> Instance<'a> {
         let address = self.service.address.as_str();
         if self.service.port == 0 && address == node_address(self.node) { "" } else { address }
     }
+
+    /// True if its address would lead elsewhere on another machine, possibly to another job's task.
+    pub fn is_local(self, state: &State) -> bool {
+        let address =
+            if self.service.address.is_empty() { node_address(self.node) } else { &self.service.address };
+        match self.node.resources.networks.iter().find(|network| network.ip == address) {
+            Some(network) => network.is_local(),
+            None => is_loopback(address) || is_of_default_bridge(address) && !self.may_be_external(state),
+        }
+    }
+
+    /// Whether a task on this node may be given its address.
+    pub fn is_reachable_from(self, state: &State, caller: &Node) -> bool {
+        !self.is_local(state) || self.node.machine() == caller.machine()
+    }
+
+    /// A job can register any address, such as that of a database outside the cluster.
+    fn may_be_external(self, state: &State) -> bool {
+        let Some(group) = state.alloc(self.service.alloc_id).and_then(|alloc| alloc.group()) else {
+            return false;
+        };
+        let of_tasks = group.tasks.iter().flat_map(|task| task.services.iter());
+        group.services.iter().chain(of_tasks).any(|service| !service.address.is_empty())
+    }
+}
+
+/// Docker, the CNI bridge and Podman use these subnets on every machine, unless an operator has chosen others.
+fn is_of_default_bridge(address: &str) -> bool {
+    let octets = address.parse().map(|address: Ipv4Addr| address.octets());
+    matches!(octets, Ok([172, 17, ..] | [172, 26, 64..80, _] | [10, 88, ..]))
 }
 
 /// The address that a node's tasks get; empty if it has none.

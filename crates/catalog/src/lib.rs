@@ -31,6 +31,8 @@ pub struct Catalog<'a> {
     pub state: &'a State,
     /// The node whose agent was asked.
     pub local: Option<&'a Node>,
+    /// The node of the task that asks. It gets no address that is local to another machine.
+    pub caller: Option<&'a Node>,
     /// Whether the caller may see the services of a namespace.
     pub sees_namespace: &'a dyn Fn(&str) -> bool,
     /// If the caller is a task, its group's services in the mesh. It sees the intentions about these.
@@ -124,7 +126,8 @@ impl<'a> Catalog<'a> {
     }
 
     fn visible(&self, service: &'a ServiceRegistration) -> Option<Instance<'a>> {
-        Instance::of(self.state, service).filter(|_| (self.sees_namespace)(&service.namespace))
+        let one = Instance::of(self.state, service).filter(|_| (self.sees_namespace)(&service.namespace))?;
+        self.caller.is_none_or(|caller| one.is_reachable_from(self.state, caller)).then_some(one)
     }
 
     fn on_node(&self, node: &Node) -> impl Iterator<Item = Instance<'a>> {

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::ingress::{self, AllowList};
 use model::mesh::Entrance;
 use model::service_registration::Health;
-use model::{Job, JobKey, ServiceRegistration};
+use model::{Job, JobKey, Node, ServiceRegistration};
 use serde_json::{Value, json};
 use sorting::Inserted;
 use state::State;
@@ -19,6 +19,8 @@ pub struct Routes<'a> {
     by_host: BTreeMap<&'a str, Route<'a>>,
     /// Why tags of jobs that are not stopped lead nowhere, in whole sentences.
     refusals: BTreeSet<String>,
+    /// The `ip:port` of the ACME client, if that is local to another machine.
+    unreachable: BTreeSet<String>,
 }
 
 #[derive(Hash)]
@@ -27,7 +29,7 @@ struct Route<'a> {
     job_id: &'a str,
     /// An instance is registered on its own port, whatever its health is.
     is_registered: bool,
-    /// The `ip:port` of each instance whose checks pass.
+    /// The `ip:port` of each instance whose checks pass, and that the proxy's machine reaches.
     backends: BTreeSet<String>,
 }
 
@@ -41,17 +43,22 @@ struct Claim<'a> {
 type Rank<'a> = (&'a str, bool, u64, &'a str);
 
 impl<'a> Routes<'a> {
-    /// A namespace that the caller does not see keeps its hosts, and has no routes.
-    pub fn of(state: &'a State, allowed: &'a AllowList, sees_namespace: &dyn Fn(&str) -> bool) -> Self {
+    /// The routes of a proxy on this node. A namespace that the caller does not see keeps its hosts, and has no routes.
+    pub fn of(
+        state: &'a State,
+        proxy: &Node,
+        allowed: &'a AllowList,
+        sees_namespace: &dyn Fn(&str) -> bool,
+    ) -> Self {
         let namespaces = allowed.namespaces().into_iter().filter(|name| sees_namespace(name)).inserted();
-        let mut routes = Routes::default();
+        let mut routes = Routes { unreachable: unreachable_challenges(state, proxy), ..Routes::default() };
         for ((host, ..), claim) in claims(state, &namespaces) {
             if allowed.namespace_of(host) != Some(claim.job.namespace.as_str()) {
                 routes.refuse(host, claim.job, "the allow list does not give that host to its namespace");
             } else if let Some(owner) = routes.by_host.get(host).map(|route| route.job_id) {
                 routes.refuse(host, claim.job, &format!("the older job {owner:?} has that host"));
             } else {
-                routes.add(state, host, claim);
+                routes.add(state, proxy, host, claim);
             }
         }
         routes
@@ -65,10 +72,10 @@ impl<'a> Routes<'a> {
                 "Registered": route.is_registered, "Backends": route.backends,
             })
         });
-        json!({"Routes": Value::from_iter(routes), "Refusals": self.refusals})
+        json!({"Routes": Value::from_iter(routes), "Refusals": self.refusals, "Unreachable": self.unreachable})
     }
 
-    fn add(&mut self, state: &State, host: &'a str, Claim { job, instances }: Claim<'a>) {
+    fn add(&mut self, state: &State, proxy: &Node, host: &'a str, Claim { job, instances }: Claim<'a>) {
         let mut route = Route {
             namespace: &job.namespace,
             job_id: &job.id,
@@ -88,7 +95,9 @@ impl<'a> Routes<'a> {
                 continue;
             }
             route.is_registered = true;
-            if Instance::of(state, service).is_some_and(|instance| instance.health() == Health::Passing) {
+            let serves =
+                |one: Instance<'_>| one.health() == Health::Passing && one.is_reachable_from(state, proxy);
+            if Instance::of(state, service).is_some_and(serves) {
                 route.backends.insert(gotext::host_port(&service.address, service.port));
             }
         }
@@ -103,6 +112,20 @@ impl<'a> Routes<'a> {
             ));
         }
     }
+}
+
+/// The ACME client names its own address in a variable, which every proxy reads.
+fn unreachable_challenges(state: &State, proxy: &Node) -> BTreeSet<String> {
+    let mut addresses = BTreeSet::new();
+    for alloc in state.allocs_of_job(&JobKey::new(ingress::NAMESPACE, ingress::ACME_JOB)) {
+        let Some(node) = state.node(alloc.node_id).filter(|node| node.machine() != proxy.machine()) else {
+            continue;
+        };
+        let is_local = |ip: &str| node.resources.networks.iter().any(|one| one.ip == ip && one.is_local());
+        let ports = alloc.resources.ports.iter().filter(|port| is_local(&port.host_ip));
+        addresses.extend(ports.map(|port| gotext::host_port(&port.host_ip, port.value)));
+    }
+    addresses
 }
 
 /// A job's own tags keep its hosts while it has no instance. Registrations add the tags of canaries and of earlier

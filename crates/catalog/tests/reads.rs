@@ -31,6 +31,7 @@ fn read(state: &State, path: &str, query: &str) -> Value {
     let catalog = Catalog {
         state,
         local: None,
+        caller: None,
         sees_namespace: &|_| true,
         sees_nodes: true,
         own_services: None,

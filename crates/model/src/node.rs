@@ -1,5 +1,6 @@
 //! A client node: its resources, drivers and status.
 
+pub mod addresses;
 pub mod class;
 mod consul;
 pub mod drain;

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use acl::{Capability, Rights};
 use model::variable::Variable;
-use model::{Allocation, ErrorCode, NodeId, ServiceRegistration};
+use model::{Allocation, ErrorCode, Node, NodeId, ServiceRegistration};
 use parking_lot::Mutex;
 use prost::Message;
 use proto::QUESTIONS_MAX;
@@ -160,6 +160,11 @@ impl Subscriptions {
     }
 }
 
+/// The session's node. One that was purged meanwhile counts as a machine without an address.
+fn own(state: &State, node: NodeId) -> Arc<Node> {
+    state.node(node).cloned().unwrap_or_default()
+}
+
 /// The allocation that a query names, if it runs on the session's node.
 fn asker<'a>(state: &'a State, node: NodeId, question: &DataQuestion) -> Option<&'a Arc<Allocation>> {
     state
@@ -213,7 +218,7 @@ fn digest(app: &App, state: &State, node: NodeId, rights: &Rights, question: &Da
             }
         }
         Some(about @ (About::Service(_) | About::DnsService(_))) => {
-            for found in instances::registrations(state, namespace, about) {
+            for found in instances::registrations(state, &own(state, node), namespace, about) {
                 (&found.service.id, found.service.changed_index(), found.health()).hash(&mut hasher);
             }
         }
@@ -229,7 +234,7 @@ fn digest(app: &App, state: &State, node: NodeId, rights: &Rights, question: &Da
             let alloc = asker(state, node, question).map(|alloc| &**alloc);
             mesh::Question { app, state, rights, alloc, node, path }.digest(&mut hasher);
         }
-        Some(About::Routes(list)) => routes::digest(state, rights, list, &mut hasher),
+        Some(About::Routes(list)) => routes::digest(state, &own(state, node), rights, list, &mut hasher),
         Some(About::ShortNames(_)) => app.short_names.of(state, namespace).digest.hash(&mut hasher),
         // These are answered once; the agent asks again for its next DNS question.
         Some(About::DnsNode(_) | About::DnsAddress(_) | About::DnsDatacenter(_)) | None => {}
@@ -292,9 +297,11 @@ async fn run_query(
                 Err(failure) => result = failure,
             }
         }
-        Some(About::Routes(list)) => result = routes::answer(state, rights, list),
-        Some(About::ShortNames(_)) => result.instances = instances::short_names(app, state, namespace),
-        Some(about) => result.instances = instances::answer(state, namespace, about),
+        Some(About::Routes(list)) => result = routes::answer(state, &own(state, node), rights, list),
+        Some(About::ShortNames(_)) => {
+            result.instances = instances::short_names(app, state, &own(state, node), namespace)
+        }
+        Some(about) => result.instances = instances::answer(state, &own(state, node), namespace, about),
         None => result = Told::failed(ErrorCode::UnknownQuery, UNKNOWN_QUERY),
     }
     if result.encoded_len() > RESULT_BYTES_MAX {

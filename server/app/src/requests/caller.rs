@@ -46,6 +46,14 @@ pub enum Identity {
     },
 }
 
+impl Caller {
+    /// `None` unless a task asks with its workload identity.
+    pub fn node_of_task<'a>(&self, state: &'a State) -> Option<&'a model::Node> {
+        let Identity::Task { alloc, .. } = &self.identity else { return None };
+        state.node(state.alloc(*alloc)?.node_id).map(|node| &**node)
+    }
+}
+
 impl Identity {
     pub fn has_no_token(&self) -> bool {
         matches!(self, Identity::Unchecked | Identity::Anonymous)

@@ -202,6 +202,7 @@ fn read_catalog(
     let catalog = Catalog {
         state,
         local: local_node(app, request).and_then(|id| state.node(id)).map(|node| &**node),
+        caller: request.caller.node_of_task(state),
         sees_namespace: &|namespace| only.is_none_or(|only| only == namespace) && reads(namespace),
         own_services: own_services(state, request),
         sees_nodes: rights.cluster(Scope::Node, Capability::Read),

@@ -77,7 +77,12 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> R
     };
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
-        let registrations = state.services_named(namespace, name).cloned();
+        let caller = request.caller.node_of_task(state);
+        let is_reachable = |found: &&Registration| {
+            let pair = caller.zip(catalog::Instance::of(state, found));
+            pair.is_none_or(|(caller, one)| one.is_reachable_from(state, caller))
+        };
+        let registrations = state.services_named(namespace, name).filter(is_reachable).cloned();
         let found =
             page::sort_and_take(registrations, options, |found| Token::name(&found.id), filter_view());
         let chosen = found.map(|mut registrations| {

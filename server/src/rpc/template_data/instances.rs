@@ -8,13 +8,16 @@ use proto::v1::data_question::About;
 use proto::v1::{Instance, TaggedAddress};
 use state::State;
 
-/// The registrations that a query is about; none for other kinds.
+/// The registrations that a query is about and that the asking node reaches; none for other kinds.
 pub(super) fn registrations<'a>(
     state: &'a State,
+    caller: &Node,
     namespace: &str,
     about: &About,
 ) -> Vec<catalog::Instance<'a>> {
-    let with_node = |found: &'a Arc<ServiceRegistration>| catalog::Instance::of(state, found);
+    let with_node = |found: &'a Arc<ServiceRegistration>| {
+        catalog::Instance::of(state, found).filter(|one| one.is_reachable_from(state, caller))
+    };
     match about {
         About::Service(name) => state.services_named(namespace, name).filter_map(with_node).collect(),
         About::DnsService(name) => state.services_everywhere(name).filter_map(with_node).collect(),
@@ -22,7 +25,7 @@ pub(super) fn registrations<'a>(
     }
 }
 
-pub(super) fn answer(state: &State, namespace: &str, about: &About) -> Vec<Instance> {
+pub(super) fn answer(state: &State, caller: &Node, namespace: &str, about: &About) -> Vec<Instance> {
     // A node that is down gives way to its successor.
     let node = |wanted: &dyn Fn(&Node) -> bool| {
         state
@@ -31,7 +34,7 @@ pub(super) fn answer(state: &State, namespace: &str, about: &About) -> Vec<Insta
             .min_by_key(|node| node.is_unreachable())
             .map(|node| of_node(node))
     };
-    let instances = registrations(state, namespace, about).into_iter();
+    let instances = registrations(state, caller, namespace, about).into_iter();
     let found = match about {
         About::DnsNode(name) => node(&|node| node.name.eq_ignore_ascii_case(name)),
         About::DnsDatacenter(name) => node(&|node| node.datacenter.eq_ignore_ascii_case(name)),
@@ -45,11 +48,15 @@ pub(super) fn answer(state: &State, namespace: &str, about: &About) -> Vec<Insta
     found.into_iter().collect()
 }
 
-pub(super) fn short_names(app: &app::App, state: &State, namespace: &str) -> Vec<Instance> {
+pub(super) fn short_names(app: &app::App, state: &State, caller: &Node, namespace: &str) -> Vec<Instance> {
     let listing = app.short_names.of(state, namespace);
-    let entries = listing.names.entries.iter().cloned();
+    let entries = listing.names.entries(caller).into_iter();
     entries
-        .map(|(name, address)| Instance { name, address: address.to_string(), ..Instance::default() })
+        .map(|(name, address)| Instance {
+            name: name.to_owned(),
+            address: address.to_string(),
+            ..Instance::default()
+        })
         .collect()
 }
 

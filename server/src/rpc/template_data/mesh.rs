@@ -95,6 +95,7 @@ impl Question<'_> {
         let catalog = Catalog {
             state,
             local: None,
+            caller: state.node(self.node).map(|node| &**node),
             sees_namespace: &|_| true,
             sees_nodes: false,
             own_services: None,

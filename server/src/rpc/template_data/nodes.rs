@@ -43,6 +43,7 @@ pub(super) fn answer(state: &State, rights: &Rights, own: NodeId, about: &About)
     let catalog = Catalog {
         state,
         local: None,
+        caller: state.node(own).map(|node| &**node),
         sees_namespace: &|namespace| rights.services(namespace),
         sees_nodes: true,
         own_services: None,
