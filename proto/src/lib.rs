@@ -42,6 +42,8 @@ pub const QUESTIONS_MAX: usize = 100_000;
 pub const API_PORT_KEY: &str = "drover_api_port";
 /// The key of a group's `meta` that asks its agent to refuse new connections while the tasks start or stop.
 pub const GATE_PORTS_KEY: &str = "drover_gate_ports";
+/// The key of a group's `meta` that asks its agent to publish the public ports on the machine's IPv6 address too.
+pub const PUBLIC_IPV6_KEY: &str = "drover_public_ipv6";
 
 impl v1::HttpRequestFrame {
     /// What a server signs once it has authorized a request: the session and every field but the signature.

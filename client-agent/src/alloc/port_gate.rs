@@ -7,14 +7,14 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use drivers::closed_ports::ClosedPorts;
-use model::{Allocation, EventKind};
+use model::{Allocation, EventKind, Node};
 
 use super::checks::{CheckHealth, Results};
 use super::task_set::TaskSet;
 use crate::clock::now_ns;
-use crate::task::event;
 use crate::task::role::Hook;
 use crate::task::runner::Control;
+use crate::task::{event, ports};
 
 /// The ports open this long after a start in any case. A wrong check must not take a site down.
 const START_MAX_NS: i64 = 30_000_000_000;
@@ -32,13 +32,14 @@ pub(super) enum PortGate {
 
 impl PortGate {
     /// Call this before a task gets its start or its kill signal.
-    pub(super) async fn close_unless_up(&mut self, alloc: &Allocation, tasks: &TaskSet) {
+    pub(super) async fn close_unless_up(&mut self, alloc: &Allocation, node: &Node, tasks: &TaskSet) {
         let is_due = matches!(self, PortGate::Open) && applies(alloc, tasks) && up_since_ns(tasks).is_none();
         if !is_due {
             return;
         }
         // The other holders of a shared port go on serving.
-        let own = alloc.resources.ports.iter().filter(|port| !port.shared);
+        let all = ports::with_ipv6_copies(alloc.resources.ports.to_vec(), alloc, node);
+        let own = all.iter().filter(|port| !port.shared);
         let ports = own.filter_map(|port| Some(SocketAddr::new(port.host_ip.parse().ok()?, port.value)));
         *self = match ClosedPorts::close(&Vec::from_iter(ports)).await {
             Ok(ports) => PortGate::Closed { _ports: ports },

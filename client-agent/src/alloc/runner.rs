@@ -255,7 +255,7 @@ impl AllocRunner {
         let alloc = self.record.alloc();
         let shutdown = self.shutdown.as_ref().map(|_| KillReason::Shutdown);
         self.volumes.update(&mut self.tasks, self.record.kill_reason().or(shutdown));
-        self.gate.close_unless_up(&alloc, &self.tasks).await;
+        self.gate.close_unless_up(&alloc, &self.context.tasks.node.now(), &self.tasks).await;
         if self.shutdown.is_none() {
             for (task, order) in decide(self.tasks.roles(), self.tasks.states(), self.record.kill_reason()) {
                 let is_refused =

@@ -137,7 +137,7 @@ pub(crate) fn task_config_within(
         is_csi_plugin: task.csi_plugin_config.is_some(),
         dns,
         short_names: None,
-        ports: ports::of_task(alloc, &task.name),
+        ports: ports::with_ipv6_copies(ports::of_task(alloc, &task.name), alloc, node),
         own_ports: ports::of_task_alone(alloc, &task.name),
         network: network.task.clone(),
         log_config: task.log_config.clone(),

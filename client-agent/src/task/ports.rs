@@ -1,9 +1,10 @@
 //! Attributes an allocation's ports to its group or tasks. Older job files request ports in a task's `network` block,
 //! so several tasks can have ports with the same label. Pure.
 
-use model::Allocation;
 use model::job::{NetworkAsk, PortAsk};
+use model::node::addresses::{PUBLIC_HOST_NETWORK, PUBLIC_IPV6_ATTRIBUTE};
 use model::resources::AllocatedPort;
+use model::{Allocation, Node};
 
 /// The ports of an allocation with the task that asked for each; `None` for the group's.
 pub(crate) fn with_owners(alloc: &Allocation) -> Vec<(&AllocatedPort, Option<&str>)> {
@@ -33,6 +34,29 @@ pub(crate) fn of_task(alloc: &Allocation, task: &str) -> Vec<AllocatedPort> {
 pub(crate) fn of_task_alone(alloc: &Allocation, task: &str) -> Vec<AllocatedPort> {
     let ports = with_owners(alloc).into_iter().filter(|(_, owner)| *owner == Some(task));
     ports.map(|(port, _)| port.clone()).collect()
+}
+
+/// Adds a copy of each public port on the node's IPv6 address, if the group asks for that.
+pub(crate) fn with_ipv6_copies(
+    mut ports: Vec<AllocatedPort>,
+    alloc: &Allocation,
+    node: &Node,
+) -> Vec<AllocatedPort> {
+    let is_asked = alloc
+        .group()
+        .and_then(|group| group.meta.get(proto::PUBLIC_IPV6_KEY))
+        .is_some_and(|value| value == "true");
+    let Some(ipv6) = node.attributes.get(PUBLIC_IPV6_ATTRIBUTE).filter(|_| is_asked) else { return ports };
+    // On a machine with one address, the private ports have the same address as the public ones.
+    let asks = alloc.group().into_iter().flat_map(model::resources::ports::asked);
+    let public = asks
+        .flat_map(|ask| ask.reserved_ports.iter().chain(&ask.dynamic_ports))
+        .filter(|ask| model::resources::ports::network_name(ask, node) == PUBLIC_HOST_NETWORK);
+    let labels = Vec::from_iter(public.map(|ask| &ask.label));
+    let copies = ports.iter().filter(|port| labels.contains(&&port.label));
+    let copies = Vec::from_iter(copies.map(|port| AllocatedPort { host_ip: ipv6.clone(), ..port.clone() }));
+    ports.extend(copies);
+    ports
 }
 
 #[cfg(test)]

@@ -1,12 +1,14 @@
 //! The addresses of this machine, and the templates with which a configuration chooses among them.
 
 mod attribute;
+mod ipv6;
 mod pipeline;
 mod ranges;
 mod route;
 mod select;
 mod template;
 
+pub use ipv6::global_ipv6_of;
 pub use route::default_device;
 pub use template::{NO_MATCH, render};
 

@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 use model::Node;
+use model::node::addresses::PUBLIC_IPV6_ATTRIBUTE;
 use tokio::sync::watch;
 
-use super::network::{take_addresses, usable};
+use super::network::{note_public_ipv6, public_ipv6, take_addresses, usable};
 use crate::node::live::LiveNode;
 use crate::options::Options;
 
@@ -22,6 +23,10 @@ pub(crate) async fn watch(options: watch::Receiver<Options>, live: Arc<LiveNode>
         let Ok(devices) = runtime::network::devices() else { continue };
         let devices: Vec<_> = devices.into_iter().collect();
         let known = live.now();
+        // A router may announce the IPv6 prefix only after the agent has started.
+        if public_ipv6(&known.resources).as_ref() != known.attributes.get(PUBLIC_IPV6_ATTRIBUTE) {
+            live.change(|node| note_public_ipv6(&mut node.attributes, &node.resources));
+        }
         // An address that only comes, such as a floating one, is not the node's. But a lost one may return.
         has_lost_one |=
             lacks_an_address(&known, &devices) || !known.attributes.contains_key("unique.network.ip-address");

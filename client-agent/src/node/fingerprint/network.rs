@@ -3,9 +3,10 @@
 use std::net::IpAddr;
 
 use ipnet::IpNet;
+use model::node::addresses::{PUBLIC_HOST_NETWORK, PUBLIC_IPV6_ATTRIBUTE};
 use model::node::{HostNetwork, NodeNetwork, NodeResources};
 use model::resources::ports::DEFAULT_HOST_NETWORK;
-use runtime::network::{default_device, devices, is_local_device};
+use runtime::network::{default_device, devices, global_ipv6_of, is_local_device};
 use sorting::SliceOrder;
 
 use super::{Attributes, put};
@@ -40,6 +41,21 @@ pub(super) fn take_addresses(
     }
     chosen.extend(resources.networks.drain(..).filter(|network| network.mode != "host"));
     resources.networks = chosen;
+    note_public_ipv6(attributes, resources);
+}
+
+/// The IPv6 address beside the public IPv4 address. `None` if the scheduler gives out its ports itself.
+pub(super) fn public_ipv6(resources: &NodeResources) -> Option<String> {
+    let public = resources.networks.iter().find(|network| network.has_name(PUBLIC_HOST_NETWORK))?;
+    let address = global_ipv6_of(&public.device)?.to_string();
+    resources.networks.iter().all(|network| network.ip != address).then_some(address)
+}
+
+pub(super) fn note_public_ipv6(attributes: &mut Attributes, resources: &NodeResources) {
+    match public_ipv6(resources) {
+        Some(address) => put(attributes, PUBLIC_IPV6_ATTRIBUTE, &address),
+        None => drop(attributes.remove(PUBLIC_IPV6_ATTRIBUTE)),
+    }
 }
 
 /// Labels addresses with their host network. Addresses of other devices are available only under that name.

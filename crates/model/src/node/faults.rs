@@ -10,6 +10,8 @@ use crate::condition::{ConditionKind, Fault, skew_in_words};
 
 /// Stands in [`NodeFaults::broken_networks`] for the bridge that a container gets if its group has no network of its own.
 pub const DOCKER_NETWORK: &str = "docker";
+/// The same for Podman's.
+pub const PODMAN_NETWORK: &str = "podman";
 
 /// What is wrong with a node. Decisions read the typed fields, and only people read the reasons.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -64,6 +66,23 @@ impl NodeFaults {
     /// Why the node's disk keeps it from starting tasks, if it does.
     pub fn cannot_write(&self) -> Option<&str> {
         self.reason(ConditionKind::CannotWrite)
+    }
+}
+
+impl TaskGroup {
+    /// The group's own network mode, or else the engines' default networks that its containers join. Some may repeat.
+    pub fn bridges(&self) -> impl Iterator<Item = &str> {
+        let own = self
+            .networks
+            .first()
+            .map(|network| network.mode.as_str())
+            .filter(|mode| !matches!(*mode, "" | "host"));
+        let containers = self.tasks.iter().filter(move |task| {
+            let mode = task.config.get("network_mode").and_then(|mode| mode.as_str());
+            own.is_none() && !matches!(mode, Some("host" | "none"))
+        });
+        let engines = containers.map(|task| task.driver.as_str());
+        own.into_iter().chain(engines.filter(|driver| [DOCKER_NETWORK, PODMAN_NETWORK].contains(driver)))
     }
 }
 

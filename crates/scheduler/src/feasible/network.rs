@@ -1,7 +1,6 @@
 //! Host networks: each that a port names has to be on the node.
 
-use model::job::{NetworkAsk, PortAsk, Task};
-use model::node::faults::DOCKER_NETWORK;
+use model::job::{NetworkAsk, PortAsk};
 use model::resources::ports;
 use model::{Node, TaskGroup};
 
@@ -22,21 +21,14 @@ pub fn escapes_class(group: &TaskGroup) -> bool {
     asked_ports(group).any(|port| super::constraint::escapes(&port.host_network))
 }
 
-/// True if the node reports that a network which the group needs does not work.
-pub(super) fn is_broken_for(group: &TaskGroup, node: &Node) -> bool {
-    let broken = &node.faults.broken_networks;
-    if broken.is_empty() {
-        return false;
-    }
-    let joins_bridge = |task: &Task| {
-        let mode = task.config.get("network_mode").and_then(|mode| mode.as_str());
-        task.driver == "docker" && !matches!(mode, Some("host" | "none"))
-    };
-    let needed = match group.networks.first().map_or("", |network| network.mode.as_str()) {
-        "" | "host" if group.tasks.iter().any(joins_bridge) => DOCKER_NETWORK,
-        mode => mode,
-    };
-    broken.contains(needed)
+/// Why a network that the group needs does not work on the node.
+pub(super) fn fault_for(group: &TaskGroup, node: &Node) -> Option<&'static str> {
+    group.bridges().find_map(|mode| {
+        if node.faults.broken_networks.contains(mode) {
+            return Some("the node's network is broken");
+        }
+        node.lacks_ipv6_in(mode).then_some("the node's address is IPv6, and its bridge has only IPv4")
+    })
 }
 
 fn asked_ports(group: &TaskGroup) -> impl Iterator<Item = &PortAsk> {

@@ -21,8 +21,8 @@ impl Waits {
         if self.awaits_late_node {
             return Some(AWAITS_LATE_NODE.to_owned());
         }
-        if super::network::is_broken_for(group, node) {
-            return Some("the node's network is broken".to_owned());
+        if let Some(fault) = super::network::fault_for(group, node) {
+            return Some(fault.to_owned());
         }
         if node.faults.refuses(group) {
             return Some("the node takes no new containers; `drover operator attention` says why".to_owned());

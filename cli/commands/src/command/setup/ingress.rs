@@ -41,6 +41,8 @@ flags! {
         node_pool: Option<String> = value("name"),
         /// The host network of the ports 80 and 443. Default public
         host_network: Option<String> = value("name"),
+        /// Do not listen on the IPv6 address that a node has beside its public IPv4 address
+        no_ipv6: bool,
         /// The addresses of a CDN or load balancer whose X-Forwarded headers are passed on. May be repeated
         trusted_proxy: Vec<String> = value("cidr"),
         /// Store the allow list although it takes a host away from a running service

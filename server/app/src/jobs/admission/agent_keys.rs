@@ -1,10 +1,10 @@
-//! What admission says about the keys that only agents of 0.5 follow: two in `meta`, and gateways.
+//! What admission says about the keys that earlier agents do not follow: three in `meta`, and gateways.
 
 use std::num::NonZeroU16;
 
 use model::job::Constraint;
 use model::{FeatureLevel, Job, TaskGroup};
-use proto::{API_PORT_KEY, GATE_PORTS_KEY};
+use proto::{API_PORT_KEY, GATE_PORTS_KEY, PUBLIC_IPV6_KEY};
 
 /// One such key that the group or a task of it has.
 pub(crate) fn used_by(group: &TaskGroup) -> Option<&'static str> {
@@ -17,13 +17,23 @@ pub(crate) fn used_by(group: &TaskGroup) -> Option<&'static str> {
 
 pub(super) fn faults(job: &Job) -> Vec<String> {
     let mut faults = Vec::new();
-    let mut tasks = job.task_groups.iter().flat_map(|group| &group.tasks);
-    if job.meta.contains_key(GATE_PORTS_KEY) || tasks.any(|task| task.meta.contains_key(GATE_PORTS_KEY)) {
-        faults.push(format!("meta.{GATE_PORTS_KEY} belongs in a group"));
+    for key in [GATE_PORTS_KEY, PUBLIC_IPV6_KEY] {
+        let mut tasks = job.task_groups.iter().flat_map(|group| &group.tasks);
+        if job.meta.contains_key(key) || tasks.any(|task| task.meta.contains_key(key)) {
+            faults.push(format!("meta.{key} belongs in a group"));
+        }
+        for group in job.task_groups.iter() {
+            if group.meta.get(key).is_some_and(|value| value != "true" && value != "false") {
+                faults.push(format!("meta.{key} of group {:?} must be true or false", group.name));
+            }
+        }
     }
     for group in job.task_groups.iter() {
-        if group.meta.get(GATE_PORTS_KEY).is_some_and(|value| value != "true" && value != "false") {
-            faults.push(format!("meta.{GATE_PORTS_KEY} of group {:?} must be true or false", group.name));
+        if group.has_own_network() && group.meta.get(PUBLIC_IPV6_KEY).is_some_and(|value| value == "true") {
+            faults.push(format!(
+                "meta.{PUBLIC_IPV6_KEY} of group {:?} needs the network mode host",
+                group.name
+            ));
         }
         for task in &group.tasks {
             let why = match task.meta.get(API_PORT_KEY) {

@@ -8,6 +8,9 @@ use crate::http::{ApiClient, HttpError};
 use api::ingress::{ACME_JOB, PROXY_JOB};
 use api::ingress::{AllowList, asked_host, is_host};
 use model::FeatureLevel;
+use model::node::addresses::{IPV4_ONLY_ATTRIBUTE, is_local, machine_at};
+use model::node::faults::DOCKER_NETWORK;
+use model::resources::ports::DEFAULT_HOST_NETWORK;
 use serde_json::Value;
 
 /// Fails if the cluster has ACLs and the token is no management token.
@@ -72,18 +75,40 @@ pub(super) async fn cluster(
     if let Some(job) = items(&jobs).next().filter(|_| !is_set_up) {
         return Err(IngressError::ForeignJob(text(&job["ID"]).to_owned()));
     }
-    nodes(client, settings, console).await
+    let nodes = ready_nodes(client, &settings.node_pool).await?;
+    are_fit(&nodes, settings, console)?;
+    match reach_each_other(&nodes) {
+        // An ingress that runs must still get its updates.
+        Err(error) if is_set_up => console.error(format!("Warning: {error}.")),
+        result => result?,
+    }
+    Ok(())
 }
 
-async fn nodes(client: &ApiClient, settings: &Settings, console: Console) -> Result<(), IngressError> {
-    let (listed, mut faults, mut has_fit) = (read(client, "/v1/nodes").await?, Vec::new(), false);
-    for node in items(&listed) {
-        if node["NodePool"] == settings.node_pool && node["Status"] == "ready" {
-            let lacks = lacks(&read(client, &format!("/v1/node/{}", text(&node["ID"]))).await?, settings);
-            has_fit |= lacks.is_empty();
-            faults.extend(lacks);
-        }
+async fn ready_nodes(client: &ApiClient, pool: &str) -> Result<Vec<Value>, IngressError> {
+    let (listed, mut nodes) = (read(client, "/v1/nodes").await?, Vec::new());
+    for node in items(&listed).filter(|node| node["NodePool"] == pool && node["Status"] == "ready") {
+        nodes.push(read(client, &format!("/v1/node/{}", text(&node["ID"]))).await?);
     }
+    Ok(nodes)
+}
+
+/// Each proxy has to reach the tasks and the ACME client on the other machines.
+fn reach_each_other(nodes: &[Value]) -> Result<(), IngressError> {
+    let keeps_tasks_local = |node: &&Value| {
+        let first = addresses(node).find(|(_, address)| address["Alias"] == DEFAULT_HOST_NETWORK);
+        first.is_some_and(|(device, address)| is_local(device, text(&address["Address"])))
+    };
+    let machine = |node: &Value| machine_at(text(&node["HTTPAddr"])).to_owned();
+    let names =
+        Vec::from_iter(nodes.iter().filter(keeps_tasks_local).map(|node| text(&node["Name"]).to_owned()));
+    let is_one_machine = nodes.iter().all(|node| machine(node) == machine(&nodes[0]));
+    if names.is_empty() || is_one_machine { Ok(()) } else { Err(IngressError::LocalTasks(names)) }
+}
+
+fn are_fit(nodes: &[Value], settings: &Settings, console: Console) -> Result<(), IngressError> {
+    let by_node = Vec::from_iter(nodes.iter().map(|node| lacks(node, settings)));
+    let (has_fit, faults) = (by_node.iter().any(Vec::is_empty), by_node.concat());
     match (has_fit, faults.is_empty()) {
         (false, true) => Err(IngressError::EmptyPool(settings.node_pool.clone())),
         (false, false) => Err(IngressError::UnfitNodes(faults)),
@@ -95,8 +120,8 @@ async fn nodes(client: &ApiClient, settings: &Settings, console: Console) -> Res
 }
 
 fn lacks(node: &Value, Settings { driver, host_network, .. }: &Settings) -> Vec<String> {
-    let mut addresses =
-        items(&node["NodeResources"]["NodeNetworks"]).flat_map(|network| items(&network["Addresses"]));
+    let has_no_bridge =
+        text(&node["Attributes"][IPV4_ONLY_ATTRIBUTE]).split(',').any(|mode| mode == DOCKER_NETWORK);
     let needs = [
         (is_new_enough(&node["Attributes"]["drover.feature_level"]), "Drover 0.5.0 or later.".to_owned()),
         (
@@ -104,14 +129,24 @@ fn lacks(node: &Value, Settings { driver, host_network, .. }: &Settings) -> Vec<
             format!("a working driver {driver}. Enable it, or choose the other with -driver."),
         ),
         (
-            addresses.any(|address| address["Alias"] == *host_network),
+            addresses(node).any(|(_, address)| address["Alias"] == *host_network),
             format!(
                 "the host network {host_network:?}. Add it to the client block, or use -host-network=default."
             ),
         ),
+        (
+            driver != "docker" || !has_no_bridge,
+            "IPv4, and Docker's bridge has no IPv6. Turn IPv6 on in Docker's daemon.json, or use -driver=exec.".to_owned(),
+        ),
     ];
     let unmet = needs.into_iter().filter(|(is_met, _)| !is_met);
     unmet.map(|(_, what)| format!("The node {} lacks {what}", node["Name"])).collect()
+}
+
+/// Each address of a node with its device, once for each host network that it is in.
+fn addresses(node: &Value) -> impl Iterator<Item = (&str, &Value)> {
+    items(&node["NodeResources"]["NodeNetworks"])
+        .flat_map(|network| items(&network["Addresses"]).map(|address| (text(&network["Device"]), address)))
 }
 
 fn is_new_enough(level: &Value) -> bool {

@@ -21,6 +21,13 @@ pub(super) enum IngressError {
     #[error("no node can run it\n{}", .0.join("\n"))]
     UnfitNodes(Vec<String>),
     #[error(
+        "these nodes have no private address, so the proxies of other nodes cannot reach their tasks: {}\nConnect the \
+         machines with a private network or WireGuard, and set network_interface in /etc/drover/agent.hcl to that \
+         address. Or run the site on one machine",
+        .0.join(", ")
+    )]
+    LocalTasks(Vec<String>),
+    #[error(
         "the namespace \"ingress\" has the job {0:?}, whose authors could read the keys of all sites; move it first"
     )]
     ForeignJob(String),

@@ -1,6 +1,6 @@
 //! Makes the job files and policies from the texts beside this file.
 //!
-//! In a job's text, `@word@` stands for a value, and a line that ends with `# if WORD` is kept only in that case.
+//! In a job's text, `@word@` stands for a value, and a line that ends with `# if WORDS` is kept only if each word holds.
 
 use super::settings::Settings;
 use super::{DESCRIPTION, NAMESPACE};
@@ -41,13 +41,21 @@ pub(super) fn script(settings: &Settings) -> String {
 }
 
 fn filled(text: &str, settings: &Settings) -> String {
+    // Docker publishes one port on both addresses, but Traefik itself needs an entry point for each.
+    let listens_twice = settings.listens_on_ipv6 && settings.driver == "exec";
+    let mut routes = include_str!("routes.tpl").to_owned();
+    if listens_twice {
+        routes = routes.replace("[http]", "[http, http6]").replace("[https]", "[https, https6]");
+    }
     let holds = |case: &str| match case {
+        "ipv6" => settings.listens_on_ipv6,
+        "exec-ipv6" => listens_twice,
         "ca" => !settings.ca_pem.is_empty(),
         "trusted" => !settings.trusted_proxies.is_empty(),
         driver => driver == settings.driver,
     };
     let lines = text.lines().filter_map(|line| match line.split_once(" # if ") {
-        Some((line, case)) => holds(case).then_some(line),
+        Some((line, cases)) => cases.split(' ').all(holds).then_some(line),
         None => Some(line),
     });
     let text: String = lines.flat_map(|line| [line, "\n"]).collect();
@@ -55,7 +63,7 @@ fn filled(text: &str, settings: &Settings) -> String {
         "email": settings.email, "directory": settings.directory, "ca": json!(settings.ca_pem).to_string(),
         "driver": settings.driver, "traefik": settings.traefik, "lego": settings.lego,
         "node_pool": settings.node_pool, "host_network": settings.host_network,
-        "trusted": settings.trusted_proxies.join(","), "routes.tpl": include_str!("routes.tpl"),
+        "trusted": settings.trusted_proxies.join(","), "routes.tpl": routes,
         "hosts.tpl": include_str!("hosts.tpl"), "acme.sh": include_str!("acme.sh"),
     });
     let part = |(at, part): (usize, &str)| match at % 2 {

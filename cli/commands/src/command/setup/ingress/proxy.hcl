@@ -12,7 +12,10 @@ job "ingress-proxy" {
 
   group "proxy" {
     # Traefik drops connections at its start and stop. The node refuses them instead, so clients try another node.
-    meta { drover_gate_ports = "true" }
+    meta {
+      drover_gate_ports  = "true"
+      drover_public_ipv6 = "true" # if ipv6
+    }
     shutdown_delay = "1s"
 
     update {
@@ -80,6 +83,14 @@ job "ingress-proxy" {
           "--entrypoints.https.http2.maxconcurrentstreams=100",
           # Traefik's default would end an upload after a minute.
           "--entrypoints.https.transport.respondingtimeouts.readtimeout=30m",
+          "--entrypoints.http6.address=${HTTP_IPV6}", # if exec-ipv6
+          "--entrypoints.https6.address=${HTTPS_IPV6}", # if exec-ipv6
+          "--entrypoints.http6.http.maxheaderbytes=65536", # if exec-ipv6
+          "--entrypoints.https6.http.maxheaderbytes=65536", # if exec-ipv6
+          "--entrypoints.http6.http2.maxconcurrentstreams=100", # if exec-ipv6
+          "--entrypoints.https6.http2.maxconcurrentstreams=100", # if exec-ipv6
+          "--entrypoints.https6.transport.respondingtimeouts.readtimeout=30m", # if exec-ipv6
+          "--entrypoints.https6.forwardedheaders.trustedips=@trusted@", # if exec-ipv6 trusted
           "--ping.manualrouting=true",
           "--providers.file.directory=${NOMAD_SECRETS_DIR}/traefik",
           "--providers.providersthrottleduration=200ms",
@@ -93,6 +104,17 @@ job "ingress-proxy" {
         secrets = 16
       }
 
+      # An entry point has one address. On a node without IPv6, the second pair idles on loopback. # if exec-ipv6
+      template { # if exec-ipv6
+        destination = "local/ipv6.env" # if exec-ipv6
+        env         = true # if exec-ipv6
+        data        = <<END # if exec-ipv6
+{{- $ip := env "attr.unique.network.public-ipv6" -}} # if exec-ipv6
+HTTP_IPV6={{ if $ip }}[{{ $ip }}]:80{{ else }}127.0.0.1:0{{ end }} # if exec-ipv6
+HTTPS_IPV6={{ if $ip }}[{{ $ip }}]:443{{ else }}127.0.0.1:0{{ end }} # if exec-ipv6
+END # if exec-ipv6
+      } # if exec-ipv6
+ # if exec-ipv6
       # The keys stand in the watched file itself, so that a renewal changes it.
       template {
         destination = "secrets/traefik/routes.yml"

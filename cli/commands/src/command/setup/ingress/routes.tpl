@@ -1,5 +1,7 @@
-{{- $routes := sprig_list }}
-{{- with nomadVar "allow" }}{{ $routes = (httpsRoutes .list.Value).Routes }}{{ end -}}
+{{- $routes := sprig_list }}{{ $unreachable := sprig_list }}
+{{- with nomadVar "allow" }}{{ with httpsRoutes .list.Value }}
+{{- $routes = .Routes }}{{ with .Unreachable }}{{ $unreachable = . }}{{ end }}
+{{- end }}{{ end -}}
 http:
   middlewares:
     redirect: {redirectScheme: {scheme: https}}
@@ -18,9 +20,9 @@ http:
     acme:
       loadBalancer:
         passHostHeader: true
-{{- if nomadVarExists "challenge" }}{{ with (nomadVar "challenge").address }}
+{{- if nomadVarExists "challenge" }}{{ with (nomadVar "challenge").address }}{{ if not (in $unreachable .Value) }}
         servers: [{url: {{ print "http://" .Value | toJSON }}}]
-{{- end }}{{ end }}
+{{- end }}{{ end }}{{ end }}
 {{- range $routes }}
     "{{ replaceAll "." "_" .Host }}":
       loadBalancer:

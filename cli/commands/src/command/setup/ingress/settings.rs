@@ -6,6 +6,7 @@ use super::error::IngressError;
 use crate::command::shared::spec;
 use api::default_images;
 use api::ingress::AllowList;
+use model::node::addresses::PUBLIC_HOST_NETWORK;
 use std::net::IpAddr;
 
 const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
@@ -25,6 +26,7 @@ pub(super) struct Settings {
     pub(super) lego: String,
     pub(super) node_pool: String,
     pub(super) host_network: String,
+    pub(super) listens_on_ipv6: bool,
     pub(super) trusted_proxies: Vec<String>,
 }
 
@@ -38,6 +40,7 @@ impl Settings {
             _ => return Err(IngressError::Flag { flag: "driver", expected: "docker or exec" }),
         };
         let ca_file = args.acme_ca_file.clone().or_else(|| variable("DROVER_ACME_CA_FILE"));
+        let host_network = or(&args.host_network, PUBLIC_HOST_NETWORK);
         let settings = Settings {
             email: or(&args.email, ""),
             allow: args.allow.join(" "),
@@ -48,7 +51,8 @@ impl Settings {
             traefik: or(&args.traefik, traefik),
             lego: or(&args.lego, lego),
             node_pool: or(&args.node_pool, "default"),
-            host_network: or(&args.host_network, "public"),
+            listens_on_ipv6: host_network == PUBLIC_HOST_NETWORK && !args.no_ipv6,
+            host_network,
             trusted_proxies: args.trusted_proxy.clone(),
         };
         settings.check().map(|()| settings)
