@@ -1,5 +1,6 @@
 """The cases of the shop that depend on its machines: where the guide must stop, and a firewall that is turned on."""
 
+import textwrap
 from functools import partial
 
 from rig.attention import TELL_SECONDS, await_sound_networks, broken_networks, run_named_commands
@@ -29,7 +30,7 @@ def the_first_command_that_cannot_work_says_why(site: Site) -> None:
     if site.shape.addresses == "ipv6":
         assert "IPv6" in printed, f"`cluster init` gives no warning:\n{printed}"
     status, printed = site.terminal.paste(site.left[0].commands, 600)
-    print(f"    {printed.strip()}")
+    print(textwrap.indent(printed, "    "), end="")
     assert status != 0, f"`{SETUP}` has not refused"
     expected = obstacles(site.shape, len(site.machines))
     assert any(all(word in printed for word in words) for words in expected), f"it has none of {expected}"
