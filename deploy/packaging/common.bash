@@ -13,12 +13,13 @@ cluster. This package has the agent, the command line and a systemd unit.'
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# A package has the tarball's files under /usr, and a configuration.
+# A package has the tarball's files under /usr, and its configuration.
 files=$work/files
 mkdir "$files"
 cp -r "$tree" "$files/usr"
 sed -i 's|/usr/local/bin/|/usr/bin/|' "$files/usr/lib/systemd/system/drover.service"
 install -D -m 644 deploy/agent.hcl "$files/etc/drover/agent.hcl"
+install -D -m 644 deploy/packaging/needrestart.conf "$files/etc/needrestart/conf.d/drover.conf"
 
 # The program names the versions of glibc whose symbols it uses. A static one names none.
 glibc=$({ grep -a -o 'GLIBC_2\.[0-9]*' "$tree/bin/drover" || true; } | sort -V | tail -n 1)
