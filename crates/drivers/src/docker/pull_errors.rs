@@ -3,6 +3,12 @@
 /// Substrings of engine errors and the advice for each. The first match wins.
 const ADVICE: &[(&[&str], &str)] = &[
     (
+        // With containerd's image store, only the status arrives, without the registry's sentence.
+        &["toomanyrequests", "too many requests", "rate limit"],
+        "the registry limits this machine's downloads; log in with `auth` in the task's config or in the agent's \
+         plugin \"docker\", or give the engine a mirror of the registry",
+    ),
+    (
         &["docker login"],
         "the registry has no such image or wants a password; is the name right, and is there an `auth` for it?",
     ),
@@ -69,5 +75,16 @@ mod tests {
         assert!(advised("the download took longer than 1 s").contains("image_pull_timeout"));
         assert!(advised("no match for platform in manifest: not found").contains("CPU architecture"));
         assert_eq!(advised("something else"), "something else");
+    }
+
+    #[test]
+    fn a_rate_limit_is_known_in_the_words_of_each_image_store() {
+        for why in [
+            "toomanyrequests: You have reached your pull rate limit",
+            "unexpected status from HEAD request to https://registry.test/v2/a/manifests/1: 429 Too Many Requests",
+            "received unexpected HTTP status: 429 Too Many Requests",
+        ] {
+            assert!(advised(why).ends_with("a mirror of the registry)"), "{why}");
+        }
     }
 }
