@@ -4,8 +4,8 @@
 nat,ufw,no-engine ipv6,no-firewall,both
 >>> Shape.parse("7") == Shape.parse("7"), len({Shape.parse(str(seed)) for seed in range(999)}) == len(SHAPES)
 (True, True)
->>> Shape("ipv6").adapt("ssh root@10.0.0.2 join 10.0.0.1; curl https://10.0.0.$n:4646; allow 10.0.0.0/24")
-'ssh root@10.0.0.2 join fd00::1; curl https://[fd00::$n]:4646; allow fd00::/64'
+>>> Shape("ipv6").adapt("ssh root@10.0.0.2 drover cluster join 10.0.0.1; curl 10.0.0.$n:4646; allow 10.0.0.0/24")
+"ssh root@10.0.0.2 drover cluster join '[fd00::1]'; curl [fd00::$n]:4646; allow fd00::/64"
 """
 
 import itertools
@@ -99,6 +99,7 @@ class Shape:
         text = text.replace(str(PRIVATE), str(network))
         if network.is_ipv6:
             text = text.replace("ip saddr", "ip6 saddr")
+            text = re.sub(r"(drover (?:cluster join|context add) (?:.* )?)10\.0\.0\.(\d+)", r"\1'[fd00::\2]'", text)
             # curl would take plain brackets for a range, like the inner ones.
             text = re.sub(r"10\.0\.0\.(\[\d-\d\])", rf"\\[{network.prefix}\1\\]", text)
             text = re.sub(r"(?<!root@)10\.0\.0\.([\w$]+)(?=:\d)", rf"[{network.prefix}\1]", text)
