@@ -10,6 +10,7 @@ use client_agent::{
     QemuOptions, QemuSettings, RawExecSettings, UserRules,
 };
 use config::{Client, Config, END_TASKS_WITH_AGENT, Plugin, Reserved};
+use model::node::addresses::machine_at;
 use model::node::{HostNetwork, HostVolume, ReservedResources};
 use runtime::COMPAT_VERSION;
 use runtime::network::NO_MATCH;
@@ -25,7 +26,6 @@ pub(super) fn options(
     addresses: &Addresses,
 ) -> Result<Options, AgentError> {
     let client = &config.client;
-    let (network_interface, host_networks) = log_errors(networks(client));
     let [reserved_cores, reservable_cores] = log_errors(cores(client));
     let own_paths = super::own_paths::all(settings, data_dir);
     // The second key is the older name, which Nomad still reads.
@@ -60,12 +60,7 @@ pub(super) fn options(
         asks_firmware: !client.cpu_disable_dmidecode,
         cloud: client.cloud.clone(),
         task_rlimits: rlimits(client)?,
-        host_networks,
         log_sinks: client.log_sink.clone(),
-        min_dynamic_port: client.min_dynamic_port,
-        max_dynamic_port: client.max_dynamic_port,
-        network_interface: Some(network_interface).filter(|name| !name.is_empty()),
-        prefers_ipv6: client.preferred_address_family == "ipv6",
         network_mbits: set(i64::from(client.network_speed)),
         service_discovery: client.nomad_service_discovery,
         gc: Some(GcLimits {
@@ -75,12 +70,6 @@ pub(super) fn options(
             inode_percent: client.gc_inode_usage_threshold,
             at_once: client.gc_parallel_destroys as usize,
         }),
-        bridge_network: BridgeNetwork {
-            name: client.bridge_network_name.clone(),
-            subnet: client.bridge_network_subnet.clone(),
-            ports_on_every_address: client.bind_wildcard_default_host_network
-                && client.host_network.is_empty(),
-        },
         raw_exec_enabled: config.raw_exec_enabled(),
         raw_exec: log_errors(RawExecSettings::read(&own(config, "raw_exec"))),
         users: users(&client.options),
@@ -91,19 +80,15 @@ pub(super) fn options(
         exec: isolation(config, "exec")?.hiding(own_paths.clone()),
         java: JavaOptions { enabled: true, isolation: isolation(config, "java")?.hiding(own_paths.clone()) },
         qemu: QemuOptions { enabled: true, settings: log_errors(QemuSettings::read(&own(config, "qemu"))) },
-        cni: cni(client),
         cgroup_parent: client.cgroup_parent.clone(),
         task_log_group: log_group(client)?,
         remote_exec: !client.disable_remote_exec,
         accepts_mount_swap_risk: client.accept_mount_swap_risk,
-        docker: docker(config)?,
-        podman: podman(config)?,
         artifact_limits: artifacts::limits(&client.artifact)?,
         artifact_isolation: artifacts::isolation(&client.artifact, own_paths)?,
         artifact_variables: names(&client.artifact.set_environment_variables),
         mock_driver_enabled: mock_enabled(config),
         templates: templates(&client.template),
-        dns: super::discovery::address(config, config.discovery.dns_port, "dns_port"),
         separate_namespaces: config.discovery.separate_namespaces,
         short_names: config.discovery.short_names,
         consul: config.consul.clone(),
@@ -113,6 +98,37 @@ pub(super) fn options(
         dev: config.dev_mode || is_on(client.options.get(END_TASKS_WITH_AGENT)),
         collection_interval: config.telemetry.collection_interval,
         compat_version: COMPAT_VERSION.to_owned(),
+        owns_network: config.tls.managed && !machine_at(&addresses.http_advertise).is_empty(),
+        ..network_options(config)?
+    })
+}
+
+/// Only the options that decide about the tasks' networks.
+///
+/// # Errors
+/// The block of a container engine is not valid.
+pub fn network_options(config: &Config) -> Result<Options, AgentError> {
+    let client = &config.client;
+    let (network_interface, host_networks) = log_errors(networks(client));
+    Ok(Options {
+        state_dir: config.client_state_dir(),
+        host_networks,
+        min_dynamic_port: client.min_dynamic_port,
+        max_dynamic_port: client.max_dynamic_port,
+        network_interface: Some(network_interface).filter(|name| !name.is_empty()),
+        prefers_ipv6: client.preferred_address_family == "ipv6",
+        bridge_network: BridgeNetwork {
+            name: client.bridge_network_name.clone(),
+            subnet: client.bridge_network_subnet.clone(),
+            ports_on_every_address: client.bind_wildcard_default_host_network
+                && client.host_network.is_empty(),
+        },
+        cni: cni(client),
+        docker: docker(config)?,
+        podman: podman(config)?,
+        dns: super::discovery::address(config, config.discovery.dns_port, "dns_port"),
+        probes_networks: client.probe_networks,
+        guards_private_ports: client.guard_private_ports,
         ..Options::default()
     })
 }

@@ -34,7 +34,7 @@ mod through_consul;
 pub mod tls;
 mod warnings;
 
-pub use client::client_errors;
+pub use client::{client_errors, network_options};
 pub use error::AgentError;
 pub use membership::is_only_server;
 pub use settings::Flags;

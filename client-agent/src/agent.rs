@@ -2,6 +2,7 @@
 
 mod drain;
 pub(crate) mod end_tasks;
+pub(crate) mod first_probe;
 mod halt;
 mod lock;
 mod signals;

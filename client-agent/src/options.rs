@@ -121,6 +121,12 @@ pub struct Options {
     pub prefers_ipv6: bool,
     /// The Docker network for `mode = "bridge"`.
     pub bridge_network: BridgeNetwork,
+    /// Test the tasks' networks by sending packets.
+    pub probes_networks: bool,
+    /// Keep the machines on the public link away from private ports.
+    pub guards_private_ports: bool,
+    /// `cluster init` or `join` has set the machine up for a cluster that others reach, so its network is there for tasks.
+    pub owns_network: bool,
     /// Offer the `raw_exec` driver, which runs commands without any isolation.
     pub raw_exec_enabled: bool,
     pub raw_exec: RawExecSettings,
@@ -277,6 +283,9 @@ impl Default for Options {
             network_interface: None,
             prefers_ipv6: false,
             bridge_network: BridgeNetwork::default(),
+            probes_networks: false,
+            guards_private_ports: false,
+            owns_network: false,
             raw_exec_enabled: false,
             raw_exec: RawExecSettings::default(),
             driver_allowlist: Vec::new(),

@@ -134,6 +134,7 @@ impl Session {
                     self.marks.admitted();
                     self.access.learn(established.welcome.access.clone());
                     self.responder.mount_guard.report();
+                    self.answers.ask_about_networks(established.welcome.knows_networks);
                     self.answers.ask_per_task(established.welcome.access.is_some());
                     self.told_servers.send_replace(v1::ServerList {
                         addresses: established.welcome.servers.clone(),

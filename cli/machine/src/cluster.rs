@@ -3,6 +3,7 @@
 mod checks;
 mod config_dir;
 mod error;
+mod firewall;
 mod flags;
 mod init;
 mod join;

@@ -8,6 +8,7 @@ use drivers::{Drivers, NodeFacts, supervised};
 use futures::FutureExt;
 use model::{DesiredStatus, NodeId};
 use parking_lot::Mutex;
+use proto::v1::ServerList;
 use runtime::task::{restarting, vital};
 use tokio::sync::{OnceCell, mpsc, watch};
 use tokio_util::sync::CancellationToken;
@@ -17,7 +18,8 @@ use workdir::AllocDir;
 use super::lock::take_lock;
 use super::{ClientAgent, Inner, StartError};
 use crate::alloc::context::AllocContext;
-use crate::alloc::{allocations, disk_usage, gc, network_watch, oom_watch};
+use crate::alloc::network_probe::NetworkProbe;
+use crate::alloc::{allocations, disk_usage, gc, network_watch, oom_watch, public_link};
 use crate::api::discovery;
 use crate::api::http::responder::Responder;
 use crate::api::metrics::ClientMetrics;
@@ -119,6 +121,8 @@ pub(super) async fn begin(
     );
     let servers = watch::Sender::new(options.servers.clone());
     let (server, told_servers) = (session.server.subscribe(), session.told_servers.subscribe());
+    network_watch::note_address_family(&allocs).await;
+    spawn_network_watchers(&options, &allocs, &told_servers, &tracker);
     tracker.spawn(vital("session", session.run(servers.subscribe(), directory)));
 
     let inner = Arc::new(Inner {
@@ -192,7 +196,8 @@ pub(super) fn alloc_context(
     consul.beside.clone_from(&options.consul_beside);
     consul_in_use::report(&node, &consul);
     let consul = Arc::new(consul);
-    let networks = Networks::new(drivers.docker(), options.bridge_network.clone(), &options.cni);
+    let networks =
+        Networks::new(drivers.docker(), drivers.podman(), options.bridge_network.clone(), &options.cni);
     let tasks = Arc::new(task_context(options, node, drivers, store, &consul)?);
     let consul = Arc::new(Registrations::new(consul, Arc::clone(&tasks.inputs.consul)));
     let machine =
@@ -340,10 +345,6 @@ fn spawn_watchers(
     }));
     let watched = Arc::clone(allocs);
     until_end(restarting("oom-watch", move || oom_watch::watch(Arc::clone(&watched))));
-    let (watched, state_dir) = (Arc::clone(allocs), options.state_dir.clone());
-    until_end(restarting("network-watch", move || {
-        network_watch::watch(Arc::clone(&watched), state_dir.clone())
-    }));
     if let Some(limits) = options.gc {
         let allocs = Arc::clone(allocs);
         until_end(restarting("alloc-collection", move || gc::watch(Arc::clone(&allocs), limits)));
@@ -353,6 +354,34 @@ fn spawn_watchers(
     let (registry, pause) =
         (Arc::clone(&allocs.registry), Duration::from_millis(options.disk_scan_interval_ms));
     until_end(restarting("disk-usage", move || disk_usage::watch(Arc::clone(&registry), pause)));
+}
+
+fn spawn_network_watchers(
+    options: &Options,
+    allocs: &Arc<AllocContext>,
+    servers: &watch::Receiver<ServerList>,
+    tracker: &TaskTracker,
+) {
+    // No other user can read the firewall or run the plugins.
+    if !nix::unistd::geteuid().is_root() {
+        return;
+    }
+    let until_end =
+        |work| drop(tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(work).boxed()));
+    let Options { probes_networks, guards_private_ports, owns_network, .. } = *options;
+    let (guard_fault, of_guard) = watch::channel(None);
+    if owns_network {
+        let allocs = Arc::clone(allocs);
+        until_end(restarting("public-link", move || {
+            public_link::guard(Arc::clone(&allocs), guards_private_ports, guard_fault.clone())
+        }));
+    }
+    let (allocs, state_dir, servers) = (Arc::clone(allocs), options.state_dir.clone(), servers.clone());
+    until_end(restarting("network-watch", move || {
+        let probe =
+            probes_networks.then(|| NetworkProbe::new(Arc::clone(&allocs), servers.clone(), owns_network));
+        network_watch::watch(Arc::clone(&allocs), state_dir.clone(), probe, of_guard.clone())
+    }));
 }
 
 fn session(

@@ -1,4 +1,4 @@
-//! Has the tasks' networks checked and repaired, and turns the result into events and a fault of the node.
+//! Has the tasks' networks repaired and tested, and turns the result into events and a fault of the node.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -6,10 +6,13 @@ use std::time::Duration;
 
 use drivers::network::upkeep::{Member, Report, Upkeep};
 use model::condition::ConditionKind;
+use model::node::addresses::IPV4_ONLY_ATTRIBUTE;
 use model::{AllocId, Allocation, EventKind};
+use tokio::sync::watch;
 
 use super::command::AllocCommand;
 use super::context::AllocContext;
+use super::network_probe::NetworkProbe;
 use crate::clock::now_ns;
 use crate::node::fingerprint::cni;
 use crate::node::live::LiveNode;
@@ -19,14 +22,17 @@ const LOOK_EVERY: Duration = Duration::from_secs(10);
 /// A fault counts only at the second look, so that a reload of the firewall can finish first.
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
 
-pub(crate) async fn watch(context: Arc<AllocContext>, state_dir: PathBuf) {
-    // No other user can read the firewall or run the plugins.
-    if !nix::unistd::geteuid().is_root() {
-        return std::future::pending().await;
-    }
+/// `of_guard` is the fault of the rules for the public link.
+pub(crate) async fn watch(
+    context: Arc<AllocContext>,
+    state_dir: PathBuf,
+    mut probe: Option<NetworkProbe>,
+    of_guard: watch::Receiver<Option<String>>,
+) {
     let (mut upkeep, mut is_suspected) = (Upkeep::new(context.networks.clone(), &state_dir), false);
     let live = &context.tasks.node;
     loop {
+        note_address_family(&context).await;
         let node = live.now();
         if !cni::offers_bridge(&node.attributes) && context.networks.has_bridge_plugins() {
             live.change(|node| cni::offer_bridge(&mut node.attributes));
@@ -35,15 +41,42 @@ pub(crate) async fn watch(context: Arc<AllocContext>, state_dir: PathBuf) {
         let mut modes = vec!["bridge"];
         modes.extend(networks.map(|network| network.mode.as_str()).filter(|mode| mode.starts_with("cni/")));
         let mut pause = LOOK_EVERY;
-        if let Some(report) = upkeep.look(&modes, &|| members(&context), is_suspected).await {
+        if let Some(mut report) = upkeep.look(&modes, &|| members(&context), is_suspected).await {
             let is_new = !is_suspected && !report.faults.is_empty();
             is_suspected = !report.faults.is_empty();
             for (id, text) in &report.repairs {
                 note(&context, *id, text);
             }
+            // The plugins of a test would put their own rules in front of those that the repair is to bring back.
+            if let Some(probe) = probe.as_mut().filter(|_| !is_suspected)
+                && probe.look().await
+            {
+                pause = LOOK_AGAIN;
+            }
+            if let Some(found) = probe.as_ref().map(|probe| probe.report().clone()) {
+                report.faults.extend(found.faults);
+                report.broken_modes.extend(found.broken_modes);
+            }
+            report.faults.extend(of_guard.borrow().clone());
             if is_new { pause = LOOK_AGAIN } else { publish(live, report) }
         }
         tokio::time::sleep(pause).await;
+    }
+}
+
+/// Tells the scheduler which bridges cannot serve a node whose tasks have an IPv6 address.
+pub(crate) async fn note_address_family(context: &AllocContext) {
+    let node = context.tasks.node.now();
+    let modes = match node.task_network().filter(|network| network.ip.contains(':')) {
+        Some(_) => context.networks.modes_without_ipv6(runtime::network::has_ipv4()).await,
+        None => Vec::new(),
+    };
+    let modes = Some(modes.join(",")).filter(|modes| !modes.is_empty());
+    if modes.as_ref() != node.attributes.get(IPV4_ONLY_ATTRIBUTE) {
+        context.tasks.node.change(|node| match modes {
+            Some(modes) => drop(node.attributes.insert(IPV4_ONLY_ATTRIBUTE.to_owned(), modes)),
+            None => drop(node.attributes.remove(IPV4_ONLY_ATTRIBUTE)),
+        });
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use drivers::network::AllocNetwork;
+use model::resources::AllocatedPort;
 use model::{AllocId, AllocUpdate, Allocation};
 use parking_lot::RwLock;
 use tokio::sync::{mpsc, watch};
@@ -44,19 +45,35 @@ impl Listing {
 }
 
 #[derive(Default)]
-pub(crate) struct AllocRegistry(RwLock<BTreeMap<AllocId, Arc<Listing>>>);
+pub(crate) struct AllocRegistry {
+    listings: RwLock<BTreeMap<AllocId, Arc<Listing>>>,
+    arrivals: watch::Sender<()>,
+}
 
 impl AllocRegistry {
     pub(crate) fn get(&self, id: AllocId) -> Option<Arc<Listing>> {
-        self.0.read().get(&id).cloned()
+        self.listings.read().get(&id).cloned()
     }
 
     pub(crate) fn put(&self, id: AllocId, listing: Listing) {
-        self.0.write().insert(id, Arc::new(listing));
+        self.listings.write().insert(id, Arc::new(listing));
+        self.arrivals.send_replace(());
+    }
+
+    /// Changes whenever an allocation is added.
+    pub(crate) fn arrivals(&self) -> watch::Receiver<()> {
+        self.arrivals.subscribe()
+    }
+
+    /// The ports of the allocations that have not ended.
+    pub(crate) fn ports(&self) -> Vec<AllocatedPort> {
+        let live =
+            self.all().into_iter().filter(|(_, listing)| !listing.update.borrow().client_status.terminal());
+        live.flat_map(|(_, listing)| listing.alloc.borrow().resources.ports.to_vec()).collect()
     }
 
     pub(crate) fn remove(&self, id: AllocId) {
-        self.0.write().remove(&id);
+        self.listings.write().remove(&id);
     }
 
     /// True if a task of the allocation is known to have begun here.
@@ -75,7 +92,7 @@ impl AllocRegistry {
     }
 
     pub(crate) fn all(&self) -> Vec<(AllocId, Arc<Listing>)> {
-        let listings = self.0.read();
+        let listings = self.listings.read();
         listings.iter().map(|(id, listing)| (*id, Arc::clone(listing))).collect()
     }
 }

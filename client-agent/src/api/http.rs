@@ -70,7 +70,7 @@ pub(crate) async fn answer(
     let query = Query::parse(query);
     let (read, write) = (matches!(method, "GET" | "HEAD"), matches!(method, "PUT" | "POST"));
     let elsewhere = query.get("node_id");
-    let of_node = matches!(rest, "stats" | "gc" | "metadata" | "identity" | "admit" | "repair")
+    let of_node = matches!(rest, "stats" | "gc" | "metadata" | "identity" | "admit" | "repair" | "call")
         || rest.starts_with("volume");
     if of_node && !elsewhere.is_empty() && elsewhere != responder.node.id().to_string() {
         return HttpAnswer::text(404, format!("Unknown node {elsewhere}"));
@@ -90,6 +90,7 @@ pub(crate) async fn answer(
             HttpAnswer::json(&serde_json::json!({}))
         }
         ["admit"] if write => node::admit(responder).await,
+        ["call"] if write => node::call(body).await,
         ["repair"] if write => node::repair(responder).await,
         ["volume"] if write => volume::put(Arc::clone(responder), body).await,
         ["volume", id] if method == "DELETE" => volume::delete(Arc::clone(responder), (*id).to_owned()).await,

@@ -25,6 +25,7 @@ use model::node::{Eligibility, Node, NodeStatus};
 use super::secret_plugins;
 use crate::clock::now_ns;
 use crate::options::Options;
+pub(crate) use network::task_network;
 
 /// Attributes by key.
 type Attributes = BTreeMap<String, String>;

@@ -15,6 +15,9 @@ use crate::node::store::{Store, StoreError};
 /// Metadata set at run time; `None` removes a configured key.
 pub(crate) type DynamicMeta = BTreeMap<String, Option<String>>;
 
+/// The attribute that jobs put into `dns { servers }`. A node has it once its resolver listens on the bridge.
+pub(crate) const DNS_ADDRESS_ATTRIBUTE: &str = "unique.dns.address";
+
 /// Keys that may be set at run time.
 const KEYS_MAX: usize = 1024;
 /// Longest key or value, bytes.

@@ -46,6 +46,16 @@ shape! {
         /// The id of that node.
         "FormerNodeID" former_node_id: String,
     }
+    /// The ports that another node has opened to test its network.
+    NodeCallRequest {
+        /// Each is an IP address with a port.
+        "Addresses" addresses: Vec<String>,
+    }
+    /// The result of calls to another node.
+    NodeCalled {
+        /// For each address, the size of the largest packet that has come back: 0 for none, and 65535 for one of full size.
+        "LargestPackets" largest_packets: Vec<u16>,
+    }
     /// The result of a repair of a node's files.
     NodeRepaired {
         /// The paths of the files that were damaged or lost.

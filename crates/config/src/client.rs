@@ -120,6 +120,10 @@ pub struct Client {
     pub bridge_network_hairpin_mode: bool,
     /// Whether the agent puts back the firewall rules and bridges of CNI networks. If not, it only reports their loss.
     pub repair_networks: bool,
+    /// Whether the node tests its tasks' networks by sending packets, and needs attention if they are lost.
+    pub probe_networks: bool,
+    /// Whether a machine from `cluster init` or `join` drops calls to private ports that arrive on its public link.
+    pub guard_private_ports: bool,
     /// Whether the node takes jobs with services of `provider = "nomad"`.
     pub nomad_service_discovery: bool,
     /// Most allocations on this node; 0 for no limit.
@@ -194,6 +198,8 @@ impl Default for Client {
             bridge_network_subnet: String::new(),
             bridge_network_hairpin_mode: false,
             repair_networks: true,
+            probe_networks: true,
+            guard_private_ports: true,
             nomad_service_discovery: true,
             node_max_allocs: 0,
             default_ineligible: false,

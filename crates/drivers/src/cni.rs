@@ -145,37 +145,65 @@ impl Settings {
             result: Value::Null,
             footprint: None,
         };
-        // A killed agent may have left a partial attachment. Mostly there is none, which some plugins call a failure.
-        for why in self.delete(&attachment, alloc.id).await {
-            tracing::debug!(alloc = %alloc.id, why, "CNI plugin failed to clear the network before its use");
-        }
-        self.free_ports(&attachment, ports, root).await;
-        let loopback = serde_json::Map::from_iter([("type".to_owned(), "loopback".into())]);
-        let loopback = Call { interface: "lo", ..self.call(Command::Add, &attachment, alloc.id, &loopback) };
-        let mut attached = plugin::run(loopback).await.map(drop);
-        for own in &attachment.network.plugins {
-            if attached.is_ok() {
-                let answered = plugin::run(self.call(Command::Add, &attachment, alloc.id, own)).await;
-                attached = answered.map(|result| attachment.result = result);
-            }
-        }
-        if let Err(why) = attached {
-            self.release(&attachment, alloc.id).await;
-            return Err(format!("CNI network {:?}: {why}", attachment.network.name));
-        }
+        self.free_ports(&attachment, alloc.id, ports, root).await;
+        self.add(&mut attachment, alloc.id).await?;
         let firewall = Firewall::read(attachment.has_v6()).await.ok();
         attachment.footprint = firewall.map(|firewall| self.footprint(&attachment, alloc.id, &firewall));
         attachment.save(root).map_err(|error| format!("cannot save the network state: {error}"))?;
         Ok(assigned(&attachment.result))
     }
 
+    /// Attaches a namespace that belongs to no allocation to the bridge, and saves nothing. The caller releases it.
+    pub(crate) async fn attach_stand_in(
+        &self,
+        id: AllocId,
+        namespace: PathBuf,
+        port: &AllocatedPort,
+    ) -> Result<Attachment, String> {
+        forwarding::accept(self).await.map_err(|error| error.to_string())?;
+        // With this setting it can call its own port, as one task calls another's.
+        let network = configuration::bridge(&Settings { hairpin: true, ..self.clone() });
+        let (holder, args, ports) = (String::new(), String::new(), mappings(port).into_iter().collect());
+        let mut attachment =
+            Attachment { network, namespace, holder, args, ports, result: Value::Null, footprint: None };
+        self.add(&mut attachment, id).await.map(|()| attachment)
+    }
+
+    /// Calls the plugins, and releases the attachment again if one fails.
+    async fn add(&self, attachment: &mut Attachment, id: AllocId) -> Result<(), String> {
+        // A killed agent may have left a partial attachment. Mostly there is none, which some plugins call a failure.
+        for why in self.delete(attachment, id).await {
+            tracing::debug!(alloc = %id, why, "CNI plugin failed to clear the network before its use");
+        }
+        let loopback = serde_json::Map::from_iter([("type".to_owned(), "loopback".into())]);
+        let loopback = Call { interface: "lo", ..self.call(Command::Add, attachment, id, &loopback) };
+        let mut attached = plugin::run(loopback).await.map(drop);
+        for own in &attachment.network.plugins {
+            if attached.is_ok() {
+                let answered = plugin::run(self.call(Command::Add, attachment, id, own)).await;
+                attached = answered.map(|result| attachment.result = result);
+            }
+        }
+        if attached.is_err() {
+            self.release(attachment, id).await;
+        }
+        attached.map_err(|why| format!("CNI network {:?}: {why}", attachment.network.name))
+    }
+
     /// Releases what has one of these ports and no network any more.
-    async fn free_ports(&self, attachment: &Attachment, ports: &[AllocatedPort], root: &AllocDir) {
+    async fn free_ports(
+        &self,
+        attachment: &Attachment,
+        own: AllocId,
+        ports: &[AllocatedPort],
+        root: &AllocDir,
+    ) {
         let Some(alloc_dir) = root.path().parent().filter(|_| attachment.network.maps_ports()) else {
             return;
         };
         for other in stale_ports::holders(&attachment.network.name, ports).await {
-            if !namespace::is_bound(other)
+            if other != own
+                && !namespace::is_bound(other)
                 && !noted(&AllocDir::of(alloc_dir, other)).is_some_and(|own| own.stands())
             {
                 tracing::warn!(alloc = %other, "removing the firewall rules of an allocation that has no network");
@@ -196,7 +224,7 @@ impl Settings {
         }
     }
 
-    async fn release(&self, attachment: &Attachment, alloc: AllocId) {
+    pub(crate) async fn release(&self, attachment: &Attachment, alloc: AllocId) {
         for why in self.delete(attachment, alloc).await {
             tracing::warn!(%alloc, network = attachment.network.name, why, "CNI plugin failed to release the network");
         }

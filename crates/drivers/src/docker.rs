@@ -6,7 +6,7 @@
 mod address;
 mod allowed_modes;
 mod assigned_devices;
-mod bridge;
+pub(crate) mod bridge;
 mod capabilities;
 mod cgroups;
 mod create_request;
@@ -38,6 +38,7 @@ mod pull_errors;
 mod registry_auth;
 mod removal;
 mod seccomp;
+pub(crate) mod stand_in;
 mod usage;
 mod without_effect;
 

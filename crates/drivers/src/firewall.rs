@@ -1,10 +1,12 @@
 //! Reads the machine's firewall, and adds rules to it, in the text form of `iptables-save`.
 
+pub mod active;
+pub mod advice;
 pub(crate) mod changes;
 
 use std::collections::BTreeSet;
 use std::io;
-use std::process::Stdio;
+use std::process::{Output, Stdio};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -15,11 +17,11 @@ use crate::cni::PATH;
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum FirewallError {
-    #[error("cannot run iptables: {0}")]
-    NotRun(#[from] io::Error),
-    #[error("iptables fails: {0}")]
-    Refused(String),
+pub enum FirewallError {
+    #[error("cannot run {program}: {source}")]
+    NotRun { program: String, source: io::Error },
+    #[error("{program} fails: {why}")]
+    Refused { program: String, why: String },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -84,7 +86,18 @@ pub(crate) async fn change(table: &Table, commands: &[String]) -> Result<(), Fir
     run(program, &["--noflush", "--wait"], &input).await.map(drop)
 }
 
-async fn run(program: &str, args: &[&str], input: &str) -> Result<String, FirewallError> {
+/// Runs one of the machine's programs for its network, and returns what it has printed.
+pub(crate) async fn run(program: &str, args: &[&str], input: &str) -> Result<String, FirewallError> {
+    let ended = output(program, args, input).await;
+    let ended = ended.map_err(|source| FirewallError::NotRun { program: program.to_owned(), source })?;
+    if !ended.status.success() {
+        let why = String::from_utf8_lossy(&ended.stderr).trim().replace('\n', " ");
+        return Err(FirewallError::Refused { program: program.to_owned(), why });
+    }
+    Ok(String::from_utf8_lossy(&ended.stdout).into_owned())
+}
+
+async fn output(program: &str, args: &[&str], input: &str) -> io::Result<Output> {
     let mut command = tokio::process::Command::new(program);
     command.env_clear().env("PATH", PATH).args(args).kill_on_drop(true);
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
@@ -95,11 +108,5 @@ async fn run(program: &str, args: &[&str], input: &str) -> Result<String, Firewa
         }
         child.wait_with_output().await
     });
-    let ended = ended.await.map_err(io::Error::from)??;
-    match ended.status.success() {
-        true => Ok(String::from_utf8_lossy(&ended.stdout).into_owned()),
-        false => {
-            Err(FirewallError::Refused(String::from_utf8_lossy(&ended.stderr).trim().replace('\n', " ")))
-        }
-    }
+    ended.await?
 }

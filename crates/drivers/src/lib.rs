@@ -20,7 +20,7 @@ mod dns;
 pub mod docker;
 pub mod exec;
 pub mod exec_process;
-mod firewall;
+pub mod firewall;
 mod hosts_file;
 mod installed;
 mod java;

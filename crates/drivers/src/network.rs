@@ -4,9 +4,11 @@
 //! of any driver join it. Without Docker, or for a CNI network, the namespace is bound to a file and CNI plugins
 //! configure it.
 
-mod engine_rules;
+pub mod bridges;
 mod operator_rules;
 mod plugins;
+pub mod probe;
+pub mod public_link;
 mod repair;
 pub mod upkeep;
 
@@ -25,6 +27,8 @@ use crate::cni::{Settings, configuration, forwarding, namespace};
 use crate::docker::Docker;
 use crate::{Dns, SharedNetwork, TaskNetwork};
 
+/// The device of Podman's default network, which its imitation of Docker's API does not name.
+pub(crate) const PODMAN_DEVICE: &str = "podman0";
 /// How often the file of a bound namespace is looked for.
 const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -76,6 +80,7 @@ pub struct NetworkPlan {
 #[derive(Clone, Default)]
 pub struct Networks {
     docker: Option<Arc<Docker>>,
+    podman: Option<Arc<Docker>>,
     cni: Settings,
     bridge: BridgeNetwork,
     shared: Arc<Shared>,
@@ -89,6 +94,8 @@ struct Shared {
     has_changed: AtomicBool,
     /// The plugins that the machine is known to have had.
     plugins: parking_lot::Mutex<BTreeSet<String>>,
+    /// The ports that a test of the network holds. The scheduler does not know of them.
+    probed_ports: tokio::sync::watch::Sender<Vec<u16>>,
 }
 
 /// The group's network block, unless it uses the host network.
@@ -118,7 +125,12 @@ pub async fn stands(docker: Option<&Docker>, network: &SharedNetwork) -> bool {
 }
 
 impl Networks {
-    pub fn new(docker: Option<Arc<Docker>>, bridge: BridgeNetwork, cni: &Settings) -> Self {
+    pub fn new(
+        docker: Option<Arc<Docker>>,
+        podman: Option<Arc<Docker>>,
+        bridge: BridgeNetwork,
+        cni: &Settings,
+    ) -> Self {
         let by_engine = docker.as_ref().is_some_and(|docker| docker.is_installed());
         if by_engine && bridge.name.is_empty() && !bridge.subnet.is_empty() {
             tracing::warn!(
@@ -126,16 +138,16 @@ impl Networks {
                  bridge groups join the Docker engine's default network"
             );
         }
-        Networks { docker, bridge, cni: cni.clone(), shared: Arc::default() }
+        Networks { docker, podman, bridge, cni: cni.clone(), shared: Arc::default() }
     }
 
     /// The machine's IPv4 address on the bridge, with the length of the bridge's subnet.
     pub async fn bridge_address(&self) -> Result<IpNet, String> {
-        let (subnet, named) = match self.docker.as_ref().filter(|docker| docker.is_installed()) {
-            Some(docker) => docker.bridge_range(&self.bridge).await.map_err(|error| error.to_string())?,
-            None => (self.cni.subnet.clone(), String::new()),
+        let found = match self.docker.as_ref().filter(|docker| docker.is_installed()) {
+            Some(docker) => docker.bridge(&self.bridge).await.map_err(|error| error.to_string())?.gateway,
+            None => gateway(&self.cni.subnet, ""),
         };
-        gateway(&subnet, &named).ok_or_else(|| format!("the bridge has no usable subnet: {subnet:?}"))
+        found.ok_or_else(|| "the bridge has no usable subnet".to_owned())
     }
 
     /// Creates an allocation's network, or finds the existing one.
@@ -145,6 +157,9 @@ impl Networks {
         root: &AllocDir,
         names: NetworkNames,
     ) -> Result<AllocNetwork, String> {
+        let are_free = |held: &Vec<u16>| alloc.resources.ports.iter().all(|port| !held.contains(&port.value));
+        // The sender lives as long as `self`.
+        let _ = self.shared.probed_ports.subscribe().wait_for(are_free).await;
         let Some(asked) = own(alloc) else { return Ok(AllocNetwork::default()) };
         let containers =
             alloc.group().is_some_and(|group| group.tasks.iter().any(|task| task.driver == "docker"));

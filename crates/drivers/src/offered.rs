@@ -70,6 +70,7 @@ pub struct NodeFacts {
 pub struct Drivers {
     by_name: BTreeMap<&'static str, Arc<dyn Driver>>,
     docker: Option<Arc<docker::Docker>>,
+    podman: Option<Arc<docker::Docker>>,
 }
 
 impl Drivers {
@@ -88,8 +89,12 @@ impl Drivers {
         if let Some(docker) = &docker {
             add(Arc::clone(docker) as Arc<dyn Driver>);
         }
-        if let Some(settings) = options.podman {
-            add(Arc::new(docker::Docker::new(settings.clone(), options.state_dir, node.id, node.cpu_mhz)));
+        let podman =
+            options.podman.filter(|_| options.allows(driver_options::podman::NAME)).map(|settings| {
+                Arc::new(docker::Docker::new(settings.clone(), options.state_dir, node.id, node.cpu_mhz))
+            });
+        if let Some(podman) = &podman {
+            add(Arc::clone(podman) as Arc<dyn Driver>);
         }
         let hierarchies = Arc::new(Hierarchies::prepare(options.cgroup_parent));
         let context = supervised::SupervisorContext {
@@ -112,12 +117,12 @@ impl Drivers {
         }
         let proxy = crate::connect_proxy::ConnectProxy(context.exe.clone());
         by_name.insert(model::mesh::PROXY, Arc::new(SupervisedDriver::new(proxy, &context)));
-        Drivers { by_name, docker }
+        Drivers { by_name, docker, podman }
     }
 
     /// Only this driver, such as one that a test models.
     pub fn only(driver: Arc<dyn Driver>) -> Self {
-        Drivers { by_name: BTreeMap::from([(driver.name(), driver)]), docker: None }
+        Drivers { by_name: BTreeMap::from([(driver.name(), driver)]), docker: None, podman: None }
     }
 
     pub fn get(&self, name: &str) -> Option<Arc<dyn Driver>> {
@@ -138,6 +143,10 @@ impl Drivers {
     /// The docker driver, which also holds networks of allocations.
     pub fn docker(&self) -> Option<Arc<docker::Docker>> {
         self.docker.clone()
+    }
+
+    pub fn podman(&self) -> Option<Arc<docker::Docker>> {
+        self.podman.clone()
     }
 
     /// Those that the node lists.

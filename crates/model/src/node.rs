@@ -1,6 +1,7 @@
 //! A client node: its resources, drivers and status.
 
 pub mod addresses;
+pub mod call_back;
 pub mod class;
 mod consul;
 pub mod drain;

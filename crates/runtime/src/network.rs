@@ -36,6 +36,22 @@ pub fn is_local_device(name: &str) -> bool {
     LOCAL_DEVICES.iter().any(|prefix| name.starts_with(prefix))
 }
 
+/// Whether the internet cannot reach an address.
+pub fn is_private(ip: IpAddr) -> bool {
+    match ip {
+        // 100.64.0.0/10 is the range of carriers' NAT, and of Tailscale.
+        IpAddr::V4(v4) => v4.is_private() || v4.is_loopback() || matches!(v4.octets(), [100, 64..128, ..]),
+        IpAddr::V6(v6) => v6.is_unique_local() || v6.is_loopback(),
+    }
+}
+
+/// Whether this machine has an IPv4 address that other machines may reach.
+pub fn has_ipv4() -> bool {
+    let is_outward = |address: &Address| address.default || !is_local_device(&address.device);
+    addresses()
+        .is_ok_and(|all| all.iter().any(|one| one.ip().is_ipv4() && one.is_reachable() && is_outward(one)))
+}
+
 /// Whether this machine has an interface of that name with an address.
 pub fn has_device(name: &str) -> bool {
     addresses().is_ok_and(|all| all.iter().any(|address| address.device == name))

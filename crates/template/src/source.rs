@@ -100,6 +100,10 @@ pub enum Lookup {
     Datacenter(String),
     /// The entries of `/etc/hosts` for the tasks of this one namespace.
     ShortNames(String),
+    /// The addresses of the cluster's machines.
+    MachineAddresses,
+    /// What other nodes find when they call these ports of this node.
+    CallBack(Vec<u16>),
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

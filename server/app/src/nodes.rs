@@ -1,6 +1,8 @@
 //! Node registration, from whichever server holds the node's session.
 
+pub mod addresses;
 pub(crate) mod allocs;
+mod call_back;
 pub mod copies;
 pub mod exec_stream;
 pub mod route_to_agent;

@@ -170,6 +170,7 @@ async fn open(
         servers: app.machines().server_addresses(),
         answers: true,
         signs: true,
+        knows_networks: true,
         root_keys: app.backups().root_keys_after_restore(),
         wants_inventory: owed.is_some(),
         time_ns: app.nodes().time_for_agents(),

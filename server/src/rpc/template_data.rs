@@ -25,6 +25,7 @@ use proto::v1::{Ask, DataQuestion, Instance, Told, VariableFound};
 use state::{State, Table};
 use tokio::sync::Notify;
 use tokio::time::Instant;
+use tokio_util::task::AbortOnDropHandle;
 use tonic::Status;
 
 use super::agent::send;
@@ -98,6 +99,7 @@ impl Subscriptions {
     ) -> Result<(), Status> {
         // The agent may have received an allocation from a server that is ahead of this one.
         let mut behind = true;
+        let mut _calling_back = None;
         loop {
             if self.subscribed.lock().is_empty() {
                 self.more.notified().await;
@@ -117,14 +119,20 @@ impl Subscriptions {
                     && app.short_names.of(&state, &one.question.namespace).is_behind(&state)
             });
             for (question, digest) in self.due(app, &state, node, rights) {
+                // This takes seconds, for which the templates must not wait. A session has one at a time.
+                if let Some(About::CallBack(ports)) = question.about {
+                    self.settle(question.number, Some(digest));
+                    let answering =
+                        call_back(Arc::clone(app), node, (question.number, ports), to_agent.clone());
+                    _calling_back = Some(AbortOnDropHandle::new(runtime::task::spawn(answering)));
+                    continue;
+                }
                 let result = run_query(app, &state, node, &rights(&question), &question).await;
                 let result = Told { number: question.number, ..result };
                 let is_denied = result.failure() == Some(ErrorCode::PermissionDenied);
                 let settled = is_denied || result.failure().is_none();
                 failed |= !settled;
-                if let Some(subscribed) = self.subscribed.lock().get_mut(&question.number) {
-                    subscribed.sent_digest = settled.then_some(digest);
-                }
+                self.settle(question.number, settled.then_some(digest));
                 // The refusal advises a policy, which would not help such a task.
                 if !(is_denied && lacks_asker(&state, node, &question)) {
                     send(to_agent, ToAgent::Told(result)).await?;
@@ -135,6 +143,12 @@ impl Subscriptions {
                 () = self.more.notified() => {}
                 () = app.tables.changed(self.tables(), state.index(), until) => tokio::time::sleep(BATCH_WINDOW).await,
             }
+        }
+    }
+
+    fn settle(&self, number: u64, sent_digest: Option<u64>) {
+        if let Some(subscribed) = self.subscribed.lock().get_mut(&number) {
+            subscribed.sent_digest = sent_digest;
         }
     }
 
@@ -158,6 +172,16 @@ impl Subscriptions {
         let due = digests.filter(|(subscribed, digest)| subscribed.sent_digest != Some(*digest));
         due.map(|(subscribed, digest)| (subscribed.question.clone(), digest)).collect()
     }
+}
+
+async fn call_back(
+    app: Arc<App>,
+    node: NodeId,
+    (number, ports): (u64, String),
+    to_agent: AgentQueue,
+) -> Result<(), Status> {
+    let json = serde_json::json!(app.nodes().call_back(node, &ports).await).to_string();
+    send(&to_agent, ToAgent::Told(Told { number, json, ..Told::default() })).await
 }
 
 /// The session's node. One that was purged meanwhile counts as a machine without an address.
@@ -236,8 +260,10 @@ fn digest(app: &App, state: &State, node: NodeId, rights: &Rights, question: &Da
         }
         Some(About::Routes(list)) => routes::digest(state, &own(state, node), rights, list, &mut hasher),
         Some(About::ShortNames(_)) => app.short_names.of(state, namespace).digest.hash(&mut hasher),
-        // These are answered once; the agent asks again for its next DNS question.
-        Some(About::DnsNode(_) | About::DnsAddress(_) | About::DnsDatacenter(_)) | None => {}
+        Some(About::MachineAddresses(_)) => app.machine_addresses.of(app, state).digest.hash(&mut hasher),
+        // These are answered once; the agent asks again when it needs to.
+        Some(About::DnsNode(_) | About::DnsAddress(_) | About::DnsDatacenter(_) | About::CallBack(_))
+        | None => {}
     }
     hasher.finish()
 }
@@ -300,6 +326,11 @@ async fn run_query(
         Some(About::Routes(list)) => result = routes::answer(state, &own(state, node), rights, list),
         Some(About::ShortNames(_)) => {
             result.instances = instances::short_names(app, state, &own(state, node), namespace)
+        }
+        Some(About::MachineAddresses(_)) => {
+            let listing = app.machine_addresses.of(app, state);
+            let addresses = listing.addresses.iter().map(ToString::to_string);
+            result.instances = addresses.map(|address| Instance { address, ..Instance::default() }).collect();
         }
         Some(about) => result.instances = instances::answer(state, &own(state, node), namespace, about),
         None => result = Told::failed(ErrorCode::UnknownQuery, UNKNOWN_QUERY),

@@ -59,6 +59,7 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("PUT /v1/cluster/token", "a cluster issues its own certificates"),
     ("DELETE /v1/cluster/token/:join_token", "a cluster issues its own certificates"),
     ("PUT /v1/node/:node/repair", "an operator repairs a node's damaged files"),
+    ("PUT /v1/client/call", "a server asks a node to call another that tests its network"),
     ("PUT /v1/client/repair", "the leader asks a node to repair its files"),
     ("PUT /v1/client/admit", "an operator admits a machine that may be a clone"),
     ("GET /v1/client/allocation/:alloc/templates", "job wait asks about rolling templates"),

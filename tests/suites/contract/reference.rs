@@ -25,6 +25,7 @@ const WITHOUT_EXAMPLE: &[(&str, &str)] = &[
         "delete /v1/operator/raft/peer",
         "It needs a second server. `drover operator raft remove-peer` sends it.",
     ),
+    ("put /v1/client/call", "Only servers send it."),
     ("put /v1/client/repair", "Only servers send it."),
     ("put /v1/client/volume", "Only servers send it."),
     ("delete /v1/client/volume/{volume}", "Only servers send it."),

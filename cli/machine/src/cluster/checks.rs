@@ -79,7 +79,8 @@ pub(super) fn lacks(config: &Config) -> Vec<&'static str> {
         (has(&system_dirs, "iptables"), "iptables is missing, and bridge networks need it."),
         (
             has(&system_dirs, "nft"),
-            "nftables is missing, and without it a restart of the ingress drops requests.",
+            "nftables is missing, and without it private ports are open to the public link, and a restart of the ingress \
+             drops requests.",
         ),
         (nix::unistd::geteuid().is_root(), "The driver \"exec\" needs an agent that runs as root."),
     ];

@@ -57,6 +57,8 @@ pub(super) enum SetupError {
     ForeignAddress(IpAddr),
     #[error("cannot find a route to {server}: {source}")]
     NoRoute { server: String, source: io::Error },
+    #[error("{source}\nIf the server has ufw or firewalld, run its command there:{commands}")]
+    Unreachable { source: enrollment::Error, commands: String },
     #[error("cannot listen on {address}: {source}; free that port, or choose another with {flag}")]
     Port { address: SocketAddr, flag: &'static str, source: io::Error },
     #[error("{0} cannot be 0, because the other machines must know the port")]

@@ -4,7 +4,7 @@ use super::error::SetupError;
 use super::flags::MachineFlags;
 use super::setup::Setup;
 use super::text::Place;
-use super::{checks, network};
+use super::{checks, firewall, network};
 use commands::console::{Console, Failure};
 use commands::definition::{Arity, Command};
 use commands::flags;
@@ -52,7 +52,14 @@ async fn run(args: &ClusterJoin, console: Console) -> Result<u8, Failure> {
     };
     let held = setup.machine.grant().map_err(SetupError::from)?;
     let joined =
-        enrollment::join(&setup.machine, &server, &token, &applicant).await.map_err(SetupError::from)?;
+        enrollment::join(&setup.machine, &server, &token, &applicant).await.map_err(
+            |source| match source {
+                enrollment::Error::Unreachable { .. } if !applicant.address.is_loopback() => {
+                    SetupError::Unreachable { source, commands: firewall::usual_commands(&setup.config) }
+                }
+                source => source.into(),
+            },
+        )?;
     for id in &joined.namesakes {
         console.error(format!(
             "Warning: An earlier machine has the same name. If this one has its host volumes, run \"drover node reclaim\". \

@@ -3,8 +3,9 @@
 use super::error::SetupError;
 use commands::console::Console;
 use config::Config;
+use ipnet::IpNet;
 use nix::net::if_::InterfaceFlags;
-use runtime::network::{default_device, is_local_device};
+use runtime::network::{default_device, is_local_device, is_private};
 use std::io::{self, IsTerminal};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 
@@ -64,13 +65,14 @@ impl Interfaces {
         if !self.addresses.iter().any(|(_, ip)| *ip == agent) {
             return Err(SetupError::ForeignAddress(agent));
         }
-        let private = [agent].into_iter().chain(self.reachable().map(|(_, ip)| *ip)).find(is_private);
+        let private =
+            [agent].into_iter().chain(self.reachable().map(|(_, ip)| *ip)).find(|ip| is_private(*ip));
         // Containers reach the address of their bridge, and not the machine's loopback.
-        let bridge = self.addresses.iter().find(|(device, ip)| device == "docker0" && is_private(ip));
+        let bridge = self.addresses.iter().find(|(device, ip)| device == "docker0" && is_private(*ip));
         // Behind a router or a cloud's NAT, visitors arrive at the private address of the default route.
         let public = self.reachable().min_by_key(|(device, ip)| {
             let is_default = Some(device) == self.default_device.as_ref();
-            (is_private(ip) && !is_default, ip.is_ipv6(), is_private(ip), !is_default, *ip != agent)
+            (is_private(*ip) && !is_default, ip.is_ipv6(), is_private(*ip), !is_default, *ip != agent)
         });
         Ok(Addresses {
             agent,
@@ -82,7 +84,7 @@ impl Interfaces {
 
     /// The addresses of the best kind: private before public, and then IPv4 before IPv6.
     fn candidates(&self) -> Vec<&(String, IpAddr)> {
-        let rank = |(_, ip): &(String, IpAddr)| (!is_private(ip), ip.is_ipv6());
+        let rank = |(_, ip): &(String, IpAddr)| (!is_private(*ip), ip.is_ipv6());
         let best = self.reachable().map(rank).min();
         self.reachable().filter(|address| Some(rank(address)) == best).collect()
     }
@@ -118,20 +120,17 @@ pub(super) fn towards(server: &str) -> Result<IpAddr, SetupError> {
     found.map_err(|source| SetupError::NoRoute { server: server.to_owned(), source })
 }
 
+/// One of this machine's addresses, with the length of its subnet.
+pub(super) fn with_subnet(ip: IpAddr) -> Option<IpNet> {
+    runtime::network::devices().ok()?.into_values().flatten().find(|address| address.addr() == ip)
+}
+
 /// The address at which a configuration lets others reach the API.
 pub(super) fn advertised(config: &Config) -> Result<IpAddr, SetupError> {
     let address = config.http_advertise(config.ports.http)?;
     let found =
         address.to_socket_addrs().map_err(|source| SetupError::NoRoute { server: address.clone(), source });
     Ok(found?.next().ok_or(SetupError::NoAddress)?.ip())
-}
-
-pub(super) fn is_private(ip: &IpAddr) -> bool {
-    match ip {
-        // 100.64.0.0/10 is the range of carriers' NAT, and of Tailscale.
-        IpAddr::V4(v4) => v4.is_private() || v4.is_loopback() || matches!(v4.octets(), [100, 64..128, ..]),
-        IpAddr::V6(v6) => v6.is_unique_local() || v6.is_loopback(),
-    }
 }
 
 /// `None` without a terminal.

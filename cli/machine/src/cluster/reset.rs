@@ -13,7 +13,7 @@ use enrollment::MachineDir;
 use super::config_dir::{self, ConfigDir};
 use super::error::SetupError;
 use super::flags::dir_or;
-use super::{checks, systemd};
+use super::{checks, firewall, systemd};
 
 flags! {
     struct ClusterReset {
@@ -56,6 +56,7 @@ async fn run(args: &ClusterReset, console: Console) -> Result<u8, Failure> {
     if config.client.enabled {
         agent::end_tasks(&config).await.map_err(|error| Failure::new(error.to_string()))?;
     }
+    firewall::take_back(&config, console).await;
     let suffix = format!("former-{}", enrollment::now());
     // The configuration goes last, because a repeated command needs it.
     for path in

@@ -8,7 +8,7 @@ use super::error::SetupError;
 use super::flags::{MachineFlags, dir_or};
 use super::network::{self, Addresses, Interfaces};
 use super::text::{self, Place};
-use super::{checks, presence, systemd};
+use super::{checks, firewall, presence, systemd};
 use commands::console::Console;
 use commands::output::shell;
 use config::Config;
@@ -76,6 +76,7 @@ impl<'a> Setup<'a> {
     /// Writes the configuration and starts the agent. `is_new` says that this run has got the grant.
     pub(super) async fn finish(&mut self, grant: &Grant, is_new: bool) -> Result<Outcome, SetupError> {
         self.configure(grant, is_new)?;
+        let has_opened = firewall::prepare(&self.config, self.place.server.as_deref(), self.console).await?;
         let mut has_changed = is_new || self.addresses.is_some();
         let has_unit = self.dir.is_usual() && systemd::has_unit();
         if self.flags.no_start || !has_unit {
@@ -84,12 +85,15 @@ impl<'a> Setup<'a> {
                 false => format!("drover agent -config {}", shell::word(&self.dir.path.to_string_lossy())),
             };
             let runs = !has_changed && presence::probe(&self.config, &self.machine).await.is_ok();
-            return Ok(Outcome { has_changed, start_command: Some(command).filter(|_| !runs) });
+            return Ok(Outcome {
+                has_changed: has_changed || has_opened,
+                start_command: Some(command).filter(|_| !runs),
+            });
         }
         has_changed |= systemd::start(has_changed)?;
         let waited = presence::wait(&self.config, &self.machine, self.flags.timeout.unwrap_or(TIMEOUT)).await;
         waited.map_err(SetupError::Absent)?;
-        Ok(Outcome { has_changed, start_command: None })
+        Ok(Outcome { has_changed: has_changed || has_opened, start_command: None })
     }
 
     pub(super) fn report(&self, outcome: &Outcome) {
@@ -183,7 +187,7 @@ impl<'a> Setup<'a> {
     }
 
     fn warn_of(&self, Addresses { agent, tasks, keeps_tasks_local, .. }: Addresses) {
-        if !network::is_private(&agent) {
+        if !runtime::network::is_private(agent) {
             self.warn(&format!(
                 "The agent listens on the public address {agent}. Its metrics need no token and show the names of \
                  jobs, so limit port {} in a firewall.",

@@ -5,11 +5,10 @@ use std::sync::Arc;
 use ipnet::IpNet;
 
 use super::{Resolver, Sockets};
+use crate::node::live::DNS_ADDRESS_ATTRIBUTE;
 use crate::task::resolv_conf;
 
 pub(super) const PORT: u16 = 53;
-/// The node attribute that jobs put into `dns { servers }`.
-const ATTRIBUTE: &str = "unique.dns.address";
 
 /// Opens the port and announces it. `bridge` is the machine's address in the bridge's subnet.
 ///
@@ -24,6 +23,8 @@ pub(crate) fn open(resolver: Arc<Resolver>, bridge: IpNet) -> Result<impl Future
     }
     let sockets =
         Sockets::bind_ahead((address, PORT).into()).map_err(|error| format!("{address}:{PORT}: {error}"))?;
-    resolver.node.change(|node| drop(node.attributes.insert(ATTRIBUTE.to_owned(), address.to_string())));
+    resolver
+        .node
+        .change(|node| drop(node.attributes.insert(DNS_ADDRESS_ATTRIBUTE.to_owned(), address.to_string())));
     Ok(sockets.serve(resolver, Some(bridge)))
 }

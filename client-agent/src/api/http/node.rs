@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use model::node::call_back::{Arrival, PORTS_MAX};
 use serde::Deserialize;
 
 use super::HttpAnswer;
@@ -49,6 +50,23 @@ pub(super) async fn admit(responder: &Responder) -> HttpAnswer {
     }
     responder.damaged_files.report().await;
     HttpAnswer::json(&serde_json::json!({}))
+}
+
+/// `PUT /v1/client/call`
+pub(super) async fn call(body: &[u8]) -> HttpAnswer {
+    let asked: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
+    let targets = serde_json::from_value::<Vec<std::net::SocketAddr>>(asked["Addresses"].clone());
+    let Some(targets) = targets.ok().filter(|targets| targets.len() <= PORTS_MAX) else {
+        return HttpAnswer::text(
+            400,
+            format!("Addresses must be a list of at most {PORTS_MAX} IP addresses with ports"),
+        );
+    };
+    let arrivals =
+        futures::future::join_all(targets.into_iter().map(drivers::network::probe::echo::call)).await;
+    HttpAnswer::json(
+        &serde_json::json!({ "LargestPackets": Vec::from_iter(arrivals.into_iter().map(Arrival::bytes)) }),
+    )
 }
 
 /// `PUT /v1/client/repair`

@@ -20,6 +20,11 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
     take_addresses(options, devices.into_iter().flatten().collect(), attributes, resources);
 }
 
+/// The address that the node's tasks get, or will get once its agent runs.
+pub(crate) fn task_network(options: &Options) -> Option<NodeNetwork> {
+    choose(options, devices().ok()?.into_iter().collect(), default_device().as_deref()).into_iter().next()
+}
+
 pub(super) fn take_addresses(
     options: &Options,
     devices: Vec<(String, Vec<IpNet>)>,

@@ -126,7 +126,7 @@ fn a_bridge_without_docker_has_ports_and_is_made_again() {
         let again = || (output(&home, id, "stdout").matches("hairpin page").count() == 2).then_some(());
         eventually("it runs in a new network", again).await;
         assert!(serves(NODE));
-        assert_eq!(shell("iptables -S NOMAD-ADMIN").matches("ACCEPT").count(), 1);
+        assert_eq!(shell("iptables -S CNI-FORWARD").matches(&format!("-o {bridge} -j ACCEPT")).count(), 1);
         end(&home, &server, id).await;
         let file = Path::new("/run/netns").join(id.to_string());
         eventually("the namespace is removed", || (!file.exists()).then_some(())).await;

@@ -1,7 +1,8 @@
 //! Lets other machines reach the bridge's ports where the firewall drops forwarded packets by default.
 //!
-//! The `firewall` plugin accepts only what an allocation sends and the answers to it. It leaves new connections to a
-//! chain that it calls first and never fills.
+//! The `firewall` plugin accepts only what an allocation sends and the answers to it. It first calls a chain that it
+//! leaves to the operator. The agent's rule stands behind that call and not in that chain, where it would come before
+//! every rule that the operator appends later.
 
 use std::io;
 use std::process::{Output, Stdio};
@@ -11,8 +12,9 @@ use tokio::sync::Mutex;
 
 use super::Settings;
 use super::plugin::PATH;
+use super::rules::FORWARD;
 
-/// The chain has Nomad's name, because operators add rules of their own to it.
+/// The operator's chain, which has Nomad's name.
 pub(crate) const CHAIN: &str = "NOMAD-ADMIN";
 /// How long `iptables` waits for another program's lock.
 const LOCK_WAIT_SECONDS: &str = "60";
@@ -25,7 +27,7 @@ static CHANGING: Mutex<()> = Mutex::const_new(());
 pub(crate) enum ForwardingError {
     #[error("cannot run iptables: {0}")]
     NotRun(#[from] io::Error),
-    #[error("iptables refuses the bridge's rule in {CHAIN}: {0}")]
+    #[error("iptables refuses the bridge's rule in {FORWARD}: {0}")]
     Refused(String),
 }
 
@@ -47,7 +49,7 @@ pub(crate) async fn accept(settings: &Settings) -> Result<(), ForwardingError> {
 }
 
 async fn run(program: &str, action: &str, rule: &[&str]) -> io::Result<Output> {
-    iptables(program, &[&[action, CHAIN], rule].concat()).await
+    iptables(program, &[&[action, FORWARD], rule].concat()).await
 }
 
 /// `program` is `iptables` or `ip6tables`.

@@ -36,10 +36,11 @@ pub(super) fn of(firewall: &Firewall, id: &str, addresses: &[&str], settings: &S
     firewall.rules.iter().filter(is_needed).filter(|rule| seen.insert(*rule)).cloned().collect()
 }
 
-/// True for the rule of [`forwarding::accept`].
+/// True for the rule of [`forwarding::accept`]. Nomad and Drover 0.5 put it into the operator's chain.
 pub(crate) fn accepts_bridge(rule: &Rule, settings: &Settings) -> bool {
     let text = |subnet: ipnet::IpNet| format!("-d {} -o {} -j ACCEPT", subnet.trunc(), settings.bridge);
-    rule.chain == forwarding::CHAIN && settings.subnet.parse().is_ok_and(|subnet| rule.text == text(subnet))
+    [FORWARD, forwarding::CHAIN].contains(&rule.chain.as_str())
+        && settings.subnet.parse().is_ok_and(|subnet| rule.text == text(subnet))
 }
 
 /// True for the jump to the chain that the `firewall` plugin leaves to the operator.

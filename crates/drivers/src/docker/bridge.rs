@@ -5,15 +5,18 @@ use std::collections::HashMap;
 use bollard::errors::Error;
 use bollard::models::{Ipam, IpamConfig, NetworkCreateRequest};
 use bollard::query_parameters::InspectNetworkOptions;
+use ipnet::IpNet;
 
 use super::create_request::some;
 use super::engine::status;
-use crate::network::BridgeNetwork;
+use crate::network::{BridgeNetwork, PODMAN_DEVICE, gateway};
 
 /// The engine's default network.
 const DEFAULT_NETWORK: &str = "default";
 /// The option that names a network's device.
 const DEVICE: &str = "com.docker.network.bridge.name";
+/// The option that says whether the engine translates the addresses of packets that leave a network.
+const MASQUERADE: &str = "com.docker.network.bridge.enable_ip_masquerade";
 
 /// Ensures that the network exists and returns its name.
 pub(super) async fn provide(client: &bollard::Docker, asked: &BridgeNetwork) -> Result<String, Error> {
@@ -57,28 +60,41 @@ pub(super) async fn provide(client: &bollard::Docker, asked: &BridgeNetwork) -> 
     }
 }
 
-impl super::Docker {
-    /// The id and the device of the default network; both are empty without one. `None` if the engine does not say.
-    pub(crate) async fn default_bridge(&self) -> Option<(String, String)> {
-        let client = self.engine.client().ok()?;
-        let asked = client.inspect_network("bridge", None::<InspectNetworkOptions>);
-        match tokio::time::timeout(super::fingerprint::TIMEOUT, asked).await.ok()? {
-            Ok(network) => {
-                let device = network.options.and_then(|mut options| options.remove(DEVICE));
-                Some((network.id.unwrap_or_default(), device.unwrap_or_default()))
-            }
-            Err(error) => (status(&error) == Some(404)).then(Default::default),
-        }
-    }
+/// What an engine says about one of its bridges.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct EngineBridge {
+    /// What a container's network mode has to be to join it.
+    pub(crate) mode: String,
+    pub(crate) device: String,
+    /// The machine's IPv4 address on it, with the length of the subnet.
+    pub(crate) gateway: Option<IpNet>,
+    pub(crate) has_ipv6: bool,
+    /// The engine keeps firewall rules for it. An operator can tell Docker to leave the firewall alone.
+    pub(crate) translates: bool,
+}
 
-    /// The network's IPv4 subnet and gateway; each is empty if the engine names none.
-    pub async fn bridge_range(&self, asked: &BridgeNetwork) -> Result<(String, String), Error> {
+impl super::Docker {
+    /// The named network, which is made if it is missing, or else the default one.
+    pub(crate) async fn bridge(&self, asked: &BridgeNetwork) -> Result<EngineBridge, Error> {
         let client = self.engine.client()?;
-        let name = if asked.name.is_empty() { "bridge".to_owned() } else { provide(&client, asked).await? };
-        let network = client.inspect_network(&name, None::<InspectNetworkOptions>).await?;
+        let described = async {
+            let name =
+                if asked.name.is_empty() { "bridge".to_owned() } else { provide(&client, asked).await? };
+            Ok::<_, Error>((client.inspect_network(&name, None::<InspectNetworkOptions>).await?, name))
+        };
+        let described = tokio::time::timeout(super::fingerprint::TIMEOUT, described).await;
+        let (network, mode) = described.map_err(|_| Error::RequestTimeoutError)??;
+        let (mut options, id) = (network.options.unwrap_or_default(), network.id.unwrap_or_default());
         let ranges = network.ipam.and_then(|ipam| ipam.config).unwrap_or_default().into_iter();
-        let mut ranges =
-            ranges.map(|range| (range.subnet.unwrap_or_default(), range.gateway.unwrap_or_default()));
-        Ok(ranges.find(|(subnet, _)| subnet.contains('.')).unwrap_or_default())
+        let mut gateways =
+            ranges.filter_map(|range| gateway(&range.subnet?, &range.gateway.unwrap_or_default()));
+        let unnamed = if self.settings.is_podman { PODMAN_DEVICE.to_owned() } else { format!("br-{id:.12}") };
+        Ok(EngineBridge {
+            mode,
+            device: options.remove(DEVICE).unwrap_or(unnamed),
+            gateway: gateways.find(|gateway| gateway.addr().is_ipv4()),
+            has_ipv6: network.enable_ipv6 == Some(true),
+            translates: options.get(MASQUERADE).is_some_and(|value| value == "true"),
+        })
     }
 }

@@ -14,7 +14,7 @@ use super::{
     Docker, address, assigned_devices, container_name, devices, image_pull, log_copy, mac_address, mounts,
     names, pinned_mounts, podman,
 };
-use crate::network::{self, BridgeNetwork};
+use crate::network::BridgeNetwork;
 use crate::{Recovered, StartFailure, TaskConfig};
 
 /// The limit of `container_exists_attempts`. The attempts follow each other without a pause.
@@ -80,8 +80,8 @@ impl Docker {
             .iter()
             .any(|host| host.ends_with(driver_options::docker::values::HOST_GATEWAY))
         {
-            let (subnet, named) = self.bridge_range(&BridgeNetwork::default()).await.unwrap_or_default();
-            gateway = network::gateway(&subnet, &named).map(|net| net.addr().to_string()).unwrap_or_default();
+            let found = self.bridge(&BridgeNetwork::default()).await.unwrap_or_default().gateway;
+            gateway = found.map(|net| net.addr().to_string()).unwrap_or_default();
         }
         let body = describe(task, options, &self.settings, &options.image, self.node_mhz)?;
         let mut body = pinned_mounts::pin(body, task, &self.settings)?;

@@ -1,5 +1,6 @@
 //! Says whether the firewall may have changed, so that an idle node need not read it at each look.
 
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::os::fd::AsRawFd;
 use std::time::Duration;
 
@@ -26,14 +27,27 @@ impl Changes {
             let version = super::run("iptables", &["--version"], "").await;
             self.uses_nftables = Some(version.is_ok_and(|text| text.contains("nf_tables")));
         }
-        let now = if self.uses_nftables == Some(true) { generation() } else { None };
+        let now = generation();
+        let counts_all = self.uses_nftables == Some(true) && now.is_some();
         let is_due =
-            self.last.is_none_or(|(at, then)| then != now || now.is_none() && at.elapsed() >= READ_EVERY);
+            self.last.is_none_or(|(at, then)| then != now || !counts_all && at.elapsed() >= READ_EVERY);
         if is_due {
             self.last = Some((Instant::now(), now));
         }
         is_due
     }
+}
+
+/// Differs when the rules do. Unlike the kernel's count, it is the same again after a task has come and gone.
+pub(crate) async fn digest() -> u64 {
+    let mut hasher = DefaultHasher::new();
+    super::run("nft", &["--stateless", "--terse", "list", "ruleset"], "").await.ok().hash(&mut hasher);
+    let saved = super::run("iptables-save", &[], "").await.unwrap_or_default();
+    // Its comments have the time, and each chain's line ends with counts of packets.
+    for line in saved.lines().filter(|line| !line.starts_with('#')) {
+        line.split(" [").next().hash(&mut hasher);
+    }
+    hasher.finish()
 }
 
 /// The kernel's count of the changes to nftables.

@@ -21,7 +21,7 @@ pub(super) struct OperatorRules {
 }
 
 impl OperatorRules {
-    pub(super) fn follow(&mut self, firewall: &Firewall, settings: &Settings, is_damaged: bool) {
+    pub(super) fn follow(&mut self, firewall: &Firewall, settings: &Settings, lacks_plugins_rules: bool) {
         let called = firewall.rules.iter().filter(|rule| rules::calls_operator(rule)).map(Rule::target);
         let known = self.filled.iter().chain(&self.vanished).map(String::as_str);
         let chains: BTreeSet<&str> = called.chain(known).chain([forwarding::CHAIN, OF_DOCKER]).inserted();
@@ -32,7 +32,8 @@ impl OperatorRules {
                 && !rules::accepts_bridge(rule, settings)
         });
         let filled: BTreeSet<String> = own.map(|rule| rule.chain.clone()).inserted();
-        if is_damaged {
+        let is_uncalled = |chain: &String| firewall.rules.iter().all(|rule| rule.target() != chain);
+        if lacks_plugins_rules || self.filled.iter().any(|chain| chain == OF_DOCKER && is_uncalled(chain)) {
             self.vanished.append(&mut self.filled);
         }
         self.vanished.retain(|chain| !filled.contains(chain));
@@ -43,17 +44,4 @@ impl OperatorRules {
     pub(super) fn forbid_repair(&self) -> bool {
         self.vanished.iter().any(|chain| chain != OF_DOCKER)
     }
-}
-
-/// True if no packet reaches the plugins' rules, and no rule before them could accept a new connection.
-pub(super) fn shut_out_plugins(firewall: &Firewall) -> bool {
-    let forward = firewall
-        .rules
-        .iter()
-        .filter(|rule| rule.chain == "FORWARD" && rule.table.name == "filter" && !rule.table.is_v6);
-    let for_new =
-        forward.clone().filter(|rule| rule.text.contains("NEW") || !rule.text.contains("ESTABLISHED"));
-    let mut refusals = for_new.take_while(|rule| matches!(rule.target(), "DROP" | "REJECT"));
-    refusals.any(|rule| rule.text.starts_with("-j "))
-        && forward.map(Rule::target).any(|target| target == rules::FORWARD)
 }

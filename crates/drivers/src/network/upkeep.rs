@@ -1,4 +1,4 @@
-//! Checks what the tasks' networks need of the machine. It repairs what CNI plugins have made, and reports the rest.
+//! Repairs what CNI plugins have made for the tasks' networks, and reports what stands in the way of that.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -12,10 +12,10 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, timeout};
 use workdir::{AllocDir, Loaded, StateFile};
 
-use super::Networks;
-use super::engine_rules::EngineRules;
-use super::operator_rules::{self, OF_DOCKER, OperatorRules};
+use super::operator_rules::{OF_DOCKER, OperatorRules};
 use super::repair::{self, Attached, RepairError, Throttle};
+use super::{BridgeNetwork, Networks};
+use crate::cni::footprint::bridge_index;
 use crate::cni::{self, configuration::Network};
 use crate::firewall::Firewall;
 use crate::firewall::changes::Changes;
@@ -32,7 +32,7 @@ pub struct Member {
     pub mode: String,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Report {
     /// What is wrong and what to do about it, each without a final period.
     pub faults: BTreeSet<String>,
@@ -43,7 +43,7 @@ pub struct Report {
 }
 
 impl Report {
-    fn add(&mut self, modes: &[&str], text: impl Into<String>) {
+    pub fn add(&mut self, modes: &[&str], text: impl Into<String>) {
         self.broken_modes.extend(modes.iter().map(|mode| (*mode).to_owned()));
         self.faults.insert(text.into());
     }
@@ -53,7 +53,6 @@ impl Report {
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 struct Memory {
     boot: String,
-    engine: EngineRules,
     operator: OperatorRules,
 }
 
@@ -68,7 +67,6 @@ pub struct Upkeep {
     firewall: Firewall,
     /// The firewall has to be read even if it has not changed.
     is_stale: bool,
-    engine_responds: bool,
     backoff: Throttle,
     failure: Option<RepairError>,
 }
@@ -99,7 +97,6 @@ impl Upkeep {
             changes: Changes::default(),
             firewall: Firewall::default(),
             is_stale: true,
-            engine_responds: false,
             backoff: Throttle::default(),
             failure: None,
         }
@@ -118,13 +115,13 @@ impl Upkeep {
         if shared.has_changed.swap(false, Ordering::Relaxed) || self.is_damaged() {
             self.read_attachments(members());
         }
-        let is_read = self.read_firewall().await;
+        self.read_firewall().await;
         repair::check_bridges(&mut self.attached);
         if may_repair && !self.is_stale && self.networks.cni.repairs {
             self.repair(&mut report).await;
         }
         drop(alone);
-        self.check_engine(is_read, &mut report).await;
+        self.check_forwarding(&mut report).await;
         self.check_plugins(modes, &mut report);
         self.check_operator(&mut report);
         self.check_attached(&mut report);
@@ -151,23 +148,20 @@ impl Upkeep {
         self.offered.clear();
     }
 
-    /// Returns false if it keeps the last reading.
-    async fn read_firewall(&mut self) -> bool {
-        let Memory { engine, operator, .. } = &mut self.memory;
+    async fn read_firewall(&mut self) {
+        let operator = &mut self.memory.operator;
         let matters =
             !self.attached.is_empty() || self.networks.has_engine() || !operator.vanished.is_empty();
         if !(matters && (self.changes.take().await || self.is_stale)) {
-            return false;
+            return;
         }
         let read = repair::read_firewall(&self.attached).await;
         self.is_stale = read.is_err();
         // A machine whose networks need no rules may lack iptables.
-        let Ok(firewall) = read else { return false };
+        let Ok(firewall) = read else { return };
         repair::check_rules(&mut self.attached, &firewall, &self.networks.cni);
-        let is_damaged = engine.are_lost(&firewall) || self.attached.iter().any(|one| one.lacks_rules);
-        operator.follow(&firewall, &self.networks.cni, is_damaged);
+        operator.follow(&firewall, &self.networks.cni, self.attached.iter().any(|one| one.lacks_rules));
         self.firewall = firewall;
-        true
     }
 
     async fn repair(&mut self, report: &mut Report) {
@@ -189,31 +183,21 @@ impl Upkeep {
         self.is_stale = true;
     }
 
-    async fn check_engine(&mut self, is_read: bool, report: &mut Report) {
-        let Some(docker) = self.networks.docker.as_ref().filter(|docker| docker.is_installed()) else {
+    async fn check_forwarding(&self, report: &mut Report) {
+        if forwards() {
             return;
-        };
-        let engine = &mut self.memory.engine;
-        if is_read
-            || !self.engine_responds
-            || engine.are_lost(&self.firewall)
-            || engine.lost_bridge().is_some()
+        }
+        let bridged = self.attached.iter().filter(|one| one.attachment.bridge().is_some());
+        let mut routed: Vec<_> = bridged.map(|one| one.member.mode.as_str()).collect();
+        if let Some(docker) = &self.networks.docker
+            && let Ok(bridge) = docker.bridge(&BridgeNetwork::default()).await
+            // The bridge of a rootless engine is in another namespace.
+            && bridge.translates && bridge_index(&bridge.device).is_some()
         {
-            let bridge = docker.default_bridge().await;
-            self.engine_responds = bridge.is_some();
-            // The driver's health tells of an engine that is away.
-            let Some(bridge) = bridge else { return };
-            engine.learn(bridge, &self.firewall);
-            if engine.are_lost(&self.firewall) {
-                report.add(&OF_ENGINE, "Docker's firewall rules are gone. Run `systemctl restart docker`");
-                self.is_stale = true;
-            }
-            if let Some(name) = engine.lost_bridge() {
-                report.add(
-                    &OF_ENGINE,
-                    format!("Docker's bridge {name} is gone or down. Run `systemctl restart docker`"),
-                );
-            }
+            routed.extend(OF_ENGINE);
+        }
+        if !routed.is_empty() {
+            report.add(&routed, "The kernel forwards no packets. Run `sysctl -w net.ipv4.ip_forward=1`");
         }
     }
 
@@ -230,17 +214,6 @@ impl Upkeep {
     }
 
     fn check_operator(&self, report: &mut Report) {
-        let bridged = self.attached.iter().filter(|one| one.attachment.bridge().is_some());
-        let mut routed: Vec<_> = bridged.map(|one| one.member.mode.as_str()).collect();
-        if !routed.is_empty() && operator_rules::shut_out_plugins(&self.firewall) {
-            report.add(&routed, "A rule of the chain FORWARD refuses all packets before they reach CNI-FORWARD. Move it to the end");
-        }
-        if self.memory.engine.is_in_use() && self.networks.has_engine() {
-            routed.extend(OF_ENGINE);
-        }
-        if !routed.is_empty() && !forwards() {
-            report.add(&routed, "The kernel forwards no packets. Run `sysctl -w net.ipv4.ip_forward=1`");
-        }
         for chain in &self.memory.operator.vanished {
             let filtered = self.offered.iter().filter(|(_, network)| {
                 network.iter().flat_map(Network::programs).any(|name| name == "firewall")

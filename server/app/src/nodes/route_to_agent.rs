@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::StreamExt;
-use http::StatusCode;
+use http::{HeaderMap, Method, StatusCode};
 use model::{ErrorCode, NodeId, NodeStatus};
 use raft::Member;
 
@@ -34,6 +34,23 @@ pub async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Resul
             ForwardResult::NoEffect => Err(no_path(node)),
         },
     }
+}
+
+/// Sends a request of this server's own. Another server may hold the agent's session, and checks it like any other.
+pub(crate) async fn ask_agent_as_server(
+    app: &Arc<App>,
+    node: NodeId,
+    method: Method,
+    target: &str,
+    body: Bytes,
+) -> Result<Response, ApiError> {
+    let mut headers = HeaderMap::new();
+    if app.acls_enabled()
+        && let Ok(token) = app.access().server_token().await?.try_into()
+    {
+        headers.insert("x-nomad-token", token);
+    }
+    ask_agent(app, &Request::new(method, target, headers, body, 0), node).await
 }
 
 /// The way for a request that servers have passed on `hops` times. `None` if there is none.

@@ -12,7 +12,7 @@ const OPEN: &str = "/.well-known /ui /v1/status /v1/regions /v1/openapi /v1/agen
 const OPEN_ITSELF: &str = "/v1/cluster/ca";
 /// Routes that no policy opens, by prefix.
 const MANAGEMENT: &str = "/v1/acl /v1/namespace /v1/evaluations /v1/operator/raft /v1/operator/snapshot /v1/system \
-    /v1/client/repair /v1/client/volume /v1/client/allocation/{alloc}/snapshot /v1/cluster/ca/rotate";
+    /v1/client/call /v1/client/repair /v1/client/volume /v1/client/allocation/{alloc}/snapshot /v1/cluster/ca/rotate";
 /// Routes that only reject requests, or need a WebSocket (see `streams.rs`), by suffix.
 const REJECTING: &str = "/{what} /exec /action /client/allocation/{alloc} /agent/servers";
 /// What a refusal may say.

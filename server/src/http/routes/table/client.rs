@@ -167,6 +167,13 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 500: The node cannot write to its disk. The leader passes this answer on.
     Put "/v1/client/repair" Session [Server] => client::of_node(),
         query("@node").answers(&[Json(api::actions::NodeRepaired::schema)]);
+    /// Have a node call another
+    ///
+    /// A server sends this to a node when another node tests its network.
+    ///
+    /// - 400: An address is not valid, or there are more than eight.
+    Put "/v1/client/call" Session [Server] => client::of_node(),
+        query("@node").takes(api::actions::NodeCallRequest::schema).answers(&[Json(api::actions::NodeCalled::schema)]);
     /// Make a host volume on a node
     ///
     /// The leader sends this to a node. Other callers use `/v1/volume/host/create`.

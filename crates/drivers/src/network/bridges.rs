@@ -1,0 +1,83 @@
+//! The bridges that the machine offers its tasks: who makes each, and which network modes join it.
+
+use std::sync::Arc;
+
+use model::node::faults::{DOCKER_NETWORK, PODMAN_NETWORK};
+
+use super::{BridgeNetwork, Networks, PODMAN_DEVICE};
+use crate::docker::Docker;
+use crate::docker::bridge::EngineBridge;
+use crate::firewall::advice::Maker;
+
+/// The mode of a group that has a network of its own.
+pub const BRIDGE_MODE: &str = "bridge";
+
+#[derive(Clone)]
+pub struct Bridge {
+    pub(super) maker: Maker,
+    /// The names that [`model::TaskGroup::bridges`] has for it.
+    pub modes: Vec<&'static str>,
+    /// `None` for the CNI plugins.
+    pub(super) engine: Option<(Arc<Docker>, BridgeNetwork)>,
+}
+
+impl Networks {
+    pub fn bridges(&self) -> Vec<Bridge> {
+        let of_engine = |maker, modes: &[&'static str], engine: &Arc<Docker>, network: &BridgeNetwork| {
+            Bridge { maker, modes: modes.to_vec(), engine: Some((Arc::clone(engine), network.clone())) }
+        };
+        let default = BridgeNetwork::default();
+        let mut all = match self.docker.as_ref().filter(|docker| docker.is_installed()) {
+            Some(docker) if self.bridge.name.is_empty() => {
+                vec![of_engine(Maker::Docker, &[BRIDGE_MODE, DOCKER_NETWORK], docker, &default)]
+            }
+            Some(docker) => vec![
+                of_engine(Maker::Docker, &[BRIDGE_MODE], docker, &self.bridge),
+                of_engine(Maker::Docker, &[DOCKER_NETWORK], docker, &default),
+            ],
+            None if self.has_bridge_plugins() => {
+                vec![Bridge { maker: Maker::Cni, modes: vec![BRIDGE_MODE], engine: None }]
+            }
+            None => Vec::new(),
+        };
+        let podman = self.podman.as_ref().filter(|podman| podman.is_installed());
+        all.extend(podman.map(|podman| of_engine(Maker::Podman, &[PODMAN_NETWORK], podman, &default)));
+        all
+    }
+
+    /// `None` if its engine does not answer.
+    pub(super) async fn describe(&self, bridge: &Bridge) -> Option<EngineBridge> {
+        let Some((engine, network)) = &bridge.engine else {
+            let gateway = super::gateway(&self.cni.subnet, "")?;
+            let (device, has_ipv6) = (self.cni.bridge.clone(), gateway.addr().is_ipv6());
+            return Some(EngineBridge {
+                device,
+                has_ipv6,
+                gateway: Some(gateway).filter(|_| !has_ipv6),
+                ..EngineBridge::default()
+            });
+        };
+        engine.bridge(network).await.ok()
+    }
+
+    /// The modes that cannot serve a node whose tasks have an IPv6 address.
+    ///
+    /// The agent gives no bridge IPv6 by itself. For that it would have to turn on IPv6 forwarding, after which the kernel
+    /// ignores its router's announcements and loses its default route.
+    pub async fn modes_without_ipv6(&self, machine_has_ipv4: bool) -> Vec<&'static str> {
+        let mut modes = Vec::new();
+        for bridge in self.bridges() {
+            // Docker's proxy carries calls from an IPv6 port to a container, which can then call out over IPv4.
+            let works_without = bridge.maker == Maker::Docker && machine_has_ipv4;
+            if !works_without && !self.describe(&bridge).await.is_some_and(|found| found.has_ipv6) {
+                modes.extend(bridge.modes);
+            }
+        }
+        modes
+    }
+
+    /// The usual names of all bridges, also of those that do not exist yet.
+    pub fn bridge_devices(&self) -> Vec<String> {
+        ["docker0", PODMAN_DEVICE, &self.cni.bridge].map(str::to_owned).into()
+    }
+}
