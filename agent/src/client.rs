@@ -303,6 +303,7 @@ fn cni(client: &Client) -> CniSettings {
         },
         bridge: or(&client.bridge_network_name, usual.bridge),
         subnet: or(&client.bridge_network_subnet, usual.subnet),
+        has_ipv6: false,
         hairpin: client.bridge_network_hairpin_mode,
         repairs: client.repair_networks,
     }

@@ -5,6 +5,8 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use drivers::docker::Docker;
+use drivers::firewall::active::ActiveFirewall;
+use drivers::firewall::advice::Allowance;
 use drivers::network::Networks;
 use drivers::network::probe::fault::Fault;
 use drivers::network::probe::{Probe, Resolver};
@@ -35,7 +37,8 @@ impl FirstProbe {
         let (docker, podman) =
             (options.docker.enabled.then(|| engine(&options.docker)), options.podman.as_ref().map(engine));
         Some(FirstProbe {
-            networks: Networks::new(docker, podman, options.bridge_network.clone(), &options.cni),
+            networks: Networks::new(docker, podman, options.bridge_network.clone(), &options.cni)
+                .for_address(&network.ip),
             address: network.cidr.parse().ok()?,
             device: network.device,
             ports: options.min_dynamic_port..=options.max_dynamic_port,
@@ -47,6 +50,12 @@ impl FirstProbe {
     pub async fn lacks_ipv6(&self) -> bool {
         self.address.addr().is_ipv6()
             && !self.networks.modes_without_ipv6(runtime::network::has_ipv4()).await.is_empty()
+    }
+
+    /// What the bridges will need once ufw is turned on.
+    pub async fn allowances_in_ufw(&self) -> Vec<Allowance> {
+        let [ufw, _] = ActiveFirewall::usual();
+        self.networks.allowances(&ufw, self.address).await
     }
 
     /// No other node calls back, because only an agent has a session through which to ask for that.

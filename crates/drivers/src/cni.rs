@@ -31,6 +31,9 @@ const FILE: &str = "network.json";
 /// The interface that tasks see.
 pub const INTERFACE: &str = "eth0";
 
+/// A unique local range. It can be the same on every machine, because packets leave with the machine's address.
+const IPV6_SUBNET: &str = "fd3c:70e2:d40e::/64";
+
 /// CNI paths and bridge settings.
 #[derive(Debug, Clone)]
 pub struct Settings {
@@ -42,6 +45,8 @@ pub struct Settings {
     pub bridge: String,
     /// Subnet of the bridge.
     pub subnet: String,
+    /// The bridge has [`IPV6_SUBNET`] too, because the node's address is IPv6.
+    pub has_ipv6: bool,
     /// An allocation reaches itself through its own published ports.
     pub hairpin: bool,
     /// Lost firewall rules and bridges are put back.
@@ -55,6 +60,7 @@ impl Default for Settings {
             configurations: "/opt/cni/config".into(),
             bridge: "nomad".to_owned(),
             subnet: "172.26.64.0/20".to_owned(),
+            has_ipv6: false,
             hairpin: false,
             repairs: true,
         }
@@ -105,6 +111,12 @@ pub(crate) fn noted(root: &AllocDir) -> Option<Attachment> {
 }
 
 impl Settings {
+    /// The subnets of the bridge.
+    pub(crate) fn subnets(&self) -> Vec<&str> {
+        let needs_second = self.has_ipv6 && !self.subnet.contains(':');
+        [self.subnet.as_str()].into_iter().chain(needs_second.then_some(IPV6_SUBNET)).collect()
+    }
+
     pub fn find(&self, name: &str) -> Result<Network, String> {
         let known = configuration::read(&self.configurations);
         let names: Vec<&str> = known.iter().map(|network| network.name.as_str()).collect();

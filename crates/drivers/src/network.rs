@@ -141,6 +141,12 @@ impl Networks {
         Networks { docker, podman, bridge, cni: cni.clone(), shared: Arc::default() }
     }
 
+    /// Gives the CNI bridge IPv6 if this address of the node's tasks needs that.
+    pub fn for_address(mut self, ip: &str) -> Self {
+        self.cni.has_ipv6 = ip.contains(':');
+        self
+    }
+
     /// The machine's IPv4 address on the bridge, with the length of the bridge's subnet.
     pub async fn bridge_address(&self) -> Result<IpNet, String> {
         let found = match self.docker.as_ref().filter(|docker| docker.is_installed()) {

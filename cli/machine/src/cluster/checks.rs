@@ -7,7 +7,7 @@ use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 
-/// Where the agent looks for `iptables` and `nft`.
+/// Where the agent looks for the firewall's programs.
 const SYSTEM_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /// Fails unless this user can write in the directory, or create it.
@@ -65,7 +65,6 @@ pub(super) fn lacks(config: &Config) -> Vec<&'static str> {
     };
     let has_docker = UnixStream::connect(docker_socket(config)).is_ok();
     let has_cni = ["bridge", "host-local", "portmap"].iter().all(|plugin| has(&cni_dirs, plugin));
-    let system_dirs = Vec::from_iter(std::env::split_paths(SYSTEM_PATH));
     let needs = [
         (
             has_docker,
@@ -76,15 +75,19 @@ pub(super) fn lacks(config: &Config) -> Vec<&'static str> {
             "The CNI plugins are missing, and without Docker bridge networks need them. Debian's package is \
              containernetworking-plugins.",
         ),
-        (has(&system_dirs, "iptables"), "iptables is missing, and bridge networks need it."),
+        (has_program("iptables"), "iptables is missing, and bridge networks need it."),
         (
-            has(&system_dirs, "nft"),
+            has_program("nft"),
             "nftables is missing, and without it private ports are open to the public link, and a restart of the ingress \
              drops requests.",
         ),
         (nix::unistd::geteuid().is_root(), "The driver \"exec\" needs an agent that runs as root."),
     ];
     needs.into_iter().filter(|(is_met, _)| !is_met && config.client.enabled).map(|(_, text)| text).collect()
+}
+
+pub(super) fn has_program(name: &str) -> bool {
+    std::env::split_paths(SYSTEM_PATH).any(|dir| dir.join(name).is_file())
 }
 
 fn docker_socket(config: &Config) -> String {

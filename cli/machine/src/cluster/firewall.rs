@@ -1,12 +1,12 @@
 //! Tests a machine's network before its agent starts, and opens its firewall for the bridges, never for other machines.
 
 use super::error::SetupError;
-use super::network;
-use client_agent::{ActiveFirewall, Allowance, FirstProbe, NetworkFault, private_network};
+use super::{checks, network};
+use client_agent::{ActiveFirewall, Allowance, FirstProbe, private_network};
 use commands::console::Console;
 use config::Config;
 use enrollment::MachineDir;
-use std::net::{SocketAddr, ToSocketAddrs};
+use std::net::ToSocketAddrs;
 use workdir::{Loaded, StateFile};
 
 /// Prints only to standard error, which leaves `-json` alone. Returns true if it has changed the firewall.
@@ -24,8 +24,8 @@ pub(super) async fn prepare(
     let Some(probe) = options.as_ref().and_then(FirstProbe::new) else { return Ok(false) };
     if probe.lacks_ipv6().await {
         console.error(
-            "Warning: This machine's tasks get an IPv6 address, and its bridges have only IPv4. So it takes no work that \
-             needs a bridge. Use the network mode host, or turn IPv6 on in Docker's daemon.json.",
+            "Warning: This machine's tasks get an IPv6 address, and the bridge of its container engine has only IPv4. So it \
+             takes no work that needs that bridge. Turn IPv6 on in the engine, as with \"ipv6\" in Docker's daemon.json.",
         );
     }
     if !config.client.probe_networks {
@@ -33,7 +33,17 @@ pub(super) async fn prepare(
     }
     let servers =
         Vec::from_iter(server.and_then(|server| server.to_socket_addrs().ok()).into_iter().flatten());
-    let (faults, has_changed) = test_and_open(&probe, &servers, &firewall, &record(config), console).await?;
+    let mut faults = probe.run(&servers).await;
+    let mut wanted =
+        Vec::from_iter(faults.iter().flat_map(|fault| fault.allowances(&firewall, probe.address)));
+    // Ubuntu comes with ufw turned off, and many turn it on when their site runs.
+    if checks::has_program("ufw") && !firewall.has_ufw() {
+        wanted.extend(probe.allowances_in_ufw().await);
+    }
+    let has_changed = open(wanted, &record(config), console).await?;
+    if has_changed && !faults.is_empty() {
+        faults = probe.run(&servers).await;
+    }
     for fault in faults {
         console.error(format!("Warning: {}.", fault.sentences(&firewall, probe.address)));
     }
@@ -77,19 +87,11 @@ pub(super) fn usual_commands(config: &Config) -> String {
     commands.into_iter().flatten().map(|command| format!("\n  {command}")).collect()
 }
 
-/// Returns the faults that are left.
-async fn test_and_open(
-    probe: &FirstProbe,
-    servers: &[SocketAddr],
-    firewall: &ActiveFirewall,
-    record: &StateFile,
-    console: Console,
-) -> Result<(Vec<NetworkFault>, bool), SetupError> {
-    let faults = probe.run(servers).await;
+/// Adds those that can be taken back. Returns true if the firewall lacked one.
+async fn open(wanted: Vec<Allowance>, record: &StateFile, console: Console) -> Result<bool, SetupError> {
     let mut added: Vec<Allowance> = if let Loaded::Found(added) = record.load() { added } else { Vec::new() };
-    let (wanted, mut has_changed) =
-        (faults.iter().flat_map(|fault| fault.allowances(firewall, probe.address)), false);
-    for allowance in wanted.filter(|allowance| allowance.undo.is_some()) {
+    let mut has_changed = false;
+    for allowance in wanted.into_iter().filter(|allowance| allowance.undo.is_some()) {
         match allowance.add().await {
             Ok(false) => continue,
             Ok(true) => has_changed = true,
@@ -107,7 +109,7 @@ async fn test_and_open(
             record.store(&added).map_err(SetupError::file(&record.path()))?;
         }
     }
-    Ok((if has_changed { probe.run(servers).await } else { faults }, has_changed))
+    Ok(has_changed)
 }
 
 /// No packet can show this before another machine exists. So it is said unless a rule names the network.

@@ -91,10 +91,13 @@ fn chosen_version(content: &Map<String, Value>) -> &str {
 
 /// The bridge for `mode = "bridge"`, as Nomad makes it.
 pub fn bridge(settings: &Settings) -> Network {
+    let everywhere = |subnet: &&str| json!({"dst": if subnet.contains(':') { "::/0" } else { "0.0.0.0/0" }});
+    let routes = Value::from_iter(settings.subnets().iter().map(everywhere));
+    let ranges = Value::from_iter(settings.subnets().iter().map(|subnet| json!([{"subnet": subnet}])));
     let plugins = json!([
         {"type": "bridge", "bridge": settings.bridge, "ipMasq": true, "isGateway": true, "forceAddress": true,
          "hairpinMode": settings.hairpin,
-         "ipam": {"type": "host-local", "ranges": [[{"subnet": settings.subnet}]], "routes": [{"dst": "0.0.0.0/0"}]}},
+         "ipam": {"type": "host-local", "ranges": ranges, "routes": routes}},
         {"type": "firewall", "backend": "iptables", "iptablesAdminChainName": forwarding::CHAIN},
         {"type": "portmap", "capabilities": {"portMappings": true}, "snat": true},
     ]);

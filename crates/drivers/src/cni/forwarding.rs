@@ -7,6 +7,7 @@
 use std::io;
 use std::process::{Output, Stdio};
 
+use runtime::network::{default_device, is_local_device};
 use tokio::process::Command;
 use tokio::sync::Mutex;
 
@@ -31,11 +32,45 @@ pub(crate) enum ForwardingError {
     Refused(String),
 }
 
-/// Appends the rule that accepts packets for the bridge's subnet, unless the chain has it.
+/// Appends the rules that accept packets for the bridge's subnets, unless the chain has them.
 pub(crate) async fn accept(settings: &Settings) -> Result<(), ForwardingError> {
-    let program = if settings.subnet.contains(':') { "ip6tables" } else { "iptables" };
-    let rule = ["-o", &settings.bridge, "-d", &settings.subnet, "-j", "ACCEPT"];
     let _changing = CHANGING.lock().await;
+    for subnet in settings.subnets() {
+        if subnet.contains(':') {
+            keep_router_announcements();
+        }
+        accept_for(&settings.bridge, subnet).await?;
+    }
+    Ok(())
+}
+
+/// The plugins turn IPv6 forwarding on. The kernel then ignores routers unless it is told otherwise, and a machine that
+/// has its default route from one would lose it.
+#[expect(clippy::disallowed_methods, reason = "the paths are in /proc")]
+fn keep_router_announcements() {
+    let devices = std::fs::read_dir("/proc/sys/net/ipv6/conf").into_iter().flatten().flatten();
+    // No task may become the machine's router, also not on a bridge that is made later.
+    let default = default_device();
+    let is_outward = |name: &str| {
+        Some(name) == default.as_deref()
+            || !matches!(name, "all" | "default" | "lo") && !is_local_device(name)
+    };
+    for device in devices.filter(|device| is_outward(&device.file_name().to_string_lossy())) {
+        let is = |name: &str, value: &[u8]| {
+            std::fs::read(device.path().join(name)).is_ok_and(|now| now.starts_with(value))
+        };
+        if is("forwarding", b"0")
+            && is("accept_ra", b"1")
+            && let Err(error) = std::fs::write(device.path().join("accept_ra"), "2")
+        {
+            tracing::warn!(device = ?device.file_name(), %error, "the device will ignore its IPv6 router");
+        }
+    }
+}
+
+async fn accept_for(bridge: &str, subnet: &str) -> Result<(), ForwardingError> {
+    let program = if subnet.contains(':') { "ip6tables" } else { "iptables" };
+    let rule = ["-o", bridge, "-d", subnet, "-j", "ACCEPT"];
     if run(program, "--check", &rule).await?.status.success() {
         return Ok(());
     }

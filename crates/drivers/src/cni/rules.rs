@@ -39,8 +39,8 @@ pub(super) fn of(firewall: &Firewall, id: &str, addresses: &[&str], settings: &S
 /// True for the rule of [`forwarding::accept`]. Nomad and Drover 0.5 put it into the operator's chain.
 pub(crate) fn accepts_bridge(rule: &Rule, settings: &Settings) -> bool {
     let text = |subnet: ipnet::IpNet| format!("-d {} -o {} -j ACCEPT", subnet.trunc(), settings.bridge);
-    [FORWARD, forwarding::CHAIN].contains(&rule.chain.as_str())
-        && settings.subnet.parse().is_ok_and(|subnet| rule.text == text(subnet))
+    let is_for = |subnet: &&str| subnet.parse().is_ok_and(|subnet| rule.text == text(subnet));
+    [FORWARD, forwarding::CHAIN].contains(&rule.chain.as_str()) && settings.subnets().iter().any(is_for)
 }
 
 /// True for the jump to the chain that the `firewall` plugin leaves to the operator.

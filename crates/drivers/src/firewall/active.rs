@@ -59,6 +59,20 @@ impl ActiveFirewall {
         ActiveFirewall { filters: filters.to_vec(), listing: String::new() }
     }
 
+    /// The program that the operator knows it by. iptables comes last, because Docker sets a policy there by itself.
+    pub(crate) fn name(&self) -> Option<&'static str> {
+        self.filters.first().map(|filter| match filter {
+            Filter::Ufw => "ufw",
+            Filter::Firewalld => "firewalld",
+            Filter::Nftables { .. } => "nftables",
+            Filter::Iptables(_) => "iptables",
+        })
+    }
+
+    pub fn has_ufw(&self) -> bool {
+        self.filters.contains(&Filter::Ufw)
+    }
+
     /// True if a rule names this address or range. The operator has then thought of it.
     pub fn mentions(&self, range: &str) -> bool {
         self.listing.split([' ', ',', '\n']).any(|word| word == range)

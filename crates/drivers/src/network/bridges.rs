@@ -2,12 +2,15 @@
 
 use std::sync::Arc;
 
+use ipnet::IpNet;
 use model::node::faults::{DOCKER_NETWORK, PODMAN_NETWORK};
 
+use super::probe::fault::private_network;
 use super::{BridgeNetwork, Networks, PODMAN_DEVICE};
 use crate::docker::Docker;
 use crate::docker::bridge::EngineBridge;
-use crate::firewall::advice::Maker;
+use crate::firewall::active::{ActiveFirewall, Hook};
+use crate::firewall::advice::{Allowance, Maker};
 
 /// The mode of a group that has a network of its own.
 pub const BRIDGE_MODE: &str = "bridge";
@@ -48,22 +51,17 @@ impl Networks {
     /// `None` if its engine does not answer.
     pub(super) async fn describe(&self, bridge: &Bridge) -> Option<EngineBridge> {
         let Some((engine, network)) = &bridge.engine else {
-            let gateway = super::gateway(&self.cni.subnet, "")?;
-            let (device, has_ipv6) = (self.cni.bridge.clone(), gateway.addr().is_ipv6());
             return Some(EngineBridge {
-                device,
-                has_ipv6,
-                gateway: Some(gateway).filter(|_| !has_ipv6),
+                device: self.cni.bridge.clone(),
+                gateway: super::gateway(&self.cni.subnet, "").filter(|gateway| gateway.addr().is_ipv4()),
+                has_ipv6: self.cni.subnets().iter().any(|subnet| subnet.contains(':')),
                 ..EngineBridge::default()
             });
         };
         engine.bridge(network).await.ok()
     }
 
-    /// The modes that cannot serve a node whose tasks have an IPv6 address.
-    ///
-    /// The agent gives no bridge IPv6 by itself. For that it would have to turn on IPv6 forwarding, after which the kernel
-    /// ignores its router's announcements and loses its default route.
+    /// The modes that cannot serve a node whose tasks have an IPv6 address. Only an engine's operator can give its bridge one.
     pub async fn modes_without_ipv6(&self, machine_has_ipv4: bool) -> Vec<&'static str> {
         let mut modes = Vec::new();
         for bridge in self.bridges() {
@@ -74,6 +72,22 @@ impl Networks {
             }
         }
         modes
+    }
+
+    /// What these filters would need for the bridges, if they were on.
+    pub async fn allowances(&self, firewall: &ActiveFirewall, address: IpNet) -> Vec<Allowance> {
+        let (mut all, hooks) = (Vec::new(), [Hook::Input, Hook::Forward]);
+        for bridge in self.bridges() {
+            if let Some(found) = self.describe(&bridge).await {
+                all.extend(firewall.for_bridge(
+                    bridge.maker,
+                    &found.device,
+                    &hooks,
+                    private_network(address),
+                ));
+            }
+        }
+        all
     }
 
     /// The usual names of all bridges, also of those that do not exist yet.

@@ -128,13 +128,13 @@ impl Fault {
                 let calls = Vec::from_iter(calls.iter().map(|call| call.words())).join(", nor ");
                 format!(
                     "Tasks on the bridge {device} cannot {calls}. {}",
-                    remedy(&commands, "this machine's")
+                    remedy(firewall, &commands, "this machine's")
                 )
             }
             Fault::PortsClosed { caller, ports, machines } => {
                 let commands = machines.map(|machines| firewall.for_machines(machines)).unwrap_or_default();
                 let (first, last, remedy) =
-                    (ports.start(), ports.end(), remedy(&commands, "the network's or the cloud's"));
+                    (ports.start(), ports.end(), remedy(firewall, &commands, "the network's or the cloud's"));
                 format!("The node {caller} cannot call this node's ports {first} to {last}. {remedy}")
             }
             Fault::LargePacketsLost { caller, device, mtu } => format!(
@@ -160,7 +160,7 @@ fn hooks(calls: &[Call]) -> Vec<Hook> {
 }
 
 /// `whose` names the likeliest firewall if this machine shows none.
-fn remedy(commands: &[String], whose: &str) -> String {
+fn remedy(firewall: &ActiveFirewall, commands: &[String], whose: &str) -> String {
     if commands.is_empty() {
         return format!(
             "Look for the cause in {whose} firewall. If that is intended, turn off client.probe_networks"
@@ -169,7 +169,10 @@ fn remedy(commands: &[String], whose: &str) -> String {
     let is_lost_at_boot =
         commands.iter().any(|command| command.starts_with("nft") || command.starts_with("ip"));
     let saving = if is_lost_at_boot { ", and add those rules to the firewall's saved ones" } else { "" };
-    format!("The firewall is in the way. Run `{}`{saving}", commands.join(" && "))
+    let cause = firewall.name().map_or("Docker's firewall rules may be gone".to_owned(), |name| {
+        format!("The firewall ({name}) is in the way")
+    });
+    format!("{cause}. Run `{}`{saving}", commands.join(" && "))
 }
 
 #[cfg(test)]

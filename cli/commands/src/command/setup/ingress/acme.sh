@@ -19,11 +19,11 @@ fi
 # api METHOD VARIABLE [QUERY] [BODY]: sets $status and writes the file "response". No process gets a secret as an argument.
 api() {
     target="/v1/var/$2?namespace=$NOMAD_NAMESPACE&$3"
-    printf 'X-Nomad-Token: %s\r\n' "$(cat ../nomad_token)" >header
+    printf 'X-Nomad-Token: %s\n' "$(cat ../nomad_token)" >header
     printf %s "$4" >body
     : >response
     if [ -n "$NOMAD_META_drover_api_port" ]; then
-        printf '%s %s HTTP/1.0\r\nHost: localhost\r\n%s\nContent-Length: %s\r\n\r\n' \
+        printf '%s %s HTTP/1.0\r\nHost: localhost\r\n%s\r\nContent-Length: %s\r\n\r\n' \
             "$1" "$target" "$(cat header)" "$(wc -c <body)" >request
         timeout 15 nc 127.0.0.1 "$NOMAD_META_drover_api_port" -e /bin/sh -c 'cat request body; exec cat >response'
     else
