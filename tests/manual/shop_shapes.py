@@ -17,7 +17,7 @@ def obstacles(shape: Shape, machines: int) -> list[tuple[str, ...]]:
     """Why the guide cannot work there. Each reason has the words with which a command would give it and its remedy."""
     reasons = {
         ("docker", "-driver"): not shape.has_docker,
-        ("IPv6",): shape.addresses == "ipv6",
+        ("IPv6",): shape.addresses == "ipv6" and shape.has_docker,
         ("private address",): shape.addresses == "public" and machines > 1,
     }
     return [words for words, holds in reasons.items() if holds]
@@ -27,7 +27,7 @@ def the_first_command_that_cannot_work_says_why(site: Site) -> None:
     printed = ""
     while not site.left[0].commands.startswith(SETUP):
         printed += site.follow_block()
-    if site.shape.addresses == "ipv6":
+    if site.shape.addresses == "ipv6" and site.shape.has_docker:
         assert "IPv6" in printed, f"`cluster init` gives no warning:\n{printed}"
     status, printed = site.terminal.paste(site.left[0].commands, 600)
     print(textwrap.indent(printed, "    "), end="")

@@ -1,6 +1,7 @@
 """Machines with one address, with only public ones, with both families, and with only IPv6."""
 
 from cluster import Cluster, await_page
+from rig.attention import broken_networks
 from rig.images import load_ingress
 from rig.machines import Failed, run
 from rig.shape import PUBLIC_6
@@ -55,7 +56,17 @@ def a_local_address_stays_on_its_node(cluster: Cluster) -> None:
     assert "shop" not in names.split(), f"the shop's short name leads to the private job:\n{names}"
 
 
-def a_node_without_ipv4_takes_no_bridge_and_says_so(cluster: Cluster) -> None:
+def a_bridge_of_cni_gets_ipv6(cluster: Cluster) -> None:
+    first, second = cluster.form(2)
+    cluster.web("db", first, 5432)
+    cluster.web("app", second, 8080)
+    address = f"[{first.private}]:5432"
+    await_page("db", address)
+    eventually("a call from the other node's bridge", lambda: cluster.call_from("app", address) == "db")
+    assert not broken_networks(cluster.members)
+
+
+def a_node_without_ipv4_takes_no_bridge_of_docker_and_says_so(cluster: Cluster) -> None:
     host = cluster.new_host()
     printed = cluster.init(host)
     assert "IPv6" in printed, printed
@@ -70,5 +81,6 @@ CASES = {
     the_ingress_serves_at_each_address: ["nat", "dual-stack", "dual-stack,docker"],
     the_ingress_refuses_nodes_without_a_private_address: ["public"],
     a_local_address_stays_on_its_node: ["public", "public,docker"],
-    a_node_without_ipv4_takes_no_bridge_and_says_so: ["ipv6", "ipv6,docker"],
+    a_bridge_of_cni_gets_ipv6: ["ipv6"],
+    a_node_without_ipv4_takes_no_bridge_of_docker_and_says_so: ["ipv6,docker"],
 }

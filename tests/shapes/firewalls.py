@@ -81,6 +81,8 @@ def a_later_firewall_is_named_with_its_fix(cluster: Cluster) -> None:
     cluster.init(host)
     calls_work = start_callers(cluster, host)
     eventually("the calls", calls_work)
+    # `cluster init` has prepared ufw for this day.
+    host.sh("ufw --force reset")
     host.sh(blocks_for(cluster.shape.firewall)[0])
     reason = eventually("`network broken`", lambda: broken_networks([host]), TELL_SECONDS)[host]
     assert cluster.shape.firewall in reason, reason
