@@ -10,6 +10,7 @@ pub(crate) mod bridge;
 mod capabilities;
 mod cgroups;
 mod create_request;
+mod description;
 mod devices;
 mod engine;
 mod exec_in_container;
@@ -24,6 +25,8 @@ mod launch;
 mod log_copy;
 mod log_driver;
 mod mac_address;
+#[cfg(test)]
+mod mock_engine;
 mod mount_probe;
 mod mounts;
 mod names;
@@ -64,6 +67,7 @@ use super::{
 };
 use crate::clock::now_ns;
 use crate::exec_process::ExecProcess;
+use description::Description;
 use engine::{Engine, ListedContainer, explain};
 use handle::ContainerPolicy;
 use image_gc::ImageGc;
@@ -88,6 +92,8 @@ pub struct Docker {
     node_id: NodeId,
     /// The engine has responded at least once.
     seen: AtomicBool,
+    /// `None` while the engine is away.
+    description: parking_lot::Mutex<Option<Arc<Description>>>,
     data_dir: parking_lot::Mutex<Option<PathBuf>>,
 }
 
@@ -120,6 +126,7 @@ impl Docker {
             node_mhz,
             node_id,
             seen: AtomicBool::new(false),
+            description: parking_lot::Mutex::default(),
             data_dir: parking_lot::Mutex::default(),
         }
     }

@@ -7,6 +7,7 @@ use bollard::errors::Error;
 use model::node::DriverInfo;
 use sorting::SliceOrder;
 
+use super::description::Description;
 use super::engine::explain;
 use super::{Docker, NAME};
 use crate::healthy_info;
@@ -17,15 +18,20 @@ pub const BRIDGE_PLUGINS: [&str; 5] = ["bridge", "firewall", "host-local", "loop
 /// The plugin version that is advertised.
 pub const PLUGIN_VERSION: &str = "1.0.0";
 pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
+/// For a Podman that has answered before. systemd has to start its service again, which takes a slow machine long.
+const WAKE_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn probe(docker: &Docker, now_ns: i64) -> DriverInfo {
-    let asked = tokio::time::timeout(TIMEOUT, ask(docker)).await;
+    let may_rest = docker.settings.is_podman && docker.description.lock().is_some();
+    let asked = tokio::time::timeout(if may_rest { WAKE_TIMEOUT } else { TIMEOUT }, ask(docker)).await;
     let (detected, why) = match asked {
         Ok(Ok(attributes)) => return DriverInfo { attributes, ..healthy_info(NAME, now_ns) },
         Ok(Err(error @ Error::SocketNotFoundError(_))) => (false, explain(&error)),
         Ok(Err(error)) => (true, explain(&error)),
         Err(_) => (true, "the Docker engine does not answer".to_owned()),
     };
+    // It may come back in another version, or with other settings.
+    *docker.description.lock() = None;
     DriverInfo {
         detected,
         health_description: docker.settings.worded(why),
@@ -35,25 +41,19 @@ pub(super) async fn probe(docker: &Docker, now_ns: i64) -> DriverInfo {
 }
 
 async fn ask(docker: &Docker) -> Result<BTreeMap<String, String>, Error> {
-    let Docker { engine, settings, data_dir, .. } = docker;
-    let client = engine.client()?;
-    let version = client.version().await?;
-    let info = client.info().await?;
-    *data_dir.lock() = info.docker_root_dir.as_ref().map(Into::into);
+    let (description, settings) = (docker.current_description().await?, &docker.settings);
     if settings.is_podman {
-        return Ok(super::podman::attributes(version.version.unwrap_or_default(), &info));
+        return Ok(super::podman::attributes(&description));
     }
-    let shifts_users = info
-        .security_options
-        .iter()
-        .flatten()
-        .any(|option| matches!(option.as_str(), "name=userns" | "name=rootless"));
-    let mut runtimes: Vec<String> = info.runtimes.unwrap_or_default().into_keys().collect();
+    let Description { version, info, .. } = &*description;
+    let shifts_users =
+        description.has_security_option("userns") || description.has_security_option("rootless");
+    let mut runtimes: Vec<String> = info.runtimes.iter().flatten().map(|(name, _)| name.clone()).collect();
     runtimes.order();
     let mut attributes = BTreeMap::from([
         (format!("driver.{NAME}"), "true".to_owned()),
-        (format!("driver.{NAME}.version"), version.version.unwrap_or_default()),
-        (format!("driver.{NAME}.os_type"), info.os_type.unwrap_or_default()),
+        (format!("driver.{NAME}.version"), version.clone()),
+        (format!("driver.{NAME}.os_type"), info.os_type.clone().unwrap_or_default()),
         (format!("driver.{NAME}.runtimes"), runtimes.join(",")),
     ]);
     for plugin in BRIDGE_PLUGINS {

@@ -73,6 +73,7 @@ impl Docker {
         options: &Options,
     ) -> Result<ContainerCreateBody, ContainerError> {
         devices::admit(&options.devices, &self.settings)?;
+        let engine = self.description().await.or_else(|error| refused(explain(&error)))?;
         let mut gateway = String::new();
         if options
             .reader
@@ -99,12 +100,8 @@ impl Docker {
         }
         podman::adjust(&mut body, task, options, &self.settings)?;
         if self.settings.is_podman {
-            // If the engine is away, the start fails next and says so.
-            let is_rootless = async { self.engine.client()?.info().await }
-                .await
-                .is_ok_and(|info| podman::is_rootless(&info));
             let machine = podman::machine::Machine {
-                is_rootless,
+                is_rootless: engine.has_security_option("rootless"),
                 has_swappiness: Self::has_swappiness(),
                 selinux_label: &self.settings.selinux_label,
             };
@@ -113,10 +110,7 @@ impl Docker {
         if self.settings.is_podman
             && body.host_config.as_ref().is_some_and(|host| host.device_requests.is_some())
         {
-            let found = async { self.engine.client()?.version().await }
-                .await
-                .or_else(|error| refused(explain(&error)))?;
-            podman::check_takes_cdi_names(&found.version.unwrap_or_default())?;
+            podman::check_takes_cdi_names(&engine.version)?;
         }
         Ok(body)
     }

@@ -16,6 +16,7 @@ use driver_options::podman::{Extras, NAME};
 use sorting::Inserted;
 
 use super::create_request::{ContainerError, refused, some};
+use super::description::Description;
 use super::names;
 use super::plugin_config::Settings;
 use crate::TaskConfig;
@@ -102,19 +103,15 @@ pub(super) fn description() -> SystemInfo {
 }
 
 /// The attributes that Nomad's plugin gives a node.
-pub(super) fn attributes(version: String, info: &SystemInfo) -> BTreeMap<String, String> {
-    let cgroups = info.cgroup_version.map(|version| format!("v{version}")).unwrap_or_default();
+pub(super) fn attributes(engine: &Description) -> BTreeMap<String, String> {
+    let cgroups = engine.info.cgroup_version.map(|version| format!("v{version}")).unwrap_or_default();
     let own = [
         ("", "true".to_owned()),
-        (".version", version),
-        (".rootless", is_rootless(info).to_string()),
+        (".version", engine.version.clone()),
+        (".rootless", engine.has_security_option("rootless").to_string()),
         (".cgroupVersion", cgroups),
     ];
     own.into_iter().map(|(key, value)| (format!("driver.{NAME}{key}"), value)).inserted()
-}
-
-pub(super) fn is_rootless(info: &SystemInfo) -> bool {
-    info.security_options.iter().flatten().any(|option| option == "name=rootless")
 }
 
 /// Puts Podman's names into a message of the shared code.

@@ -50,7 +50,7 @@ impl Docker {
 
     /// The bridges of a rootless engine are in another namespace, and the machine's firewall never sees them.
     pub(crate) async fn is_rootless(&self) -> Result<bool, Error> {
-        Ok(super::podman::is_rootless(&self.engine.client()?.info().await?))
+        Ok(self.description().await?.has_security_option("rootless"))
     }
 
     async fn create_stand_in(&self, mode: &str, port: Option<&AllocatedPort>) -> Result<(), Error> {
