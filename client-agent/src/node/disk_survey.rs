@@ -22,7 +22,7 @@ pub(crate) async fn watch(node: &LiveNode, volumes: &Volumes, drivers: &Drivers,
     loop {
         let mut targets: Vec<_> = own.iter().map(|dir| (dir.clone(), Usage::Own)).collect();
         targets
-            .extend(drivers.docker().and_then(|docker| docker.data_dir()).map(|dir| (dir, Usage::Measured)));
+            .extend(drivers.iter().flat_map(|driver| driver.data_dirs()).map(|dir| (dir, Usage::Measured)));
         targets.extend(volumes.targets());
         probes.keep(&targets);
         let (mut findings, mut shortages, mut failure) = (BTreeMap::new(), BTreeMap::new(), None);

@@ -10,6 +10,7 @@ pub(crate) mod bridge;
 mod capabilities;
 mod cgroups;
 mod create_request;
+mod data_dirs;
 mod description;
 mod devices;
 mod engine;
@@ -94,7 +95,7 @@ pub struct Docker {
     seen: AtomicBool,
     /// `None` while the engine is away.
     description: parking_lot::Mutex<Option<Arc<Description>>>,
-    data_dir: parking_lot::Mutex<Option<PathBuf>>,
+    data_dirs: parking_lot::Mutex<Vec<PathBuf>>,
 }
 
 /// Name of a task's container.
@@ -127,7 +128,7 @@ impl Docker {
             node_id,
             seen: AtomicBool::new(false),
             description: parking_lot::Mutex::default(),
-            data_dir: parking_lot::Mutex::default(),
+            data_dirs: parking_lot::Mutex::default(),
         }
     }
 
@@ -135,11 +136,6 @@ impl Docker {
     #[expect(clippy::disallowed_methods, reason = "the path is the operator's")]
     pub fn is_installed(&self) -> bool {
         Path::new(&self.settings.socket).exists()
-    }
-
-    /// Where the engine keeps images and containers, once it has said so.
-    pub fn data_dir(&self) -> Option<PathBuf> {
-        self.data_dir.lock().clone()
     }
 
     /// True on cgroups of version 1. Engines refuse the setting, or warn about it, on version 2.
@@ -257,6 +253,10 @@ impl Driver for Docker {
 
     fn mount_exposure<'a>(&'a self, alloc_dir: &'a Path) -> BoxFuture<'a, Option<MountExposure>> {
         self.probe_mounts(alloc_dir).map(Result::err).boxed()
+    }
+
+    fn data_dirs(&self) -> Vec<PathBuf> {
+        self.data_dirs.lock().clone()
     }
 
     fn abilities(&self) -> Abilities {

@@ -291,6 +291,10 @@ pub trait Driver: Send + Sync {
     fn abilities(&self) -> Abilities {
         Abilities { root: Root::Host, mounts: false }
     }
+    /// Where the driver's engine keeps images and containers, once it has said so.
+    fn data_dirs(&self) -> Vec<PathBuf> {
+        Vec::new()
+    }
     /// Why a task could swap the source of a mount on this node, if one could. Call it while the driver is healthy.
     fn mount_exposure<'a>(
         &'a self,

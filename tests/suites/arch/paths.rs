@@ -46,6 +46,7 @@ const BY_PATH: &[&str] = &[
     "crates/drivers/src/dns.rs",
     "crates/drivers/src/docker.rs",
     "crates/drivers/src/docker/cgroups.rs",
+    "crates/drivers/src/docker/data_dirs.rs",
     "crates/drivers/src/docker/devices.rs",
     "crates/drivers/src/docker/hosts.rs",
     "crates/drivers/src/docker/log_copy/gap.rs",

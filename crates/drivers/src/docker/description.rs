@@ -79,7 +79,8 @@ impl Docker {
         let client = self.engine.client()?;
         let version = client.version().await?.version.unwrap_or_default();
         let info = client.info().await?;
-        *self.data_dir.lock() = info.docker_root_dir.as_ref().map(Into::into);
+        let data_dirs = super::data_dirs::of(&info).await;
+        *self.data_dirs.lock() = data_dirs;
         let description = Arc::new(Description { version, info, asked_at: Instant::now() });
         *self.description.lock() = Some(Arc::clone(&description));
         Ok(description)
