@@ -42,6 +42,7 @@ mod pull_errors;
 mod registry_auth;
 mod removal;
 mod seccomp;
+mod selinux;
 pub(crate) mod stand_in;
 mod usage;
 mod without_effect;
@@ -84,6 +85,7 @@ const END_TIMEOUT_SECONDS: i32 = 2;
 pub struct Docker {
     engine: Engine,
     settings: Settings,
+    state_dir: PathBuf,
     images: Images,
     /// Held while the pause image is looked for and imported. A second import would leave the first without a name.
     pause_import: tokio::sync::Mutex<()>,
@@ -121,6 +123,7 @@ impl Docker {
         Docker {
             engine,
             settings,
+            state_dir: state_dir.to_owned(),
             images: Images::default(),
             pause_import: tokio::sync::Mutex::default(),
             collection,
@@ -189,7 +192,10 @@ impl Docker {
     async fn fetch(&self, task: &TaskConfig, progress: &Progress) -> Result<(), StartFailure> {
         let options = self.options_of(task)?;
         let failed = |why: String| StartFailure::recoverable(why);
-        for warning in without_effect::warnings(task, &options).unwrap_or_default() {
+        let unlabelled = self.label_warnings(task, &options).await;
+        for warning in
+            without_effect::warnings(task, &options).unwrap_or_default().into_iter().chain(unlabelled)
+        {
             report(progress, &warning);
         }
         let driver_options::docker::Pull { forced, archive, soft_fail, timeout_ns, login } = &options.pull;

@@ -53,6 +53,7 @@ const BY_PATH: &[&str] = &[
     "crates/drivers/src/docker/mount_probe.rs",
     "crates/drivers/src/docker/registry_auth.rs",
     "crates/drivers/src/docker/seccomp.rs",
+    "crates/drivers/src/docker/selinux.rs",
     "crates/drivers/src/exec/chroot.rs",
     "crates/drivers/src/exec_process.rs",
     "crates/drivers/src/installed.rs",

@@ -67,7 +67,7 @@ impl Docker {
     }
 
     /// The whole request, with the files and mounts that it names in place.
-    async fn request(
+    pub(super) async fn request(
         &self,
         task: &TaskConfig,
         options: &Options,
@@ -89,23 +89,26 @@ impl Docker {
         let host = body.host_config.get_or_insert_default();
         // The limit for memory and swap together has no effect where the kernel does not count swap.
         host.memory_swappiness = Self::has_swappiness().then_some(0);
-        assigned_devices::add(host, &task.devices, &self.engine_for_devices(task).await?, &self.settings)?;
-        if task.is_csi_plugin {
-            mounts::add_dev(host);
-        }
         for file in names::files(task, options, &gateway)? {
             let file =
                 file.write(task).or_else(|error| refused(format!("cannot write a file of /etc: {error}")))?;
-            mounts::add_file(host, &file, &self.settings);
+            mounts::add_file(host, &file);
+        }
+        if let Some(labels) = self.labels(task, options, &engine) {
+            labels.apply(host);
+        }
+        // These come after the labels, because the files of devices are the system's wherever they lie.
+        assigned_devices::add(host, &task.devices, &self.engine_for_devices(task).await?, &self.settings)?;
+        if task.is_csi_plugin {
+            mounts::add_dev(host);
         }
         podman::adjust(&mut body, task, options, &self.settings)?;
         if self.settings.is_podman {
             let machine = podman::machine::Machine {
                 is_rootless: engine.has_security_option("rootless"),
                 has_swappiness: Self::has_swappiness(),
-                selinux_label: &self.settings.selinux_label,
             };
-            machine.fit(body.host_config.get_or_insert_default(), task.mounts.len());
+            machine.fit(body.host_config.get_or_insert_default());
         }
         if self.settings.is_podman
             && body.host_config.as_ref().is_some_and(|host| host.device_requests.is_some())

@@ -21,29 +21,22 @@ pub(super) fn binds(
     settings: &Settings,
 ) -> Result<Vec<String>, ContainerError> {
     let own = [(&task.dirs.shared, "/alloc"), (&task.dirs.local, "/local"), (&task.dirs.secrets, "/secrets")];
-    let label = &settings.selinux_label;
-    let marked = |bind: String, separator: char| match label.is_empty() {
-        true => bind,
-        false => format!("{bind}{separator}{label}"),
-    };
-    let own = own.map(|(source, target)| marked(format!("{}:{target}", source.display()), ':'));
-    let mut binds = own.to_vec();
+    let mut binds = own.map(|(source, target)| format!("{}:{target}", source.display())).to_vec();
     let named = !options.reader.text("volume_driver")?.is_empty();
     for Volume { source, target, mode } in &options.volumes()? {
         let source =
             if named { allowed_name(source, settings)? } else { path_on_machine(task, source, settings)? };
         let bind = format!("{source}:{target}");
-        binds.push(if mode.is_empty() { marked(bind, ':') } else { marked(format!("{bind}:{mode}"), ',') });
+        binds.push(if mode.is_empty() { bind } else { format!("{bind}:{mode}") });
     }
     Ok(binds)
 }
 
 /// Adds a file that the agent has written, unless the job mounts something of its own there.
-pub(super) fn add_file(host: &mut HostConfig, file: &crate::Mount, settings: &Settings) {
+pub(super) fn add_file(host: &mut HostConfig, file: &crate::Mount) {
     if !has_target(host, &file.target) {
         // The file is writable, as the engine's own is.
-        let bind = format!("{}:{}:{}", file.source.display(), file.target, settings.selinux_label);
-        host.binds.get_or_insert_default().push(bind.trim_end_matches(':').to_owned());
+        host.binds.get_or_insert_default().push(format!("{}:{}", file.source.display(), file.target));
     }
 }
 

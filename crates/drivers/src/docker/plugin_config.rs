@@ -66,7 +66,8 @@ pub struct Settings {
     pub(super) dangling_gc: bool,
     /// Tasks may mount directories of the machine.
     pub(super) volumes: bool,
-    pub(super) selinux_label: String,
+    /// `None` leaves the choice to the agent, and an empty one turns labels off.
+    pub(super) selinux_label: Option<String>,
     pub(super) infra_image: String,
     pub(super) infra_image_pull_timeout_ns: i64,
     pub(super) image_pull_timeout_ns: i64,
@@ -103,7 +104,7 @@ impl Default for Settings {
             container_gc: true,
             dangling_gc: true,
             volumes: false,
-            selinux_label: String::new(),
+            selinux_label: None,
             infra_image: String::new(),
             infra_image_pull_timeout_ns: 300_000_000_000,
             image_pull_timeout_ns: 300_000_000_000,
@@ -190,7 +191,8 @@ impl Settings {
     fn read_volumes(&mut self, reader: &ConfigReader) -> Result<(), ConfigError> {
         if let Some(volumes) = reader.block("volumes", &["enabled", "selinuxlabel"])? {
             self.volumes = volumes.flag("enabled")?;
-            self.selinux_label = volumes.text("selinuxlabel")?;
+            self.selinux_label =
+                volumes.has("selinuxlabel").then(|| volumes.text("selinuxlabel")).transpose()?;
         }
         Ok(())
     }

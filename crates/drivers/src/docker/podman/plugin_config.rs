@@ -56,7 +56,8 @@ impl Settings {
         }
         if let Some(volumes) = reader.block("volumes", &["enabled", "selinuxlabel"])? {
             settings.volumes = volumes.optional_flag("enabled")?.unwrap_or(true);
-            settings.selinux_label = volumes.text("selinuxlabel")?;
+            settings.selinux_label =
+                volumes.has("selinuxlabel").then(|| volumes.text("selinuxlabel")).transpose()?;
         }
         if let Some(gc) = reader.block("gc", &["container"])? {
             settings.container_gc = gc.optional_flag("container")?.unwrap_or(true);
@@ -126,7 +127,7 @@ mod tests {
         let usual =
             read(json!({"socket_path": "unix://run/p.sock", "volumes": {"selinuxlabel": "z"}})).unwrap();
         assert!(usual.volumes && usual.allow_privileged && usual.warnings.is_empty());
-        assert_eq!((usual.socket.as_str(), usual.selinux_label.as_str()), ("/run/p.sock", "z"));
+        assert_eq!((usual.socket.as_str(), usual.selinux_label.as_deref()), ("/run/p.sock", Some("z")));
         let sockets = json!([{"name": "app", "socket_path": "unix:///a"}, {"name": "default", "socket_path": "unix:///b"}]);
         let several = read(json!({"socket": sockets, "recover_stopped": true})).unwrap();
         assert_eq!((several.socket.as_str(), several.warnings.len()), ("/b", 2));
