@@ -1,8 +1,10 @@
 //! Stops the tasks that a stopped agent has left running, for when the node itself is being removed.
 
+use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-use drivers::docker::Docker;
+use drivers::docker::{Docker, EndNodeError};
 use drivers::supervised;
 use workdir::AllocDir;
 
@@ -18,7 +20,14 @@ pub enum EndTasksError {
     State(#[from] StartError),
     /// Docker or Podman failed to stop the containers.
     #[error("cannot end the node's containers: {0}")]
-    Containers(String),
+    Containers(EndNodeError),
+    /// It holds the error of each engine that is off, because the container may belong to any of them.
+    #[error("a container of the node still runs, and its engine is off: {}", listed(.0))]
+    Stranded(Vec<EndNodeError>),
+}
+
+fn listed(errors: &[EndNodeError]) -> String {
+    Vec::from_iter(errors.iter().map(ToString::to_string)).join("; ")
 }
 
 /// Stops the tasks of the node in `state_dir` and unmounts their file systems. Directories and state stay, so the next
@@ -40,11 +49,28 @@ pub async fn end_tasks(
     for root in &roots {
         supervised::end_all(root).await;
     }
+    let mut off = Vec::new();
     for engine in engines.into_iter().filter(|engine| engine.enabled) {
-        Docker::new(engine, state_dir, node, 0).end_node(&ids).await.map_err(EndTasksError::Containers)?;
+        match Docker::new(engine, state_dir, node, 0).end_node(&ids).await {
+            Err(error @ EndNodeError::EngineIsOff { .. }) => off.push(error),
+            ended => ended.map_err(EndTasksError::Containers)?,
+        }
+    }
+    if !off.is_empty() && has_running_container(&roots) {
+        return Err(EndTasksError::Stranded(off));
     }
     let failed = |source| StartError::Directory { path: alloc_dir.to_owned(), source };
     Ok(unmount_all(alloc_dir).map_err(failed)?)
+}
+
+/// Asks no engine: each container has its allocation's shared directory at `/alloc`.
+#[expect(clippy::disallowed_methods, reason = "it only compares inodes, and opens nothing")]
+fn has_running_container(roots: &[AllocDir]) -> bool {
+    let inode =
+        |root: &Path| fs::symlink_metadata(root.join("alloc")).ok().map(|found| (found.dev(), found.ino()));
+    let shared = Vec::from_iter(roots.iter().filter_map(|root| inode(root.path())));
+    let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
+    processes.filter_map(|process| inode(&process.path().join("root"))).any(|found| shared.contains(&found))
 }
 
 /// Unmounts the file systems in all allocation directories. No task may be running. After a failure

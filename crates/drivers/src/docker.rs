@@ -13,6 +13,7 @@ mod create_request;
 mod data_dirs;
 mod description;
 mod devices;
+mod end_node;
 mod engine;
 mod exec_in_container;
 pub mod fingerprint;
@@ -70,7 +71,8 @@ use super::{
 use crate::clock::now_ns;
 use crate::exec_process::ExecProcess;
 use description::Description;
-use engine::{Engine, ListedContainer, explain};
+pub use end_node::EndNodeError;
+use engine::{Engine, ListedContainer};
 use handle::ContainerPolicy;
 use image_gc::ImageGc;
 use image_pull::{Images, PullTimeouts};
@@ -78,9 +80,6 @@ use log_driver::LineEnds;
 pub use mount_probe::MountExposure;
 use plugin_config::Settings;
 use removal::Removal;
-
-/// Grace period when all containers of the node are stopped.
-const END_TIMEOUT_SECONDS: i32 = 2;
 
 pub struct Docker {
     engine: Engine,
@@ -342,29 +341,5 @@ impl Driver for Docker {
             }
         }
         .boxed()
-    }
-}
-
-impl Docker {
-    /// Stops and removes every container of this node or of these allocations, after a short grace period.
-    pub async fn end_node(&self, allocs: &[AllocId]) -> Result<(), String> {
-        self.end_found(&self.node_id.to_string(), "").await?;
-        for alloc in allocs {
-            self.end_found("", &alloc.to_string()).await?;
-        }
-        Ok(())
-    }
-
-    async fn end_found(&self, node: &str, alloc: &str) -> Result<(), String> {
-        let found = match self.engine.containers(node, alloc).await {
-            Ok(found) => found,
-            Err(bollard::errors::Error::SocketNotFoundError(_)) => return Ok(()),
-            Err(error) => return Err(explain(&error)),
-        };
-        let ended = found.iter().map(|container| async {
-            self.engine.stop(&container.id, END_TIMEOUT_SECONDS).await?;
-            self.engine.remove(&container.id).await
-        });
-        futures::future::try_join_all(ended).await.map(drop).map_err(|error| explain(&error))
     }
 }

@@ -84,6 +84,30 @@ async fn containers_end_although_their_node_has_lost_its_id() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_engine_that_is_off_is_an_obstacle_only_while_a_container_runs() {
+    if !image::made() {
+        return;
+    }
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let agent = home.process(&server);
+    let id = place(&home, &server, "stranded").await;
+    agent.kill();
+    // The file stays, as after `systemctl stop podman.socket`.
+    let socket = home.0.path().join("podman.sock");
+    drop(std::os::unix::net::UnixListener::bind(&socket).unwrap());
+    let plugins =
+        serde_json::json!({"podman": {"config": {"socket_path": format!("unix://{}", socket.display())}}});
+    let off = DockerSettings::of_podman(&serde_json::from_value(plugins).unwrap()).unwrap().unwrap();
+    let refusal = end_tasks(&home.state(), &home.allocs(), [off.clone()]).await.unwrap_err().to_string();
+    assert!(
+        refusal.contains("still runs") && refusal.contains("`systemctl start podman.socket`"),
+        "{refusal}"
+    );
+    end_tasks(&home.state(), &home.allocs(), [off, DockerSettings::default()]).await.unwrap();
+    assert_eq!(runs_since(id), "");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_command_that_times_out_in_a_container_takes_its_children_along() {
     if !image::made() {
         return;
