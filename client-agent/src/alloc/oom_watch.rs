@@ -17,12 +17,12 @@ pub(crate) async fn watch(context: Arc<AllocContext>) {
     let mut known = None;
     loop {
         tokio::time::sleep(LOOK_EVERY).await;
-        let now = kills_of_machine();
+        let now = oom::kills_of_machine();
         if std::mem::replace(&mut known, now) == now && now.is_some() {
             continue;
         }
         tokio::time::sleep(EXIT_GRACE).await;
-        for (id, task, kills) in context.tasks.tallies.take_oom_kills() {
+        for (id, task, kills) in context.tasks.tallies.take_oom_kills(now) {
             let Some(listing) = context.registry.get(id) else { continue };
             log_alloc!(warn, listing.alloc.borrow().clone(), task, kills, "OOM kill in a running task");
             // The send fails only if the allocation is being removed.
@@ -32,10 +32,4 @@ pub(crate) async fn watch(context: Arc<AllocContext>) {
                 .await;
         }
     }
-}
-
-#[expect(clippy::disallowed_methods, reason = "the path is in /proc")]
-fn kills_of_machine() -> Option<u64> {
-    let counts = std::fs::read_to_string("/proc/vmstat").ok()?;
-    counts.lines().find_map(|line| line.strip_prefix("oom_kill ")?.parse().ok())
 }

@@ -38,6 +38,7 @@ use super::config::{TaskSite, cores, own_cores, task_config, task_of};
 use super::context::TaskContext;
 use super::halt::Halt;
 use super::lifecycle::{Departure, KillReason, Policy, Rolling, Standing};
+use super::oom;
 use super::redaction::Redaction;
 use super::{event, kept, restart};
 use crate::clock::now_ns;
@@ -177,7 +178,7 @@ impl TaskRunner {
 
     /// `alloc/oom_watch.rs` makes the events.
     fn follow_oom_kills(&self) {
-        let (alloc, told) = (self.alloc.borrow().id, super::oom::told(&self.row.state));
+        let (alloc, told) = (self.alloc.borrow().id, oom::told(&self.row.state));
         self.context.tallies.count(alloc, &self.role.name, |tally| tally.follow(self.handle.as_ref(), told));
     }
 
@@ -271,19 +272,28 @@ impl TaskRunner {
     fn note_exit(&mut self, exit: &ExitResult) {
         let task = self.task();
         let policy = self.policy(&task);
+        let mut exit = if self.has_outlived_oom_kill(exit) { exit.after_surviving() } else { exit.clone() };
         if exit.oom_killed {
             self.context.tallies.count(self.alloc.borrow().id, &self.role.name, |tally| tally.oom_kills += 1);
             // A task that has succeeded all the same has no message that says it.
-            if exit.message.is_empty() && super::oom::told(&self.row.state) == 0 {
-                self.row.state.push(super::oom::killed(now_ns(), 1));
+            if exit.message.is_empty() && oom::told(&self.row.state) == 0 {
+                self.row.state.push(oom::killed(now_ns(), 1));
             }
         }
-        let mut exit = exit.clone();
         if !exit.message.is_empty() {
             exit.message = self.redaction().text(&exit.message);
         }
         self.row.exited(&exit, &policy, now_ns());
         log!(info, self, exit_code = exit.exit_code, signal = exit.signal, "task ended");
+    }
+
+    fn has_outlived_oom_kill(&self, exit: &ExitResult) -> bool {
+        if !exit.oom_killed {
+            return false;
+        }
+        let survival = self.context.tallies.of(self.alloc.borrow().id, &self.role.name).survival;
+        (survival.is_some() || oom::told(&self.row.state) > 0)
+            && !oom::may_have_struck_again(exit.exit_code, survival, oom::kills_of_machine())
     }
 
     async fn waiting(&mut self, until_ns: i64) -> Result<(), RunnerCancelled> {

@@ -103,6 +103,7 @@ impl Container {
             }
             if policy.is_podman {
                 exit.message = super::podman::reword(&exit.message);
+                exit.message_if_survived = super::podman::reword(&exit.message_if_survived);
             }
             sender.send_replace(Some(exit));
         }));
@@ -146,9 +147,10 @@ fn result(end: End) -> ExitResult {
         let message = "the container was removed from the Docker engine while it ran".to_owned();
         return ExitResult { exit_code: 137, message, ..ExitResult::default() };
     };
-    let (exit_code, oom_killed) = (state.exit_code.unwrap_or(0), state.oom_killed.unwrap_or(false));
+    let exit_code = state.exit_code.unwrap_or(0);
+    // The engine's flag stays set from any earlier kill, also if the engine's own restart ends the container.
+    let oom_killed = state.oom_killed.unwrap_or(false) && (!end.unseen || exit_code == 137);
     let message = match exit_code {
-        _ if oom_killed => "OOM Killed".to_owned(),
         0 => String::new(),
         code if end.unseen => format!(
             "the container ended with exit code {code} while the Docker engine was away; an engine that is restarted \
@@ -156,7 +158,9 @@ fn result(end: End) -> ExitResult {
         ),
         code => format!("Docker container exited with non-zero exit code: {code}"),
     };
-    ExitResult { exit_code, oom_killed, message, ..ExitResult::default() }
+    let (message, message_if_survived) =
+        if oom_killed { ("OOM Killed".to_owned(), message) } else { (message, String::new()) };
+    ExitResult { exit_code, oom_killed, message, message_if_survived, ..ExitResult::default() }
 }
 
 /// Says so if the image is for another processor. The engine starts such a container, and its program fails at once.
@@ -272,5 +276,17 @@ impl TaskHandle for Container {
 
     fn address(&self) -> Option<TaskAddress> {
         self.address.clone()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_earlier_oom_kill_is_not_blamed_for_a_restart_of_the_engine() {
+        let found = serde_json::json!({"State": {"ExitCode": 255, "OOMKilled": true}});
+        let exit = result(End { container: serde_json::from_value(found).unwrap(), unseen: true });
+        assert!(!exit.oom_killed && exit.message.contains("live-restore"), "{exit:?}");
     }
 }
