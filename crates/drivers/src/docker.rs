@@ -42,6 +42,7 @@ mod ports;
 mod pull_errors;
 mod registry_auth;
 mod removal;
+mod running;
 mod seccomp;
 mod selinux;
 pub(crate) mod stand_in;
@@ -80,11 +81,13 @@ use log_driver::LineEnds;
 pub use mount_probe::MountExposure;
 use plugin_config::Settings;
 use removal::Removal;
+use running::Running;
 
 pub struct Docker {
     engine: Engine,
     settings: Settings,
     state_dir: PathBuf,
+    running: Running,
     images: Images,
     /// Held while the pause image is looked for and imported. A second import would leave the first without a name.
     pause_import: tokio::sync::Mutex<()>,
@@ -123,6 +126,7 @@ impl Docker {
             engine,
             settings,
             state_dir: state_dir.to_owned(),
+            running: Running::default(),
             images: Images::default(),
             pause_import: tokio::sync::Mutex::default(),
             collection,
@@ -308,7 +312,14 @@ impl Driver for Docker {
     }
 
     fn consumption<'a>(&'a self, alloc: AllocId, task: &'a str) -> BoxFuture<'a, Option<ResourceUsage>> {
-        async move { usage::ask(&self.engine, &name_of(task, alloc)).await }.boxed()
+        async move {
+            let name = name_of(task, alloc);
+            let usage = usage::ask(&self.engine, &name).await?;
+            // On cgroups v2, Docker sends no peak.
+            let peak = || self.running.get(&name)?.cgroups().read("memory.peak")?.trim().parse().ok();
+            Some(ResourceUsage { max_usage: peak().unwrap_or(usage.max_usage), ..usage })
+        }
+        .boxed()
     }
 
     fn recover(&self, task: TaskConfig) -> BoxFuture<'_, Recovered> {

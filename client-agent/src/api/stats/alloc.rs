@@ -38,6 +38,8 @@ struct Recent {
     opened: Sample,
     /// The first sample of the window before it.
     before: Option<Sample>,
+    /// The most memory in any sample since the task's start.
+    highest_bytes: u64,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -251,6 +253,9 @@ fn read(
         let sample = Sample { at_ns: now, spent };
         let before = responder.samples.take(id, name, sample).or(since);
         used.count_time(sample, before, mhz);
+        if used.max_usage == 0 {
+            used.max_usage = responder.samples.highest_bytes(id, name, used.usage);
+        }
         sum.add(&used);
         latest = now;
         tasks.insert(name.clone(), json!({"ResourceUsage": used.json(true), "Timestamp": now, "Pids": pids}));
@@ -276,16 +281,31 @@ impl Samples {
         samples.get(&(id, task.to_owned())).copied().unwrap_or_default().last.spent.seconds()
     }
 
+    /// Stands in for the kernel's peak, which cgroups v2 have only from Linux 5.19 on.
+    fn highest_bytes(&self, id: AllocId, task: &str, now_bytes: u64) -> u64 {
+        self.0.lock().get_mut(&(id, task.to_owned())).map_or(now_bytes, |recent| {
+            recent.highest_bytes = recent.highest_bytes.max(now_bytes);
+            recent.highest_bytes
+        })
+    }
+
     /// Stores a sample and returns the one to compare it with.
     fn take(&self, id: AllocId, task: &str, now: Sample) -> Option<Sample> {
         let mut samples = self.0.lock();
         if samples.len() >= TASKS_MAX {
             samples.clear();
         }
-        let recent =
-            samples.entry((id, task.to_owned())).or_insert(Recent { last: now, opened: now, before: None });
+        let recent = samples.entry((id, task.to_owned())).or_insert(Recent {
+            last: now,
+            opened: now,
+            ..Recent::default()
+        });
         if now.at_ns.abs_diff(recent.opened.at_ns) >= WINDOW_MIN_NS.unsigned_abs() {
             recent.before = Some(std::mem::replace(&mut recent.opened, now));
+        }
+        // Less CPU time than before means that the task has restarted.
+        if now.spent.seconds() < recent.last.spent.seconds() {
+            recent.highest_bytes = 0;
         }
         recent.last = now;
         recent.before
@@ -345,4 +365,19 @@ fn figures(members: Members) -> TaskUsage {
     }
     charge(&mut all, &members.groups);
     TaskUsage { used: all, pids, spent: spent(&members), since: None }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_highest_sample_counts_until_the_task_restarts() {
+        let (samples, id) = (Samples::default(), AllocId::default());
+        let peaks = [(1, 50), (2, 20), (1, 10)].map(|(user_us, bytes)| {
+            samples.take(id, "t", Sample { at_ns: 0, spent: CpuTime { user_us, system_us: 0 } });
+            samples.highest_bytes(id, "t", bytes)
+        });
+        assert_eq!(peaks, [50, 50, 10]);
+    }
 }

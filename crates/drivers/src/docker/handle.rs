@@ -8,6 +8,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use nix::sys::signal::Signal;
 use supervisor::ExitResult;
+use supervisor::cgroups::Cgroups;
 use supervisor::wire::LogSpec;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
@@ -119,6 +120,11 @@ impl Container {
             exit,
             _attendant: AbortOnDropHandle::new(attendant),
         })
+    }
+
+    /// Empty if the container has ended, or the agent does not see the machine's processes.
+    pub(super) fn cgroups(&self) -> Cgroups {
+        self.pid.map(|pid| super::cgroups::of(&self.id, pid)).unwrap_or_default()
     }
 }
 
@@ -267,7 +273,7 @@ impl TaskHandle for Container {
     }
 
     fn oom_kills(&self) -> u64 {
-        self.pid.map_or(0, |pid| super::cgroups::of(&self.id, pid).oom_kills())
+        self.cgroups().oom_kills()
     }
 
     fn pid(&self) -> Option<i32> {

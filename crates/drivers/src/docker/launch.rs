@@ -63,7 +63,8 @@ impl Docker {
         let found = with_retry(|| self.engine.inspect(&id)).await.ok();
         let pid = found.as_ref().and_then(pid_of);
         let address = found.and_then(|found| address::of(&found, &options));
-        Ok(Container::attach(&self.engine, task, &id, pid, address, self.policy(task)))
+        let container = Container::attach(&self.engine, task, &id, pid, address, self.policy(task));
+        Ok(self.running.add(container_name(task), container))
     }
 
     /// The whole request, with the files and mounts that it names in place.
@@ -207,7 +208,7 @@ impl Docker {
         let handle =
             Container::attach(&self.engine, task, id, found.and_then(pid_of), address, self.policy(task));
         Recovered::Attached {
-            handle,
+            handle: self.running.add(container_name(task), handle),
             generation,
             started_at_ns,
             has_ended: found.is_some_and(|found| !super::engine::runs(found)),
