@@ -36,6 +36,7 @@ mod names;
 mod option_walk;
 mod pause_image;
 mod pinned_mounts;
+mod placement;
 pub mod plugin_config;
 mod podman;
 mod ports;
@@ -71,6 +72,7 @@ use super::{
 };
 use crate::clock::now_ns;
 use crate::exec_process::ExecProcess;
+use crate::task_parent::TaskParent;
 use description::Description;
 pub use end_node::EndNodeError;
 use engine::{Engine, ListedContainer};
@@ -88,6 +90,7 @@ pub struct Docker {
     settings: Settings,
     state_dir: PathBuf,
     running: Running,
+    task_parent: Option<Arc<TaskParent>>,
     images: Images,
     /// Held while the pause image is looked for and imported. A second import would leave the first without a name.
     pause_import: tokio::sync::Mutex<()>,
@@ -127,6 +130,7 @@ impl Docker {
             settings,
             state_dir: state_dir.to_owned(),
             running: Running::default(),
+            task_parent: None,
             images: Images::default(),
             pause_import: tokio::sync::Mutex::default(),
             collection,

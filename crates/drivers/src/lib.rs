@@ -33,6 +33,7 @@ mod option_walk;
 pub mod qemu;
 pub mod raw_exec;
 pub mod supervised;
+mod task_parent;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

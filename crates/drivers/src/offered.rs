@@ -9,6 +9,7 @@ use workdir::AllocDir;
 
 use crate::supervised::cgroup_hierarchies::Hierarchies;
 use crate::supervised::{self, SupervisedDriver};
+use crate::task_parent::TaskParent;
 use crate::{Driver, docker, exec, java, mock, qemu, raw_exec};
 
 /// What the operator has set for the drivers.
@@ -71,6 +72,7 @@ pub struct Drivers {
     by_name: BTreeMap<&'static str, Arc<dyn Driver>>,
     docker: Option<Arc<docker::Docker>>,
     podman: Option<Arc<docker::Docker>>,
+    task_parent: Option<Arc<TaskParent>>,
 }
 
 impl Drivers {
@@ -82,21 +84,17 @@ impl Drivers {
                 by_name.insert(driver.name(), driver);
             }
         };
-        let docker = (options.docker.enabled && options.allows(docker::NAME)).then(|| {
-            let settings = options.docker.clone();
-            Arc::new(docker::Docker::new(settings, options.state_dir, node.id, node.cpu_mhz))
-        });
-        if let Some(docker) = &docker {
-            add(Arc::clone(docker) as Arc<dyn Driver>);
-        }
-        let podman =
-            options.podman.filter(|_| options.allows(driver_options::podman::NAME)).map(|settings| {
-                Arc::new(docker::Docker::new(settings.clone(), options.state_dir, node.id, node.cpu_mhz))
-            });
-        if let Some(podman) = &podman {
-            add(Arc::clone(podman) as Arc<dyn Driver>);
-        }
         let hierarchies = Arc::new(Hierarchies::prepare(options.cgroup_parent));
+        let task_parent = hierarchies.unified.clone();
+        let engine = |settings: &docker::plugin_config::Settings| {
+            let driver = docker::Docker::new(settings.clone(), options.state_dir, node.id, node.cpu_mhz);
+            Arc::new(driver.below(task_parent.clone()))
+        };
+        let docker = (options.docker.enabled && options.allows(docker::NAME)).then(|| engine(options.docker));
+        let podman = options.podman.filter(|_| options.allows(driver_options::podman::NAME)).map(engine);
+        for engine in docker.iter().chain(&podman) {
+            add(Arc::clone(engine) as Arc<dyn Driver>);
+        }
         let context = supervised::SupervisorContext {
             exe: options.supervisor_exe.to_owned(),
             hierarchies,
@@ -117,12 +115,13 @@ impl Drivers {
         }
         let proxy = crate::connect_proxy::ConnectProxy(context.exe.clone());
         by_name.insert(model::mesh::PROXY, Arc::new(SupervisedDriver::new(proxy, &context)));
-        Drivers { by_name, docker, podman }
+        Drivers { by_name, docker, podman, task_parent }
     }
 
     /// Only this driver, such as one that a test models.
     pub fn only(driver: Arc<dyn Driver>) -> Self {
-        Drivers { by_name: BTreeMap::from([(driver.name(), driver)]), docker: None, podman: None }
+        let by_name = BTreeMap::from([(driver.name(), driver)]);
+        Drivers { by_name, docker: None, podman: None, task_parent: None }
     }
 
     pub fn get(&self, name: &str) -> Option<Arc<dyn Driver>> {
@@ -138,6 +137,14 @@ impl Drivers {
     /// Removes driver resources of allocations that the servers do not know.
     pub async fn sweep(&self, known: &BTreeSet<AllocId>) {
         futures::future::join_all(self.by_name.values().map(|driver| driver.sweep(known))).await;
+    }
+
+    /// Puts right what the tasks' cgroups need and others overwrite. Call it periodically.
+    pub fn tend_cgroups(&self) {
+        if let Some(parent) = &self.task_parent {
+            parent.protect_memory();
+            self.docker.iter().chain(&self.podman).for_each(|engine| engine.correct_weights());
+        }
     }
 
     /// The docker driver, which also holds networks of allocations.

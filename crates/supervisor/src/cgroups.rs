@@ -54,9 +54,8 @@ impl Limits {
         }
         if self.cpu_shares > 0 {
             let shares = self.cpu_shares.clamp(*SHARES.start(), *SHARES.end());
-            let weight = 1 + (shares - SHARES.start()) * (WEIGHT_MAX - 1) / (SHARES.end() - SHARES.start());
             settings.push(("cpu.shares", shares.to_string()));
-            settings.push(("cpu.weight", weight.to_string()));
+            settings.push(("cpu.weight", cpu_weight(shares).to_string()));
         }
         if self.memory_bytes > 0 {
             // Version 1 has no limit for swap alone. Some kernels refuse the second setting, so it comes last.
@@ -65,6 +64,12 @@ impl Limits {
         }
         settings
     }
+}
+
+/// The weight in version 2 of a task with so many MHz.
+pub fn cpu_weight(shares: u64) -> u64 {
+    let shares = shares.clamp(*SHARES.start(), *SHARES.end());
+    1 + (shares - SHARES.start()) * (WEIGHT_MAX - 1) / (SHARES.end() - SHARES.start())
 }
 
 impl Cgroups {

@@ -64,6 +64,7 @@ const BY_PATH: &[&str] = &[
     "crates/drivers/src/supervised/cgroup_hierarchies.rs",
     "crates/drivers/src/supervised/exec_in_task.rs",
     "crates/drivers/src/supervised/handle.rs",
+    "crates/drivers/src/task_parent.rs",
     "crates/supervisor/src/cgroups.rs",
     "crates/supervisor/src/cores.rs",
     "crates/supervisor/src/files.rs",

@@ -29,10 +29,11 @@ pub(crate) fn put(node: &mut Node, name: &str, info: DriverInfo) {
     node.drivers.insert(name.to_owned(), info);
 }
 
-/// Polls the drivers forever and updates the node when one changes.
+/// Polls the drivers forever and updates the node when one changes. Their cgroups are tended at the same pace.
 pub(crate) async fn watch(drivers: Drivers, live: Arc<LiveNode>, mounts: Arc<MountGuard>) {
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
+        drivers.tend_cgroups();
         for driver in drivers.iter() {
             let info = driver.fingerprint(now_ns()).await;
             mounts.look(&**driver, &info).await;

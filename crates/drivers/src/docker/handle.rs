@@ -30,6 +30,8 @@ pub(super) struct Container {
     address: Option<TaskAddress>,
     /// The job has chosen the cores, with `cpuset_cpus`.
     pinned: bool,
+    /// The task's `cpu`, MHz.
+    pub(super) cpu_shares: u64,
     dirs: TaskDirs,
     /// Do not remove the container after its exit is stored.
     keep: bool,
@@ -115,6 +117,7 @@ impl Container {
             pid,
             address,
             pinned: task.config.get("cpuset_cpus").is_some_and(|cores| !cores.is_null() && cores != ""),
+            cpu_shares: u64::try_from(task.resources.cpu_shares).unwrap_or(0),
             dirs: task.dirs.clone(),
             keep: policy.keep,
             exit,

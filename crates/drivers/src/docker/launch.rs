@@ -90,6 +90,7 @@ impl Docker {
         let host = body.host_config.get_or_insert_default();
         // The limit for memory and swap together has no effect where the kernel does not count swap.
         host.memory_swappiness = Self::has_swappiness().then_some(0);
+        host.cgroup_parent = self.cgroup_parent(&engine);
         for file in names::files(task, options, &gateway)? {
             let file =
                 file.write(task).or_else(|error| refused(format!("cannot write a file of /etc: {error}")))?;

@@ -19,6 +19,10 @@ impl Running {
         container
     }
 
+    pub(super) fn all(&self) -> Vec<Arc<Container>> {
+        self.0.lock().values().filter_map(Weak::upgrade).collect()
+    }
+
     pub(super) fn get(&self, name: &str) -> Option<Arc<Container>> {
         self.0.lock().get(name)?.upgrade()
     }

@@ -6,8 +6,11 @@
 use std::fs;
 use std::io;
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 
 use supervisor::cgroups::Cgroups;
+
+use crate::task_parent::TaskParent;
 
 const CONTROLLERS: &[&str] = &["memory", "cpu", "cpuset"];
 /// v1 `cpuset` files that must be set before a new cgroup accepts processes.
@@ -25,6 +28,8 @@ pub struct Hierarchies {
     parents: Vec<Hierarchy>,
     /// What keeps the kernel from limiting the memory of tasks, and what to change.
     pub(crate) defect: Option<&'static str>,
+    /// `None` unless the tasks' limits are in a hierarchy of version 2.
+    pub(crate) unified: Option<Arc<TaskParent>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,19 +46,25 @@ impl Hierarchies {
     /// Creates the parent cgroup in every hierarchy and logs those that cannot be used.
     pub fn prepare(parent: &str) -> Self {
         let mounts = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
-        let mut usable = Vec::new();
+        let (mut usable, mut unified) = (Vec::new(), None);
         let mounted = hierarchies(&mounts);
         let defect = defect(&mounted).inspect(|defect| tracing::warn!("{defect}"));
+        let is_unified = mounted.iter().all(|hierarchy| hierarchy.version_2);
         for hierarchy in mounted {
             match make_parent(&hierarchy, Path::new(parent)) {
-                Ok(dir) => usable.push(Hierarchy { mount: dir, ..hierarchy }),
+                Ok(dir) => {
+                    if is_unified && unified.is_none() && dir != hierarchy.mount {
+                        unified = Some(Arc::new(TaskParent::new(&hierarchy.mount, parent)));
+                    }
+                    usable.push(Hierarchy { mount: dir, ..hierarchy });
+                }
                 Err(error) => {
                     let at = hierarchy.mount.display();
                     tracing::warn!(%at, %error, "cannot use this cgroup hierarchy; tasks run without its limits");
                 }
             }
         }
-        Hierarchies { parents: usable, defect }
+        Hierarchies { parents: usable, defect, unified }
     }
 
     /// The cgroups of one task. On v1, only pinned tasks need a `cpuset` cgroup.
@@ -125,7 +136,7 @@ fn make_parent(hierarchy: &Hierarchy, parent: &Path) -> io::Result<PathBuf> {
 
 /// Enables controllers for child cgroups one at a time, because one missing controller would fail a combined write.
 /// Without controllers, cgroups still track a task's processes.
-fn enable_controllers(dir: &Path) {
+pub(crate) fn enable_controllers(dir: &Path) {
     for controller in CONTROLLERS {
         let _ = fs::write(dir.join("cgroup.subtree_control"), format!("+{controller}"));
     }
@@ -157,7 +168,7 @@ mod tests {
         let v1 = "cgroup /c/cpu,cpuacct cgroup rw,cpu,cpuacct 0 0\ncgroup /c/cpuset cgroup rw,cpuset 0 0\n\
                   cgroup /c/pids cgroup rw,pids 0 0\ntmpfs /c tmpfs rw 0 0\n";
         assert_eq!(dirs(v1), "/c/cpu,cpuacct /c/cpuset");
-        let parents = Hierarchies { parents: hierarchies(v1), defect: None };
+        let parents = Hierarchies { parents: hierarchies(v1), ..Hierarchies::default() };
         assert_eq!(parents.of_task("a.t", false), Cgroups(vec!["/c/cpu,cpuacct/a.t".into()]));
         assert_eq!(parents.of_task("a.t", true).0.len(), 2);
     }
