@@ -108,6 +108,7 @@ mod alloc {
     mod mesh_member;
     mod network_lease;
     pub(crate) mod network_probe;
+    mod network_turns;
     pub(crate) mod network_watch;
     pub(crate) mod oom_watch;
     pub(crate) mod outbox;

@@ -14,10 +14,10 @@ use tokio_util::task::AbortOnDropHandle;
 use workdir::AllocDir;
 
 use super::context::AllocContext;
+use super::network_turns::NetworkTurns;
 use super::task_set::TaskSet;
 use crate::clock::now_ns;
 use crate::task::lifecycle::KillReason;
-use crate::task::resolv_conf::network_names;
 use crate::task::runner::Control;
 
 /// Pause after a failed attempt to make the network again.
@@ -31,7 +31,7 @@ const LOST: &str = "The allocation's network was lost, and is made again";
 
 pub(super) struct NetworkLease {
     context: Arc<AllocContext>,
-    root: AllocDir,
+    pub(super) turns: NetworkTurns,
     /// `None` until [`Self::recover`] has finished. Task runners wait for that.
     current: watch::Sender<Option<AllocNetwork>>,
     /// Waits until the network is lost, and then tries once to make it again.
@@ -52,11 +52,11 @@ pub(super) enum Change {
 }
 
 impl NetworkLease {
-    pub(super) fn new(context: Arc<AllocContext>, root: AllocDir) -> Self {
+    pub(super) fn new(context: Arc<AllocContext>, root: AllocDir, alloc: &Allocation) -> Self {
         let current = watch::Sender::new(None);
         NetworkLease {
+            turns: NetworkTurns::new(Arc::clone(&context), root, alloc),
             context,
-            root,
             current,
             keeper: None,
             failures: 0,
@@ -76,9 +76,10 @@ impl NetworkLease {
 
     /// Gives the tasks their network, and watches it from now on.
     pub(super) fn set(&mut self, alloc: Arc<Allocation>, network: AllocNetwork) {
-        if let TaskNetwork::Shared(shared) = network.task.clone()
-            && !self.released
-        {
+        if self.released {
+            return;
+        }
+        if let TaskNetwork::Shared(shared) = network.task.clone() {
             let context = Arc::clone(&self.context);
             self.provide_after(alloc, async move { context.networks.lost(&shared).await });
         }
@@ -89,7 +90,7 @@ impl NetworkLease {
     pub(super) async fn recover(&mut self, alloc: Arc<Allocation>, tasks: &TaskSet) -> bool {
         let needed = network::needed(&alloc) && tasks.any_started() && !tasks.all_dead();
         if needed {
-            let lookup = provide(&self.context, &alloc, &self.root);
+            let lookup = self.turns.provide(Arc::clone(&alloc));
             if let Some(found) = self.context.tasks.cancel.run_until_cancelled(lookup).await {
                 self.apply(Change::Provided(found), alloc, tasks);
             }
@@ -104,8 +105,8 @@ impl NetworkLease {
         if !network::needed(&alloc) {
             self.cut_off = Some((Instant::now() + EXIT_GRACE, now_ns()));
         } else if self.keeper.is_some() {
-            let (context, root, own) = (Arc::clone(&self.context), self.root.clone(), Arc::clone(&alloc));
-            self.provide_after(alloc, async move { context.networks.remove(&own, &root).await });
+            let (turns, own) = (self.turns.clone(), Arc::clone(&alloc));
+            self.provide_after(alloc, async move { turns.remove(&own).await });
         }
     }
 
@@ -154,10 +155,10 @@ impl NetworkLease {
     }
 
     fn provide_after(&mut self, alloc: Arc<Allocation>, wait: impl Future<Output = ()> + Send + 'static) {
-        let (context, root) = (Arc::clone(&self.context), self.root.clone());
+        let turns = self.turns.clone();
         self.keeper = Some(AbortOnDropHandle::new(runtime::task::spawn(async move {
             wait.await;
-            provide(&context, &alloc, &root).await
+            turns.provide(alloc).await
         })));
     }
 
@@ -168,17 +169,17 @@ impl NetworkLease {
         }
         (self.keeper, self.cut_off) = (None, None);
         self.current.send_replace(Some(AllocNetwork::default()));
-        let (context, root) = (Arc::clone(&self.context), self.root.clone());
-        runtime::task::spawn(async move { context.networks.remove(&alloc, &root).await });
+        let turns = self.turns.clone();
+        runtime::task::spawn(async move { turns.remove_for_good(&alloc).await });
     }
-}
 
-async fn provide(
-    context: &AllocContext,
-    alloc: &Allocation,
-    root: &AllocDir,
-) -> Result<AllocNetwork, String> {
-    let node = &context.tasks.node;
-    let names = network_names(alloc, root, &node.now(), node.region());
-    context.networks.provide(alloc, root, names).await
+    /// Waits until [`Self::release`] has done its work. Returns false if the agent ends first.
+    pub(super) async fn until_gone(&self) -> bool {
+        let mut is_gone = self.turns.is_gone();
+        if !self.released || *is_gone.borrow() {
+            return true;
+        }
+        let gone = async { is_gone.wait_for(|is_gone| *is_gone).await.is_ok() };
+        self.context.tasks.cancel.run_until_cancelled(gone).await.is_some()
+    }
 }

@@ -23,6 +23,8 @@ pub(crate) struct Listing {
     /// The allocation as the servers last sent it.
     pub(crate) alloc: watch::Receiver<Arc<Allocation>>,
     pub(crate) network: watch::Receiver<Option<AllocNetwork>>,
+    /// True once no network of the allocation holds its ports.
+    pub(crate) is_network_gone: watch::Receiver<bool>,
     /// The latest client status.
     pub(crate) update: watch::Receiver<AllocUpdate>,
     pub(crate) checks: Arc<checks::Results>,

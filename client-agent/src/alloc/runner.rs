@@ -81,12 +81,12 @@ pub(crate) fn begin(
         halt: context.tasks.halts.of(&alloc),
         setup: Setup::of(&alloc),
         volumes: VolumeLease::new(&context.tasks.inputs.csi.mounts, &alloc, &root),
+        network: NetworkLease::new(Arc::clone(context), root.clone(), &alloc),
         record: AllocRecord::new(&context.tasks, alloc, row),
         withdrawal: Withdrawal::default(),
         gate: PortGate::default(),
         mesh: Default::default(),
         tasks: TaskSet::new(reports),
-        network: NetworkLease::new(Arc::clone(context), root.clone()),
         health: HealthTracker::new(checks.results()),
         rolling: RollingRestart::new(checks.results()),
         services: ServiceRegistrations::new(
@@ -111,6 +111,7 @@ pub(crate) fn begin(
             tasks: runner.tasks.roles().iter().map(|role| role.name.clone()).collect(),
             alloc: runner.record.subscribe(),
             network: runner.network.subscribe(),
+            is_network_gone: runner.network.turns.is_gone(),
             update: runner.status.subscribe(),
             checks: runner.services.check_results(),
             commands: command_sender.clone(),
@@ -364,7 +365,7 @@ impl AllocRunner {
             && !self.tasks.has_old_processes()
             && self.predecessors.all_ended()
             && !waits_for_disk
-            && self.setup.ready(&self.context, &self.record, !self.tasks.any_started())
+            && self.setup.ready(&self.context, &self.record, &self.network.turns, !self.tasks.any_started())
     }
 
     /// Errors from sending a reply are ignored: the requester may have disconnected.
@@ -446,7 +447,7 @@ impl AllocRunner {
 
     /// Garbage-collects the files of a terminal allocation. Its record stays.
     async fn collect(&mut self) -> Result<(), String> {
-        if !self.has_ended() {
+        if !self.has_ended() || !self.network.until_gone().await {
             return Err("No such allocation on client, or allocation not eligible for GC".to_owned());
         }
         self.record.mark_collected().await;
@@ -456,6 +457,10 @@ impl AllocRunner {
 
     /// Deletes the files and the record.
     async fn remove(&self, removed: &mpsc::Sender<AllocId>) {
+        // Until then a new allocation with the same ports has to find this one.
+        if !self.network.until_gone().await {
+            return;
+        }
         let alloc = self.record.alloc();
         // What stays is logged, and removed later.
         let _ = self.remove_directory().await;

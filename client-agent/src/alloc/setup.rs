@@ -12,12 +12,12 @@ use tokio_util::task::AbortOnDropHandle;
 use workdir::AllocDir;
 
 use super::context::AllocContext;
+use super::network_turns::NetworkTurns;
 use super::record::AllocRecord;
 use super::{disk_migration, sticky_disk};
 use crate::clock::now_ns;
 use crate::node::disk_watch;
 use crate::task::event;
-use crate::task::resolv_conf::network_names;
 use crate::task::services;
 
 pub(super) enum Setup {
@@ -50,7 +50,13 @@ impl Setup {
 
     /// True when tasks may start. Begins the preparation if it has not begun.
     /// `fresh` means that no task of the allocation has ever started.
-    pub(super) fn ready(&mut self, context: &Arc<AllocContext>, record: &AllocRecord, fresh: bool) -> bool {
+    pub(super) fn ready(
+        &mut self,
+        context: &Arc<AllocContext>,
+        record: &AllocRecord,
+        network: &NetworkTurns,
+        fresh: bool,
+    ) -> bool {
         // Servers of 0.5.0 do not know the refusal, and any server may have placed the allocation just before it.
         if fresh
             && matches!(self, Setup::Idle | Setup::Done)
@@ -64,7 +70,7 @@ impl Setup {
             let line = if fresh && sticky_disk::inherits(&alloc) { &record.row().line[..] } else { &[] };
             // Not in the background, where it could still move the data after the allocation has reported its end.
             let elsewhere = sticky_disk::inherit_here(context, &alloc, line);
-            let work = prepare(Arc::clone(context), alloc, elsewhere, !record.stopping());
+            let work = prepare(Arc::clone(context), network.clone(), alloc, elsewhere, !record.stopping());
             *self = Setup::UnderWay(AbortOnDropHandle::new(runtime::task::spawn(work)));
         }
         matches!(self, Setup::Done)
@@ -93,6 +99,7 @@ fn refusal(context: &AllocContext, alloc: &Allocation) -> Option<String> {
 /// `elsewhere` is the result of [`sticky_disk::inherit_here`]. An allocation that is to end may not wait for room.
 async fn prepare(
     context: Arc<AllocContext>,
+    network: NetworkTurns,
     alloc: Arc<Allocation>,
     elsewhere: Result<Option<AllocId>, String>,
     may_wait: bool,
@@ -124,7 +131,6 @@ async fn prepare(
     if may_wait {
         super::network_watch::await_plugins(&context, &alloc).await;
     }
-    let names = network_names(&alloc, &root, &node.now(), node.region());
-    let network = context.networks.provide(&alloc, &root, names).await;
+    let network = network.provide(alloc).await;
     Ok(Prepared { network: network.map_err(|why| failed("network", why))?, disk })
 }

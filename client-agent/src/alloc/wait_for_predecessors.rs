@@ -14,9 +14,13 @@ use crate::alloc::registry::AllocRegistry;
 /// Tells from an allocation's status that it is out of the way.
 type IsOver = fn(&AllocUpdate) -> bool;
 
-/// Status channels of the allocations that must end first.
 #[derive(Default)]
-pub(super) struct Predecessors(Vec<(watch::Receiver<AllocUpdate>, IsOver)>);
+pub(super) struct Predecessors {
+    /// Status channels of the allocations that must end first.
+    running: Vec<(watch::Receiver<AllocUpdate>, IsOver)>,
+    /// The networks that must be gone first. One is removed after its allocation has ended, and has its ports until then.
+    networks: Vec<watch::Receiver<bool>>,
+}
 
 impl Predecessors {
     /// Finds the predecessors that still run on this node. All are older, so no two allocations wait for each other.
@@ -29,21 +33,33 @@ impl Predecessors {
             other.create_index < alloc.create_index
                 && (alloc.resources.collide_with(&other.resources) || writes_after(alloc, &other))
         });
-        let all = replaced.chain(holders.map(|listing| (listing, runs_no_task as IsOver)));
+        let holders = Vec::from_iter(holders);
+        let networks = holders.iter().map(|listing| listing.is_network_gone.clone());
+        let networks = networks.filter(|is_gone| !*is_gone.borrow()).collect();
+        let all = replaced.chain(holders.into_iter().map(|listing| (listing, runs_no_task as IsOver)));
         let running = all.filter(|(listing, is_over)| !is_over(&listing.update.borrow()));
-        Predecessors(running.map(|(listing, is_over)| (listing.update.clone(), is_over)).collect())
+        Predecessors {
+            running: running.map(|(listing, is_over)| (listing.update.clone(), is_over)).collect(),
+            networks,
+        }
     }
 
     pub(super) fn all_ended(&self) -> bool {
-        self.0.is_empty()
+        self.running.is_empty() && self.networks.is_empty()
     }
 
     /// Waits for one predecessor to end; never returns if none is left. Cancel-safe.
     pub(super) async fn wait(&mut self) {
-        let Some((next, is_over)) = self.0.last_mut() else { return future::pending().await };
         // A closed channel means that the predecessor has ended and was removed.
-        let _ = next.wait_for(*is_over).await;
-        self.0.pop();
+        if let Some((next, is_over)) = self.running.last_mut() {
+            let _ = next.wait_for(*is_over).await;
+            self.running.pop();
+        } else if let Some(next) = self.networks.last_mut() {
+            let _ = next.wait_for(|is_gone| *is_gone).await;
+            self.networks.pop();
+        } else {
+            future::pending::<()>().await;
+        }
     }
 }
 

@@ -216,6 +216,7 @@ mod tests {
             tasks: vec!["t".into()],
             alloc: tokio::sync::watch::channel(Arc::default()).1,
             network: tokio::sync::watch::channel(Default::default()).1,
+            is_network_gone: tokio::sync::watch::channel(true).1,
             update: tokio::sync::watch::channel(AllocUpdate::default()).1,
             checks: Arc::default(),
             commands: mpsc::channel(1).0,

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use client_agent::{ClientAgent, CniSettings, Options, start};
 use model::job::{Cni, NetworkAsk, PortAsk};
+use model::resources::AllocatedPort;
 use model::{AllocId, ClientStatus};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
@@ -117,6 +118,55 @@ async fn a_port_that_no_plugin_maps_is_named() {
         )
         .await;
         assert_eq!(told(&server, id, "network.port has no effect").len(), events, "{to}");
+    }
+    agent.shutdown().await;
+}
+
+/// Like an engine, it refuses a port that another allocation has. Each command waits while the file `hold.COMMAND` exists.
+const SLOW_PLUGIN: &str = r#"#!/bin/sh
+cd "$CNI_PATH"; cat > /dev/null
+if [ "${0##*/}" = record ]; then
+    owner=$(readlink port)
+    if [ $CNI_COMMAND = ADD ] && [ -n "$owner" ]; then echo '{"msg": "port is already allocated"}'; exit 1; fi
+    if [ $CNI_COMMAND = ADD ]; then ln -s "$CNI_CONTAINERID" port; elif [ "$owner" != "$CNI_CONTAINERID" ]; then exit; fi
+    while [ -e hold.$CNI_COMMAND ]; do sleep 0.05; done
+    if [ $CNI_COMMAND = DEL ]; then rm port; fi
+fi
+echo '{"ips": [{"address": "192.0.2.2/24"}]}'"#;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_port_is_free_for_the_next_allocation_however_slowly_its_network_comes_and_goes() {
+    if !isolates() {
+        return;
+    }
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let agent = agent_with(&home, &server, &[("own", json!({}))]).await;
+    let dir = home.0.path();
+    assert!(
+        Command::new("sh").args(["-c", INSTALL, SLOW_PLUGIN]).current_dir(dir).status().unwrap().success()
+    );
+    let place = async |name: &str| {
+        let mut job = (*batch(name, vec![RAW_EXEC.task("true")])).clone();
+        job.task_groups[0].networks = vec![network("own")];
+        let port = AllocatedPort { label: "web".into(), value: 8080, ..AllocatedPort::default() };
+        server.place_with(&job.into(), |alloc| alloc.resources.ports = vec![port].into()).await
+    };
+    for (slow, is_purged) in [("hold.ADD", false), ("hold.ADD", true), ("hold.DEL", false)] {
+        std::fs::write(dir.join(slow), "").unwrap();
+        let first = place("first").await;
+        eventually("the plugin has the port", || dir.join("port").read_link().ok()).await;
+        server.stop(first);
+        server.until(first, ClientStatus::Complete).await;
+        if is_purged {
+            server.remove(first);
+        }
+        let second = place("second").await;
+        // While a later allocation runs to its end, the second has time to reach the plugin too early.
+        let later = RAW_EXEC.place(&server, "later", RAW_EXEC.task("sleep 1")).await;
+        server.until(later, ClientStatus::Complete).await;
+        std::fs::remove_file(dir.join(slow)).unwrap();
+        server.until(second, ClientStatus::Complete).await;
+        eventually("the port is free", || dir.join("port").read_link().is_err().then_some(())).await;
     }
     agent.shutdown().await;
 }
