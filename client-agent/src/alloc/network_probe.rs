@@ -158,7 +158,7 @@ impl NetworkProbe {
             call_back: &|ports| self.call_back(ports).boxed(),
         };
         let mut faults = self.context.networks.probe(bridges, &probe).await;
-        // Nobody misses the packets of an unused bridge, but its first task should not go to a node where it cannot start.
+        // An unused bridge may lose packets, but its first task should not go to a node where it cannot start.
         faults.retain(|fault| !fault.broken_modes().is_empty() || fault.concerns(&self.used));
         if !faults.is_empty() {
             let firewall = ActiveFirewall::find().await;

@@ -48,7 +48,7 @@ pub(crate) async fn watch(
                 note(&context, *id, text);
             }
             // The plugins of a test would put their own rules in front of those that the repair is to bring back.
-            if let Some(probe) = probe.as_mut().filter(|_| !is_suspected)
+            if let Some(probe) = probe.as_mut().filter(|_| !is_suspected && !report.is_in_flux)
                 && probe.look().await
             {
                 pause = LOOK_AGAIN;

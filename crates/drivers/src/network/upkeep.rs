@@ -40,6 +40,8 @@ pub struct Report {
     pub broken_modes: BTreeSet<String>,
     /// The texts of events.
     pub repairs: Vec<(AllocId, &'static str)>,
+    /// The firewall is being changed: the operator's rules have come or gone, or others had to be put back.
+    pub is_in_flux: bool,
 }
 
 impl Report {
@@ -125,6 +127,7 @@ impl Upkeep {
         self.check_plugins(modes, &mut report);
         self.check_operator(&mut report);
         self.check_attached(&mut report);
+        report.is_in_flux = self.memory != before || !report.repairs.is_empty();
         if self.memory != before {
             // It matters only until the next boot, and without it the next agent learns anew.
             let (file, memory) = (self.file.clone(), self.memory.clone());

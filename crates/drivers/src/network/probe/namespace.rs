@@ -7,9 +7,13 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
+use nix::net::if_::if_indextoname;
 use nix::sched::{CloneFlags, setns, unshare};
 use tokio::net::TcpSocket;
+
+use crate::cni::PATH;
 
 /// A new one is bound to no file, so it ends with the agent however that ends.
 pub(super) struct Namespace(File);
@@ -41,6 +45,15 @@ impl Namespace {
         tokio::net::UdpSocket::from_std(socket)
     }
 
+    /// Lets the bridge send a packet back to the namespace that it came from. This blocks.
+    pub(super) fn turn_hairpin_on(&self) -> io::Result<()> {
+        // The line begins as in `2: eth0@if17:`, with the index of the link's other end.
+        let link = self.inside(|| ip("-oneline link show eth0"))?;
+        let index = link.split_once("@if").and_then(|(_, rest)| rest.split(':').next()?.parse().ok());
+        let name = if_indextoname(index.ok_or(io::ErrorKind::NotFound)?)?;
+        ip(&format!("link set {} type bridge_slave hairpin on", name.to_string_lossy())).map(drop)
+    }
+
     /// A program that `work` starts is in the namespace too.
     pub(super) fn inside<T: Send>(&self, work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
         on_own_thread(|| {
@@ -48,6 +61,18 @@ impl Namespace {
             work()
         })
     }
+}
+
+/// Runs `ip` in the namespace of the calling thread, and returns what it has printed. This blocks.
+pub(super) fn ip(words: &str) -> io::Result<String> {
+    let ended = Command::new("ip").env_clear().env("PATH", PATH).args(words.split(' ')).output()?;
+    if !ended.status.success() {
+        return Err(io::Error::other(format!(
+            "ip {words}: {}",
+            String::from_utf8_lossy(&ended.stderr).trim()
+        )));
+    }
+    Ok(String::from_utf8_lossy(&ended.stdout).into_owned())
 }
 
 /// A thread that has left the machine's namespace must do nothing else.

@@ -3,13 +3,11 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::process::Command;
 
 use runtime::Mint;
 
 use super::echo::Echo;
-use super::namespace::Namespace;
-use crate::cni::PATH;
+use super::namespace::{Namespace, ip};
 
 /// The end of the range that RFC 2544 sets aside for tests of networks.
 const RANGE: [u8; 3] = [198, 19, 255];
@@ -32,32 +30,18 @@ impl Outside {
         // Network managers leave devices with such a name alone.
         let device = format!("vethdrover{pair}");
         let namespace = Namespace::new()?;
-        let inside = [
-            format!("link add eth0 up type veth peer name {device} netns {}", std::process::id()),
-            format!("address add {own}/31 dev eth0"),
-            format!("route add default via {gateway}"),
-        ];
         let made = runtime::task::spawn_blocking(move || {
-            namespace.inside(|| ip(&inside))?;
-            ip(&[format!("address add {gateway}/31 dev {device}"), format!("link set {device} up")])
-                .map(|()| namespace)
+            namespace.inside(|| {
+                ip(&format!("link add eth0 up type veth peer name {device} netns {}", std::process::id()))?;
+                ip(&format!("address add {own}/31 dev eth0"))?;
+                ip(&format!("route add default via {gateway}"))
+            })?;
+            ip(&format!("address add {gateway}/31 dev {device}"))?;
+            ip(&format!("link set {device} up")).map(|_| namespace)
         });
         let namespace = made.await??;
         let address = SocketAddr::from((own, PORT));
         let echo = Echo::listen(namespace.tcp(address)?, address)?;
         Ok(Outside { namespace, echo, address, gateway })
     }
-}
-
-fn ip(lines: &[String]) -> io::Result<()> {
-    for line in lines {
-        let ended = Command::new("ip").env_clear().env("PATH", PATH).args(line.split(' ')).output()?;
-        if !ended.status.success() {
-            return Err(io::Error::other(format!(
-                "ip {line}: {}",
-                String::from_utf8_lossy(&ended.stderr).trim()
-            )));
-        }
-    }
-    Ok(())
 }

@@ -158,5 +158,11 @@ async fn start_container(
     }
     let path = started.map_err(|error| error.to_string())?.filter(|_| is_here);
     let path = path.ok_or("the agent cannot see the engine's containers")?;
-    Namespace::open(&path).map_err(|error| error.to_string())
+    let namespace = Namespace::open(&path).map_err(|error| error.to_string())?;
+    if maker != Maker::Podman {
+        return Ok(namespace);
+    }
+    // A container of Podman can call the ports of others, and without this not its own.
+    let turned = runtime::task::spawn_blocking(move || namespace.turn_hairpin_on().map(|()| namespace)).await;
+    turned.unwrap_or_else(|error| Err(error.into())).map_err(|error| error.to_string())
 }
