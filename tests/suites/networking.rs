@@ -6,4 +6,5 @@ mod ingress;
 mod mesh;
 mod own_network;
 mod port_gate;
+mod probe;
 mod without_consul;

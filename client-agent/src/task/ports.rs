@@ -66,6 +66,34 @@ mod tests {
     use std::sync::Arc;
 
     #[test]
+    fn only_public_ports_are_copied_to_ipv6_and_only_if_the_group_asks() {
+        let mut node = Node::default();
+        node.attributes.insert(PUBLIC_IPV6_ATTRIBUTE.into(), "2001:db8::1".into());
+        let published = |asks: &str| {
+            let ask = |label: &str| PortAsk {
+                label: label.into(),
+                host_network: label.into(),
+                ..PortAsk::default()
+            };
+            let networks =
+                vec![NetworkAsk { dynamic_ports: vec![ask("public"), ask("default")], ..Default::default() }];
+            let mut group = TaskGroup { name: "g".into(), networks, ..TaskGroup::default() };
+            group.meta.insert(proto::PUBLIC_IPV6_KEY.into(), asks.into());
+            let job = Arc::new(Job { task_groups: vec![group].into(), ..Job::default() });
+            let alloc = Allocation { job, task_group: "g".into(), ..Allocation::default() };
+            let port = |label: &str| AllocatedPort {
+                label: label.into(),
+                host_ip: "10.0.0.1".into(),
+                ..Default::default()
+            };
+            let ports = with_ipv6_copies(vec![port("public"), port("default")], &alloc, &node);
+            Vec::from_iter(ports.iter().map(|port| format!("{}@{}", port.label, port.host_ip))).join(" ")
+        };
+        assert_eq!(published("true"), "public@10.0.0.1 default@10.0.0.1 public@2001:db8::1");
+        assert_eq!(published("false"), "public@10.0.0.1 default@10.0.0.1");
+    }
+
+    #[test]
     fn tasks_with_ports_of_one_name_have_their_own() {
         let port = |label: &str| PortAsk { label: label.into(), ..PortAsk::default() };
         let task = |name: &str| {

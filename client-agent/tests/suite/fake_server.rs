@@ -188,6 +188,7 @@ impl NodeAgent for Service {
                 let answer = match inner.refuse.clone() {
                     Some(refused) => ServerBody::Refused(refused),
                     None => ServerBody::Welcome(v1::Welcome {
+                        knows_networks: false,
                         root_keys: None,
                         time_ns: 0,
                         epoch: String::new(),

@@ -8,7 +8,8 @@ const DISK: &str = "truncate -s 64M /run/image; mkfs.ext4 -q /run/image; mkdir /
 
 #[test]
 fn lost_rules_and_a_lost_bridge_come_back_behind_the_operators_rule() {
-    let Some(machine) = Machine::serving("", "") else { return };
+    // The stand-in of a test would add rules of its own for a moment.
+    let Some(machine) = Machine::serving("", "probe_networks = false") else { return };
     let rules = || machine.sh("iptables-save | grep '^-A' | sort").ok();
     let (before, own) = (rules(), "FORWARD -s 198.51.100.1/32 -j DROP");
     let reload = FLUSH.replace("*filter", &format!("*filter\\n-A {own}"));
@@ -32,6 +33,17 @@ fn a_repair_waits_for_the_operators_vanished_rules() {
     machine.sh(own).ok();
     machine.until(VISIT, "page");
     assert!(machine.sh("iptables -S NOMAD-ADMIN 1").ok().contains("DROP"));
+}
+
+#[test]
+fn a_rule_that_the_operator_appends_comes_before_the_agents() {
+    let Some(machine) = Machine::serving("", "") else { return };
+    let visitor = "ip netns add v; ip link set eth1 netns v; ip -n v addr add 192.0.2.9/24 dev eth1; ip -n v link set eth1 up";
+    machine.sh(&format!("{visitor}; iptables -P FORWARD DROP")).ok();
+    let visit = format!("ip netns exec v {VISIT} || echo closed");
+    machine.until(&visit, "page");
+    machine.sh("iptables -A NOMAD-ADMIN -s 192.0.2.9 -j DROP").ok();
+    assert!(machine.sh(&visit).ok().contains("closed"));
 }
 
 #[test]

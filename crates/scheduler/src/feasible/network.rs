@@ -48,6 +48,22 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_work_that_needs_a_bridge_without_ipv6_is_refused() {
+        let mut node = Node::default();
+        node.attributes.insert(model::node::addresses::IPV4_ONLY_ATTRIBUTE.into(), "podman".into());
+        let is_refused = |mode: &str, driver: &str| {
+            let networks = vec![NetworkAsk { mode: mode.into(), ..NetworkAsk::default() }];
+            let tasks = vec![model::Task { driver: driver.into(), ..Default::default() }];
+            fault_for(&TaskGroup { networks, tasks, ..TaskGroup::default() }, &node)
+                .is_some_and(|why| why.contains("IPv6"))
+        };
+        assert!(is_refused("host", "podman"));
+        assert!(
+            !is_refused("bridge", "podman") && !is_refused("host", "docker") && !is_refused("host", "exec")
+        );
+    }
+
+    #[test]
     fn a_network_that_is_not_there_is_named_with_its_port() {
         let port = PortAsk { label: "a".into(), host_network: "wan".into(), ..PortAsk::default() };
         let network = NetworkAsk { dynamic_ports: vec![port], ..NetworkAsk::default() };

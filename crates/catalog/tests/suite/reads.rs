@@ -1,5 +1,4 @@
 //! Rules that the recordings of `tests/consul` cannot show, because they have one node and only short waits.
-#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 use catalog::{Body, Catalog, Encoder, Query};
 use model::Node;
