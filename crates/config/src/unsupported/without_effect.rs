@@ -36,7 +36,10 @@ pub const WITHOUT_EFFECT: &[WithoutEffect] = &[
         &["client.server_join.retry_max", "server.retry_max", "server.server_join.retry_max"],
         "an agent never gives up looking for its servers",
     ),
-    dropped(&["client.bridge_network_subnet_ipv6"], "IPv6 bridges are not supported"),
+    dropped(
+        &["client.bridge_network_subnet_ipv6"],
+        "a CNI bridge gets IPv6 by itself if the node's address is IPv6",
+    ),
     dropped(
         &["client.client_max_port", "client.client_min_port"],
         "these ports are for plugins on Windows, and the drivers are part of the agent",
