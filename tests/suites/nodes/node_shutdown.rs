@@ -1,4 +1,4 @@
-//! The machine's shutdown. A stand-in for `systemctl` announces it; `tests/machine/reboot-check` has a real systemd.
+//! The machine's shutdown. A stand-in for `systemctl` announces it; `tests/machine/systemd` has a real systemd.
 
 use std::fs;
 
