@@ -31,7 +31,7 @@ POLICY = 'namespace "%s" { variables { path "nomad/jobs/shop" { capabilities = [
 FOR_EXEC = {
     '"docker"': '"exec"',
     'image = "postgres:17"': 'command = "docker-entrypoint.sh"',
-    'image = "prom/prometheus:v3.5.0"': 'command = "prometheus"',
+    'image = "prom/prometheus:v3.5.5"': 'command = "prometheus"',
     'ports = ["http"]': "",
     "capability {": 'parameters { uid = "65534" }\ncapability {',
 }
