@@ -143,7 +143,7 @@ impl Drivers {
     pub fn tend_cgroups(&self) {
         if let Some(parent) = &self.task_parent {
             parent.protect_memory();
-            self.docker.iter().chain(&self.podman).for_each(|engine| engine.correct_weights());
+            self.docker.iter().chain(&self.podman).for_each(|engine| engine.correct_limits());
         }
     }
 

@@ -32,6 +32,8 @@ pub(super) struct Container {
     pinned: bool,
     /// The task's `cpu`, MHz.
     pub(super) cpu_shares: u64,
+    /// It has no limit of memory, or asks Podman for swap.
+    pub(super) may_swap: bool,
     dirs: TaskDirs,
     /// Do not remove the container after its exit is stored.
     keep: bool,
@@ -110,14 +112,16 @@ impl Container {
             }
             sender.send_replace(Some(exit));
         }));
+        let is_set = |key: &str| task.config.get(key).is_some_and(|value| !value.is_null() && value != "");
         Arc::new(Container {
             labels: LogLabels { owner: task.owner.clone(), task: task.task.clone() },
             engine: engine.clone(),
             id: id.to_owned(),
             pid,
             address,
-            pinned: task.config.get("cpuset_cpus").is_some_and(|cores| !cores.is_null() && cores != ""),
+            pinned: is_set("cpuset_cpus"),
             cpu_shares: u64::try_from(task.resources.cpu_shares).unwrap_or(0),
+            may_swap: task.resources.memory_mb <= 0 || is_set("memory_swap"),
             dirs: task.dirs.clone(),
             keep: policy.keep,
             exit,

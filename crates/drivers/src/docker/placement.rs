@@ -1,9 +1,9 @@
-//! Puts containers beside the other tasks in the tree of cgroups, with weights on the same scale.
+//! Puts containers beside the other tasks in the tree of cgroups, with weights on the same scale and the same limits.
 
 use std::sync::Arc;
 
 use bollard::models::{SystemInfoCgroupDriverEnum, SystemInfoCgroupVersionEnum};
-use supervisor::cgroups::cpu_weight;
+use supervisor::cgroups::{Cgroups, cpu_weight};
 
 use super::Docker;
 use super::description::Description;
@@ -26,18 +26,28 @@ impl Docker {
         }
     }
 
-    /// From runc 1.3.2 and crun 1.23 on, shares become weights along a curve: 100 give 17, and 1,024 only 100.
-    /// The API takes no weight, and systemd writes the runtime's again at each reload.
-    pub(crate) fn correct_weights(&self) {
+    /// Writes again what systemd resets whenever it applies a container's scope, as at each reload.
+    pub(crate) fn correct_limits(&self) {
         let Some(parent) = &self.task_parent else { return };
-        for container in self.running.all().iter().filter(|container| container.cpu_shares > 0) {
-            let (groups, weight) = (container.cgroups(), cpu_weight(container.cpu_shares).to_string());
-            if groups.0.iter().any(|group| parent.contains(group))
-                && groups.read("cpu.weight").is_some_and(|found| found.trim() != weight)
-            {
-                // The container may just have ended.
-                let _ = groups.set("cpu.weight", &weight);
+        for container in self.running.all() {
+            let groups = container.cgroups();
+            // From runc 1.3.2 and crun 1.23 on, shares become weights along a curve: 100 give 17, and 1,024 only 100.
+            // The API takes no weight.
+            if container.cpu_shares > 0 && groups.0.iter().any(|group| parent.contains(group)) {
+                correct(&groups, "cpu.weight", cpu_weight(container.cpu_shares));
+            }
+            // runc 1.1 does not tell systemd this limit. Without it, a task over its memory slows the machine down.
+            if !container.may_swap {
+                correct(&groups, "memory.swap.max", 0);
             }
         }
+    }
+}
+
+fn correct(groups: &Cgroups, file: &str, value: u64) {
+    let value = value.to_string();
+    if groups.read(file).is_some_and(|found| found.trim() != value) {
+        // The container may just have ended.
+        let _ = groups.set(file, &value);
     }
 }
