@@ -1,6 +1,7 @@
 //! Derives node attributes from the Docker engine. Called periodically.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bollard::errors::Error;
@@ -19,10 +20,11 @@ pub const BRIDGE_PLUGINS: [&str; 5] = ["bridge", "firewall", "host-local", "loop
 pub const PLUGIN_VERSION: &str = "1.0.0";
 pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
 /// For a Podman that has answered before. systemd has to start its service again, which takes a slow machine long.
+/// Podman also goes on with a request whose caller has left, so hasty ones would pile up.
 const WAKE_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn probe(docker: &Docker, now_ns: i64) -> DriverInfo {
-    let may_rest = docker.settings.is_podman && docker.description.lock().is_some();
+    let may_rest = docker.settings.is_podman && docker.seen.load(Ordering::Relaxed);
     let asked = tokio::time::timeout(if may_rest { WAKE_TIMEOUT } else { TIMEOUT }, ask(docker)).await;
     let (detected, why) = match asked {
         Ok(Ok(attributes)) => return DriverInfo { attributes, ..healthy_info(NAME, now_ns) },
