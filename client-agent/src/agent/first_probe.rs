@@ -12,13 +12,14 @@ use drivers::network::probe::fault::Fault;
 use drivers::network::probe::{Probe, Resolver};
 use futures::FutureExt;
 use ipnet::IpNet;
-use model::NodeId;
+use model::{Node, NodeId};
 
 use crate::node::fingerprint;
 use crate::options::{DockerSettings, Options};
 
 pub struct FirstProbe {
     networks: Networks,
+    node: Node,
     /// The address of tasks' ports, with the length of its subnet.
     pub address: IpNet,
     device: String,
@@ -29,7 +30,8 @@ pub struct FirstProbe {
 impl FirstProbe {
     /// `None` if the machine has no address for tasks.
     pub fn new(options: &Options) -> Option<FirstProbe> {
-        let network = fingerprint::task_network(options)?;
+        let node = fingerprint::addresses_alone(options);
+        let network = node.task_network()?.clone();
         // The id differs from that of an agent that runs, so the two do not remove each other's stand-ins.
         let engine = |settings: &DockerSettings| {
             Arc::new(Docker::new(settings.clone(), &options.state_dir, NodeId::default(), 0))
@@ -38,7 +40,8 @@ impl FirstProbe {
             (options.docker.enabled.then(|| engine(&options.docker)), options.podman.as_ref().map(engine));
         Some(FirstProbe {
             networks: Networks::new(docker, podman, options.bridge_network.clone(), &options.cni)
-                .for_address(&network.ip),
+                .for_node(&node),
+            node,
             address: network.cidr.parse().ok()?,
             device: network.device,
             ports: options.min_dynamic_port..=options.max_dynamic_port,
@@ -48,8 +51,7 @@ impl FirstProbe {
 
     /// True if the scheduler will give the node no work for one of its bridges.
     pub async fn lacks_ipv6(&self) -> bool {
-        self.address.addr().is_ipv6()
-            && !self.networks.modes_without_ipv6(runtime::network::has_ipv4()).await.is_empty()
+        !self.networks.modes_without_ipv6(&self.node).await.is_empty()
     }
 
     /// What the bridges will need once ufw is turned on.

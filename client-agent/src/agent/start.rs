@@ -198,7 +198,7 @@ pub(super) fn alloc_context(
     let consul = Arc::new(consul);
     let networks =
         Networks::new(drivers.docker(), drivers.podman(), options.bridge_network.clone(), &options.cni)
-            .for_address(node.now().task_network().map_or("", |network| &network.ip));
+            .for_node(&node.now());
     let tasks = Arc::new(task_context(options, node, drivers, store, &consul)?);
     let consul = Arc::new(Registrations::new(consul, Arc::clone(&tasks.inputs.consul)));
     let machine =

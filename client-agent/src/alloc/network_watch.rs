@@ -40,8 +40,11 @@ pub(crate) async fn watch(
         let networks = node.resources.networks.iter();
         let mut modes = vec!["bridge"];
         modes.extend(networks.map(|network| network.mode.as_str()).filter(|mode| mode.starts_with("cni/")));
+        let reachable =
+            node.resources.networks.iter().filter(|network| network.mode == "host" && !network.is_local());
+        let devices = Vec::from_iter(reachable.map(|network| network.device.as_str()));
         let mut pause = LOOK_EVERY;
-        if let Some(mut report) = upkeep.look(&modes, &|| members(&context), is_suspected).await {
+        if let Some(mut report) = upkeep.look(&modes, &devices, &|| members(&context), is_suspected).await {
             let is_new = !is_suspected && !report.faults.is_empty();
             is_suspected = !report.faults.is_empty();
             for (id, text) in &report.repairs {
@@ -64,13 +67,10 @@ pub(crate) async fn watch(
     }
 }
 
-/// Tells the scheduler which bridges cannot serve a node whose tasks have an IPv6 address.
+/// Tells the scheduler which bridges cannot serve a node with IPv6 addresses.
 pub(crate) async fn note_address_family(context: &AllocContext) {
     let node = context.tasks.node.now();
-    let modes = match node.task_network().filter(|network| network.ip.contains(':')) {
-        Some(_) => context.networks.modes_without_ipv6(runtime::network::has_ipv4()).await,
-        None => Vec::new(),
-    };
+    let modes = context.networks.modes_without_ipv6(&node).await;
     let modes = Some(modes.join(",")).filter(|modes| !modes.is_empty());
     if modes.as_ref() != node.attributes.get(IPV4_ONLY_ATTRIBUTE) {
         context.tasks.node.change(|node| match modes {

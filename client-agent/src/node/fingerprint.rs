@@ -25,7 +25,7 @@ use model::node::{Eligibility, Node, NodeStatus};
 use super::secret_plugins;
 use crate::clock::now_ns;
 use crate::options::Options;
-pub(crate) use network::task_network;
+pub(crate) use network::addresses_alone;
 
 /// Attributes by key.
 type Attributes = BTreeMap<String, String>;

@@ -6,7 +6,7 @@
 mod arguments;
 pub mod configuration;
 pub(crate) mod footprint;
-pub(crate) mod forwarding;
+pub mod forwarding;
 pub mod namespace;
 mod plugin;
 pub(crate) mod rules;
@@ -45,7 +45,7 @@ pub struct Settings {
     pub bridge: String,
     /// Subnet of the bridge.
     pub subnet: String,
-    /// The bridge has [`IPV6_SUBNET`] too, because the node's address is IPv6.
+    /// The bridge has [`IPV6_SUBNET`] too, because the node publishes ports on IPv6.
     pub has_ipv6: bool,
     /// An allocation reaches itself through its own published ports.
     pub hairpin: bool,

@@ -94,6 +94,8 @@ struct Shared {
     has_changed: AtomicBool,
     /// The plugins that the machine is known to have had.
     plugins: parking_lot::Mutex<BTreeSet<String>>,
+    /// When Podman last said whether its bridge has IPv6, and its answer.
+    podman_has_ipv6: parking_lot::Mutex<Option<(tokio::time::Instant, bool)>>,
     /// The ports that a test of the network holds. The scheduler does not know of them.
     probed_ports: tokio::sync::watch::Sender<Vec<u16>>,
 }
@@ -141,9 +143,9 @@ impl Networks {
         Networks { docker, podman, bridge, cni: cni.clone(), shared: Arc::default() }
     }
 
-    /// Gives the CNI bridge IPv6 if this address of the node's tasks needs that.
-    pub fn for_address(mut self, ip: &str) -> Self {
-        self.cni.has_ipv6 = ip.contains(':');
+    /// Gives the CNI bridge IPv6 if the node's addresses need that.
+    pub fn for_node(mut self, node: &model::Node) -> Self {
+        self.cni.has_ipv6 = node.publishes_on_ipv6();
         self
     }
 

@@ -21,7 +21,9 @@ impl Machine {
     pub(crate) fn start_with(prepare: &str, client: &str, blocks: &str) -> Option<Machine> {
         can("test -x /usr/lib/cni/portmap && which busybox curl && unshare --net iptables -S").then(|| {
             let script = format!("{MACHINE}\n{prepare}\nexec \"$@\"");
-            let config = format!("client {{\nnetwork_interface = \"eth0\"\n{client}\n}}\n{blocks}");
+            let interface =
+                if client.contains("network_interface") { "" } else { "network_interface = \"eth0\"" };
+            let config = format!("client {{\n{interface}\n{client}\n}}\n{blocks}");
             let wrapper = ["unshare", "--net", "--mount", "sh", "-c", &script, "sh"];
             let machine = Machine(Agent::start_under(&wrapper, &["-dev"], &config));
             machine.until("$drover node status", "ready");

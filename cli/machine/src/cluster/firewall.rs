@@ -24,7 +24,7 @@ pub(super) async fn prepare(
     let Some(probe) = options.as_ref().and_then(FirstProbe::new) else { return Ok(false) };
     if probe.lacks_ipv6().await {
         console.error(
-            "Warning: This machine's tasks get an IPv6 address, and the bridge of its container engine has only IPv4. So it \
+            "Warning: This machine publishes ports on IPv6, and the bridge of its container engine has only IPv4. So it \
              takes no work that needs that bridge. Turn IPv6 on in the engine, as with \"ipv6\" in Docker's daemon.json.",
         );
     }
@@ -36,9 +36,16 @@ pub(super) async fn prepare(
     let mut faults = probe.run(&servers).await;
     let mut wanted =
         Vec::from_iter(faults.iter().flat_map(|fault| fault.allowances(&firewall, probe.address)));
-    // Ubuntu comes with ufw turned off, and many turn it on when their site runs.
-    if checks::has_program("ufw") && !firewall.has_ufw() {
+    // Ubuntu comes with ufw turned off, and many turn it on when their site runs. If it is on, the agent makes calls
+    // that this test cannot, so one fault brings all allowances.
+    if checks::has_program("ufw") && !(firewall.has_ufw() && faults.is_empty()) {
         wanted.extend(probe.allowances_in_ufw().await);
+    }
+    if firewall.has_ufw() && wanted.iter().any(|allowance| allowance.command.starts_with("ufw route")) {
+        console.error(
+            "Warning: ufw keeps visitors from the public ports of Podman's tasks, although it allows those ports. \
+             \"ufw route allow out on podman0\" opens every port that Podman publishes.",
+        );
     }
     let has_changed = open(wanted, &record(config), console).await?;
     if has_changed && !faults.is_empty() {

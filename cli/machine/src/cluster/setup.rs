@@ -199,6 +199,13 @@ impl<'a> Setup<'a> {
                 "This machine has no private address, so tasks' ports are published on {tasks}. Other machines reach \
                  only the ports that say host_network = \"public\"."
             ));
+            if tasks.is_loopback() {
+                self.warn(
+                    "A task in a bridge network cannot call those ports either, because it has its own 127.0.0.1. If one \
+                     has to, give the machine a private address, as on a dummy interface, or install Docker. Then put \
+                     that address, or that of docker0, into network_interface in agent.hcl.",
+                );
+            }
         }
     }
 

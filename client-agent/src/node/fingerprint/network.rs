@@ -20,9 +20,11 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
     take_addresses(options, devices.into_iter().flatten().collect(), attributes, resources);
 }
 
-/// The address that the node's tasks get, or will get once its agent runs.
-pub(crate) fn task_network(options: &Options) -> Option<NodeNetwork> {
-    choose(options, devices().ok()?.into_iter().collect(), default_device().as_deref()).into_iter().next()
+/// A node with only the addresses that the agent will give it.
+pub(crate) fn addresses_alone(options: &Options) -> model::Node {
+    let mut node = model::Node::default();
+    fingerprint(options, &mut node.attributes, &mut node.resources);
+    node
 }
 
 pub(super) fn take_addresses(

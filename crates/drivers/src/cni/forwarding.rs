@@ -7,7 +7,8 @@
 use std::io;
 use std::process::{Output, Stdio};
 
-use runtime::network::{default_device, is_local_device};
+use ipnet::IpNet;
+use runtime::network::{default_device, devices, is_local_device};
 use tokio::process::Command;
 use tokio::sync::Mutex;
 
@@ -30,10 +31,36 @@ pub(crate) enum ForwardingError {
     NotRun(#[from] io::Error),
     #[error("iptables refuses the bridge's rule in {FORWARD}: {0}")]
     Refused(String),
+    #[error(transparent)]
+    Overlap(#[from] Overlap),
+}
+
+/// Such a bridge would take addresses away from the machine's own network, often that of its gateway.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "The bridge's subnet {subnet} is also that of {device}. Set client.bridge_network_subnet to a free range, such as \
+     172.27.64.0/20, and restart the agent"
+)]
+pub struct Overlap {
+    subnet: String,
+    device: String,
+}
+
+/// Finds another device with an address in the bridge's subnet.
+pub(crate) fn overlap(settings: &Settings) -> Option<Overlap> {
+    let (gateway, default) = (crate::network::gateway(&settings.subnet, "")?, default_device());
+    let (device, _) = devices().ok()?.into_iter().find(|(device, addresses)| {
+        // One with the gateway's own address is a former bridge, which leads to no other machine.
+        let is_in_use = |own: &IpNet| own.addr() != gateway.addr() || Some(device) == default.as_ref();
+        *device != settings.bridge
+            && addresses.iter().any(|own| gateway.contains(&own.addr()) && is_in_use(own))
+    })?;
+    Some(Overlap { subnet: settings.subnet.clone(), device })
 }
 
 /// Appends the rules that accept packets for the bridge's subnets, unless the chain has them.
 pub(crate) async fn accept(settings: &Settings) -> Result<(), ForwardingError> {
+    overlap(settings).map_or(Ok(()), Err)?;
     let _changing = CHANGING.lock().await;
     for subnet in settings.subnets() {
         if subnet.contains(':') {

@@ -40,7 +40,7 @@ pub(super) enum Socket {
 }
 
 impl Socket {
-    /// Wakes nobody: the kernel refuses a datagram socket in any case, and its error tells whether the path is bound.
+    /// This wakes no service: the kernel refuses a datagram socket in any case, and its error tells whether the path is bound.
     pub(super) fn at(path: &str) -> Socket {
         match UnixDatagram::unbound().and_then(|socket| socket.connect(path)) {
             Err(error) if error.raw_os_error() == Some(Errno::EPROTOTYPE as i32) => Socket::Bound,

@@ -1,9 +1,12 @@
 //! The bridges that the machine offers its tasks: who makes each, and which network modes join it.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use ipnet::IpNet;
+use model::Node;
 use model::node::faults::{DOCKER_NETWORK, PODMAN_NETWORK};
+use tokio::time::Instant;
 
 use super::probe::fault::private_network;
 use super::{BridgeNetwork, Networks, PODMAN_DEVICE};
@@ -14,6 +17,8 @@ use crate::firewall::advice::{Allowance, Maker};
 
 /// The mode of a group that has a network of its own.
 pub const BRIDGE_MODE: &str = "bridge";
+/// Each question has systemd start Podman's service again.
+const PODMAN_REST: Duration = Duration::from_secs(300);
 
 #[derive(Clone)]
 pub struct Bridge {
@@ -61,17 +66,35 @@ impl Networks {
         engine.bridge(network).await.ok()
     }
 
-    /// The modes that cannot serve a node whose tasks have an IPv6 address. Only an engine's operator can give its bridge one.
-    pub async fn modes_without_ipv6(&self, machine_has_ipv4: bool) -> Vec<&'static str> {
+    /// The modes that cannot serve a node with IPv6 addresses. Only an engine's operator can give its bridge IPv6.
+    pub async fn modes_without_ipv6(&self, node: &Node) -> Vec<&'static str> {
         let mut modes = Vec::new();
+        if !node.publishes_on_ipv6() {
+            return modes;
+        }
+        let tasks_have_ipv4 = node.task_network().is_some_and(|network| !network.ip.contains(':'));
         for bridge in self.bridges() {
             // Docker's proxy carries calls from an IPv6 port to a container, which can then call out over IPv4.
-            let works_without = bridge.maker == Maker::Docker && machine_has_ipv4;
-            if !works_without && !self.describe(&bridge).await.is_some_and(|found| found.has_ipv6) {
+            let works_without =
+                (tasks_have_ipv4 || bridge.maker == Maker::Docker) && runtime::network::has_ipv4();
+            if !works_without && !self.has_ipv6(&bridge).await {
                 modes.extend(bridge.modes);
             }
         }
         modes
+    }
+
+    async fn has_ipv6(&self, bridge: &Bridge) -> bool {
+        let is_podman = bridge.maker == Maker::Podman;
+        let known = *self.shared.podman_has_ipv6.lock();
+        if let Some((_, has_ipv6)) = known.filter(|(at, _)| is_podman && at.elapsed() < PODMAN_REST) {
+            return has_ipv6;
+        }
+        let Some(found) = self.describe(bridge).await else { return false };
+        if is_podman {
+            *self.shared.podman_has_ipv6.lock() = Some((Instant::now(), found.has_ipv6));
+        }
+        found.has_ipv6
     }
 
     /// What these filters would need for the bridges, if they were on.

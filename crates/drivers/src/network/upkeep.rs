@@ -104,10 +104,11 @@ impl Upkeep {
         }
     }
 
-    /// `modes` are those that the node offers. `members` is called only after a change. `None` while plugins are busy.
+    /// `modes` are those that the node offers, and `devices` those of its addresses. `members` is called only after a change. `None` while plugins are busy.
     pub async fn look(
         &mut self,
         modes: &[&str],
+        devices: &[&str],
         members: &(dyn Fn() -> Vec<Member> + Sync),
         may_repair: bool,
     ) -> Option<Report> {
@@ -123,7 +124,7 @@ impl Upkeep {
             self.repair(&mut report).await;
         }
         drop(alone);
-        self.check_forwarding(&mut report).await;
+        self.check_forwarding(devices, &mut report).await;
         self.check_plugins(modes, &mut report);
         self.check_operator(&mut report);
         self.check_attached(&mut report);
@@ -186,8 +187,11 @@ impl Upkeep {
         self.is_stale = true;
     }
 
-    async fn check_forwarding(&self, report: &mut Report) {
-        if forwards() {
+    async fn check_forwarding(&self, devices: &[&str], report: &mut Report) {
+        // A network manager can turn it off for one device.
+        let of_devices = devices.iter().map(|device| format!("net/ipv4/conf/{device}/forwarding"));
+        let off = Vec::from_iter(of_devices.filter(|setting| !is_on(setting)));
+        if forwards() && off.is_empty() {
             return;
         }
         let bridged = self.attached.iter().filter(|one| one.attachment.bridge().is_some());
@@ -199,8 +203,18 @@ impl Upkeep {
         {
             routed.extend(OF_ENGINE);
         }
-        if !routed.is_empty() {
-            report.add(&routed, "The kernel forwards no packets. Run `sysctl -w net.ipv4.ip_forward=1`");
+        if routed.is_empty() {
+            return;
+        }
+        if !forwards() {
+            return report
+                .add(&routed, "The kernel forwards no packets. Run `sysctl -w net.ipv4.ip_forward=1`");
+        }
+        for setting in off {
+            report.add(
+                &[],
+                format!("The kernel forwards no packets from one device. Run `sysctl -w {setting}=1`"),
+            );
         }
     }
 
@@ -258,7 +272,11 @@ impl Upkeep {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "this is the machine's own file")]
 fn forwards() -> bool {
-    !std::fs::read("/proc/sys/net/ipv4/ip_forward").is_ok_and(|value| value.starts_with(b"0"))
+    is_on("net/ipv4/ip_forward")
+}
+
+#[expect(clippy::disallowed_methods, reason = "the path is in /proc")]
+fn is_on(setting: &str) -> bool {
+    !std::fs::read(format!("/proc/sys/{setting}")).is_ok_and(|value| value.starts_with(b"0"))
 }

@@ -112,8 +112,8 @@ kinds! {
         "The server's replication lag persists, or large packets to or from the leader are lost.",
         "Check its disk, and the MTU and speed of its link to the leader.";
     NetworkBroken = "network broken" of [Node] Critical Evident AfterGoodMinute,
-        "The tasks' networks lack something that the agent cannot or may not repair.",
-        "Restore what the reason names.";
+        "The node's test of its network fails, or that lacks something which the agent may not repair.",
+        "Run the command that the reason names.";
     ContainersRefused = "containers refused" of [Node] Critical Evident AtOnce,
         "The cluster has ACLs, and a task could swap the source of a container's mount for a link on this node.",
         "Fix what the reason names, or set `client.accept_mount_swap_risk`.";

@@ -48,6 +48,15 @@ impl Node {
         self.resources.networks.iter().find(|network| network.has_name(DEFAULT_HOST_NETWORK))
     }
 
+    /// True if ports get an IPv6 address, either by default or in the host network `public`.
+    pub fn publishes_on_ipv6(&self) -> bool {
+        let first = |name: &str| self.resources.networks.iter().find(|network| network.has_name(name));
+        [DEFAULT_HOST_NETWORK, PUBLIC_HOST_NETWORK]
+            .into_iter()
+            .filter_map(first)
+            .any(|network| network.ip.contains(':'))
+    }
+
     /// True if the bridge of this network mode cannot carry the node's own address family.
     pub fn lacks_ipv6_in(&self, mode: &str) -> bool {
         self.attributes.get(IPV4_ONLY_ATTRIBUTE).is_some_and(|modes| modes.split(',').any(|one| one == mode))

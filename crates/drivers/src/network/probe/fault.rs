@@ -9,9 +9,15 @@ use model::node::call_back::CallBack;
 use runtime::network::is_private;
 
 use super::Probe;
+use crate::cni::forwarding::Overlap;
 use crate::firewall::active::{ActiveFirewall, Hook};
 use crate::firewall::advice::{Allowance, Maker, RESTART_DOCKER};
 use crate::network::bridges::Bridge;
+
+/// More would only stand between the reader and the command.
+const CALLS_NAMED: usize = 2;
+/// The servers cut a sentence after 300 characters, which must not happen within a command.
+const LINE_MAX: usize = 290;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fault {
@@ -38,6 +44,7 @@ pub enum Fault {
 pub enum Trouble {
     RulesGone,
     BridgeGone,
+    Overlap(Overlap),
     /// These calls have failed.
     CutOff(Vec<Call>),
 }
@@ -88,7 +95,11 @@ impl Fault {
     /// Lost packets break none. Most tasks need only some of the calls, and one firewall usually covers all nodes.
     pub fn broken_modes(&self) -> &[&'static str] {
         match self {
-            Fault::OfBridge { modes, trouble: Trouble::RulesGone | Trouble::BridgeGone, .. } => modes,
+            Fault::OfBridge {
+                modes,
+                trouble: Trouble::RulesGone | Trouble::BridgeGone | Trouble::Overlap(_),
+                ..
+            } => modes,
             _ => &[],
         }
     }
@@ -112,6 +123,7 @@ impl Fault {
     /// What is wrong and what to do about it, without a final period.
     pub fn sentences(&self, firewall: &ActiveFirewall, address: IpNet) -> String {
         match self {
+            Fault::OfBridge { trouble: Trouble::Overlap(overlap), .. } => overlap.to_string(),
             Fault::OfBridge { trouble: Trouble::RulesGone, .. } => {
                 format!("Docker's firewall rules are gone. Run `{RESTART_DOCKER}`")
             }
@@ -125,7 +137,8 @@ impl Fault {
                 if commands.is_empty() && *maker == Maker::Docker && hooks(calls).contains(&Hook::Forward) {
                     commands.push(RESTART_DOCKER.to_owned());
                 }
-                let calls = Vec::from_iter(calls.iter().map(|call| call.words())).join(", nor ");
+                let calls =
+                    Vec::from_iter(calls.iter().take(CALLS_NAMED).map(|call| call.words())).join(", nor ");
                 format!(
                     "Tasks on the bridge {device} cannot {calls}. {}",
                     remedy(firewall, &commands, "this machine's")
@@ -139,7 +152,7 @@ impl Fault {
             }
             Fault::LargePacketsLost { caller, device, mtu } => format!(
                 "Packets of full size are lost between this node and {caller}, so the MTU is wrong. Run \
-                 `ip link set dev {device} mtu {mtu}` on each machine, and save that in its network settings"
+                 `ip link set dev {device} mtu {mtu}`, do the same on the other machines, and save it in their network settings"
             ),
         }
     }
@@ -147,7 +160,8 @@ impl Fault {
 
 /// The subnet around a private address. The other machines of a public one are strangers.
 pub fn private_network(address: IpNet) -> Option<IpNet> {
-    (is_private(address.addr()) && address.prefix_len() < address.max_prefix_len()).then(|| address.trunc())
+    let has_neighbours = !address.addr().is_loopback() && address.prefix_len() < address.max_prefix_len();
+    (is_private(address.addr()) && has_neighbours).then(|| address.trunc())
 }
 
 /// A published port is reached through Docker's proxy on some machines, and by forwarding on others.
@@ -168,11 +182,18 @@ fn remedy(firewall: &ActiveFirewall, commands: &[String], whose: &str) -> String
     }
     let is_lost_at_boot =
         commands.iter().any(|command| command.starts_with("nft") || command.starts_with("ip"));
-    let saving = if is_lost_at_boot { ", and add those rules to the firewall's saved ones" } else { "" };
+    let saving = if is_lost_at_boot { ". Save those rules, or the next boot loses them" } else { "" };
     let cause = firewall.name().map_or("Docker's firewall rules may be gone".to_owned(), |name| {
         format!("The firewall ({name}) is in the way")
     });
-    format!("{cause}. Run `{}`{saving}", commands.join(" && "))
+    let mut lines: Vec<String> = Vec::new();
+    for command in commands {
+        match lines.last_mut().filter(|line| line.len() + command.len() < LINE_MAX) {
+            Some(line) => line.extend([" && ", command]),
+            None => lines.push(command.clone()),
+        }
+    }
+    format!("{cause}. Run `{}`{saving}", lines.join("`. Run `"))
 }
 
 #[cfg(test)]
@@ -203,7 +224,7 @@ mod tests {
                 Maker::Docker,
                 vec![nft, dropping.clone()],
                 Call::HostPort,
-                "`nft insert rule inet filter input iifname br accept`, and",
+                "`nft insert rule inet filter input iifname br accept`. Save",
             ),
             (
                 Maker::Podman,
@@ -227,7 +248,24 @@ mod tests {
     }
 
     #[test]
-    fn a_public_subnet_is_never_let_in() {
-        assert_eq!(private_network("203.0.113.1/24".parse().unwrap()), None);
+    fn no_command_is_cut() {
+        let chain = "inet a-table-with-a-long-name a-chain-with-a-long-name".to_owned();
+        let firewall = ActiveFirewall::of(
+            &[Hook::Input, Hook::Forward].map(|hook| Filter::Nftables { hook, chain: chain.clone() }),
+        );
+        let trouble = Trouble::CutOff(vec![Call::OwnPort]);
+        let fault = Fault::OfBridge { maker: Maker::Cni, device: "nomad".into(), modes: Vec::new(), trouble };
+        let text = fault.sentences(&firewall, "10.0.0.1/24".parse().unwrap());
+        assert!(
+            text.matches("nft insert").count() == 4 && text.split(". ").all(|one| one.len() <= 300),
+            "{text}"
+        );
+    }
+
+    #[test]
+    fn only_a_private_subnet_is_let_in() {
+        for address in ["203.0.113.1/24", "127.0.0.1/8"] {
+            assert_eq!(private_network(address.parse().unwrap()), None);
+        }
     }
 }

@@ -1,5 +1,5 @@
 //! A namespace that stands for another machine, so that a cluster of one can test the way out of a bridge without
-//! calling anybody. The firewall treats its packets like those of any device that it does not know.
+//! calling a stranger. The firewall treats its packets like those of any device that it does not know.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};

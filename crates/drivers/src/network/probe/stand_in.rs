@@ -12,6 +12,7 @@ use super::fault::{Fault, Trouble};
 use super::namespace::Namespace;
 use crate::cni::Attachment;
 use crate::cni::footprint::bridge_index;
+use crate::cni::forwarding::overlap;
 use crate::docker::Docker;
 use crate::docker::bridge::EngineBridge;
 use crate::docker::stand_in::StandInError;
@@ -27,7 +28,7 @@ pub(super) struct StandIn {
     pub(super) described: EngineBridge,
     pub(super) namespace: Namespace,
     pub(super) echo: Echo,
-    /// `None` if nobody can call its port.
+    /// `None` if no call can reach its port.
     pub(super) published: Option<SocketAddr>,
     attachment: Option<(Attachment, AllocId)>,
 }
@@ -54,6 +55,9 @@ impl Networks {
         node: NodeId,
     ) -> (Option<StandIn>, Vec<Fault>) {
         let Some(described) = self.describe(bridge).await else { return (None, Vec::new()) };
+        if let Some(overlap) = overlap(&self.cni).filter(|_| bridge.maker == Maker::Cni) {
+            return (None, vec![Fault::of_bridge(bridge, &described.device, Trouble::Overlap(overlap))]);
+        }
         let port = AllocatedPort {
             value: address.port(),
             host_ip: address.ip().to_string(),

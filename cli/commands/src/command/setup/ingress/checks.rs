@@ -12,6 +12,7 @@ use model::node::addresses::{IPV4_ONLY_ATTRIBUTE, is_local, machine_at};
 use model::node::faults::DOCKER_NETWORK;
 use model::resources::ports::DEFAULT_HOST_NETWORK;
 use serde_json::Value;
+use sorting::SliceOrder;
 
 /// Fails if the cluster has ACLs and the token is no management token.
 pub(super) async fn has_acls(client: &ApiClient) -> Result<bool, IngressError> {
@@ -90,6 +91,7 @@ async fn ready_nodes(client: &ApiClient, pool: &str) -> Result<Vec<Value>, Ingre
     for node in items(&listed).filter(|node| node["NodePool"] == pool && node["Status"] == "ready") {
         nodes.push(read(client, &format!("/v1/node/{}", text(&node["ID"]))).await?);
     }
+    nodes.order_by(|one, other| text(&one["Name"]).cmp(text(&other["Name"])));
     Ok(nodes)
 }
 
