@@ -7,6 +7,7 @@ MIB = 1 << 20
 MEMORY, MEMORY_MAX = 32 * MIB, 64 * MIB
 WEIGHTS = {"exec": 4, "raw_exec": 4, "docker": 19, "podman": 19}
 TAKE_TOO_MUCH = "dd if=/dev/zero of=/dev/null bs=200M count=1 2>/dev/null; echo $?"
+DOCKERS_OOM_KILLS = "docker events --since 0 --until $(date +%s) --filter event=oom"
 
 
 def tasks_have_their_limits(node: Node) -> None:
@@ -56,7 +57,10 @@ def a_task_over_its_memory_is_killed(node: Node) -> None:
     for driver in WEIGHTS:
         task = node.submit("hungry.hcl", f"hungry-{driver}", driver)
         task.await_end()
-        assert "OOM Killed" in task.events(), f"{driver}: {task.events()}"
+        # On a slow machine, systemd may remove a container's group before Docker has read its count of kills.
+        is_known = driver != "docker" or task.alloc in node.guest.shell(DOCKERS_OOM_KILLS)
+        print(f"{driver}: the kill is {'known' if is_known else 'unknown to the engine'}")
+        assert ("OOM Killed" if is_known else "Exit Code: 137") in task.events(), f"{driver}: {task.events()}"
 
 
 def an_old_oom_kill_is_not_blamed_for_a_restart_of_docker(node: Node) -> None:

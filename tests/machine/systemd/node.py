@@ -25,6 +25,8 @@ server {
 limits { rpc_handshake_timeout = "1m" }
 """
 RAW_EXEC = 'plugin "raw_exec" {\n  config { enabled = true }\n}\n'
+# The emulator takes longer for a container than the test of the network waits.
+NO_PROBE = "client { probe_networks = false }\n"
 
 
 class Task:
@@ -123,7 +125,7 @@ def start(clean_up: rig.CleanUp, scratch: Path, root: Path, drover: Path) -> Nod
     guest.run("dpkg", "--install", PACKAGE)
     token = server.drover("cluster", "token", "create", "-quiet").strip()
     guest.run("drover", "cluster", "join", "-timeout=9m", server.private, token)
-    guest.write("/etc/drover/more.hcl", RAW_EXEC)
+    guest.write("/etc/drover/more.hcl", RAW_EXEC + NO_PROBE)
     guest.run("systemctl", "restart", "drover")
     node = Node(server, guest)
     node.await_drivers()
