@@ -45,7 +45,7 @@ impl FirstProbe {
             address: network.cidr.parse().ok()?,
             device: network.device,
             ports: options.min_dynamic_port..=options.max_dynamic_port,
-            resolver: if options.dns.is_some() { Resolver::StandIn } else { Resolver::Nobody },
+            resolver: if options.dns.is_some() { Resolver::StandIn } else { Resolver::Absent },
         })
     }
 

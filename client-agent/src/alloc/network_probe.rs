@@ -152,7 +152,7 @@ impl NetworkProbe {
             resolver: if node.attributes.contains_key(DNS_ADDRESS_ATTRIBUTE) {
                 Resolver::Agent
             } else {
-                Resolver::Nobody
+                Resolver::Absent
             },
             servers,
             call_back: &|ports| self.call_back(ports).boxed(),

@@ -49,7 +49,7 @@ pub struct Probe<'a> {
 /// Who answers DNS questions on the bridge of the mode `bridge`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Resolver {
-    Nobody,
+    Absent,
     Agent,
     /// The agent will, but does not run yet.
     StandIn,

@@ -89,7 +89,7 @@ async fn call_server(from: &StandIn, servers: &[SocketAddr]) -> Option<(SocketAd
 }
 
 async fn ask_resolver(from: &StandIn, resolver: Resolver) -> Option<bool> {
-    if resolver == Resolver::Nobody || !from.bridge.modes.contains(&BRIDGE_MODE) {
+    if resolver == Resolver::Absent || !from.bridge.modes.contains(&BRIDGE_MODE) {
         return None;
     }
     let address = SocketAddr::new(from.described.gateway?.addr(), DNS_PORT);

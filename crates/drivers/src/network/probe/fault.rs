@@ -1,4 +1,4 @@
-//! What a test of the network has found, in words and with the commands that mend it. Pure.
+//! What a test of the network has found, in words and with the commands that fix it. Pure.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
