@@ -29,7 +29,7 @@ pub(super) async fn calls_come_in_order_and_secrets_stay_with_the_plugin(site: &
     (request["PerAlloc"], request["MountOptions"]) =
         (json!(true), json!({ "MountFlags": ["password=hush-2"] }));
     site.submit(&job).await;
-    let told = events(&site.alloc("secret", waits_for("NodeStageVolume")).await).concat();
+    let told = events(&site.alloc("secret", waits_for("NodeStageVolume: UNAVAILABLE")).await).concat();
     assert!(told.contains("[REDACTED]") && !told.contains("hush"), "{told}");
     site.fault("Stage", "secret[0]", "");
     site.signed("secret", "secret[0]", 1).await;
