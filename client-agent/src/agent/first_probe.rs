@@ -32,7 +32,7 @@ impl FirstProbe {
     pub fn new(options: &Options) -> Option<FirstProbe> {
         let node = fingerprint::addresses_alone(options);
         let network = node.task_network()?.clone();
-        // The id differs from that of an agent that runs, so the two do not remove each other's stand-ins.
+        // The id differs from that of an agent that runs, so the two do not remove each other's test endpoints.
         let engine = |settings: &DockerSettings| {
             Arc::new(Docker::new(settings.clone(), &options.state_dir, NodeId::default(), 0))
         };
@@ -45,7 +45,7 @@ impl FirstProbe {
             address: network.cidr.parse().ok()?,
             device: network.device,
             ports: options.min_dynamic_port..=options.max_dynamic_port,
-            resolver: if options.dns.is_some() { Resolver::StandIn } else { Resolver::Absent },
+            resolver: if options.dns.is_some() { Resolver::Imitated } else { Resolver::Absent },
         })
     }
 

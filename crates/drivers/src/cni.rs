@@ -166,7 +166,7 @@ impl Settings {
     }
 
     /// Attaches a namespace that belongs to no allocation to the bridge, and saves nothing. The caller releases it.
-    pub(crate) async fn attach_stand_in(
+    pub(crate) async fn attach_test_endpoint(
         &self,
         id: AllocId,
         namespace: PathBuf,

@@ -46,7 +46,7 @@ mod removal;
 mod running;
 mod seccomp;
 mod selinux;
-pub(crate) mod stand_in;
+pub(crate) mod test_endpoint;
 mod usage;
 mod without_effect;
 

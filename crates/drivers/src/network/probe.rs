@@ -4,10 +4,10 @@
 
 mod calls;
 pub mod echo;
+mod endpoint;
 pub mod fault;
 mod namespace;
 mod outside;
-mod stand_in;
 
 use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::ops::RangeInclusive;
@@ -52,14 +52,14 @@ pub enum Resolver {
     Absent,
     Agent,
     /// The agent will, but does not run yet.
-    StandIn,
+    Imitated,
 }
 
 impl Networks {
     /// Takes a second or two, and some more if packets are lost. A bridge that cannot be tested has no fault.
     pub async fn probe(&self, bridges: &[Bridge], probe: &Probe<'_>) -> Vec<Fault> {
         let mut faults = Vec::new();
-        // An engine has one stand-in at a time, and Docker may have two bridges.
+        // An engine has one test endpoint at a time, and Docker may have two bridges.
         for bridge in bridges.iter().map(Some).chain(bridges.is_empty().then_some(None)) {
             let Some(ports) = self.hold_ports(probe) else { break };
             for fault in self.probe_one(bridge, ports, probe).await {
@@ -97,20 +97,20 @@ impl Networks {
         probe: &Probe<'_>,
     ) -> Vec<Fault> {
         let Ok(_host) = Echo::on_machine(host_port) else { return Vec::new() };
-        let (stand_in, mut faults) = match bridge {
-            Some(bridge) => self.stand_in(bridge, own_port, probe.node).await,
+        let (endpoint, mut faults) = match bridge {
+            Some(bridge) => self.endpoint(bridge, own_port, probe.node).await,
             None => (None, Vec::new()),
         };
-        let called = [Some(host_port), stand_in.as_ref().and_then(|one| one.published)];
+        let called = [Some(host_port), endpoint.as_ref().and_then(|one| one.published)];
         let call_back = (probe.call_back)(called.iter().flatten().map(SocketAddr::port).collect());
         let from_inside = async {
-            let (stand_in, outside) = (stand_in.as_ref()?, Outside::make().await);
+            let (endpoint, outside) = (endpoint.as_ref()?, Outside::make().await);
             let outside = outside
                 .inspect_err(|error| tracing::debug!(%error, "no namespace stands for the outside"))
                 .ok();
             let Probe { resolver, servers, .. } = probe;
             let targets = Targets { resolver: *resolver, servers, host_port, outside: outside.as_ref() };
-            Some(calls::make(stand_in, &targets).await)
+            Some(calls::make(endpoint, &targets).await)
         };
         let (callers, from_inside) = tokio::join!(call_back, from_inside);
         let best = |port: SocketAddr| {
@@ -134,16 +134,16 @@ impl Networks {
             device: probe.device.clone(),
             mtu,
         }));
-        if let (Some(stand_in), Some(mut seen)) = (stand_in, from_inside) {
+        if let (Some(endpoint), Some(mut seen)) = (endpoint, from_inside) {
             // Closed ports explain this too.
             let is_unreached =
-                stand_in.published.and_then(best).is_some_and(|(arrival, _)| arrival == Arrival::Nothing);
+                endpoint.published.and_then(best).is_some_and(|(arrival, _)| arrival == Arrival::Nothing);
             seen.failed.extend((is_unreached && is_closed.is_none()).then_some(Call::FromAnotherNode));
             if seen.lacks_translation && faults.iter().all(|fault| fault.broken_modes().is_empty()) {
-                faults.push(stand_in.fault(Trouble::RulesGone));
+                faults.push(endpoint.fault(Trouble::RulesGone));
             }
-            faults.extend((!seen.failed.is_empty()).then(|| stand_in.fault(Trouble::CutOff(seen.failed))));
-            self.remove_stand_in(stand_in).await;
+            faults.extend((!seen.failed.is_empty()).then(|| endpoint.fault(Trouble::CutOff(seen.failed))));
+            self.remove_endpoint(endpoint).await;
         }
         faults
     }

@@ -1,4 +1,4 @@
-//! The calls that a stand-in makes from its bridge, all at once.
+//! The calls that a test endpoint makes from its bridge, all at once.
 
 use std::net::SocketAddr;
 
@@ -7,9 +7,9 @@ use tokio::net::UdpSocket;
 use tokio::time::timeout;
 
 use super::echo::{self, PATIENCE, returns};
+use super::endpoint::TestEndpoint;
 use super::fault::Call;
 use super::outside::Outside;
-use super::stand_in::StandIn;
 use super::{Resolver, is_own_address};
 use crate::network::bridges::BRIDGE_MODE;
 
@@ -33,7 +33,7 @@ pub(super) struct Seen {
 }
 
 pub(super) async fn make(
-    from: &StandIn,
+    from: &TestEndpoint,
     Targets { resolver, servers, host_port, outside }: &Targets<'_>,
 ) -> Seen {
     // Each result is `None` for a call that is not made.
@@ -75,7 +75,7 @@ pub(super) async fn make(
 }
 
 /// Calls a server that the machine itself reaches, and one on another machine if there is one.
-async fn call_server(from: &StandIn, servers: &[SocketAddr]) -> Option<(SocketAddr, bool)> {
+async fn call_server(from: &TestEndpoint, servers: &[SocketAddr]) -> Option<(SocketAddr, bool)> {
     let connects = async |socket: std::io::Result<tokio::net::TcpSocket>, server| {
         matches!(timeout(PATIENCE, async { socket?.connect(server).await }).await, Ok(Ok(_)))
     };
@@ -88,15 +88,15 @@ async fn call_server(from: &StandIn, servers: &[SocketAddr]) -> Option<(SocketAd
     results.max_by_key(|(server, is_reached)| (!is_own_address(server.ip()), *is_reached))
 }
 
-async fn ask_resolver(from: &StandIn, resolver: Resolver) -> Option<bool> {
+async fn ask_resolver(from: &TestEndpoint, resolver: Resolver) -> Option<bool> {
     if resolver == Resolver::Absent || !from.bridge.modes.contains(&BRIDGE_MODE) {
         return None;
     }
     let address = SocketAddr::new(from.described.gateway?.addr(), DNS_PORT);
-    let stand_in =
-        if resolver == Resolver::StandIn { Some(UdpSocket::bind(address).await.ok()?) } else { None };
+    let imitation =
+        if resolver == Resolver::Imitated { Some(UdpSocket::bind(address).await.ok()?) } else { None };
     let answering = async {
-        while let Some(socket) = &stand_in
+        while let Some(socket) = &imitation
             && let Ok((_, asker)) = socket.recv_from(&mut [0; 1]).await
         {
             let _ = socket.send_to(&EMPTY_QUESTION, asker).await;

@@ -15,7 +15,7 @@ use crate::cni::footprint::bridge_index;
 use crate::cni::forwarding::overlap;
 use crate::docker::Docker;
 use crate::docker::bridge::EngineBridge;
-use crate::docker::stand_in::StandInError;
+use crate::docker::test_endpoint::TestEndpointError;
 use crate::firewall::advice::Maker;
 use crate::network::Networks;
 use crate::network::bridges::Bridge;
@@ -23,7 +23,7 @@ use crate::network::bridges::Bridge;
 /// An engine that takes longer to start a container is not tested this time.
 const START_LIMIT: Duration = Duration::from_secs(30);
 
-pub(super) struct StandIn {
+pub(super) struct TestEndpoint {
     pub(super) bridge: Bridge,
     pub(super) described: EngineBridge,
     pub(super) namespace: Namespace,
@@ -33,7 +33,7 @@ pub(super) struct StandIn {
     attachment: Option<(Attachment, AllocId)>,
 }
 
-impl StandIn {
+impl TestEndpoint {
     pub(super) fn fault(&self, trouble: Trouble) -> Fault {
         Fault::of_bridge(&self.bridge, &self.described.device, trouble)
     }
@@ -47,13 +47,13 @@ impl StandIn {
 }
 
 impl Networks {
-    /// Returns no stand-in if the bridge cannot be tested, and a fault if a task could not start either.
-    pub(super) async fn stand_in(
+    /// Returns no test endpoint if the bridge cannot be tested, and a fault if a task could not start either.
+    pub(super) async fn endpoint(
         &self,
         bridge: &Bridge,
         address: SocketAddr,
         node: NodeId,
-    ) -> (Option<StandIn>, Vec<Fault>) {
+    ) -> (Option<TestEndpoint>, Vec<Fault>) {
         let Some(described) = self.describe(bridge).await else { return (None, Vec::new()) };
         if let Some(overlap) = overlap(&self.cni).filter(|_| bridge.maker == Maker::Cni) {
             return (None, vec![Fault::of_bridge(bridge, &described.device, Trouble::Overlap(overlap))]);
@@ -94,7 +94,7 @@ impl Networks {
             Ok((echo, namespace)) => {
                 let published = is_published.then_some(address);
                 (
-                    Some(StandIn {
+                    Some(TestEndpoint {
                         bridge: bridge.clone(),
                         described,
                         namespace,
@@ -113,19 +113,22 @@ impl Networks {
         }
     }
 
-    pub(super) async fn remove_stand_in(&self, stand_in: StandIn) {
-        self.disconnect(&stand_in.bridge, stand_in.attachment).await;
+    pub(super) async fn remove_endpoint(&self, endpoint: TestEndpoint) {
+        self.disconnect(&endpoint.bridge, endpoint.attachment).await;
     }
 
     async fn attach(&self, id: AllocId, port: &AllocatedPort) -> Result<(Namespace, Attachment), String> {
         let namespace = Namespace::new().map_err(|error| error.to_string())?;
         let _changing = self.shared.changing.read().await;
-        self.cni.attach_stand_in(id, namespace.path(), port).await.map(|attachment| (namespace, attachment))
+        self.cni
+            .attach_test_endpoint(id, namespace.path(), port)
+            .await
+            .map(|attachment| (namespace, attachment))
     }
 
     async fn disconnect(&self, bridge: &Bridge, attachment: Option<(Attachment, AllocId)>) {
         if let Some((engine, _)) = &bridge.engine {
-            let _ = timeout(START_LIMIT, engine.remove_stand_in()).await;
+            let _ = timeout(START_LIMIT, engine.remove_endpoint()).await;
         }
         if let Some((attachment, id)) = attachment {
             let _changing = self.shared.changing.read().await;
@@ -145,17 +148,17 @@ async fn start_container(
     if engine.is_rootless().await.map_err(|error| error.to_string())? {
         return Err("its engine is rootless".to_owned());
     }
-    let mut started = engine.start_stand_in(mode, Some(port)).await;
-    if let (Err(StandInError::Start(why)), Maker::Docker) = (&started, maker) {
+    let mut started = engine.start_endpoint(mode, Some(port)).await;
+    if let (Err(TestEndpointError::Start(why)), Maker::Docker) = (&started, maker) {
         tracing::warn!(why, "Docker cannot start a container with a published port");
-        started = engine.start_stand_in(mode, None).await;
+        started = engine.start_endpoint(mode, None).await;
         *trouble = started.is_ok().then_some(Trouble::RulesGone);
     }
     let is_here = nix::net::if_::if_nametoindex(device.as_str()).is_ok();
     // If a container starts without the device, the engine runs in another network than the agent.
     if *translates
         && bridge_index(device).is_none()
-        && (is_here || matches!(started, Err(StandInError::Start(_))))
+        && (is_here || matches!(started, Err(TestEndpointError::Start(_))))
     {
         *trouble = Some(Trouble::BridgeGone);
         return Err("it is gone or down".to_owned());

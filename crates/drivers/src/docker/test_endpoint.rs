@@ -15,7 +15,7 @@ use super::ports::PortBindings;
 use crate::cni::namespace;
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum StandInError {
+pub(crate) enum TestEndpointError {
     /// The engine has created the container, and refuses to start it.
     #[error("{0}")]
     Start(String),
@@ -25,16 +25,16 @@ pub(crate) enum StandInError {
 
 impl Docker {
     /// Starts it in this network. Returns its namespace, unless the agent cannot see the engine's processes.
-    pub(crate) async fn start_stand_in(
+    pub(crate) async fn start_endpoint(
         &self,
         mode: &str,
         port: Option<&AllocatedPort>,
-    ) -> Result<Option<PathBuf>, StandInError> {
-        let other = |error: Error| StandInError::Other(self.settings.worded(explain(&error)));
-        let (client, name) = (self.engine.client().map_err(other)?, self.stand_in_name());
-        self.create_stand_in(mode, port).await.map_err(other)?;
+    ) -> Result<Option<PathBuf>, TestEndpointError> {
+        let other = |error: Error| TestEndpointError::Other(self.settings.worded(explain(&error)));
+        let (client, name) = (self.engine.client().map_err(other)?, self.endpoint_name());
+        self.create_endpoint(mode, port).await.map_err(other)?;
         match client.start_container(&name, None::<StartContainerOptions>).await {
-            Err(error) if status(&error).is_some() => return Err(StandInError::Start(explain(&error))),
+            Err(error) if status(&error).is_some() => return Err(TestEndpointError::Start(explain(&error))),
             started => started.map_err(other)?,
         }
         let found = self.engine.inspect(&name).await.map_err(other)?;
@@ -42,8 +42,8 @@ impl Docker {
         Ok(namespace::of_container(&found.id.unwrap_or_default(), pid))
     }
 
-    pub(crate) async fn remove_stand_in(&self) {
-        if let Err(error) = self.engine.remove(&self.stand_in_name()).await {
+    pub(crate) async fn remove_endpoint(&self) {
+        if let Err(error) = self.engine.remove(&self.endpoint_name()).await {
             tracing::debug!(error = explain(&error), "the next test of the network removes its container");
         }
     }
@@ -53,7 +53,7 @@ impl Docker {
         Ok(self.description().await?.has_security_option("rootless"))
     }
 
-    async fn create_stand_in(&self, mode: &str, port: Option<&AllocatedPort>) -> Result<(), Error> {
+    async fn create_endpoint(&self, mode: &str, port: Option<&AllocatedPort>) -> Result<(), Error> {
         let mut published = PortBindings::default();
         port.into_iter().for_each(|port| published.add(port, None));
         // With the first two labels, it ends with the node's tasks. No allocation has such an id.
@@ -71,12 +71,12 @@ impl Docker {
             ..ContainerCreateBody::default()
         };
         // A killed agent may have left one.
-        self.engine.remove(&self.stand_in_name()).await?;
-        let options = CreateContainerOptions { name: Some(self.stand_in_name()), ..Default::default() };
+        self.engine.remove(&self.endpoint_name()).await?;
+        let options = CreateContainerOptions { name: Some(self.endpoint_name()), ..Default::default() };
         self.engine.client()?.create_container(Some(options), body).await.map(drop)
     }
 
-    fn stand_in_name(&self) -> String {
+    fn endpoint_name(&self) -> String {
         format!("drover_network_probe_{}", self.node_id)
     }
 }
