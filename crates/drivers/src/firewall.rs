@@ -86,6 +86,11 @@ pub(crate) async fn change(table: &Table, commands: &[String]) -> Result<(), Fir
     run(program, &["--noflush", "--wait"], &input).await.map(drop)
 }
 
+/// Runs `iptables` or `ip6tables`, which waits for another program's lock.
+pub(crate) async fn iptables(is_v6: bool, args: &[&str]) -> Result<String, FirewallError> {
+    run(if is_v6 { "ip6tables" } else { "iptables" }, &[&["--wait"], args].concat(), "").await
+}
+
 /// Runs one of the machine's programs for its network, and returns what it has printed.
 pub(crate) async fn run(program: &str, args: &[&str], input: &str) -> Result<String, FirewallError> {
     let ended = output(program, args, input).await;

@@ -4,22 +4,16 @@
 //! leaves to the operator. The agent's rule stands behind that call and not in that chain, where it would come before
 //! every rule that the operator appends later.
 
-use std::io;
-use std::process::{Output, Stdio};
-
 use ipnet::IpNet;
 use runtime::network::{default_device, devices, is_local_device};
-use tokio::process::Command;
 use tokio::sync::Mutex;
 
 use super::Settings;
-use super::plugin::PATH;
 use super::rules::FORWARD;
+use crate::firewall::{FirewallError, iptables};
 
 /// The operator's chain, which has Nomad's name.
 pub(crate) const CHAIN: &str = "NOMAD-ADMIN";
-/// How long `iptables` waits for another program's lock.
-const LOCK_WAIT_SECONDS: &str = "60";
 
 /// Allocations start at the same time, and each looks for the rule before it adds it.
 static CHANGING: Mutex<()> = Mutex::const_new(());
@@ -27,10 +21,8 @@ static CHANGING: Mutex<()> = Mutex::const_new(());
 /// Why the firewall lacks the rule.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ForwardingError {
-    #[error("cannot run iptables: {0}")]
-    NotRun(#[from] io::Error),
-    #[error("iptables refuses the bridge's rule in {FORWARD}: {0}")]
-    Refused(String),
+    #[error("cannot add the bridge's rule to {FORWARD}: {0}")]
+    Firewall(#[from] FirewallError),
     #[error(transparent)]
     Overlap(#[from] Overlap),
 }
@@ -95,29 +87,14 @@ fn keep_router_announcements() {
     }
 }
 
-async fn accept_for(bridge: &str, subnet: &str) -> Result<(), ForwardingError> {
-    let program = if subnet.contains(':') { "ip6tables" } else { "iptables" };
+async fn accept_for(bridge: &str, subnet: &str) -> Result<(), FirewallError> {
+    let is_v6 = subnet.contains(':');
     let rule = ["-o", bridge, "-d", subnet, "-j", "ACCEPT"];
-    if run(program, "--check", &rule).await?.status.success() {
+    let run = async |action: &str, rule: &[&str]| iptables(is_v6, &[&[action, FORWARD], rule].concat()).await;
+    if run("--check", &rule).await.is_ok() {
         return Ok(());
     }
     // This fails if the chain exists. Any other failure shows again in the next step.
-    run(program, "--new-chain", &[]).await?;
-    let appended = run(program, "--append", &rule).await?;
-    match appended.status.success() {
-        true => Ok(()),
-        false => Err(ForwardingError::Refused(String::from_utf8_lossy(&appended.stderr).trim().to_owned())),
-    }
-}
-
-async fn run(program: &str, action: &str, rule: &[&str]) -> io::Result<Output> {
-    iptables(program, &[&[action, FORWARD], rule].concat()).await
-}
-
-/// `program` is `iptables` or `ip6tables`.
-pub(super) async fn iptables(program: &str, args: &[&str]) -> io::Result<Output> {
-    let mut command = Command::new(program);
-    // The plugins' search path finds the variant of the program that they use.
-    command.env_clear().env("PATH", PATH).stdin(Stdio::null()).kill_on_drop(true);
-    command.args(["--wait", LOCK_WAIT_SECONDS]).args(args).output().await
+    let _ = run("--new-chain", &[]).await;
+    run("--append", &rule).await.map(drop)
 }

@@ -47,13 +47,19 @@ pub fn make(alloc: AllocId) -> io::Result<()> {
     let path = path(alloc);
     fs::create_dir_all(DIRECTORY)?;
     File::create(&path)?;
-    // Use a throwaway thread, because it leaves the host's namespace permanently.
-    let made = std::thread::spawn(move || -> io::Result<()> {
+    on_own_thread(|| {
         unshare(CloneFlags::CLONE_NEWNET)?;
         let no_text: Option<&str> = None;
         Ok(mount(Some("/proc/thread-self/ns/net"), &path, no_text, MsFlags::MS_BIND, no_text)?)
-    });
-    made.join().unwrap_or_else(|_| Err(io::Error::other("the thread panicked")))
+    })
+}
+
+/// A thread that has left the machine's namespace must do nothing else.
+pub(crate) fn on_own_thread<T: Send>(work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
+    std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().spawn_scoped(scope, work)?;
+        thread.join().unwrap_or_else(|_| Err(io::Error::other("the thread panicked")))
+    })
 }
 
 /// Removes an allocation's namespace, if it exists.

@@ -6,22 +6,18 @@ use std::collections::BTreeSet;
 use model::AllocId;
 use model::resources::AllocatedPort;
 
-use super::forwarding::iptables;
+use crate::firewall::iptables;
 
 /// The allocations for which the `portmap` plugin has a rule for one of these ports in this network. Empty if the rules
 /// cannot be read.
 pub(super) async fn holders(network: &str, ports: &[AllocatedPort]) -> BTreeSet<AllocId> {
     let mut found = BTreeSet::new();
-    for (program, is_v6) in [("iptables", false), ("ip6tables", true)] {
+    for is_v6 in [false, true] {
         if ports.iter().any(|port| port.host_ip.contains(':') == is_v6)
             && let Ok(listed) =
-                iptables(program, &["--table", "nat", "--list-rules", "CNI-HOSTPORT-DNAT"]).await
+                iptables(is_v6, &["--table", "nat", "--list-rules", "CNI-HOSTPORT-DNAT"]).await
         {
-            found.extend(
-                String::from_utf8_lossy(&listed.stdout)
-                    .lines()
-                    .filter_map(|rule| holder(rule, network, ports)),
-            );
+            found.extend(listed.lines().filter_map(|rule| holder(rule, network, ports)));
         }
     }
     found

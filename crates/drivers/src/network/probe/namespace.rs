@@ -14,6 +14,7 @@ use nix::sched::{CloneFlags, setns, unshare};
 use tokio::net::TcpSocket;
 
 use crate::cni::PATH;
+use crate::cni::namespace::on_own_thread;
 
 /// A new one is bound to no file, so it ends with the agent however that ends.
 pub(super) struct Namespace(File);
@@ -73,12 +74,4 @@ pub(super) fn ip(words: &str) -> io::Result<String> {
         )));
     }
     Ok(String::from_utf8_lossy(&ended.stdout).into_owned())
-}
-
-/// A thread that has left the machine's namespace must do nothing else.
-fn on_own_thread<T: Send>(work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
-    std::thread::scope(|scope| {
-        let thread = std::thread::Builder::new().spawn_scoped(scope, work)?;
-        thread.join().unwrap_or_else(|_| Err(io::Error::other("the thread panicked")))
-    })
 }
