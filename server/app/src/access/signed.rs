@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use http::HeaderMap;
 use jsonwebtoken::DecodingKey;
 use model::NodeId;
 use model::job::identity::{DEFAULT_AUDIENCE, DEFAULT_IDENTITY};
@@ -79,6 +80,17 @@ impl Access<'_> {
             &*self.app.keys().active_key().await?,
             &json!({ "sub": SERVER, "exp": self.now_seconds() + 2 * CLOCK_SKEW }),
         )
+    }
+
+    /// The headers for a request that this server makes in its own name. Another server may hold the session of the
+    /// agent that is asked, and checks the request like any other.
+    pub async fn with_server_token(self, mut headers: HeaderMap) -> Result<HeaderMap, ApiError> {
+        if self.app.acls_enabled()
+            && let Ok(token) = self.server_token().await?.try_into()
+        {
+            headers.insert("x-nomad-token", token);
+        }
+        Ok(headers)
     }
 
     pub(crate) fn now_seconds(self) -> i64 {

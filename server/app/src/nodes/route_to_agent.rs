@@ -36,7 +36,7 @@ pub async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Resul
     }
 }
 
-/// Sends a request of this server's own. Another server may hold the agent's session, and checks it like any other.
+/// Sends a request of this server's own.
 pub(crate) async fn ask_agent_as_server(
     app: &Arc<App>,
     node: NodeId,
@@ -44,12 +44,7 @@ pub(crate) async fn ask_agent_as_server(
     target: &str,
     body: Bytes,
 ) -> Result<Response, ApiError> {
-    let mut headers = HeaderMap::new();
-    if app.acls_enabled()
-        && let Ok(token) = app.access().server_token().await?.try_into()
-    {
-        headers.insert("x-nomad-token", token);
-    }
+    let headers = app.access().with_server_token(HeaderMap::new()).await?;
     ask_agent(app, &Request::new(method, target, headers, body, 0), node).await
 }
 

@@ -179,13 +179,7 @@ pub(super) async fn as_server(
     target: &str,
     body: Vec<u8>,
 ) -> Result<Response, ApiError> {
-    let mut headers = cause.headers.clone();
-    // The server that holds the node's session must not judge this request by the caller's token.
-    if app.acls_enabled()
-        && let Ok(token) = app.access().server_token().await?.try_into()
-    {
-        headers.insert("x-nomad-token", token);
-    }
+    let headers = app.access().with_server_token(cause.headers.clone()).await?;
     of_node(app, &Request::new(method, target, headers, body.into(), 0)).await
 }
 

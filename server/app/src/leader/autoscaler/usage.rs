@@ -8,14 +8,14 @@ use api::client::AllocUsage;
 use bytes::Bytes;
 use controllers::autoscale::{Usage, running};
 use futures::{FutureExt, StreamExt, TryStreamExt};
-use http::{HeaderMap, Method};
+use http::Method;
 use model::{Allocation, ClientStatus, JobKey};
 use tokio::time::Instant;
 
 use super::sources::SourceError;
 use crate::App;
-use crate::nodes::route_to_agent::ask_agent;
-use crate::requests::message::{Body, Request};
+use crate::nodes::route_to_agent::ask_agent_as_server;
+use crate::requests::message::Body;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: usize = 8 << 20;
@@ -67,18 +67,10 @@ async fn measure(app: &Arc<App>, job: &JobKey, group: &str) -> Measured {
         }
         state.job(job).into_iter().flat_map(|job| running(&state, job, group)).cloned().collect()
     };
-    // Another server may hold an agent's session, and checks the request like any other.
-    let mut headers = HeaderMap::new();
-    if app.acls_enabled()
-        && let Ok(Ok(token)) = app.access().server_token().await.map(TryInto::try_into)
-    {
-        headers.insert("x-nomad-token", token);
-    }
     let mut calls = Vec::new();
     for alloc in &allocs {
-        let headers = &headers;
         let call = async move {
-            let answer = tokio::time::timeout(TIMEOUT, usage_of(app, alloc, headers)).await;
+            let answer = tokio::time::timeout(TIMEOUT, usage_of(app, alloc)).await;
             let answer = answer.unwrap_or_else(|_| Err("its agent has not answered in time".to_owned()));
             answer.map_err(|why| SourceError::NoUsage { alloc: alloc.name.clone(), why })
         };
@@ -88,10 +80,10 @@ async fn measure(app: &Arc<App>, job: &JobKey, group: &str) -> Measured {
     futures::stream::iter(calls).buffered(CALLS_MAX).try_collect().await
 }
 
-async fn usage_of(app: &Arc<App>, alloc: &Allocation, headers: &HeaderMap) -> Result<Usage, String> {
+async fn usage_of(app: &Arc<App>, alloc: &Allocation) -> Result<Usage, String> {
     let target = format!("/v1/client/allocation/{}/stats", alloc.id);
-    let request = Request::new(Method::GET, &target, headers.clone(), Bytes::new(), 0);
-    let response = ask_agent(app, &request, alloc.node_id).await.map_err(|error| error.text())?;
+    let asked = ask_agent_as_server(app, alloc.node_id, Method::GET, &target, Bytes::new());
+    let response = asked.await.map_err(|error| error.text())?;
     let body = collect(response.body).await?;
     if !response.status.is_success() {
         return Err(String::from_utf8_lossy(&body).into_owned());
