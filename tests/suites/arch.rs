@@ -11,6 +11,7 @@ mod layers;
 mod licences;
 mod map;
 mod openapi;
+mod partners;
 mod paths;
 mod purity;
 mod recorded;

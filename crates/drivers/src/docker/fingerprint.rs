@@ -72,3 +72,28 @@ async fn ask(docker: &Docker) -> Result<BTreeMap<String, String>, Error> {
     }
     Ok(attributes)
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tokio::time::Instant;
+
+    use super::super::mock_engine::MockEngine;
+    use super::*;
+    use crate::Driver;
+
+    #[tokio::test]
+    async fn a_podman_that_has_answered_once_gets_the_long_wait_every_time() {
+        let mut engine = MockEngine::start(json!({}));
+        let driver = engine.driver(true, json!({}));
+        assert!(driver.fingerprint(0).await.healthy);
+        let _hanging = engine.hang().await;
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(3600)).await;
+        for _ in 0..2 {
+            let asked = Instant::now();
+            assert!(!driver.fingerprint(0).await.healthy);
+            assert!(asked.elapsed() >= WAKE_TIMEOUT, "{:?}", asked.elapsed());
+        }
+    }
+}

@@ -41,6 +41,13 @@ impl MockEngine {
         })));
     }
 
+    /// Takes connections and answers none, for as long as the result is kept.
+    pub(super) async fn hang(&mut self) -> UnixListener {
+        self.stop().await;
+        std::fs::remove_file(self.socket()).unwrap();
+        UnixListener::bind(self.socket()).unwrap()
+    }
+
     /// Leaves the socket's file behind, as systemd does.
     pub(super) async fn stop(&mut self) {
         let server = self.server.take().unwrap();
