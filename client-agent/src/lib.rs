@@ -160,6 +160,7 @@ pub use drivers::cni::Settings as CniSettings;
 pub use drivers::device_settings::Settings as DeviceSettings;
 pub use drivers::firewall::active::ActiveFirewall;
 pub use drivers::firewall::advice::Allowance;
+pub use drivers::network::own_device;
 pub use drivers::network::probe::fault::private_network;
 pub use drivers::network::public_link::remove as remove_public_link_rules;
 pub use node::devices::devices_in;

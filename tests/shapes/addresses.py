@@ -1,6 +1,6 @@
 """Machines with one address, with only public ones, with both families, and with only IPv6."""
 
-from cluster import Cluster, await_page
+from cluster import Cluster, await_page, is_closed
 from rig.attention import broken_networks
 from rig.images import load_ingress
 from rig.machines import Failed, run
@@ -56,6 +56,20 @@ def a_local_address_stays_on_its_node(cluster: Cluster) -> None:
     assert "shop" not in names.split(), f"the shop's short name leads to the private job:\n{names}"
 
 
+def tasks_call_each_other_without_a_private_address(cluster: Cluster) -> None:
+    (host,) = cluster.form(1)
+    cluster.web("db", host, 5432)
+    cluster.web("app", host, 8080, driver="podman" if host.shape.has_podman else "")
+    eventually("a call by the short name", lambda: cluster.call_from("app", "db:5432") == "db")
+    assert is_closed(f"{host.public}:5432")
+    host.sh("ip link delete drover0")
+    eventually("a call to the new device", lambda: cluster.call_from("app", "db:5432") == "db")
+    assert not broken_networks([host])
+    host.drover("cluster", "reset", "-yes")
+    cluster.members.remove(host)
+    assert "drover0" not in host.sh("ip link")
+
+
 def a_bridge_of_cni_gets_ipv6(cluster: Cluster) -> None:
     first, second = cluster.form(2)
     cluster.web("db", first, 5432)
@@ -81,6 +95,7 @@ CASES = {
     the_ingress_serves_at_each_address: ["nat", "dual-stack", "dual-stack,docker"],
     the_ingress_refuses_nodes_without_a_private_address: ["public"],
     a_local_address_stays_on_its_node: ["public", "public,docker"],
+    tasks_call_each_other_without_a_private_address: ["public", "public,ufw,docker", "public,podman"],
     a_bridge_of_cni_gets_ipv6: ["ipv6"],
     a_node_without_ipv4_takes_no_bridge_of_docker_and_says_so: ["ipv6,docker"],
 }

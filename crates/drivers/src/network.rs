@@ -6,6 +6,7 @@
 
 pub mod bridges;
 mod operator_rules;
+pub mod own_device;
 mod plugins;
 pub mod probe;
 pub mod public_link;

@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// Beginnings of the names of bridges and links that lead to this machine's own containers and virtual machines.
-const LOCAL_DEVICES: [&str; 7] = ["docker", "br-", "veth", "virbr", "nomad", "cni", "podman"];
+const LOCAL_DEVICES: [&str; 8] = ["docker", "drover", "br-", "veth", "virbr", "nomad", "cni", "podman"];
 
 /// One address of one interface.
 #[derive(Debug, Clone)]

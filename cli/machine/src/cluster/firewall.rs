@@ -2,10 +2,11 @@
 
 use super::error::SetupError;
 use super::{checks, network};
-use client_agent::{ActiveFirewall, Allowance, FirstProbe, private_network};
+use client_agent::{ActiveFirewall, Allowance, FirstProbe, own_device, private_network};
 use commands::console::Console;
 use config::Config;
 use enrollment::MachineDir;
+use model::node::addresses::OWN_DEVICE;
 use std::net::ToSocketAddrs;
 use workdir::{Loaded, StateFile};
 
@@ -21,6 +22,14 @@ pub(super) async fn prepare(
     let firewall = ActiveFirewall::find().await;
     warn_of_closed_ports(config, &firewall, console)?;
     let options = agent::network_options(config).ok().filter(|_| config.client.enabled);
+    if options.is_some()
+        && config.client.network_interface == OWN_DEVICE
+        && let Err(error) = own_device::make()
+    {
+        console.error(format!(
+            "Warning: This machine will take no job with a port, because it lacks {OWN_DEVICE}: {error}"
+        ));
+    }
     let Some(probe) = options.as_ref().and_then(FirstProbe::new) else { return Ok(false) };
     if probe.lacks_ipv6().await {
         console.error(
@@ -57,11 +66,16 @@ pub(super) async fn prepare(
     Ok(has_changed)
 }
 
-/// Removes the rules that `init`, `join` and the agent have added for the machine as a whole.
+/// Removes the rules and the device that `init`, `join` and the agent have added for the machine as a whole.
 pub(super) async fn take_back(config: &Config, console: Console) {
     if nix::unistd::geteuid().is_root()
         && network::advertised(config).is_ok_and(|address| !address.is_loopback())
         && let Err(error) = client_agent::remove_public_link_rules().await
+    {
+        console.error(format!("Warning: {error}"));
+    }
+    if config.client.network_interface == OWN_DEVICE
+        && let Err(error) = own_device::remove()
     {
         console.error(format!("Warning: {error}"));
     }

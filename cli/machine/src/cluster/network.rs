@@ -4,6 +4,7 @@ use super::error::SetupError;
 use commands::console::Console;
 use config::Config;
 use ipnet::IpNet;
+use model::node::addresses::OWN_DEVICE;
 use nix::net::if_::InterfaceFlags;
 use runtime::network::{default_device, is_local_device, is_private};
 use std::io::{self, IsTerminal};
@@ -15,12 +16,21 @@ const OTHER_BRIDGES: [&str; 7] = ["cali", "cilium", "flannel", "incusbr", "kube"
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Addresses {
     pub(super) agent: IpAddr,
-    /// The default host network, which is never a public address.
-    pub(super) tasks: IpAddr,
+    /// The default host network, which is never a public address. `None` if the machine has no private one.
+    pub(super) tasks: Option<IpAddr>,
     /// The host network `public`.
     pub(super) public: IpAddr,
-    /// The machine has no private address, so other machines do not reach `tasks`.
-    pub(super) keeps_tasks_local: bool,
+}
+
+impl Addresses {
+    /// The value of `network_interface`. Only root can make a device, or run a task in a bridge.
+    pub(super) fn task_interface(&self) -> String {
+        match self.tasks {
+            Some(ip) => ip.to_string(),
+            None if nix::unistd::geteuid().is_root() => OWN_DEVICE.to_owned(),
+            None => Ipv4Addr::LOCALHOST.to_string(),
+        }
+    }
 }
 
 pub(super) struct Interfaces {
@@ -60,26 +70,19 @@ impl Interfaces {
     pub(super) fn around(&self, agent: IpAddr) -> Result<Addresses, SetupError> {
         let loopback = Ipv4Addr::LOCALHOST.into();
         if agent.is_loopback() {
-            return Ok(Addresses { agent, tasks: loopback, public: loopback, keeps_tasks_local: false });
+            return Ok(Addresses { agent, tasks: Some(loopback), public: loopback });
         }
         if !self.addresses.iter().any(|(_, ip)| *ip == agent) {
             return Err(SetupError::ForeignAddress(agent));
         }
         let private =
             [agent].into_iter().chain(self.reachable().map(|(_, ip)| *ip)).find(|ip| is_private(*ip));
-        // Containers reach the address of their bridge, and not the machine's loopback.
-        let bridge = self.addresses.iter().find(|(device, ip)| device == "docker0" && is_private(*ip));
         // Behind a router or a cloud's NAT, visitors arrive at the private address of the default route.
         let public = self.reachable().min_by_key(|(device, ip)| {
             let is_default = Some(device) == self.default_device.as_ref();
             (is_private(*ip) && !is_default, ip.is_ipv6(), is_private(*ip), !is_default, *ip != agent)
         });
-        Ok(Addresses {
-            agent,
-            tasks: private.or(bridge.map(|(_, ip)| *ip)).unwrap_or(loopback),
-            public: public.map_or(agent, |(_, ip)| *ip),
-            keeps_tasks_local: private.is_none(),
-        })
+        Ok(Addresses { agent, tasks: private, public: public.map_or(agent, |(_, ip)| *ip) })
     }
 
     /// The addresses of the best kind: private before public, and then IPv4 before IPv6.
@@ -162,12 +165,13 @@ mod tests {
             ("eth0=203.0.113.1 eth1=10.0.0.1", "10.0.0.1 10.0.0.1 203.0.113.1"),
             ("eth0=10.0.0.1 eth0=203.0.113.1", "10.0.0.1 10.0.0.1 203.0.113.1"),
             ("eth0=2001:db8::1 tailscale0=100.70.0.1", "100.70.0.1 100.70.0.1 2001:db8::1"),
-            ("eth0=203.0.113.1 docker0=172.17.0.1", "203.0.113.1 172.17.0.1 203.0.113.1"),
-            ("eth0=203.0.113.1 eth0=2001:db8::1", "203.0.113.1 127.0.0.1 203.0.113.1"),
+            ("eth0=203.0.113.1 docker0=172.17.0.1", "203.0.113.1 none 203.0.113.1"),
+            ("eth0=203.0.113.1 eth0=2001:db8::1", "203.0.113.1 none 203.0.113.1"),
         ] {
             let machine = machine(devices);
             let [(_, only)] = machine.candidates()[..] else { panic!("{devices} is ambiguous") };
-            let Addresses { agent, tasks, public, .. } = machine.around(*only).unwrap();
+            let Addresses { agent, tasks, public } = machine.around(*only).unwrap();
+            let tasks = tasks.map_or("none".to_owned(), |ip| ip.to_string());
             assert_eq!(format!("{agent} {tasks} {public}"), expected);
         }
     }

@@ -186,7 +186,8 @@ impl<'a> Setup<'a> {
         Err(SetupError::Contradiction { dir: self.dir.path.clone(), what: misfits.join(" and ") })
     }
 
-    fn warn_of(&self, Addresses { agent, tasks, keeps_tasks_local, .. }: Addresses) {
+    fn warn_of(&self, addresses: Addresses) {
+        let agent = addresses.agent;
         if !runtime::network::is_private(agent) {
             self.warn(&format!(
                 "The agent listens on the public address {agent}. Its metrics need no token and show the names of \
@@ -194,18 +195,12 @@ impl<'a> Setup<'a> {
                 self.config.ports.http
             ));
         }
-        if keeps_tasks_local && self.config.client.enabled {
+        if addresses.tasks.is_none() && self.config.client.enabled {
+            let tasks = addresses.task_interface();
             self.warn(&format!(
                 "This machine has no private address, so tasks' ports are published on {tasks}. Other machines reach \
                  only the ports that say host_network = \"public\"."
             ));
-            if tasks.is_loopback() {
-                self.warn(
-                    "A task in a bridge network cannot call those ports either, because it has its own 127.0.0.1. If one \
-                     has to, give the machine a private address, as on a dummy interface, or install Docker. Then put \
-                     that address, or that of docker0, into network_interface in agent.hcl.",
-                );
-            }
         }
     }
 

@@ -61,7 +61,8 @@ pub(super) fn of(flags: &MachineFlags, place: &Place, addresses: Addresses) -> S
 }
 
 /// HCL writes texts, numbers and lists as JSON does.
-fn values(flags: &MachineFlags, place: &Place, Addresses { agent, tasks, public, .. }: Addresses) -> Value {
+fn values(flags: &MachineFlags, place: &Place, addresses: Addresses) -> Value {
+    let Addresses { agent, public, .. } = addresses;
     let usual = Config::default();
     let data_dir: PathBuf = dir_or(flags.data_dir.as_deref(), "/var/lib/drover");
     let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u64);
@@ -82,7 +83,7 @@ fn values(flags: &MachineFlags, place: &Place, Addresses { agent, tasks, public,
         "backup_key_file": MachineDir::of(&data_dir).backup_key_file().to_string_lossy(),
         "backup_dir": dir_or(flags.backup_dir.as_deref(), "/var/backups/drover").to_string_lossy(),
         "node_pool": place.node_pool.as_ref().unwrap_or(&usual.client.node_pool),
-        "task_address": tasks,
+        "task_address": addresses.task_interface(),
         "public_range": format!("{public}/{}", if public.is_ipv4() { 32 } else { 128 }),
         "reserved_mhz": reserved_mhz,
         "reserved_mb": reserved_mb,

@@ -20,6 +20,8 @@ pub(crate) async fn watch(options: watch::Receiver<Options>, live: Arc<LiveNode>
     let mut has_lost_one = false;
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
+        // The start has logged why this fails.
+        let _ = super::network::keep_own_device(&options.borrow());
         let Ok(devices) = runtime::network::devices() else { continue };
         let devices: Vec<_> = devices.into_iter().collect();
         let known = live.now();

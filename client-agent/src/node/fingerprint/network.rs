@@ -2,8 +2,9 @@
 
 use std::net::IpAddr;
 
+use drivers::network::own_device;
 use ipnet::IpNet;
-use model::node::addresses::{PUBLIC_HOST_NETWORK, PUBLIC_IPV6_ATTRIBUTE};
+use model::node::addresses::{OWN_DEVICE, PUBLIC_HOST_NETWORK, PUBLIC_IPV6_ATTRIBUTE};
 use model::node::{HostNetwork, NodeNetwork, NodeResources};
 use model::resources::ports::DEFAULT_HOST_NETWORK;
 use runtime::network::{default_device, devices, global_ipv6_of, is_local_device};
@@ -16,8 +17,16 @@ use crate::options::Options;
 const MBITS: i64 = 1000;
 
 pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resources: &mut NodeResources) {
+    if let Err(error) = keep_own_device(options) {
+        tracing::warn!(%error, "cannot make the device {OWN_DEVICE} for the ports of tasks");
+    }
     let devices = devices().inspect_err(|why| tracing::warn!("{why}"));
     take_addresses(options, devices.into_iter().flatten().collect(), attributes, resources);
+}
+
+/// Makes the agent's own device if the configuration names it. No boot does, and an operator may have deleted it.
+pub(super) fn keep_own_device(options: &Options) -> std::io::Result<()> {
+    if options.network_interface.as_deref() == Some(OWN_DEVICE) { own_device::make() } else { Ok(()) }
 }
 
 /// A node with only the addresses that the agent will give it.

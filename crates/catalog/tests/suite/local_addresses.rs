@@ -84,9 +84,12 @@ fn told(cluster: &Cluster, caller: &Node) -> [usize; 2] {
 #[test]
 fn another_machine_gets_only_addresses_that_mean_the_same_there() {
     let (key, other) = (JobKey::new("default", "shop"), node("203.0.113.2", "lo", "127.0.0.1"));
-    for (device, ip, is_shared) in
-        [("lo", "127.0.0.1", false), ("docker0", "172.17.0.1", false), ("eth1", "172.17.0.1", true)]
-    {
+    for (device, ip, is_shared) in [
+        ("lo", "127.0.0.1", false),
+        ("docker0", "172.17.0.1", false),
+        ("drover0", "172.26.80.1", false),
+        ("eth1", "172.17.0.1", true),
+    ] {
         let home = node("203.0.113.1", device, ip);
         let cluster = with_shop(home.clone(), &key, ip, "");
         for (caller, expected) in [(&home, 1), (&other, usize::from(is_shared))] {

@@ -11,10 +11,12 @@ pub const PUBLIC_HOST_NETWORK: &str = "public";
 pub const PUBLIC_IPV6_ATTRIBUTE: &str = "unique.network.public-ipv6";
 /// The attribute that lists the network modes whose bridge has only IPv4, on a node that needs IPv6.
 pub const IPV4_ONLY_ATTRIBUTE: &str = "drover.ipv4_only_networks";
+/// The device that the agent makes for the ports of tasks, on a machine without a private address.
+pub const OWN_DEVICE: &str = "drover0";
 
-/// True for an address that every machine has for itself. A machine without a private address gives its tasks one of these.
+/// True for an address that every machine has for itself.
 pub fn is_local(device: &str, ip: &str) -> bool {
-    device == "docker0" || is_loopback(ip)
+    [OWN_DEVICE, "docker0"].contains(&device) || is_loopback(ip)
 }
 
 pub fn is_loopback(ip: &str) -> bool {

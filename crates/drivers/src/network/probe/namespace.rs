@@ -65,7 +65,7 @@ impl Namespace {
 }
 
 /// Runs `ip` in the namespace of the calling thread, and returns what it has printed. This blocks.
-pub(super) fn ip(words: &str) -> io::Result<String> {
+pub(in crate::network) fn ip(words: &str) -> io::Result<String> {
     let ended = Command::new("ip").env_clear().env("PATH", PATH).args(words.split(' ')).output()?;
     if !ended.status.success() {
         return Err(io::Error::other(format!(
