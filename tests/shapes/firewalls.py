@@ -119,6 +119,20 @@ def a_port_of_podman_answers_beside_docker_or_the_node_names_the_fix(cluster: Cl
     await_sound_networks(cluster.members)
 
 
+def a_public_port_of_podman_that_ufw_closes_is_named_with_its_fix(cluster: Cluster) -> None:
+    (host,) = cluster.form(1)
+    cluster.web("site", host, 80, driver="podman", public=True)
+    cluster.web("other", host, 8080, driver="podman")
+    address = f"{host.public}:80"
+    await_page("site", address, host)
+    assert is_closed(address)
+    reason = eventually("`network broken`", lambda: broken_networks([host]), TELL_SECONDS)[host]
+    assert address in reason and "8080" not in reason, reason
+    run_named_commands(host, reason)
+    await_page("site", address)
+    await_sound_networks([host])
+
+
 CASES = {
     tasks_call_each_other_after_the_page: [
         f"{firewall},{engine}" for firewall in ("ufw", "firewalld", "nftables") for engine in ("docker", "no-engine")
@@ -129,4 +143,5 @@ CASES = {
     a_later_firewall_is_named_with_its_fix: ["ufw,docker", "ufw", "firewalld", "nftables"],
     a_join_that_cannot_connect_names_the_firewall: ["ufw"],
     a_port_of_podman_answers_beside_docker_or_the_node_names_the_fix: ["both"],
+    a_public_port_of_podman_that_ufw_closes_is_named_with_its_fix: ["ufw,podman", "nat,ufw,podman"],
 }

@@ -68,6 +68,7 @@ impl FirstProbe {
             device: self.device.clone(),
             ports: self.ports.clone(),
             is_taken: &|_| false,
+            public_ports: Vec::new(),
             resolver: self.resolver,
             servers: servers.to_vec(),
             call_back: &|_| std::future::ready(Vec::new()).boxed(),

@@ -7,12 +7,14 @@ use std::time::Duration;
 
 use drivers::firewall::active::ActiveFirewall;
 use drivers::network::bridges::{BRIDGE_MODE, Bridge};
-use drivers::network::probe::{FirewallWatch, Probe, Resolver};
+use drivers::network::probe::{FirewallWatch, Probe, PublicPort, Resolver};
 use drivers::network::upkeep::Report;
 use futures::FutureExt;
 use ipnet::IpNet;
+use model::node::addresses::PUBLIC_HOST_NETWORK;
 use model::node::call_back::CallBack;
-use model::node::faults::DOCKER_NETWORK;
+use model::node::faults::{DOCKER_NETWORK, PODMAN_NETWORK};
+use model::{ClientStatus, TaskGroup};
 use proto::v1::ServerList;
 use template::{Lookup, Query};
 use tokio::sync::watch;
@@ -106,9 +108,28 @@ impl NetworkProbe {
     fn note_used_modes(&mut self) {
         for (_, listing) in self.context.registry.all() {
             let alloc = listing.alloc.borrow().clone();
-            let modes = alloc.group().into_iter().flat_map(model::TaskGroup::bridges);
+            let modes = alloc.group().into_iter().flat_map(TaskGroup::bridges);
             self.used.extend(modes.filter(|mode| *mode != "none").map(str::to_owned));
         }
+    }
+
+    /// Those of running allocations on Podman's bridge.
+    fn public_ports(&self) -> Vec<PublicPort> {
+        let mut found = Vec::new();
+        for (_, listing) in self.context.registry.all() {
+            let alloc = listing.alloc.borrow().clone();
+            let runs = listing.update.borrow().client_status == ClientStatus::Running;
+            let on_podman = |group: &&TaskGroup| group.bridges().any(|mode| mode == PODMAN_NETWORK);
+            let Some(group) = alloc.group().filter(|_| runs).filter(on_podman) else { continue };
+            for asked in group.ports().filter(|asked| asked.host_network == PUBLIC_HOST_NETWORK) {
+                let given = alloc.resources.ports.iter().find(|port| port.label == asked.label);
+                found.extend(given.and_then(|port| {
+                    let to = u16::try_from(port.to).ok().filter(|to| *to > 0).unwrap_or(port.value);
+                    Some(PublicPort { address: SocketAddr::new(port.host_ip.parse().ok()?, port.value), to })
+                }));
+            }
+        }
+        found
     }
 
     fn is_used(&self, bridge: &Bridge) -> bool {
@@ -149,6 +170,7 @@ impl NetworkProbe {
                 node.reserved.ports.contains(&port)
                     || self.context.registry.ports().iter().any(|own| own.value == port)
             },
+            public_ports: self.public_ports(),
             resolver: if node.attributes.contains_key(DNS_ADDRESS_ATTRIBUTE) {
                 Resolver::Agent
             } else {

@@ -50,12 +50,6 @@ pub(super) async fn prepare(
     if checks::has_program("ufw") && !(firewall.has_ufw() && faults.is_empty()) {
         wanted.extend(probe.allowances_in_ufw().await);
     }
-    if firewall.has_ufw() && wanted.iter().any(|allowance| allowance.command.starts_with("ufw route")) {
-        console.error(
-            "Warning: ufw keeps visitors from the public ports of Podman's tasks, although it allows those ports. \
-             \"ufw route allow out on podman0\" opens every port that Podman publishes.",
-        );
-    }
     let has_changed = open(wanted, &record(config), console).await?;
     if has_changed && !faults.is_empty() {
         faults = probe.run(&servers).await;

@@ -111,6 +111,24 @@ impl ActiveFirewall {
         all
     }
 
+    /// Lets all callers reach a published port, which has the number `to` on its bridge. Drover never runs these commands
+    /// itself.
+    pub(crate) fn for_visitors(&self, maker: Maker, device: &str, to: u16) -> Vec<String> {
+        let commands = |filter: &Filter| match filter {
+            Filter::Ufw => vec![format!("ufw route allow out on {device} to any port {to}")],
+            other => {
+                let all = ActiveFirewall::of(std::slice::from_ref(other)).for_bridge(
+                    maker,
+                    device,
+                    &[Hook::Forward],
+                    None,
+                );
+                all.into_iter().map(|one| one.command).collect()
+            }
+        };
+        self.filters.iter().flat_map(commands).collect()
+    }
+
     /// Lets these machines call every port of this one. Drover never runs these commands itself.
     pub fn for_machines(&self, machines: IpNet) -> Vec<String> {
         let (family, program) =

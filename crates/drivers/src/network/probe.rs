@@ -40,10 +40,20 @@ pub struct Probe<'a> {
     pub ports: RangeInclusive<u16>,
     /// Whether an allocation of the node has this port.
     pub is_taken: &'a (dyn Fn(u16) -> bool + Sync),
+    /// The ports that running tasks on Podman's bridge have opened to visitors.
+    pub public_ports: Vec<PublicPort>,
     pub resolver: Resolver,
     pub servers: Vec<SocketAddr>,
     /// Has other nodes call these ports of `address`. The list is empty if no node does.
     pub call_back: &'a (dyn Fn(Vec<u16>) -> BoxFuture<'a, Vec<CallBack>> + Sync),
+}
+
+/// A port of a task in the host network `public`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PublicPort {
+    pub address: SocketAddr,
+    /// Its number inside the task's network.
+    pub to: u16,
 }
 
 /// Who answers DNS questions on the bridge of the mode `bridge`.
@@ -108,8 +118,9 @@ impl Networks {
             let outside = outside
                 .inspect_err(|error| tracing::debug!(%error, "no namespace stands for the outside"))
                 .ok();
-            let Probe { resolver, servers, .. } = probe;
-            let targets = Targets { resolver: *resolver, servers, host_port, outside: outside.as_ref() };
+            let Probe { resolver, servers, public_ports, .. } = probe;
+            let targets =
+                Targets { resolver: *resolver, servers, public_ports, host_port, outside: outside.as_ref() };
             Some(calls::make(endpoint, &targets).await)
         };
         let (callers, from_inside) = tokio::join!(call_back, from_inside);
@@ -143,6 +154,8 @@ impl Networks {
                 faults.push(endpoint.fault(Trouble::RulesGone));
             }
             faults.extend((!seen.failed.is_empty()).then(|| endpoint.fault(Trouble::CutOff(seen.failed))));
+            faults
+                .extend(seen.closed.into_iter().map(|port| endpoint.fault(Trouble::ClosedToVisitors(port))));
             self.remove_endpoint(endpoint).await;
         }
         faults

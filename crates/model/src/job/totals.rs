@@ -23,7 +23,7 @@ impl Job {
         }
         let tallied = tallied_bytes(&self.spreads, &self.constraints);
         let totals = [
-            (self.task_groups.iter().flat_map(ports).count() as i64, "ports", OF_JOB_MAX as i64),
+            (self.task_groups.iter().flat_map(TaskGroup::ports).count() as i64, "ports", OF_JOB_MAX as i64),
             (of_allocs(&|group| group.volumes.len()), "volume blocks in all its allocations", CLAIMS_MAX),
             (
                 of_allocs(&|group| tallied + bytes_for_each_alloc(group)),
@@ -64,7 +64,7 @@ fn bytes_for_each_alloc(group: &TaskGroup) -> usize {
     });
     bytes(group.tasks.iter().map(|task| task.name.len()))
         + bytes(crate::resources::ports::asked(group).map(|network| network.mode.len()))
-        + bytes(ports(group).map(|port| port.label.len() + port.host_network.len()))
+        + bytes(group.ports().map(|port| port.label.len() + port.host_network.len()))
         + bytes(devices.map(|device| device.name.len() + rule_bytes(&device.constraints, &device.affinities)))
         + bytes(volumes)
         + tallied_bytes(&group.spreads, &group.constraints)
@@ -95,7 +95,10 @@ fn bytes(entries: impl Iterator<Item = usize>) -> usize {
     entries.map(|texts| ENTRY_BYTES + texts).sum()
 }
 
-fn ports(group: &TaskGroup) -> impl Iterator<Item = &PortAsk> {
-    crate::resources::ports::asked(group)
-        .flat_map(|network| network.reserved_ports.iter().chain(&network.dynamic_ports))
+impl TaskGroup {
+    /// The ports that the group and its tasks ask for.
+    pub fn ports(&self) -> impl Iterator<Item = &PortAsk> {
+        crate::resources::ports::asked(self)
+            .flat_map(|network| network.reserved_ports.iter().chain(&network.dynamic_ports))
+    }
 }

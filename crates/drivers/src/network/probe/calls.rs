@@ -10,17 +10,21 @@ use super::echo::{self, PATIENCE, returns};
 use super::endpoint::TestEndpoint;
 use super::fault::Call;
 use super::outside::Outside;
-use super::{Resolver, is_own_address};
+use super::{PublicPort, Resolver, is_own_address};
+use crate::firewall::advice::Maker;
 use crate::network::bridges::BRIDGE_MODE;
 
 const DNS_PORT: u16 = 53;
 /// A DNS message without a question. The agent refuses it at once, and asks neither a server nor another resolver.
 const EMPTY_QUESTION: [u8; 12] = [0; 12];
 const QUESTIONS: u32 = 4;
+/// The ports of one bridge that are called as a visitor would.
+const PUBLIC_PORTS_MAX: usize = 32;
 
 pub(super) struct Targets<'a> {
     pub(super) resolver: Resolver,
     pub(super) servers: &'a [SocketAddr],
+    pub(super) public_ports: &'a [PublicPort],
     /// A port in the machine's own network.
     pub(super) host_port: SocketAddr,
     pub(super) outside: Option<&'a Outside>,
@@ -28,13 +32,15 @@ pub(super) struct Targets<'a> {
 
 pub(super) struct Seen {
     pub(super) failed: Vec<Call>,
+    /// The public ports that answer the machine itself, and no visitor.
+    pub(super) closed: Vec<PublicPort>,
     /// Packets have passed without the change of address that the engine's rules make.
     pub(super) lacks_translation: bool,
 }
 
 pub(super) async fn make(
     from: &TestEndpoint,
-    Targets { resolver, servers, host_port, outside }: &Targets<'_>,
+    Targets { resolver, servers, public_ports, host_port, outside }: &Targets<'_>,
 ) -> Seen {
     // Each result is `None` for a call that is not made.
     let call = async |target: Option<SocketAddr>| {
@@ -45,13 +51,14 @@ pub(super) async fn make(
         let (outside, target) = ((*outside)?, from.published.filter(|_| from.described.translates)?);
         Some(returns(outside.namespace.tcp(target), target, 1).await)
     };
-    let (own_port, host_port, resolver, server, to_outside, from_outside) = tokio::join!(
+    let (own_port, host_port, resolver, server, to_outside, from_outside, closed) = tokio::join!(
         call(from.published),
         call(Some(*host_port)),
         ask_resolver(from, *resolver),
         call_server(from, servers),
         call(outside.map(|outside| outside.address)),
         from_outside,
+        closed_to_visitors(from, public_ports, *outside),
     );
     let is_remote = server.is_some_and(|(address, _)| !is_own_address(address.ip()));
     let results = [
@@ -71,14 +78,31 @@ pub(super) async fn make(
             || from_outside == Some(true) && !from.echo.was_called_by(outside.address.ip())
     });
     let failed = results.into_iter().filter(|(_, result)| *result == Some(false)).map(|(call, _)| call);
-    Seen { failed: failed.collect(), lacks_translation }
+    Seen { failed: failed.collect(), closed, lacks_translation }
+}
+
+/// Docker and the CNI plugins let visitors past a firewall's rules for forwarding, so a closed port of theirs is an
+/// operator's choice. Podman does not, and `ufw allow` leaves its ports closed.
+async fn closed_to_visitors(
+    from: &TestEndpoint,
+    ports: &[PublicPort],
+    outside: Option<&Outside>,
+) -> Vec<PublicPort> {
+    let Some(outside) = outside.filter(|_| from.bridge.maker == Maker::Podman) else { return Vec::new() };
+    let own = ports.iter().filter(|port| port.address.is_ipv4());
+    let calls = own.take(PUBLIC_PORTS_MAX).map(async |port| {
+        let is_up = connects(echo::socket(port.address), port.address).await;
+        (is_up && !connects(outside.namespace.tcp(port.address), port.address).await).then_some(*port)
+    });
+    join_all(calls).await.into_iter().flatten().collect()
+}
+
+async fn connects(socket: std::io::Result<tokio::net::TcpSocket>, target: SocketAddr) -> bool {
+    matches!(timeout(PATIENCE, async { socket?.connect(target).await }).await, Ok(Ok(_)))
 }
 
 /// Calls a server that the machine itself reaches, and one on another machine if there is one.
 async fn call_server(from: &TestEndpoint, servers: &[SocketAddr]) -> Option<(SocketAddr, bool)> {
-    let connects = async |socket: std::io::Result<tokio::net::TcpSocket>, server| {
-        matches!(timeout(PATIENCE, async { socket?.connect(server).await }).await, Ok(Ok(_)))
-    };
     let calls = servers.iter().filter(|server| from.may_call(**server)).map(async |server| {
         let is_up = connects(echo::socket(*server), *server).await;
         let is_reached = is_up && connects(from.namespace.tcp(*server), *server).await;

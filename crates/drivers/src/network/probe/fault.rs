@@ -8,7 +8,7 @@ use ipnet::IpNet;
 use model::node::call_back::CallBack;
 use runtime::network::is_private;
 
-use super::Probe;
+use super::{Probe, PublicPort};
 use crate::cni::forwarding::Overlap;
 use crate::firewall::active::{ActiveFirewall, Hook};
 use crate::firewall::advice::{Allowance, Maker, RESTART_DOCKER};
@@ -47,6 +47,7 @@ pub enum Trouble {
     Overlap(Overlap),
     /// These calls have failed.
     CutOff(Vec<Call>),
+    ClosedToVisitors(PublicPort),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -141,6 +142,14 @@ impl Fault {
                     Vec::from_iter(calls.iter().take(CALLS_NAMED).map(|call| call.words())).join(", nor ");
                 format!(
                     "Tasks on the bridge {device} cannot {calls}. {}",
+                    remedy(firewall, &commands, "this machine's")
+                )
+            }
+            Fault::OfBridge { maker, device, trouble: Trouble::ClosedToVisitors(port), .. } => {
+                let commands = firewall.for_visitors(*maker, device, port.to);
+                format!(
+                    "Visitors cannot call {}. {}",
+                    port.address,
                     remedy(firewall, &commands, "this machine's")
                 )
             }
