@@ -55,6 +55,7 @@ mod node {
 /// One task: its pure lifecycle, and the runner that carries it out.
 mod task {
     mod api;
+    mod changing_file;
     pub(crate) mod config;
     pub(crate) mod consul_token;
     pub(crate) mod context;

@@ -7,8 +7,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::AllocId;
 use model::job::{Task, WorkloadIdentity};
+use model::{Allocation, TaskGroup};
 use nix::unistd::{User, geteuid};
 use proto::v1::SignedIdentity;
 use serde::{Deserialize, Serialize};
@@ -17,6 +17,7 @@ use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
 use workdir::{Owner, TaskDirs};
 
+use super::changing_file::ChangingFile;
 use super::config::TaskSite;
 use super::context::TaskContext;
 use super::kept;
@@ -53,7 +54,7 @@ pub(crate) fn needed(task: &Task) -> bool {
 
 /// Requests signed identities and writes their files.
 pub(crate) async fn provide(context: &TaskContext, site: &TaskSite) -> Result<(), String> {
-    sign(context, site.alloc.id, &site.task, &site.dirs, Due::All).await
+    sign(context, &site.alloc, &site.task, &site.dirs, Due::All).await
 }
 
 /// Writes the files of the identities that were last signed. False if one that the task sees has expired.
@@ -90,7 +91,7 @@ fn write_again(
     kept: Vec<SavedIdentity>,
 ) -> Result<(), String> {
     let signed = |SavedIdentity { name, token, expires_at }| SignedIdentity { name, token, expires_at };
-    write(node, dirs, task, kept.into_iter().map(signed).collect(), Due::All)
+    write(node, None, dirs, task, kept.into_iter().map(signed).collect(), Due::All)
         .map_err(|error| format!("cannot write the identities: {error}"))
 }
 
@@ -104,19 +105,20 @@ enum Due<'a> {
 
 async fn sign(
     context: &TaskContext,
-    alloc: AllocId,
+    alloc: &Allocation,
     task: &Task,
     dirs: &TaskDirs,
     due: Due<'_>,
 ) -> Result<(), String> {
-    let signed = context.signing.sign(alloc, &task.name).await?;
-    write(&context.node.now(), dirs, task, signed, due)
+    let signed = context.signing.sign(alloc.id, &task.name).await?;
+    write(&context.node.now(), alloc.group(), dirs, task, signed, due)
         .map_err(|error| format!("cannot write the identities: {error}"))
 }
 
 /// A server always signs all identities of a task. Those that are not due keep their old tokens.
 fn write(
     node: &model::Node,
+    group: Option<&TaskGroup>,
     dirs: &TaskDirs,
     task: &Task,
     signed: Vec<SignedIdentity>,
@@ -135,10 +137,8 @@ fn write(
         }
         if let Some(path) = wanted(task).find(|identity| identity.name == name).and_then(file_of) {
             let (place, owner) = (dirs.place("", &path)?, owner(task, node));
-            if let Some(pid) = pid {
-                dirs.write_through_overlay(pid, &place, token.as_bytes(), owner)?;
-            }
-            dirs.alloc.open()?.write(place, token.as_bytes(), owner)?;
+            let file = ChangingFile { group, dirs, overlay_pid: pid, place: &place };
+            file.write(&dirs.alloc.open()?, token.as_bytes(), owner)?;
         }
         all.push(SavedIdentity { name, token, expires_at });
     }
@@ -229,7 +229,7 @@ pub(crate) fn follow(
             loop {
                 let due = until_due(&context.signing, &task, &kept(&dirs)).await;
                 while let Err(error) =
-                    sign(&context, alloc.id, &task, &dirs, Due::Only(&due, overlay_pid)).await
+                    sign(&context, &alloc, &task, &dirs, Due::Only(&due, overlay_pid)).await
                 {
                     log_alloc!(
                         warn,

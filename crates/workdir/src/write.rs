@@ -1,4 +1,4 @@
-//! Creating directories and files below an open directory. A file is replaced, never opened by its name and filled.
+//! Creating directories and files below an open directory. A file is never opened by its name and filled.
 
 use std::ffi::OsString;
 use std::fs::{File, Permissions};
@@ -40,6 +40,25 @@ impl Owner {
             && self.uid.is_none_or(|uid| uid == known.uid())
             && self.gid.is_none_or(|gid| gid == known.gid())
     }
+
+    /// False for a link, and for a file that a task may have put there to read what is not meant for it.
+    fn may_fill(&self, found: &Found) -> bool {
+        let (known, uid) = (found.metadata(), self.uid.unwrap_or_else(|| nix::unistd::geteuid().as_raw()));
+        known.is_file() && known.nlink() == 1 && (known.uid() == uid || self.mode & 0o004 != 0)
+    }
+}
+
+/// A reader never finds the file empty, and a full disk leaves it as it was.
+fn overwrite(found: &Found, bytes: &[u8]) -> io::Result<()> {
+    let flags = OFlag::O_WRONLY | OFlag::O_NONBLOCK | OFlag::O_CLOEXEC;
+    let mut file = File::from(nix::fcntl::open(&found.path(), flags, Mode::empty())?);
+    let reserved = rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::KEEP_SIZE, 0, bytes.len() as u64);
+    // Any other error means that the file system reserves nothing.
+    if let Err(error @ (rustix::io::Errno::NOSPC | rustix::io::Errno::DQUOT)) = reserved {
+        return Err(error.into());
+    }
+    file.write_all(bytes)?;
+    file.set_len(bytes.len() as u64)
 }
 
 impl Dir {
@@ -94,6 +113,22 @@ impl Dir {
             in_place(|| dir.replace(name, bytes, owner, false))?;
         }
         Ok(same.is_none())
+    }
+
+    /// Like [`Dir::write`] for a file that a container may have mounted by itself. Such a mount keeps showing a file that
+    /// has been replaced, so this changes the present one. That keeps its owner and mode, which the container may have set.
+    pub fn write_mounted(&self, path: impl AsRef<Path>, bytes: &[u8], owner: Owner) -> io::Result<bool> {
+        let (dir, name) = self.make_parent(path.as_ref())?;
+        let Some(found) = dir.entry(name).ok().filter(|found| owner.may_fill(found)) else {
+            return self.write(path, bytes, owner);
+        };
+        if found.metadata().len() == bytes.len() as u64 && dir.read(name).is_ok_and(|known| known == bytes) {
+            return Ok(false);
+        }
+        match in_place(|| overwrite(&found, bytes)) {
+            Err(error) if error.kind() == io::ErrorKind::ExecutableFileBusy => self.write(path, bytes, owner),
+            written => written.map(|()| true),
+        }
     }
 
     /// Replaces a file of this directory atomically, so that the change survives a power loss.
@@ -185,6 +220,27 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     use super::*;
+
+    #[test]
+    fn a_mounted_file_changes_in_place_and_a_link_leads_nowhere() {
+        let dir = tempfile::tempdir().unwrap();
+        let (root, outside) = (dir.path().join("a"), dir.path().join("outside"));
+        fs::create_dir_all(&root).unwrap();
+        fs::write(&outside, "kept").unwrap();
+        let (tree, owner) = (crate::AllocDir::at(root.clone()).open().unwrap(), Owner::agent(0o644));
+        assert!(tree.write_mounted("conf", b"a long text", owner).unwrap());
+        let mounted = File::open(root.join("conf")).unwrap();
+        assert!(tree.write_mounted("conf", b"short", owner).unwrap());
+        assert!(!tree.write_mounted("conf", b"short", owner).unwrap());
+        assert_eq!(io::read_to_string(mounted).unwrap(), "short");
+        symlink(&outside, root.join("soft")).unwrap();
+        fs::hard_link(&outside, root.join("hard")).unwrap();
+        for name in ["soft", "hard"] {
+            assert!(tree.write_mounted(name, b"new", owner).unwrap());
+            assert_eq!(tree.read(name).unwrap(), b"new");
+        }
+        assert_eq!(fs::read(&outside).unwrap(), b"kept");
+    }
 
     #[test]
     fn files_are_written_beneath_and_without_setuid() {

@@ -10,6 +10,7 @@ use workdir::{Dir, Owner};
 
 use super::render::Fault;
 use super::site::Site;
+use crate::task::changing_file::ChangingFile;
 
 const MODE_DEFAULT: u32 = 0o644;
 const LINK_LEADS_OUT: &str = "a symbolic link on the path is absolute or leads out of the allocation's directory; \
@@ -56,12 +57,9 @@ impl Writer<'_> {
     }
 
     fn write(&self, place: &Path, bytes: &[u8], owner: Owner) -> Result<bool, Fault> {
-        let write = || {
-            let through = |pid| self.site.dirs.write_through_overlay(pid, place, bytes, owner);
-            let changed = self.overlay_pid.map_or(Ok(false), through)?;
-            io::Result::Ok(self.tree.write(place, bytes, owner)? || changed)
-        };
-        write().map_err(|error| self.unwritten(place, &error))
+        let (group, dirs) = (self.site.allocation.group(), &self.site.dirs);
+        let file = ChangingFile { group, dirs, overlay_pid: self.overlay_pid, place };
+        file.write(self.tree, bytes, owner).map_err(|error| self.unwritten(place, &error))
     }
 
     fn unwritten(&self, place: &Path, error: &io::Error) -> Fault {

@@ -40,6 +40,8 @@ pub(crate) struct Site {
     pub(crate) job: String,
     /// Id of the allocation.
     pub(crate) alloc: String,
+    /// As it was at the task's start.
+    pub(super) allocation: Arc<model::Allocation>,
     /// Services that the allocation registers before its tasks start.
     pub(crate) services: BTreeSet<String>,
     /// The group's services in the mesh.
@@ -56,6 +58,7 @@ impl Site {
             root: site.dirs.alloc.clone(),
             task: site.task.name.clone(),
             dirs: site.dirs.clone(),
+            allocation: Arc::clone(&site.alloc),
             scope,
             token_files: token_files.filter_map(|path| site.dirs.place("", &path).ok()).inserted(),
             node: node.now(),
@@ -163,6 +166,7 @@ mod tests {
                 env: env.map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
                 ..Scope::default()
             },
+            allocation: Arc::default(),
             token_files: BTreeSet::new(),
             node: Arc::default(),
             namespace: "default".into(),

@@ -55,6 +55,14 @@ impl TaskGroup {
         self.volume_data().chain(stores.into_iter().map(|store| Data { store, is_written: true })).collect()
     }
 
+    /// True if a container may mount a file of this name by itself. Only a node resolves variables, so a name with one
+    /// may be any.
+    pub fn may_mount_file(&self, name: &str) -> bool {
+        let mut sources = self.tasks.iter().flat_map(driver_config::mount_sources);
+        sources
+            .any(|source| source.rsplit('/').next().is_some_and(|last| last == name || last.contains("${")))
+    }
+
     /// The host volumes that keep an allocation on its node because the group is protected.
     pub fn pinning_volumes(&self) -> impl Iterator<Item = &VolumeRequest> {
         self.protected.then(|| self.volume_data()).into_iter().flatten().filter_map(|data| match data.store {

@@ -48,6 +48,15 @@ pub(super) fn add_stores<'a>(task: &'a Task, stores: &mut Vec<Store<'a>>) {
     }
 }
 
+/// The sources of a container's `volumes` and `mount` blocks.
+pub(super) fn mount_sources(task: &Task) -> impl Iterator<Item = &str> {
+    let is_container = matches!(task.driver.as_str(), "docker" | "podman");
+    let option =
+        move |name: &str| items(task.config.get(name).filter(|_| is_container).unwrap_or(&Value::Null));
+    let volumes = option("volumes").iter().filter_map(|volume| text(volume).split(':').next());
+    volumes.chain(option("mount").iter().chain(option("mounts")).map(|mount| text(&mount["source"])))
+}
+
 /// Reads `source:target[:options]`. Without a `volume_driver`, a bare name is a path in the task's directory.
 fn of_volume<'a>(volume: &'a str, driver: &str) -> Option<Store<'a>> {
     let mut parts = volume.splitn(3, ':');
