@@ -130,11 +130,9 @@ impl Preparation {
         })?;
         driver.prepare(&config, &self.progress).await?;
         self.done("driver");
-        Box::pin(short_names::prepare(&self.context, &self.site.task, driver.as_ref(), &config))
-            .await
-            .map_err(|error| {
-                HookFailure::retriable(event::hook_failed(now_ns(), &format!("short_names: {error}")))
-            })?;
+        Box::pin(short_names::prepare(&self.context, &self.site, driver.as_ref(), &config)).await.map_err(
+            |error| HookFailure::retriable(event::hook_failed(now_ns(), &format!("short_names: {error}"))),
+        )?;
         Ok(templates)
     }
 

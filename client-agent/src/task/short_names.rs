@@ -1,20 +1,25 @@
 //! Keeps the services of a task's namespace in its `/etc/hosts`. See `docs/internals/discovery.md`.
 
+mod caller;
+
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use drivers::{Driver, ShortName, TaskConfig};
-use model::Task;
+use model::Allocation;
 use sorting::SliceOrder;
 use template::{Lookup, Query};
+use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use workdir::TaskDirs;
 
+use super::config::TaskSite;
 use super::context::TaskContext;
 use super::kept;
 use super::template_data::Subscription;
+use caller::Caller;
 
 /// The last names, for a start while no server answers. Only a task that has short names has this file.
 const KEPT: &str = "short-names.json";
@@ -28,10 +33,11 @@ const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// Decides whether the task's next start has short names, and stores them.
 pub(super) async fn prepare(
     context: &TaskContext,
-    task: &Task,
+    site: &TaskSite,
     driver: &dyn Driver,
     config: &TaskConfig,
 ) -> io::Result<()> {
+    let task = &site.task;
     if !context.short_names {
         return last(&config.dirs).map_or(Ok(()), |_| config.dirs.open_control()?.remove_file(KEPT));
     }
@@ -43,8 +49,9 @@ pub(super) async fn prepare(
     let mut subscription = Subscription::of_node(&context.answers);
     let last = last(&config.dirs);
     let patience = if last.is_some() { RESTART_PATIENCE } else { kept::PATIENCE };
-    let names = timeout(patience, current(&mut subscription, config)).await.ok();
-    kept::write(&config.dirs, KEPT, &names.or(last).unwrap_or_default())
+    let caller = Caller::of(&site.alloc.job, &context.node.now());
+    let names = timeout(patience, current(&mut subscription, config, &caller)).await.ok();
+    kept::write(&config.dirs, KEPT, &names.or(last).unwrap_or_else(|| caller.choose(&[])))
 }
 
 /// `None` for a task without short names.
@@ -53,10 +60,16 @@ pub(super) fn last(dirs: &TaskDirs) -> Option<Vec<ShortName>> {
 }
 
 /// Follows the servers while the task runs. While none answers, the file stays as it is.
-pub(super) async fn follow(context: Arc<TaskContext>, driver: Arc<dyn Driver>, config: TaskConfig) {
+pub(super) async fn follow(
+    context: Arc<TaskContext>,
+    driver: Arc<dyn Driver>,
+    config: TaskConfig,
+    mut alloc: watch::Receiver<Arc<Allocation>>,
+) {
     let (mut subscription, mut has_failed) = (Subscription::of_node(&context.answers), false);
     loop {
-        let names = current(&mut subscription, &config).await;
+        let caller = Caller::of(&alloc.borrow_and_update().job, &context.node.now());
+        let names = current(&mut subscription, &config, &caller).await;
         if let Err(error) = write(driver.as_ref(), &config, &names).await {
             if !std::mem::replace(&mut has_failed, true) {
                 tracing::warn!(task = config.label, %error, "cannot update the short names in /etc/hosts");
@@ -64,13 +77,17 @@ pub(super) async fn follow(context: Arc<TaskContext>, driver: Arc<dyn Driver>, c
             sleep(RETRY_DELAY).await;
         } else {
             has_failed = false;
-            subscription.changed().await;
+            tokio::select! {
+                () = subscription.changed() => {}
+                // A new version may have other services, and leave this task running.
+                Ok(()) = alloc.changed() => {}
+            }
         }
     }
 }
 
 /// Most programs take a name's first address, so each task has them in an order of its own.
-async fn current(subscription: &mut Subscription, config: &TaskConfig) -> Vec<ShortName> {
+async fn current(subscription: &mut Subscription, config: &TaskConfig, caller: &Caller) -> Vec<ShortName> {
     let query = Query::Catalog(Lookup::ShortNames(config.owner.namespace.clone()));
     while let Err(error) = subscription.follow([query.clone()].into()) {
         tracing::warn!(task = config.label, %error, "cannot ask for the short names");
@@ -78,10 +95,12 @@ async fn current(subscription: &mut Subscription, config: &TaskConfig) -> Vec<Sh
     }
     loop {
         if let Some(told) = subscription.told().remove(&query) {
-            let parsed =
-                told.instances.iter().filter_map(|one| Some((one.name.clone(), one.address.parse().ok()?)));
+            let entries = told
+                .instances
+                .iter()
+                .map(|one| (one.job_id.as_str(), one.name.as_str(), one.address.as_str()));
             let (mut names, hasher) =
-                (parsed.collect::<Vec<ShortName>>(), BuildHasherDefault::<DefaultHasher>::new());
+                (caller.choose(&Vec::from_iter(entries)), BuildHasherDefault::<DefaultHasher>::new());
             names.order_by_cached_key(|one| hasher.hash_one((&config.label, one)));
             return names;
         }

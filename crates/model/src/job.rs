@@ -30,6 +30,7 @@ mod preserved;
 pub mod scaling;
 pub mod schedule;
 pub mod service;
+pub mod service_names;
 pub mod submission;
 pub mod task;
 pub mod template;

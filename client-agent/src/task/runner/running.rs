@@ -110,7 +110,10 @@ impl TaskRunner {
     fn follow_short_names(&self) -> Option<AbortOnDropHandle<()>> {
         let driver = short_names::last(&self.dirs).and_then(|_| self.driver())?;
         let (context, config) = (Arc::clone(&self.context), self.config(driver.as_ref()));
-        Some(runtime::task::spawn_owned("short-names", short_names::follow(context, driver, config)))
+        Some(runtime::task::spawn_owned(
+            "short-names",
+            short_names::follow(context, driver, config, self.alloc.clone()),
+        ))
     }
 
     fn claim_address(&self, of_group: &str) -> Option<Arc<str>> {

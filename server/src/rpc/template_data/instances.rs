@@ -50,14 +50,19 @@ pub(super) fn answer(state: &State, caller: &Node, namespace: &str, about: &Abou
 
 pub(super) fn short_names(app: &app::App, state: &State, caller: &Node, namespace: &str) -> Vec<Instance> {
     let listing = app.short_names.of(state, namespace);
-    let entries = listing.names.entries(caller).into_iter();
-    entries
-        .map(|(name, address)| Instance {
-            name: name.to_owned(),
-            address: address.to_string(),
-            ..Instance::default()
-        })
-        .collect()
+    let mut entries =
+        Vec::from_iter(listing.names.entries(caller).into_iter().map(|(name, address)| ("", name, address)));
+    // An older agent would give these to every task.
+    if caller.feature_level() >= model::FeatureLevel::RELEASE_0_6 {
+        entries.extend(listing.names.own_entries(caller));
+    }
+    let instances = entries.into_iter().map(|(job, name, address)| Instance {
+        name: name.to_owned(),
+        address: address.to_string(),
+        job_id: job.to_owned(),
+        ..Instance::default()
+    });
+    instances.collect()
 }
 
 fn of_node(node: &Node) -> Instance {
