@@ -90,7 +90,10 @@ pub(super) fn strip_drovers(job: &mut Value) -> BTreeSet<&'static str> {
         found.extend(take(group, "DependsOn").map(|_| "depends_on"));
         found.extend(take(group, "Protected").map(|_| "protected"));
         let volumes = group.get_mut("Volumes").and_then(Value::as_object_mut).into_iter().flatten();
-        found.extend(volumes.filter_map(|(_, volume)| take(volume, "Shared")).map(|_| "volume.shared"));
+        for (_, volume) in volumes {
+            found.extend(take(volume, "Create").map(|_| "volume.create"));
+            found.extend(take(volume, "Shared").map(|_| "volume.shared"));
+        }
         found.extend(each(group, "Tasks").filter_map(|task| take(task, "PreStop")).map(|_| "pre_stop"));
         found.extend(take(&mut group["Migrate"], "Surge").map(|_| "migrate.surge"));
         for template in each(group, "Tasks")

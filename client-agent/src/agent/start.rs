@@ -83,7 +83,7 @@ pub(super) async fn begin(
         options.servers_from_consul.then(|| ServerDirectory::new(&options.consul, &options.region));
     let directory = directory.transpose().map_err(StartError::Settings)?;
     let contact = watch::Sender::new(Some(now_ns()));
-    let allocs = Arc::new(alloc_context(&options, node, drivers, store, contact.subscribe())?);
+    let allocs = Arc::new(alloc_context(&options, node, drivers, store, contact.subscribe()).await?);
     allocs.tasks.secret_plugins.find(&allocs.tasks.node).await;
     disk_watch::look(&allocs.tasks.node, &allocs.tasks.store, &allocs.tasks.disk).await;
     let responder = Arc::new(responder(&options, &allocs).await?);
@@ -185,7 +185,7 @@ async fn find_node(options: &Options, id: NodeId, meta: DynamicMeta) -> (Arc<Liv
     (Arc::new(LiveNode::new(node, options.region.clone(), meta)), drivers)
 }
 
-pub(super) fn alloc_context(
+pub(super) async fn alloc_context(
     options: &Options,
     node: Arc<LiveNode>,
     drivers: Drivers,
@@ -199,7 +199,7 @@ pub(super) fn alloc_context(
     let networks =
         Networks::new(drivers.docker(), drivers.podman(), options.bridge_network.clone(), &options.cni)
             .for_node(&node.now());
-    let tasks = Arc::new(task_context(options, node, drivers, store, &consul)?);
+    let tasks = Arc::new(task_context(options, node, drivers, store, &consul).await?);
     let consul = Arc::new(Registrations::new(consul, Arc::clone(&tasks.inputs.consul)));
     let machine =
         shipping::Machine { clock_correction: clock::correction_ns, proxy_for: transport::proxy_for };
@@ -218,7 +218,7 @@ pub(super) fn alloc_context(
     })
 }
 
-fn task_context(
+async fn task_context(
     options: &Options,
     node: Arc<LiveNode>,
     drivers: Drivers,
@@ -227,7 +227,10 @@ fn task_context(
 ) -> Result<TaskContext, StartError> {
     let secrets_from_variables = options.vault.secrets_from_variables && !options.vault.enabled;
     let cancel = CancellationToken::new();
+    let volumes = Volumes::open(options.volumes.clone(), &options.state_dir, Arc::clone(&node)).await;
+    let unlisted = |source| StartError::Directory { path: options.state_dir.join("volumes"), source };
     Ok(TaskContext {
+        volumes: Arc::new(volumes.map_err(unlisted)?),
         halts: Default::default(),
         inputs: Arc::new(ConfigInputs {
             node: Arc::clone(&node),
@@ -272,8 +275,6 @@ fn task_context(
 
 async fn responder(options: &Options, allocs: &AllocContext) -> Result<Responder, StartError> {
     let tasks = &allocs.tasks;
-    let volumes = Volumes::open(options.volumes.clone(), &options.state_dir, Arc::clone(&tasks.node)).await;
-    let unlisted = |source| StartError::Directory { path: options.state_dir.join("volumes"), source };
     let mount_guard = Arc::new(MountGuard::new(options, Arc::clone(&tasks.node), Arc::clone(&tasks.access)));
     for driver in tasks.drivers.iter() {
         let info = tasks.node.now().drivers.get(driver.name()).cloned().unwrap_or_default();
@@ -284,7 +285,7 @@ async fn responder(options: &Options, allocs: &AllocContext) -> Result<Responder
         damaged_files: DamagedFiles::new(&options.state_dir, Arc::clone(&tasks.node)),
         firmware: Firmware::compare(&options.state_dir, uuid_of_machine(), Arc::clone(&tasks.node)),
         node_tokens: NodeTokens::load(&options.state_dir, &options.intro_token),
-        volumes: volumes.map_err(unlisted)?,
+        volumes: Arc::clone(&tasks.volumes),
         node: Arc::clone(&tasks.node),
         inputs: Arc::clone(&tasks.inputs),
         access: Arc::clone(&tasks.access),

@@ -91,7 +91,7 @@ pub(crate) async fn answer(
         }
         ["admit"] if write => node::admit(responder).await,
         ["call"] if write => node::call(body).await,
-        ["repair"] if write => node::repair(responder).await,
+        ["repair"] if write => node::repair(responder, body).await,
         ["volume"] if write => volume::put(Arc::clone(responder), body).await,
         ["volume", id] if method == "DELETE" => volume::delete(Arc::clone(responder), (*id).to_owned()).await,
         ["fs", what] if read => fs::answer(responder, what, "", &query).await,

@@ -8,7 +8,7 @@ use model::condition::ConditionKind;
 use workdir::{CsiDirs, StateFile};
 
 use super::live::LiveNode;
-use super::volumes::{Volumes, known_disks, records};
+use super::volumes::{Volumes, known_directories, known_disks, records};
 use super::{firmware, marks};
 
 /// Some files are first read after the agent's start.
@@ -66,7 +66,7 @@ impl DamagedFiles {
     fn describe(&self, path: &Path) -> String {
         let (condition, command) = if needs_admission(path) {
             ("Once you are sure that this machine is no clone, run", "admit")
-        } else if path.ends_with(known_disks::FILE) {
+        } else if path.ends_with(known_disks::FILE) || path.ends_with(known_directories::FILE) {
             ("Once the disks of all host volumes are mounted, run", "repair")
         } else {
             ("Check the disk, and run", "repair")

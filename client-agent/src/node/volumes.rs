@@ -6,6 +6,8 @@
 )]
 
 mod availability;
+mod for_tasks;
+pub(super) mod known_directories;
 pub(super) mod known_disks;
 mod mkdir;
 mod plugin;
@@ -15,7 +17,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use model::codec::encode;
-use model::node::volume::{MKDIR, RECLAIMED};
+use model::node::volume::{MKDIR, RECLAIMED, VOLUMES_MAX};
 use model::node::{DynamicVolume, HostVolume};
 use model::{AllocId, Node};
 use tokio::sync::Mutex;
@@ -23,11 +25,10 @@ use tokio::sync::Mutex;
 use super::live::LiveNode;
 use crate::options::VolumeSettings;
 use availability::Availability;
+use known_directories::KnownDirectories;
 use records::Records;
 
-/// Volumes of one node: all of them have to fit into one registration.
-const VOLUMES_MAX: usize = 1_024;
-/// Their bytes in a registration, which has each name four times.
+/// The bytes of a node's volumes in a registration, which has each name four times.
 const VOLUMES_BYTES_MAX: usize = 2 << 20;
 
 /// Makes and removes volumes, one at a time.
@@ -36,6 +37,9 @@ pub(crate) struct Volumes {
     node: Arc<LiveNode>,
     records: Mutex<Records>,
     availability: parking_lot::Mutex<Availability>,
+    directories: parking_lot::Mutex<KnownDirectories>,
+    /// Why tasks wait for their volumes.
+    complaints: parking_lot::Mutex<Vec<Arc<str>>>,
 }
 
 impl Volumes {
@@ -72,8 +76,14 @@ impl Volumes {
             node.faults.unreadable_volumes = unreadable;
             found.into_iter().for_each(|volume| enter(node, volume, false));
         });
-        let volumes =
-            Volumes { settings, node: live, records: Mutex::new(records), availability: availability.into() };
+        let volumes = Volumes {
+            settings,
+            node: live,
+            records: Mutex::new(records),
+            availability: availability.into(),
+            directories: KnownDirectories::load(state_dir).into(),
+            complaints: Default::default(),
+        };
         volumes.look_once().await;
         Ok(volumes)
     }
@@ -83,14 +93,18 @@ impl Volumes {
         let records = self.records.lock().await;
         self.node.now().faults.unreadable_volumes.iter().try_for_each(|id| records.remove(id))?;
         self.node.change_faults(|faults| faults.unreadable_volumes.clear());
+        self.directories.lock().repair().map_err(|error| format!("{}: {error}", known_directories::FILE))?;
         let repaired = self.availability.lock().known_disks.repair();
         self.node.volumes_in_doubt.notify_one();
         repaired.map_err(|error| format!("{}: {error}", known_disks::FILE))
     }
 
     /// Creates, registers or updates a volume.
-    pub(crate) async fn put(&self, mut volume: DynamicVolume) -> Result<(), String> {
-        let records = self.records.lock().await;
+    pub(crate) async fn put(&self, volume: DynamicVolume) -> Result<(), String> {
+        self.put_into(&*self.records.lock().await, volume).await
+    }
+
+    async fn put_into(&self, records: &Records, mut volume: DynamicVolume) -> Result<(), String> {
         admit(&self.node.now(), &volume)?;
         let is_reclaimed = std::mem::take(&mut volume.state) == RECLAIMED
             || self.node.now().faults.unreadable_volumes.contains(&volume.id);
@@ -105,6 +119,17 @@ impl Volumes {
             "" => exists(&volume)?,
             MKDIR => mkdir::create(&self.settings.volumes_dir, &mut volume)?,
             _ => self.settings.create(&mut volume).await?,
+        }
+        if known.is_none() && !is_reclaimed {
+            let failed = |error: std::io::Error| format!("{}: {error}", volume.host_path);
+            // Another volume may have had this name. The first task notes the directory, unless a job has brought it.
+            let noted = match for_tasks::look(volume.host_path.clone().into()).await {
+                Ok((identity, _)) if !volume.job_id.is_empty() => {
+                    self.directories.lock().trust(&volume.name, identity)
+                }
+                _ => self.directories.lock().forget(&volume.name),
+            };
+            noted.map_err(failed)?;
         }
         records.put(&volume)?;
         self.availability.lock().unrestored.remove(&volume.name);
@@ -139,6 +164,8 @@ impl Volumes {
             return Err(error);
         }
         records.remove(id)?;
+        // The next volume of this name does so too.
+        let _ = self.directories.lock().forget(&volume.name);
         tracing::info!(volume = volume.name, "host volume deleted");
         self.node.change(|node| drop(node.dynamic_volumes.remove(&volume.name)));
         Ok(())

@@ -18,6 +18,7 @@ use crate::node::secret_plugins::SecretPlugins;
 use crate::node::signing::Signing;
 use crate::node::store::Store;
 use crate::node::task_addresses::TaskAddresses;
+use crate::node::volumes::Volumes;
 use crate::peers::consul::Consul;
 use crate::task::hook::artifacts::ArtifactFetcher;
 use crate::task::template_data::TemplateData;
@@ -41,6 +42,7 @@ pub(crate) struct TaskContext {
     pub(crate) secret_plugins: SecretPlugins,
     pub(crate) store: Store,
     pub(crate) disk: Probe,
+    pub(crate) volumes: Arc<Volumes>,
     pub(crate) drivers: Drivers,
     pub(crate) users: UserRules,
     /// Where the agent's HTTP server listens, `host:port`.

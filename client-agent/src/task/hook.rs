@@ -130,6 +130,7 @@ impl Preparation {
         })?;
         driver.prepare(&config, &self.progress).await?;
         self.done("driver");
+        Box::pin(volumes::hand_over(&self, driver.as_ref(), &config)).await?;
         Box::pin(short_names::prepare(&self.context, &self.site, driver.as_ref(), &config)).await.map_err(
             |error| HookFailure::retriable(event::hook_failed(now_ns(), &format!("short_names: {error}"))),
         )?;

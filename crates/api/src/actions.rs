@@ -61,6 +61,12 @@ shape! {
         /// The paths of the files that were damaged or lost.
         "Files" files: Vec<String>,
     }
+    /// What a node is to repair.
+    NodeRepairRequest {
+        /// The name of a host volume. The node then takes its directory as it is, and makes an empty one if it is gone.
+        /// Without a name, it repairs its own files.
+        "Volume" volume: String,
+    }
     /// Whether a node gets new allocations.
     NodeUpdateEligibilityRequest {
         /// `eligible` or `ineligible`.

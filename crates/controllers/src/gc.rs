@@ -90,6 +90,9 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
             collect.evals.extend(state.allocs_of_job(key).map(|alloc| alloc.eval_id));
         }
     }
+    // After a restore, only such a node knows whether it has their volumes.
+    let do_jobs_bring_volumes =
+        std::cell::LazyCell::new(|| state.jobs().any(|(_, job, _)| job.brings_volumes()));
     let gone = state.nodes().filter(|node| {
         node.is_down()
             && old(
@@ -99,6 +102,7 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
             )
             && state.allocs_of_node(node.id).next().is_none()
             && state.awaited_volume(node).is_none()
+            && !(node.owes_inventory && *do_jobs_bring_volumes)
     });
     collect.nodes = gone.map(|node| node.id).take(COLLECT_MAX).collect();
     collect

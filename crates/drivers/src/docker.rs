@@ -21,6 +21,7 @@ mod handle;
 mod hosts;
 mod image_gc;
 mod image_pull;
+mod image_user;
 mod infra;
 mod labels;
 mod launch;
@@ -274,6 +275,16 @@ impl Driver for Docker {
 
     fn abilities(&self) -> Abilities {
         Abilities { root: Root::Image, mounts: driver_options::mounts_volumes(NAME) }
+    }
+
+    fn user_ids<'a>(&'a self, task: &'a TaskConfig) -> BoxFuture<'a, Result<Option<(u32, u32)>, String>> {
+        async move {
+            let options = self.options_of(task).map_err(|failure| failure.message)?;
+            self.find_user(task, &options)
+                .await
+                .map_err(|error| self.settings.worded(engine::explain(&error)))
+        }
+        .boxed()
     }
 
     fn takes_short_names(&self, task: &TaskConfig) -> bool {

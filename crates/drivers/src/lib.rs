@@ -311,6 +311,12 @@ pub trait Driver: Send + Sync {
     fn hosts_file<'a>(&'a self, task: &'a TaskConfig) -> BoxFuture<'a, std::io::Result<Option<HostsFile>>> {
         async { Ok(Some(HostsFile { dir: task.dirs.open_control()? })) }.boxed()
     }
+    /// The machine's ids of the task's user and group, once it is [prepared](Driver::prepare). `None` if they cannot be known.
+    fn user_ids<'a>(&'a self, task: &'a TaskConfig) -> BoxFuture<'a, Result<Option<(u32, u32)>, String>> {
+        let name = if task.user.is_empty() { supervisor::launch::DEFAULT_USER } else { &task.user };
+        let user = nix::unistd::User::from_name(name).map_err(|error| error.to_string());
+        std::future::ready(user.map(|user| user.map(|user| (user.uid.as_raw(), user.gid.as_raw())))).boxed()
+    }
     /// Checks that tasks may run as this user. The error is user-facing.
     fn admit(&self, user: &str) -> Result<(), String> {
         let _ = user;

@@ -94,6 +94,10 @@ pub enum Bug {
     ProtectedEvicted,
     /// A protected allocation's replacement may take another volume of the same name.
     ProtectedLeavesItsVolume,
+    /// Two jobs that bring a volume of the same name get the same one.
+    JobsShareTheirVolumes,
+    /// The claim on a volume that a job has brought ends when the job is purged.
+    PurgeForgetsOwnVolumes,
     /// A clone becomes the node while the server of the holder's session cannot be asked.
     SilentServerAdmitsCopy,
     /// An agent does not notice that its firmware UUID has changed.
@@ -126,7 +130,7 @@ impl Bug {
     ];
 
     /// The bugs that the stories have to find.
-    pub const OF_SCHEDULING: [Bug; 29] = [
+    pub const OF_SCHEDULING: [Bug; 31] = [
         Bug::CrashFreesItsPlace,
         Bug::EndedCountsAsHealthy,
         Bug::FailedDeploymentCollected,
@@ -153,6 +157,8 @@ impl Bug {
         Bug::ConditionNeverClears,
         Bug::ProtectedEvicted,
         Bug::ProtectedLeavesItsVolume,
+        Bug::JobsShareTheirVolumes,
+        Bug::PurgeForgetsOwnVolumes,
         Bug::SilentServerAdmitsCopy,
         Bug::FirmwareIgnored,
         Bug::LateNodeNotAwaited,

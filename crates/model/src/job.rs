@@ -24,6 +24,7 @@ pub mod mistake;
 pub mod multiregion;
 pub mod network;
 mod origin;
+pub mod own_volumes;
 mod pace;
 pub mod periodic;
 mod preserved;

@@ -144,6 +144,8 @@ pub enum Rule {
     UnreadableVolumesStay,
     /// A removal records the machine's key, and no token admits that key again. Before, it left no trace.
     RemovedKeysAreRecorded,
+    /// A node's registration claims the volumes that jobs have brought to it. Before, no job could bring one.
+    JobsBringVolumes,
 }
 
 impl Rule {
@@ -212,7 +214,7 @@ impl Rule {
             ProtectedGroupsKeepTheirVolumes | DataAwaitsLateNodes | PortsMoveAfterTheInventory => {
                 FeatureLevel::RELEASE_0_5
             }
-            RemovedKeysAreRecorded | UnreadableVolumesStay => FeatureLevel::RELEASE_0_6,
+            RemovedKeysAreRecorded | UnreadableVolumesStay | JobsBringVolumes => FeatureLevel::RELEASE_0_6,
         }
     }
 }

@@ -106,7 +106,7 @@ impl Teller {
         disk_watch::look(&node, &store, &disk).await;
         tokio::spawn(disk_watch::watch(Arc::clone(&node), store.clone(), Arc::clone(&disk)));
         let (drivers, contact) = (Drivers::only(Arc::new(self.machine.clone())), watch::channel(None).1);
-        let mut context = alloc_context(&self.options, node, drivers, store, contact).unwrap();
+        let mut context = alloc_context(&self.options, node, drivers, store, contact).await.unwrap();
         let tasks = Arc::get_mut(&mut context.tasks).unwrap();
         (tasks.mint, tasks.disk) = (runtime::Mint::seeded(seed), disk);
         let context = Arc::new(context);

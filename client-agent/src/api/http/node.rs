@@ -70,8 +70,13 @@ pub(super) async fn call(body: &[u8]) -> HttpAnswer {
 }
 
 /// `PUT /v1/client/repair`
-pub(super) async fn repair(responder: &Responder) -> HttpAnswer {
-    match responder.damaged_files.repair(&responder.volumes).await {
+pub(super) async fn repair(responder: &Responder, body: &[u8]) -> HttpAnswer {
+    let asked: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
+    let repaired = match asked["Volume"].as_str().unwrap_or_default() {
+        "" => responder.damaged_files.repair(&responder.volumes).await,
+        name => responder.volumes.confirm(name).await.map(|()| Vec::new()),
+    };
+    match repaired {
         Ok(files) => HttpAnswer::json(&serde_json::json!({ "Files": files })),
         Err(error) => HttpAnswer::text(500, error),
     }

@@ -25,7 +25,7 @@ pub(crate) struct Responder {
     pub(crate) access: Arc<Access>,
     pub(crate) tallies: Arc<Tallies>,
     pub(crate) inquiries: Arc<crate::task::templates::inquiries::Inquiries>,
-    pub(crate) volumes: crate::node::volumes::Volumes,
+    pub(crate) volumes: Arc<crate::node::volumes::Volumes>,
     pub(crate) registry: Arc<AllocRegistry>,
     pub(crate) drivers: Drivers,
     /// Whether `alloc exec` is allowed.

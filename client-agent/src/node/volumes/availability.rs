@@ -1,13 +1,14 @@
 //! Offers each host volume while its directory works. It never makes a directory, in which a task would start without
 //! its data.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
 use model::Node;
 use model::condition::ConditionKind;
 use model::node::HostVolume;
+use sorting::Inserted;
 
 use super::known_disks::KnownDisks;
 use super::{Volumes, enter, host_volume};
@@ -85,14 +86,20 @@ impl Volumes {
             let Some(found) = findings.get(&target(&volume)) else { continue };
             let why = availability.why_unavailable(&volume, found);
             let HostVolume { name, path, .. } = &volume;
-            sentences
-                .extend(why.iter().map(|why| format!("The directory {path} of host volume {name:?} {why}")));
+            let may_confirm =
+                (found.is_empty || found.device.is_none()) && self.directories.lock().is_guarded(name);
+            let remedy = if may_confirm { format!(". {}", self.confirmation(name)) } else { String::new() };
+            sentences.extend(
+                why.iter().map(|why| format!("The directory {path} of host volume {name:?} {why}{remedy}")),
+            );
             // The next version of a job would leave a volume that is withdrawn, which is too much for a slow disk.
             if found.failure != Some(Failure::Hangs) && node.host_volumes.contains_key(name) != why.is_none()
             {
                 changes.push((volume, why.is_none()));
             }
         }
+        let complaints: BTreeSet<String> = self.complaints.lock().iter().map(ToString::to_string).inserted();
+        sentences.extend(complaints);
         availability.known_disks.save(|dir| findings.keys().any(|(probed, _)| probed == dir));
         if !changes.is_empty() {
             self.node

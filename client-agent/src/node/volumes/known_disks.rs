@@ -50,6 +50,11 @@ impl KnownDisks {
         Ok(())
     }
 
+    /// An operator has confirmed the directory as it is.
+    pub(super) fn trust(&mut self, dir: &Path) {
+        self.known.remove(dir);
+    }
+
     /// Notes a finding, and says what the directory has lost. The text follows "the directory".
     pub(super) fn loss(&mut self, dir: &Path, found: &Finding) -> Option<&'static str> {
         let known = self.known.entry(dir.to_owned()).or_default();

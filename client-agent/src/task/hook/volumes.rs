@@ -1,6 +1,6 @@
-//! Checks that the task's volumes can be mounted. `task/volumes.rs` computes the mounts.
+//! Checks that the task's volumes can be mounted, and gives a new one to its user. `task/volumes.rs` computes the mounts.
 
-use drivers::Driver;
+use drivers::{Driver, TaskConfig};
 
 use super::{HookFailure, Preparation};
 use crate::task::interpolate::{Budget, Variables};
@@ -33,4 +33,32 @@ pub(super) fn check(preparation: &Preparation, driver: &dyn Driver) -> Result<()
         }
         None => Ok(()),
     }
+}
+
+/// Gives a new volume to the user of the first task that writes to it. The driver must have the task's image by now.
+pub(super) async fn hand_over(
+    preparation: &Preparation,
+    driver: &dyn Driver,
+    config: &TaskConfig,
+) -> Result<(), HookFailure> {
+    let failed = |why: String| HookFailure { recoverable: true, ..HookFailure::of_step("volumes", &why) };
+    let volumes = &preparation.context.volumes;
+    // A poststop task has not waited for its directories.
+    if !config.mounts.is_empty()
+        && let Some(why) = volumes.obstacle(&preparation.site.alloc).await
+    {
+        return Err(failed(why));
+    }
+    for mount in config.mounts.iter().filter(|mount| !mount.read_only && volumes.awaits_owner(&mount.source))
+    {
+        let owner = driver
+            .user_ids(config)
+            .await
+            .map_err(|why| failed(format!("cannot tell the task's user: {why}")))?;
+        let handed = volumes.hand_over(&mount.source, owner).await;
+        handed.map_err(|error| {
+            failed(format!("cannot give {} to the task's user: {error}", mount.source.display()))
+        })?;
+    }
+    Ok(())
 }

@@ -31,6 +31,7 @@ impl TaskRunner {
         let (_feeding, mut calls) = (self.feed_proxy(&site), upstreams::follow(&site));
         let mut frozen = pulse::until_frozen(&site);
         let _discovery = (self.follow_short_names(), self.claim_address(&site.network.ip));
+        let _noting = self.note_host_volumes();
         let overlay_pid = handle.pid().filter(|_| self.has_overlays());
         let user = || self.driver().map(|driver| self.config(driver.as_ref()).user).unwrap_or_default();
         let mut renewals = identities::follow(&self.context, &site, overlay_pid, user);

@@ -285,7 +285,7 @@ static STATIC_PORT: Block =
 static DYNAMIC_PORT: Block = Block { fields: same!["HostNetwork", "Label", "To"], ..EMPTY };
 static VOLUME: Block = Block {
     fields: same!["AccessMode", "AttachmentMode", "Name", "PerAlloc", "ReadOnly", "Source", "Sticky", "Type",],
-    optional: &["Shared"],
+    optional: &["Create", "Shared"],
     objects: child!["MountOptions" as "MountOptions": Comparison::One(&MOUNT_OPTIONS)],
     ..EMPTY
 };

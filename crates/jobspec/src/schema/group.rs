@@ -93,6 +93,7 @@ const VOLUME: Schema = Schema {
         text("source", "Source"),
         flag("read_only", "ReadOnly"),
         flag("sticky", "Sticky"),
+        flag("create", "Create").null().extension(),
         flag("shared", "Shared").null().extension(),
         text("access_mode", "AccessMode"),
         text("attachment_mode", "AttachmentMode"),

@@ -63,10 +63,11 @@ impl TaskGroup {
             .any(|source| source.rsplit('/').next().is_some_and(|last| last == name || last.contains("${")))
     }
 
-    /// The host volumes that keep an allocation on its node because the group is protected.
+    /// The host volumes that keep an allocation on its node because the group is protected. One that the job has
+    /// brought does so in any group.
     pub fn pinning_volumes(&self) -> impl Iterator<Item = &VolumeRequest> {
         self.protected.then(|| self.volume_data()).into_iter().flatten().filter_map(|data| match data.store {
-            Store::HostVolume { request, .. } if data.stays_behind() => Some(request),
+            Store::HostVolume { request, .. } if data.stays_behind() && !request.create => Some(request),
             _ => None,
         })
     }

@@ -25,6 +25,7 @@ struct Names<'a> {
 impl Job {
     /// Fills unset fields in all nested blocks. Idempotent.
     pub fn fill_blocks(&mut self) {
+        self.name_own_volumes();
         fill_weights(&mut self.affinities, &mut self.spreads);
         if let Some(periodic) = &mut self.periodic {
             periodic.enabled.get_or_insert(true);

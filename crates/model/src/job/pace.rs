@@ -15,7 +15,7 @@ impl TaskGroup {
         }
         self.data().into_iter().find_map(|data| match data.store {
             Store::HostVolume { label, request }
-                if request.sticky || request.access_mode == "single-node-single-writer" =>
+                if request.sticky || request.create || request.access_mode == "single-node-single-writer" =>
             {
                 Some(format!("volume \"{label}\" is sticky or for a single writer"))
             }

@@ -10,6 +10,9 @@ wire! {
         "AccessMode" access_mode: String,
         /// `file-system` or `block-device`.
         "AttachmentMode" attachment_mode: String,
+        /// If true, the job has a host volume of its own, which is made on the node where the group first runs. The servers
+        /// put the namespace and the job before its source. Nomad does not have this.
+        "Create" create: bool = empty,
         /// For a CSI volume: replaces the volume's own options, field by field.
         "MountOptions" mount_options: Option<MountOptions>,
         /// The name by which the tasks mount the volume.

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::Node;
-use crate::job::{Constraint, VolumeKind, VolumeRequest};
+use crate::job::{Constraint, VolumeKind, VolumeRequest, own_volumes};
 use crate::wire::{Dict, List, wire};
-use crate::{AllocId, Allocation, NodeId, TaskGroup, codec};
+use crate::{AllocId, Allocation, FeatureLevel, NodeId, TaskGroup, codec};
 
 /// The plugin that every node has.
 pub const MKDIR: &str = "mkdir";
@@ -18,6 +18,8 @@ const MULTI_WRITER: &str = "single-node-multi-writer";
 const FILE_SYSTEM: &str = "file-system";
 /// Maximum size of a definition. It is small because every node registration carries all the node's volumes.
 const BYTES_MAX: usize = 4 << 10;
+/// Volumes of one node: all of them have to fit into one registration.
+pub const VOLUMES_MAX: usize = 1_024;
 
 wire! {
     /// A host volume that was made at run time. One without a plugin was registered: its directory is never removed.
@@ -32,6 +34,8 @@ wire! {
         "HostPath" host_path: String,
         /// The id of the volume. A request that gives one changes that volume.
         "ID" id: String,
+        /// The job that has brought the volume, and alone may use it. Only the servers set this. Nomad does not have it.
+        "JobID" job_id: String = empty,
         "ModifyIndex" modify_index: u64,
         "ModifyTime" modify_time_ns: i64,
         /// The name that jobs give as the source. It is unique on its node.
@@ -64,6 +68,8 @@ wire! {
 }
 
 /// Binds an allocation name to a host volume that is sticky or that a protected group writes, so that replacements return to it.
+///
+/// A claim that [is for a job's own volume](VolumeClaim::is_for_own_volume) names no allocation, and outlives the job.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct VolumeClaim {
@@ -79,9 +85,33 @@ pub struct VolumeClaim {
     pub alloc_id: AllocId,
     /// 0 for a claim from before release 0.3.
     pub create_index: u64,
+    /// When a job's own volume was first placed, ns since 1970. 0 for other claims.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub own_since_ns: i64,
+}
+
+fn is_zero(number: &i64) -> bool {
+    *number == 0
 }
 
 impl VolumeClaim {
+    /// The claim on a volume that a job brings. `None` if the name is not that of such a volume.
+    pub fn of_own_volume(name: &str, since_ns: i64) -> Option<VolumeClaim> {
+        let owner = own_volumes::owner_of(name)?;
+        let (namespace, job_id) = (owner.namespace().to_owned(), owner.id().to_owned());
+        Some(VolumeClaim {
+            namespace,
+            job_id,
+            volume: name.to_owned(),
+            own_since_ns: since_ns.max(1),
+            ..Self::default()
+        })
+    }
+
+    pub fn is_for_own_volume(&self) -> bool {
+        self.own_since_ns != 0
+    }
+
     /// The claim's id in the API. It is derived, so that the claims of earlier releases have one too.
     pub fn id(&self, node: NodeId) -> String {
         let VolumeClaim { namespace, job_create_index, alloc_name, volume, create_index, .. } = self;
@@ -110,6 +140,23 @@ impl VolumeClaim {
 }
 
 impl DynamicVolume {
+    /// The definition of a volume that a job brings, without an id or a node. `None` if the name is not that of one.
+    pub fn brought(name: &str, now_ns: i64) -> Option<DynamicVolume> {
+        let owner = own_volumes::owner_of(name)?;
+        let capability =
+            VolumeCapability { access_mode: SINGLE_WRITER.into(), attachment_mode: FILE_SYSTEM.into() };
+        Some(DynamicVolume {
+            name: name.to_owned(),
+            namespace: owner.namespace().to_owned(),
+            job_id: owner.id().to_owned(),
+            plugin_id: MKDIR.to_owned(),
+            capabilities: vec![capability].into(),
+            create_time_ns: now_ns,
+            modify_time_ns: now_ns,
+            ..DynamicVolume::default()
+        })
+    }
+
     /// The volume with the state and the pool that follow from its node.
     pub fn on(&self, node: &Node) -> DynamicVolume {
         let ready = !node.is_unreachable() && node.host_volumes.contains_key(&self.name);
@@ -204,10 +251,38 @@ impl Allocation {
 impl Node {
     /// True if the node can grant the named volume to this request from a job in `namespace`.
     pub fn offers_volume(&self, namespace: &str, name: &str, request: &VolumeRequest) -> bool {
-        let allowed =
-            |volume: &DynamicVolume| volume.namespace == namespace && volume.modes(request).next().is_some();
-        self.host_volumes.get(name).is_some_and(|volume| request.read_only || !volume.read_only)
-            && self.dynamic_volumes.get(name).is_none_or(allowed)
+        let (offered, dynamic) = (self.host_volumes.get(name), self.dynamic_volumes.get(name));
+        if request.create {
+            return match dynamic {
+                Some(volume) => !volume.job_id.is_empty() && offered.is_some(),
+                None => offered.is_none() && self.can_make_volume(),
+            };
+        }
+        let allowed = |volume: &DynamicVolume| {
+            volume.namespace == namespace
+                && volume.job_id.is_empty()
+                && volume.modes(request).next().is_some()
+        };
+        offered.is_some_and(|volume| request.read_only || !volume.read_only) && dynamic.is_none_or(allowed)
+    }
+
+    /// A node with an unreadable record may have the volume already.
+    fn can_make_volume(&self) -> bool {
+        self.feature_level() >= FeatureLevel::RELEASE_0_6
+            && self.dynamic_volumes.len() < VOLUMES_MAX
+            && self.faults.unreadable_volumes.is_empty()
+    }
+
+    /// Claims the jobs' own volumes that the servers hear of for the first time, as they do after a restore. `before` is
+    /// the node as they knew it.
+    pub fn claim_found_volumes(&mut self, before: Option<&Node>) {
+        for volume in self.dynamic_volumes.values().filter(|volume| !volume.job_id.is_empty()) {
+            let is_known = before.is_some_and(|before| before.dynamic_volumes.contains_key(&volume.name))
+                || self.volume_claims.iter().any(|claim| claim.volume == volume.name);
+            if !is_known {
+                self.volume_claims.extend(VolumeClaim::of_own_volume(&volume.name, volume.create_time_ns));
+            }
+        }
     }
 
     /// True if `sticky` binds this request to the named volume. As in Nomad, it does nothing for a static one.
@@ -230,6 +305,10 @@ impl Node {
         mut held: impl Iterator<Item = (String, &'a VolumeRequest)>,
     ) -> Option<String> {
         let alone = |name: &str, request: &VolumeRequest| {
+            // The node may not have made it yet.
+            if request.create && !request.read_only {
+                return Some(true);
+            }
             let volume = self.dynamic_volumes.get(name).filter(|_| !request.read_only)?;
             Some(volume.modes(request).all(|mode| mode == SINGLE_WRITER))
         };

@@ -58,7 +58,8 @@ fn warning(
 ) -> Option<String> {
     let index = alloc.index().filter(|_| group.count > 0)?;
     let is_bound =
-        state.volume_claims(job, Some(&alloc.name)).iter().any(|(_, claim)| state.claim_binds(claim));
+        state.volume_claims(job, Some(&alloc.name)).iter().any(|(_, claim)| state.claim_binds(claim))
+            || group.own_volumes(index).any(|name| state.own_volume_claim(&name).is_some());
     let fits = |node: &Node| {
         node.ready()
             && filter.node(node)

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use model::job::VolumeKind;
+use model::job::{VolumeKind, VolumeRequest};
 use model::{Allocation, ClientStatus, Job, TaskGroup};
 use state::{Gate, State};
 
 use super::wording::quoted;
 use super::{GroupExplanation, node_state};
+use crate::feasible::NodeFilter;
 use crate::feasible::volume::{MISSING_HOST_VOLUMES, reason_against};
 
 /// Number of waits to explain for one job.
@@ -32,11 +33,15 @@ pub fn missing_host_volumes(job: &Job, group: &GroupExplanation) -> Option<Strin
 
 /// Names the nodes that have a group's host volumes and take no work, or lack their directories.
 pub(super) fn stranded_volumes(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
+    if let Some(wait) = own_volume_wait(state, job, group) {
+        return Some(wait);
+    }
     let is_at_hand =
         |name: &String| state.nodes().any(|node| node.ready() && node.host_volumes.contains_key(name));
-    let volumes = group.volumes.values().filter(|volume| volume.kind == VolumeKind::Host);
-    let source =
-        &volumes.min_by_key(|volume| (is_at_hand(&volume.source), volume.shared || volume.read_only))?.source;
+    let volumes = group.volumes.values().filter(|volume| volume.kind == VolumeKind::Host && !volume.create);
+    let scarcest =
+        volumes.min_by_key(|volume| (is_at_hand(&volume.source), volume.shared || volume.read_only));
+    let Some(VolumeRequest { source, .. }) = scarcest else { return missing_directories(state, job, group) };
     let holders =
         state.nodes().filter(|node| !node.ready() && reason_against(&job.namespace, group, node).is_none());
     let holders: Vec<_> =
@@ -44,6 +49,31 @@ pub(super) fn stranded_volumes(state: &State, job: &Job, group: &TaskGroup) -> O
     (!holders.is_empty())
         .then(|| format!("The host volume {source:?} is on {}.", holders.join(", and on ")))
         .or_else(|| missing_directories(state, job, group))
+}
+
+/// For a volume that the job brings: names the node that it waits for, and how to go on without that.
+fn own_volume_wait(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
+    let indexes =
+        if group.volumes.values().any(|volume| volume.create && volume.per_alloc) { group.count } else { 1 };
+    (0..indexes.unsigned_abs()).flat_map(|index| group.own_volumes(index)).find_map(|name| {
+        let Some((node, claim)) = state.own_volume_claim(&name) else {
+            let late = &state.node_with_unknown_volumes(job)?.name;
+            return Some(format!(
+                "{late} has not reported since the restore, and may have the job's host volume {name:?}. Start that \
+                 node, or purge it if it is gone for good."
+            ));
+        };
+        let why = match () {
+            () if !node.ready() => format!("is {}", node_state(node)),
+            () if !NodeFilter::new(state, job, group).node(node) => "does not fit the group".to_owned(),
+            () => return None,
+        };
+        Some(format!(
+            "The job's host volume {name:?} is on {}, which {why}. {} lets the group start elsewhere without that data.",
+            node.name,
+            claim.release_command(node.id)
+        ))
+    })
 }
 
 fn missing_directories(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {

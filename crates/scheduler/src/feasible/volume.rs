@@ -9,7 +9,8 @@ pub const MISSING_HOST_VOLUMES: &str = "missing compatible host volumes";
 
 /// The reason against a node.
 pub fn reason_against(namespace: &str, group: &TaskGroup, node: &Node) -> Option<String> {
-    let mut own = group.volumes.values().filter(|volume| volume.kind == VolumeKind::Host);
+    // Only `stack/volumes.rs` knows whether a volume that the job brings is still to be made.
+    let mut own = group.volumes.values().filter(|volume| volume.kind == VolumeKind::Host && !volume.create);
     own.any(|volume| !offered(namespace, volume, node)).then(|| MISSING_HOST_VOLUMES.to_owned())
 }
 

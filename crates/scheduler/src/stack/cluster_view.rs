@@ -9,7 +9,7 @@ use model::job::VolumeRequest;
 use model::resources::Assigned;
 use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
-use model::{AllocMetric, AllocatedResources, Allocation, Job, TaskGroup};
+use model::{AllocMetric, AllocatedResources, Allocation, Job, Node, TaskGroup};
 use sorting::Inserted;
 use state::State;
 
@@ -29,6 +29,8 @@ pub(super) struct ClusterView<'a> {
     siblings: BTreeMap<&'a str, Vec<NodeId>>,
     /// Host volumes of the allocations that this evaluation has placed.
     mounted: BTreeMap<NodeId, Vec<(String, &'a VolumeRequest)>>,
+    /// The nodes of the volumes that they bring.
+    brought: BTreeMap<String, NodeId>,
     /// Their CSI claims, by node.
     claims: BTreeMap<NodeId, Vec<Claim<'a>>>,
     /// The same by volume, with only the first of the claims that go with the same others.
@@ -75,6 +77,7 @@ impl<'a> ClusterView<'a> {
             removed,
             siblings,
             mounted,
+            brought: BTreeMap::new(),
             claims,
             claims_by_volume,
             changed,
@@ -146,6 +149,12 @@ impl<'a> ClusterView<'a> {
         }
     }
 
+    /// The node of a volume that the job brings. `None` if it has none yet.
+    pub(super) fn home_of(&self, volume: &str) -> Option<&'a Node> {
+        let claimed = self.state.own_volume_claim(volume).map(|(node, _)| node);
+        claimed.or_else(|| Some(&**self.state.node(*self.brought.get(volume)?)?))
+    }
+
     pub(super) fn volumes_in_use(&self, node: NodeId) -> impl Iterator<Item = (String, &VolumeRequest)> {
         let mounted =
             self.mounted.get(&node).into_iter().flatten().map(|(name, request)| (name.clone(), *request));
@@ -178,11 +187,13 @@ impl<'a> ClusterView<'a> {
             self.siblings.remove(group);
         }
         (self.removed, self.changed, self.mounted, self.claims, self.claims_by_volume) = Default::default();
+        self.brought.clear();
     }
 
     /// Records the volumes of the group's allocation with this name index.
     pub(super) fn mount_volumes(&mut self, node: NodeId, group: &'a TaskGroup, index: u64) {
         self.mounted.entry(node).or_default().extend(group.host_volumes(index));
+        self.brought.extend(group.own_volumes(index).map(|name| (name, node)));
         for claim in group.csi_claims(index) {
             let known = self.claims_by_volume.entry(claim.source.clone()).or_default();
             let is_alike = |(at, other): &(NodeId, Claim<'_>)| {

@@ -23,6 +23,8 @@ pub(super) struct Wanted<'a> {
     volumes: Vec<(String, &'a VolumeRequest)>,
     /// The node of each claim that binds it, with the reason against all others.
     bound: Vec<(NodeId, String)>,
+    /// It would bring a new volume, and the servers cannot tell yet whether a node has that.
+    awaits_nodes: bool,
     /// For a protected canary: the volumes that it may not write beside the allocation that it is to replace.
     unshared: BTreeSet<String>,
 }
@@ -34,7 +36,7 @@ impl<'a> VolumeRules<'a> {
             |name: &str| cluster.classes().iter().any(|class| class.node.dynamic_volumes.contains_key(name));
         let needed = group
             .host_volumes(0)
-            .any(|(name, request)| request.sticky || request.per_alloc || dynamic(&name))
+            .any(|(name, request)| request.sticky || request.create || request.per_alloc || dynamic(&name))
             || group.csi_claims(0).next().is_some()
             || !cluster.state().pinning_volumes(cluster.job(), group, 0).is_empty();
         needed.then_some(VolumeRules { group })
@@ -62,18 +64,29 @@ impl<'a> VolumeRules<'a> {
             };
             Some((node.id, format!("{kind} host volume {name} is on node {}", node.name)))
         });
-        let bound = bound.collect();
+        let (mut bound, mut awaits_nodes) = (Vec::from_iter(bound), false);
+        for name in group.own_volumes(index) {
+            match cluster.home_of(&name) {
+                Some(node) => {
+                    bound.push((node.id, format!("the job's host volume {name} is on node {}", node.name)))
+                }
+                None => awaits_nodes |= !state.may_make_own_volumes(job),
+            }
+        }
         let unshared = volumes.iter().filter(|(name, request)| {
             hints.canary && pinning.contains(name) && !request.allows_many_writers()
         });
         let unshared = unshared.map(|(name, _)| name.clone()).inserted();
-        Wanted { group, index, volumes, bound, unshared }
+        Wanted { group, index, volumes, bound, awaits_nodes, unshared }
     }
 }
 
 impl Wanted<'_> {
     /// Why the allocation cannot mount its volumes on a node.
     pub(super) fn reason_against(&self, cluster: &ClusterView<'_>, node: &Node) -> Option<String> {
+        if self.awaits_nodes {
+            return Some("no volume is made until all nodes have reported after the restore".to_owned());
+        }
         if !self
             .volumes
             .iter()

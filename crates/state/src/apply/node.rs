@@ -218,6 +218,9 @@ impl State {
         let completed = old.filter(|_| self.has_rule(Rule::UnreadableVolumesStay));
         let completed = completed.and_then(|old| with_unreadable_volumes(old, node));
         let mut fresh = with_kept_fields(old, completed.as_ref().unwrap_or(node));
+        if self.has_rule(Rule::JobsBringVolumes) {
+            fresh.claim_found_volumes(old);
+        }
         if self.has_rule(Rule::NodesShowTheirVersion) {
             fresh.show_version();
         }

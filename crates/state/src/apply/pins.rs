@@ -219,6 +219,7 @@ impl Tx<'_> {
                 volume: names.1,
                 alloc_id: alloc.id,
                 create_index: self.index,
+                own_since_ns: 0,
             });
         }
         for (id, (ended, new)) in by_node {
@@ -229,7 +230,7 @@ impl Tx<'_> {
                 }
                 // The claims of dispatched and periodic runs would pile up until those are collected.
                 Some(other) => other.parent_id.is_empty() || other.status != JobStatus::Dead,
-                None => false,
+                None => claim.is_for_own_volume(),
             });
             node.volume_claims.extend(new);
             self.put_node(node);

@@ -303,6 +303,7 @@ impl Tx<'_> {
         }
         let sticky = group.host_volumes(placement.index).filter(|(_, request)| request.sticky);
         self.claim_volumes(&alloc, sticky.map(|(name, _)| name));
+        self.claim_own_volumes(&alloc, group.own_volumes(placement.index));
         self.count_placed(&alloc);
         self.put_alloc(alloc, true);
     }

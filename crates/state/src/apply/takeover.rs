@@ -92,6 +92,7 @@ impl Tx<'_> {
                 self.move_ports(id);
             }
             self.note_late_node(id);
+            self.evaluate_jobs_that_bring_volumes();
             self.go_on_from(self.state.allocs_of_node(id).cloned().collect());
         }
         Ok(())
@@ -106,6 +107,7 @@ impl Tx<'_> {
             self.renew_deadlines();
             self.go_on_from(self.state.allocs().cloned().collect());
             self.announce_volumes();
+            self.evaluate_jobs_that_bring_volumes();
             // Queues and dependencies have stood still.
             self.touched.extend(self.state.jobs().map(|(key, ..)| key.clone()));
         }

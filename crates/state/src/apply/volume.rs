@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use model::id::{AllocId, JobKey, NodeId, Seed};
 use model::node::VolumeClaim;
 use model::plan::{Placement, Plan};
-use model::{Allocation, JobStatus, Node};
+use model::{Allocation, EvalStatus, JobStatus, Node, Trigger};
 
 use super::Tx;
 use super::node_evals::is_active;
 use crate::{Answer, Refusal, Rule};
 
 impl Tx<'_> {
-    /// True if another plan has taken a single-writer volume in the meantime.
+    /// True if another plan has taken a single-writer volume in the meantime, or has given a job's own volume a node.
     pub(super) fn volume_is_taken(
         &self,
         node: &Node,
@@ -20,18 +20,49 @@ impl Tx<'_> {
         placements: &[&Placement],
         stopped: &BTreeSet<AllocId>,
     ) -> bool {
-        if node.dynamic_volumes.is_empty() {
-            return false;
+        let mut wanted = Vec::new();
+        for placement in placements {
+            let Some(job) = self.state.job_of_placement(plan, placement) else { continue };
+            let Some(group) = job.group(&placement.task_group) else { continue };
+            let is_elsewhere = |name: String| match self.state.own_volume_claim(&name) {
+                Some((home, _)) => home.id != node.id,
+                None => !self.state.may_make_own_volumes(job),
+            };
+            if group.own_volumes(placement.index).any(is_elsewhere) {
+                return true;
+            }
+            wanted.extend(group.host_volumes(placement.index));
         }
-        let wanted = placements.iter().filter_map(|placement| {
-            let group = self.state.job_of_placement(plan, placement)?.group(&placement.task_group)?;
-            Some(group.host_volumes(placement.index))
-        });
-        node.contested_volume(
-            &wanted.flatten().collect::<Vec<_>>(),
-            self.state.held_volumes(node.id, stopped),
-        )
-        .is_some()
+        node.contested_volume(&wanted, self.state.held_volumes(node.id, stopped)).is_some()
+    }
+
+    /// Records that a new allocation's node is the home of the volumes that its job brings. The node then makes them.
+    pub(super) fn claim_own_volumes(&mut self, alloc: &Allocation, names: impl Iterator<Item = String>) {
+        let new = names.filter(|name| self.state.own_volume_claim(name).is_none());
+        let claims = new.filter_map(|name| VolumeClaim::of_own_volume(&name, self.now_ns));
+        let claims = Vec::from_iter(claims.map(|claim| VolumeClaim {
+            alloc_id: alloc.id,
+            create_index: self.index,
+            ..claim
+        }));
+        let Some(node) = self.state.node(alloc.node_id).filter(|_| !claims.is_empty()) else { return };
+        let mut node = (**node).clone();
+        for claim in claims {
+            // Two labels may have one source.
+            node.volume_claims.retain(|other| other.volume != claim.volume);
+            node.volume_claims.push(claim);
+        }
+        self.put_node(node);
+    }
+
+    /// A node has reported after a restore, or is gone, so the jobs that have waited to bring their volumes try again.
+    pub(super) fn evaluate_jobs_that_bring_volumes(&mut self) {
+        let blocked = self.state.evals().filter(|eval| eval.status == EvalStatus::Blocked);
+        let jobs = blocked.filter_map(|eval| self.state.job(&eval.job_key()));
+        let due = jobs.filter(|job| job.brings_volumes() && self.state.may_make_own_volumes(job));
+        for job in due.cloned().collect::<Vec<_>>() {
+            self.evaluate(&job, Trigger::Reconnect);
+        }
     }
 
     /// Records a new allocation's sticky volume claims on its node. System jobs need none, because they never move.
@@ -98,10 +129,22 @@ impl Tx<'_> {
                     != (&claim.namespace, &claim.job_id, &claim.alloc_name)
             });
         }
-        self.put_node(node);
         let key = JobKey::new(&claim.namespace, &claim.job_id);
+        if let Some(job) = self.state.job(&key).filter(|_| claim.is_for_own_volume()) {
+            let together = volumes_beside(job, &claim.volume);
+            node.volume_claims.retain(|other| !together.contains(&other.volume));
+        }
+        self.put_node(node);
         let job = self.state.job(&key).filter(|job| is_active(job) && job.status != JobStatus::Dead).cloned();
         self.evaluate_for_node(node_id, [(key, job)].into(), seed);
         Ok(Answer::Done)
     }
+}
+
+/// The volumes that an allocation brings together with this one, which it cannot leave one at a time.
+fn volumes_beside(job: &model::Job, volume: &str) -> Vec<String> {
+    let digits = volume.rsplit_once('[').and_then(|(_, rest)| rest.strip_suffix(']'));
+    let index = digits.and_then(|digits| digits.parse().ok()).unwrap_or(0);
+    let of_groups = job.task_groups.iter().map(|group| Vec::from_iter(group.own_volumes(index)));
+    of_groups.filter(|names| names.iter().any(|name| name == volume)).flatten().collect()
 }

@@ -14,6 +14,7 @@ impl Command {
         match self {
             Command::OperateJob { operation } => operation.needs_level(),
             Command::Operate { operation } => operation.needs_level(),
+            Command::RegisterJob { job, .. } if job.brings_volumes() => FeatureLevel::RELEASE_0_6,
             Command::RegisterJob { job, .. } if job.key_of_release_0_5().is_some() => {
                 FeatureLevel::RELEASE_0_5
             }

@@ -54,6 +54,18 @@ impl State {
         self.namespaces_of_quota(quota).map(|namespace| self.variables.bytes_in(namespace)).sum()
     }
 
+    /// Refuses a new or changed host volume that its namespace's quota has no room for.
+    pub fn check_quota_of_volume(&self, volume: &model::node::DynamicVolume) -> Result<(), String> {
+        let Some(quota) = self.quota_of(&volume.namespace) else { return Ok(()) };
+        for pool in [None, Some(volume.node_pool.as_str())] {
+            // A volume that asks for no size still needs a quota that allows any.
+            let used = self.host_volume_bytes(&quota.name, pool, &volume.id);
+            let bytes = used.saturating_add(volume.charged_bytes().max(1));
+            quota.check_storage(pool, model::quota::HOST_VOLUMES, bytes)?;
+        }
+        Ok(())
+    }
+
     /// Bytes of the dynamic host volumes under a quota in a node pool or in all, without the one with the id `except`.
     pub fn host_volume_bytes(&self, quota: &str, pool: Option<&str>, except: &str) -> u64 {
         let volumes = self.dynamic_volumes().filter(|(node, volume)| {

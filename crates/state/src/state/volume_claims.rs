@@ -1,15 +1,19 @@
 //! Reads the claims that bind an allocation's name to a host volume of one node. A sticky volume has them, and so has one
-//! that a protected group writes. See `docs/internals/data.md`.
+//! that a protected group writes or that a job has brought. See `docs/internals/data.md`.
 
 use std::collections::BTreeSet;
 
 use model::id::{JobKey, NodeId};
+use model::injected_faults::{self, Bug};
+use model::job::defaults::ALL_NODE_POOL;
+use model::job::own_volumes::owner_of;
 use model::node::VolumeClaim;
 use model::{Allocation, EvalStatus, Job, Node, TaskGroup};
 use sorting::Inserted;
 
 use super::State;
 use crate::Rule;
+use crate::table::nodes::ClaimKey;
 
 impl State {
     /// The claims that hold, each with its node. It reads every node.
@@ -18,9 +22,36 @@ impl State {
         all.filter(|(_, claim)| self.claim_holds(claim))
     }
 
-    /// True until the job that made a claim is purged or collected.
+    /// True until the job that made a claim is purged or collected, and beyond that for its own volume.
     pub fn claim_holds(&self, claim: &VolumeClaim) -> bool {
-        self.job_of_claim(claim).is_some()
+        claim.is_for_own_volume() || self.job_of_claim(claim).is_some()
+    }
+
+    /// Where a volume that a job brings is, or is being made. A node that returns may have an older one, which an
+    /// operator had given up.
+    pub fn own_volume_claim(&self, volume: &str) -> Option<(&Node, &VolumeClaim)> {
+        let first = (owner_of(volume)?, 0, String::new(), volume.to_owned(), NodeId::NIL);
+        let is_same = |key: &ClaimKey| (&key.0, key.1, &key.2, &key.3) == (&first.0, 0, &first.2, &first.3);
+        let claims = self.nodes.claims.range(first.clone()..).take_while(|(key, _)| is_same(key));
+        let ((.., node), claim) = claims.max_by_key(|(_, claim)| claim.own_since_ns)?;
+        let is_forgotten = || self.job(&first.0).is_some_and(|job| job.create_index > claim.create_index);
+        if injected_faults::is_active(Bug::PurgeForgetsOwnVolumes) && is_forgotten() {
+            return None;
+        }
+        Some((&**self.node(*node)?, &**claim))
+    }
+
+    /// A node that may have volumes of the job which the restored backup lacks.
+    pub fn node_with_unknown_volumes(&self, job: &Job) -> Option<&Node> {
+        self.takeover()?;
+        let is_in_pool =
+            |node: &Node| [node.node_pool.as_str(), ALL_NODE_POOL].contains(&job.node_pool.as_str());
+        self.nodes().map(|node| &**node).find(|node| node.owes_inventory && is_in_pool(node))
+    }
+
+    /// False while a new volume of the job could take the place of one that the servers have forgotten.
+    pub fn may_make_own_volumes(&self, job: &Job) -> bool {
+        !self.awaits_nodes() && self.node_with_unknown_volumes(job).is_none()
     }
 
     pub(crate) fn job_of_claim(&self, claim: &VolumeClaim) -> Option<&Job> {
@@ -73,7 +104,9 @@ impl State {
     pub fn claim_binds(&self, claim: &VolumeClaim) -> bool {
         let mut volumes =
             self.group_of_claim(claim).into_iter().flat_map(|group| group.host_volumes(claim.index()));
-        volumes.any(|(name, request)| request.sticky && name == claim.volume) || self.claim_pins(claim)
+        claim.is_for_own_volume()
+            || volumes.any(|(name, request)| request.sticky && name == claim.volume)
+            || self.claim_pins(claim)
     }
 
     fn group_of_claim(&self, claim: &VolumeClaim) -> Option<&TaskGroup> {

@@ -41,6 +41,8 @@ impl Caller {
                 if volume.kind == VolumeKind::Csi {
                     self.require(Right::In(&job.namespace, &[CsiMountVolume]))?;
                     self.require(Right::Cluster(Scope::Plugin, Read))?;
+                } else if volume.create {
+                    self.require(Right::In(&job.namespace, &[Capability::HostVolumeCreate]))?;
                 } else if !self.rights.has(mount(MountReadwrite)) {
                     self.require(mount(if volume.read_only { MountReadonly } else { MountReadwrite }))?;
                 }

@@ -5,6 +5,7 @@
 
 pub(crate) mod agent_keys;
 mod hosts;
+pub(crate) mod own_volumes;
 mod review;
 pub(crate) mod services;
 pub(crate) mod stopping;
@@ -84,11 +85,12 @@ impl Jobs<'_> {
         let own_warnings = self.warnings(&job);
         let based_on = self.preserve(&preserved, &mut job)?;
         let has_stored_parts = based_on > Some(0) && (preserved.counts || preserved.resources);
-        let failed = self
+        let mut failed = self
             .app
             .policies()
             .judge_registration(caller, &job, has_stored_parts, request.policy_override)
             .await?;
+        failed.extend(own_volumes::judge(self.app, caller, &job, request.policy_override).await?);
         let (submission, too_large) =
             limit_submission(request.submission, self.app.options.limits.source_max);
         let mistakes = self.mistakes(caller, &job, dropped);
@@ -231,6 +233,7 @@ impl Jobs<'_> {
         };
         if !named {
             job.namespace = asked;
+            job.name_own_volumes();
         }
         if region_is_empty {
             job.region.clear();
@@ -372,6 +375,7 @@ impl Jobs<'_> {
                 faults.push(format!("job \"{job}\" is in nonexistent namespace \"{namespace}\""));
             }
         }
+        faults.extend(own_volumes::quota_fault(&state, job));
         if !job.node_pool.is_empty() && !state.has_node_pool(&job.node_pool) {
             faults.push(format!("job \"{}\" is in nonexistent node pool \"{}\"", job.id, job.node_pool));
         }

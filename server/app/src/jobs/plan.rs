@@ -119,7 +119,10 @@ impl Jobs<'_> {
         job.forced_ns = self.forced_time(&job, request.force);
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
         super::admission::services::may_take_names(self.app, caller, &job)?;
-        let failed = self.app.policies().judge_plan(caller, &job, request.policy_override).await?;
+        let mut failed = self.app.policies().judge_plan(caller, &job, request.policy_override).await?;
+        failed.extend(
+            super::admission::own_volumes::judge(self.app, caller, &job, request.policy_override).await?,
+        );
         let mistakes = self.mistakes(caller, &job, dropped);
         let warnings = [
             texts(&mistakes),

@@ -155,13 +155,18 @@ pub(crate) async fn repair(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
             "the node has to be connected, and of release 0.6 or later".to_owned(),
         ));
     }
+    let asked: api::actions::NodeRepairRequest =
+        if request.body.is_empty() { Default::default() } else { api::json::from_slice(&request.body)? };
     let mut unreadable = model::Node::clone(&node);
-    unreadable.dynamic_volumes.retain(|_, volume| node.faults.unreadable_volumes.contains(&volume.id));
+    unreadable
+        .dynamic_volumes
+        .retain(|_, volume| asked.volume.is_empty() && node.faults.unreadable_volumes.contains(&volume.id));
     if let Some(refusal) = super::volumes::pass_on(app, request, &unreadable, &node).await? {
         return Ok(refusal);
     }
     let target = format!("/v1/client/repair?node_id={}", node.id);
-    super::client::as_server(app, request, http::Method::PUT, &target, Vec::new()).await
+    let body = serde_json::json!({ "Volume": asked.volume }).to_string();
+    super::client::as_server(app, request, http::Method::PUT, &target, body.into()).await
 }
 
 /// The target node. As in Nomad, an id in the body overrides the path.

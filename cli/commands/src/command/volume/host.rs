@@ -9,6 +9,7 @@ use crate::http::ApiClient;
 use crate::{output, view};
 use api::volumes::{HostVolume, HostVolumeRequest, HostVolumeWritten};
 use model::node::DynamicVolume;
+use std::io::IsTerminal;
 
 flags! {
     #[derive(Debug)]
@@ -45,6 +46,9 @@ pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failur
     };
     let is_anywhere =
         create && volume.id.is_empty() && volume.node_id.is_empty() && volume.constraints.is_empty();
+    if is_anywhere && console.terminal() && std::io::stdin().is_terminal() && args.input != "-" {
+        ask_before_twin(&client, console, &volume).await?;
+    }
     let body = HostVolumeRequest { volume: Some(volume), policy_override: args.policy_override };
     let written = client.put(path, &[], &body).await;
     let (HostVolumeWritten { volume, warnings, .. }, _) =
@@ -65,11 +69,29 @@ pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failur
     Ok(0)
 }
 
+async fn ask_before_twin(client: &ApiClient, console: Console, new: &DynamicVolume) -> Result<(), Failure> {
+    let Some(twin) = twin_of(client, new).await else { return Ok(()) };
+    let question = format!(
+        "Node {} has a volume {:?} already. To change that one, add -id={}. Make a second, empty one on another node?",
+        output::id(&twin.node_id, false),
+        new.name,
+        output::id(&twin.id, false)
+    );
+    console
+        .confirm(&question, "Cancelling volume create")?
+        .then_some(())
+        .ok_or_else(|| Failure::new("Volume not created"))
+}
+
+async fn twin_of(client: &ApiClient, new: &DynamicVolume) -> Option<DynamicVolume> {
+    let client = if new.namespace.is_empty() { client.clone() } else { client.in_namespace(&new.namespace) };
+    let all: Vec<DynamicVolume> = volumes(&client, "host", "", &[]).await.ok()?;
+    all.into_iter().find(|other| other.name == new.name && other.id != new.id)
+}
+
 /// A repeated command creates an empty volume on another node, on which a job could start without its data.
 async fn warn_of_twins(client: &ApiClient, console: Console, new: &DynamicVolume) {
-    let all: Vec<DynamicVolume> =
-        volumes(&client.in_namespace(&new.namespace), "host", "", &[]).await.unwrap_or_default();
-    if all.iter().any(|other| other.name == new.name && other.id != new.id) {
+    if twin_of(client, new).await.is_some() {
         console.error(format!(
             "Warning: Another node has a volume {:?} already, and the two share no data. If you wanted only one, run \
              `drover volume delete -type host -namespace {} {}`",

@@ -200,7 +200,11 @@ impl Tx<'_> {
         if let Some(node) = self.state.drop_node(id) {
             self.follow_plugins(Some(&node), None);
             self.tell_of_host_volumes(Some(&node), None);
+            let owed_inventory = node.owes_inventory;
             self.events.push(Event::NodeRemoved(node));
+            if owed_inventory {
+                self.evaluate_jobs_that_bring_volumes();
+            }
         }
         self.dirty.push(RowKey::node(id));
         self.touch_table(Table::Nodes);

@@ -55,6 +55,9 @@ impl Tx<'_> {
         let stops: Vec<_> = left.map(|alloc| (alloc.id, stop)).collect();
         self.transition_allocs(&stops, &[]);
         let claims = old.claims_kept_by(&node);
+        // The node has claimed the jobs' own volumes when it got them.
+        node.volume_claims
+            .retain(|own| !own.is_for_own_volume() || claims.iter().all(|claim| claim.volume != own.volume));
         node.volume_claims.extend(claims);
         self.put_with_event(node, format!("The node has taken the place of node {}", former.short()));
         Ok(answer)

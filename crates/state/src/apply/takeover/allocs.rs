@@ -101,6 +101,10 @@ impl Tx<'_> {
 
     /// Accounts for a running allocation that the backup does not have as running.
     fn make_room_for(&mut self, node: &Node, alloc: &mut Allocation) {
+        // The node may be about to make them.
+        let brought =
+            alloc.group().into_iter().flat_map(|group| group.own_volumes(alloc.index().unwrap_or(0)));
+        self.claim_own_volumes(alloc, brought);
         let fits = |leaving: &BTreeSet<AllocId>| {
             self.state.node_takes(node, leaving, [&alloc.resources].into_iter()).is_ok()
         };

@@ -96,6 +96,7 @@ pub(crate) async fn pass_on(
 fn asked(request: &Request, needed: Capability) -> Result<(DynamicVolume, bool), ApiError> {
     let body: HostVolumeRequest = api::json::from_slice(&request.body)?;
     let mut volume = body.volume.ok_or_else(|| ApiError::Refused("missing volume definition".into()))?;
+    volume.job_id.clear();
     if volume.namespace.is_empty() {
         namespace_or_default(request.namespace()).clone_into(&mut volume.namespace);
     }
@@ -111,14 +112,7 @@ async fn put(
     policy_override: bool,
 ) -> Result<Response, ApiError> {
     let mut volume = definition::complete(&app.state(), volume).map_err(ApiError::Refused)?;
-    if let Some(quota) = app.state().quota_of(&volume.namespace) {
-        for pool in [None, Some(volume.node_pool.as_str())] {
-            // A volume that asks for no size still needs a quota that allows any.
-            let used = app.state().host_volume_bytes(&quota.name, pool, &volume.id);
-            let bytes = used.saturating_add(volume.charged_bytes().max(1));
-            quota.check_storage(pool, model::quota::HOST_VOLUMES, bytes).map_err(ApiError::Refused)?;
-        }
-    }
+    app.state().check_quota_of_volume(&volume).map_err(ApiError::Refused)?;
     let warnings =
         warnings_text(&app.policies().judge_volume(&request.caller, &volume, policy_override).await?);
     // An index before the node's registration: Nomad's command line waits for a change after this one.

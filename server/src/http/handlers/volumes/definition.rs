@@ -42,8 +42,8 @@ fn update(state: &State, volume: DynamicVolume) -> Result<DynamicVolume, String>
     if let Some(alloc) = users(state, node, old).next() {
         return Err(format!("it is in use by allocation {}", alloc.id));
     }
-    let DynamicVolume { node_id, node_pool, create_index, create_time_ns, .. } = old.clone();
-    Ok(DynamicVolume { node_id, node_pool, create_index, create_time_ns, ..volume })
+    let DynamicVolume { node_id, node_pool, create_index, create_time_ns, job_id, .. } = old.clone();
+    Ok(DynamicVolume { node_id, node_pool, create_index, create_time_ns, job_id, ..volume })
 }
 
 /// The node that the definition names, or else the feasible node with the fewest volumes.

@@ -166,7 +166,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// - 500: The node cannot write to its disk. The leader passes this answer on.
     Put "/v1/client/repair" Session [Server] => client::of_node(),
-        query("@node").answers(&[Json(api::actions::NodeRepaired::schema)]);
+        query("@node").may_take(api::actions::NodeRepairRequest::schema).answers(&[Json(api::actions::NodeRepaired::schema)]);
     /// Have a node call another
     ///
     /// A server sends this to a node when another node tests its network.

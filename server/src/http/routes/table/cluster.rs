@@ -137,7 +137,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 400: The node is unknown, not connected, or older than release 0.6.
     /// - 500: The node cannot write to its disk, or a volume's directory is missing.
     Put "/v1/node/:node/repair" Write [NODE_WRITE] => node_actions::repair(node),
-        no_query().answers(&[Json(api::actions::NodeRepaired::schema)]);
+        no_query().may_take(api::actions::NodeRepairRequest::schema).answers(&[Json(api::actions::NodeRepaired::schema)]);
     /// Remove a node
     ///
     /// The servers forget the node and replace its allocations. An agent that still runs registers again.

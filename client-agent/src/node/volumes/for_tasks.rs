@@ -1,0 +1,144 @@
+//! Makes the volumes that a job brings, and keeps a task from a directory that only looks like its data.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::{fs, io};
+
+use model::Allocation;
+use model::node::DynamicVolume;
+use model::node::volume::MKDIR;
+use workdir::DirIdentity;
+
+use super::{Volumes, mkdir};
+
+/// While this lives, the node needs attention for a task that waits.
+pub(crate) struct Complaint {
+    volumes: Arc<Volumes>,
+    sentence: Arc<str>,
+}
+
+impl Volumes {
+    /// Says why the allocation's tasks cannot have their host volumes now, without a final period. It leaves out those
+    /// that the node has withdrawn, which are reported anyway.
+    pub(crate) async fn obstacle(&self, alloc: &Allocation) -> Option<String> {
+        let group = alloc.group().filter(|group| !group.volumes.is_empty())?;
+        for name in group.own_volumes(alloc.index().unwrap_or(0)) {
+            if let Err(why) = self.bring(&name, alloc).await {
+                return Some(format!("The node cannot make the host volume {name:?}: {why}"));
+            }
+        }
+        let pinning = Vec::from_iter(group.pinning_volumes().map(|request| &request.source));
+        for (name, request) in alloc.host_volumes().filter(|(_, request)| !request.shared) {
+            let Some(path) = self.node.now().host_volumes.get(&name).map(|volume| volume.path.clone()) else {
+                continue;
+            };
+            let is_guarded = request.create || pinning.contains(&&request.source);
+            let found = look(path.clone().into()).await;
+            let admitted = found.and_then(|(identity, is_empty)| {
+                self.directories.lock().admit(&name, identity, is_empty, is_guarded)
+            });
+            match admitted {
+                Ok(false) => {
+                    return Some(format!(
+                        "The directory {path} of host volume {name:?} is not the one that this node last saw, so its task \
+                         waits. Mount its disk or move it back. {}",
+                        self.confirmation(&name)
+                    ));
+                }
+                Err(error) if is_guarded => {
+                    self.node.volumes_in_doubt.notify_one();
+                    return Some(format!(
+                        "The directory {path} of host volume {name:?} cannot be checked: {error}"
+                    ));
+                }
+                _ => {}
+            }
+        }
+        None
+    }
+
+    pub(crate) fn complain(self: &Arc<Self>, sentence: &str) -> Complaint {
+        let sentence = Arc::from(sentence);
+        self.complaints.lock().push(Arc::clone(&sentence));
+        self.node.volumes_in_doubt.notify_one();
+        Complaint { volumes: Arc::clone(self), sentence }
+    }
+
+    /// Takes the volume's directory as it is now, and makes an empty one if it is gone.
+    pub(crate) async fn confirm(&self, name: &str) -> Result<(), String> {
+        let _unchanging = self.records.lock().await;
+        let node = self.node.now();
+        let offered = node.host_volumes.get(name).map(|volume| volume.path.as_str());
+        let path =
+            offered.or_else(|| node.missing_volumes().find(|(own, _)| *own == name).map(|(_, path)| path));
+        let path = Path::new(path.ok_or_else(|| format!("the node has no host volume {name:?}"))?);
+        let failed = |error: io::Error| format!("{}: {error}", path.display());
+        if !runtime::blocking::in_place(|| path.try_exists()).map_err(failed)? {
+            match node.dynamic_volumes.get(name).filter(|volume| volume.plugin_id == MKDIR) {
+                Some(volume) => mkdir::create_at(path, volume)?,
+                None => fs::create_dir_all(path).map_err(failed)?,
+            }
+        }
+        let (identity, _) = look(path.to_owned()).await.map_err(failed)?;
+        self.directories.lock().trust(name, identity).map_err(failed)?;
+        self.availability.lock().known_disks.trust(path);
+        tracing::info!(volume = name, "an operator has confirmed the directory of a host volume");
+        self.node.volumes_in_doubt.notify_one();
+        Ok(())
+    }
+
+    /// True if no task has mounted the volume yet for writing, and it then becomes that task's.
+    pub(crate) fn awaits_owner(&self, path: &Path) -> bool {
+        self.node.now().dynamic_volumes.values().any(|volume| Path::new(&volume.host_path) == path)
+            && mkdir::awaits_owner(path)
+    }
+
+    /// `owner` has the ids of a user and a group, or is `None` if the directory is to stay as it is.
+    pub(crate) async fn hand_over(&self, path: &Path, owner: Option<(u32, u32)>) -> io::Result<()> {
+        let _unchanging = self.records.lock().await;
+        runtime::blocking::in_place(|| mkdir::hand_over(path, owner))
+    }
+
+    pub(super) fn confirmation(&self, name: &str) -> String {
+        let (name, id) = (name.replace('\'', r"'\''"), self.node.id().short());
+        format!("To go on with what is there now, run `drover node repair -volume '{name}' {id}`")
+    }
+
+    async fn bring(&self, name: &str, alloc: &Allocation) -> Result<(), String> {
+        let is_made = || self.node.now().dynamic_volumes.get(name).map(|volume| !volume.job_id.is_empty());
+        if is_made() == Some(true) {
+            return Ok(());
+        }
+        let records = self.records.lock().await;
+        let node = self.node.now();
+        match is_made() {
+            Some(true) => return Ok(()),
+            Some(false) => return Err("a volume that is not the job's has that name".to_owned()),
+            None if node.faults.unreadable_volumes.is_empty() => {}
+            None => return Err("it may be one whose record is damaged".to_owned()),
+        }
+        let volume = DynamicVolume {
+            id: runtime::Mint::random().id(),
+            node_id: node.id.text(),
+            node_pool: node.node_pool.clone(),
+            create_index: alloc.create_index,
+            modify_index: alloc.create_index,
+            ..DynamicVolume::brought(name, alloc.create_time_ns).ok_or("its name has no job")?
+        };
+        self.put_into(&records, volume).await
+    }
+}
+
+impl Drop for Complaint {
+    fn drop(&mut self) {
+        self.volumes.complaints.lock().retain(|other| !Arc::ptr_eq(other, &self.sentence));
+        self.volumes.node.volumes_in_doubt.notify_one();
+    }
+}
+
+/// The directory's identity, and whether it is empty.
+pub(super) async fn look(path: PathBuf) -> io::Result<(DirIdentity, bool)> {
+    let look =
+        move || Ok((DirIdentity::of(&path)?, fs::read_dir(&path).is_ok_and(|mut all| all.next().is_none())));
+    runtime::task::spawn_blocking(look).await?
+}

@@ -1,0 +1,138 @@
+//! The host volumes that a job brings with `create = true`. See `docs/internals/data.md`.
+//!
+//! Such a volume is named `NAMESPACE/JOB/SOURCE`. Only the job's id can have a slash, so no two jobs get the same name.
+
+use super::validate::Faults;
+use super::{Job, TaskGroup, VolumeKind, VolumeRequest};
+use crate::JobKey;
+use crate::injected_faults::{self, Bug};
+
+/// A volume's whole definition has at most 4 KiB, and the job's id is in it twice.
+const NAME_BYTES_MAX: usize = 1 << 10;
+
+impl Job {
+    pub fn brings_volumes(&self) -> bool {
+        self.task_groups.iter().flat_map(|group| group.volumes.values()).any(|volume| volume.create)
+    }
+
+    /// Gives those volumes their type and their full names. The output of `job inspect` has such names already, which
+    /// are another job's if the id was changed.
+    pub fn name_own_volumes(&mut self) {
+        if !self.brings_volumes() {
+            return;
+        }
+        let id = if injected_faults::is_active(Bug::JobsShareTheirVolumes) { "all" } else { &self.id };
+        let prefix = format!("{}/{id}/", self.namespace);
+        for group in &mut self.task_groups {
+            for (label, volume) in group.volumes.iter_mut().filter(|(_, volume)| volume.create) {
+                if volume.kind == VolumeKind::Unset {
+                    volume.kind = VolumeKind::Host;
+                }
+                let written = if volume.source.is_empty() { label } else { &volume.source };
+                let own = split(written).map_or(written.as_str(), |(.., source)| source);
+                if !own.contains('/') {
+                    volume.source = format!("{prefix}{own}");
+                }
+            }
+        }
+    }
+}
+
+/// The job that the full name of a volume belongs to.
+pub fn owner_of(volume: &str) -> Option<JobKey> {
+    split(volume).map(|(namespace, job, _)| JobKey::new(namespace, job))
+}
+
+fn split(name: &str) -> Option<(&str, &str, &str)> {
+    let (namespace, rest) = name.split_once('/').filter(|_| !name.starts_with(['/', '.', '~']))?;
+    let (job, source) = rest.rsplit_once('/').filter(|(_, source)| !source.is_empty())?;
+    Some((namespace, job, source))
+}
+
+impl TaskGroup {
+    /// The names of the volumes that the allocation with this index brings.
+    pub fn own_volumes(&self, index: u64) -> impl Iterator<Item = String> {
+        self.volumes.values().filter(|request| request.create).map(move |request| request.source_of(index))
+    }
+}
+
+impl VolumeRequest {
+    /// `everywhere` is true for a job that runs on every node.
+    pub(super) fn add_faults_of_create(
+        &self,
+        everywhere: bool,
+        canaries: bool,
+        count: i64,
+        faults: &mut Faults,
+    ) {
+        let is_written = !self.read_only;
+        let rules = [
+            (self.kind != VolumeKind::Host, "works only for a host volume"),
+            (split(&self.source).is_none(), "takes a name as its source, and no path"),
+            (self.source.len() > NAME_BYTES_MAX, "needs a shorter source or job ID"),
+            (
+                self.sticky || self.shared,
+                "always keeps the group on its volume's node, so remove sticky and shared",
+            ),
+            (everywhere, "does not work in a system or sysbatch job"),
+            (self.attachment_mode == "block-device", "makes a directory, and no block device"),
+            (
+                !matches!(self.access_mode.as_str(), "" | "single-node-single-writer"),
+                "gives the volume one writer, so remove access_mode",
+            ),
+            (is_written && canaries, "gives the volume one writer, so remove canary from the update block"),
+            (
+                is_written && count > 1 && !self.per_alloc,
+                "gives the volume one writer, so set count = 1, or per_alloc = true for one volume each",
+            ),
+        ];
+        for (_, why) in rules.into_iter().filter(|(is_broken, _)| self.create && *is_broken) {
+            faults.add(format!("create {why}"));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    fn named(id: &str, source: &str) -> VolumeRequest {
+        let request = VolumeRequest { create: true, source: source.into(), ..VolumeRequest::default() };
+        let group = TaskGroup {
+            volumes: BTreeMap::from([("data".to_owned(), request)]).into(),
+            ..TaskGroup::default()
+        };
+        let mut job = Job {
+            namespace: "team".into(),
+            id: id.into(),
+            task_groups: vec![group].into(),
+            ..Job::default()
+        };
+        job.name_own_volumes();
+        job.task_groups[0].volumes["data"].clone()
+    }
+
+    #[test]
+    fn a_volume_is_named_after_the_job_that_asks_for_it() {
+        assert_eq!(named("a", "").source, "team/a/data");
+        assert_eq!(named("a", "team/a/db").source, "team/a/db");
+        assert_eq!(named("b/c", "other/a/db").source, "team/b/c/db");
+        assert_eq!(owner_of("team/b/c/db[1]"), Some(JobKey::new("team", "b/c")));
+    }
+
+    #[test]
+    fn a_path_and_a_second_writer_are_refused() {
+        let faults = |source: &str, count: i64| {
+            let mut faults = Faults::default();
+            named("a", source).add_faults_of_create(false, false, count, &mut faults);
+            faults.lines().concat()
+        };
+        assert_eq!(faults("db", 1), "");
+        assert!(faults("db", 2).contains("per_alloc = true"));
+        for path in ["/srv/a/db", "./a/db", "data/db"] {
+            assert!(faults(path, 1).contains("no path"), "{path}");
+        }
+    }
+}
