@@ -104,6 +104,10 @@ WARNINGS = [
      "the stagger of a system job gets a warning"),
     (rf'group {NAME} references task "" in a service definition, but the task has no shutdown_delay set',
      "in an invalid job, a service that names no task counts as that of a task without a name"),
+    (rf'Group {NAME}: no task mounts the volume "data", so nothing is written to it\. Give a task a volume_mount block',
+     "a volume that no task mounts gets a warning"),
+    (rf"Group {NAME}: .* \[drops-(data|service|port)\]", "a version that takes away what is in use gets a warning"),
+    (rf"Group {NAME}: the job .* \[shares-(data|service|port)\]", "a plan warns of what another job has"),
     (r"The present version \d+ is the same as version \d+\.", "a revert that changes nothing gets a warning"),
 ]
 HEADING = re.compile(r"(Job Warnings:|\d+ warnings?:)?")

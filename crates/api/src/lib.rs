@@ -16,6 +16,7 @@ pub mod diff;
 pub mod evaluations;
 pub mod events;
 pub mod explain;
+pub mod footprint;
 pub mod ingress;
 pub mod job;
 pub mod job_actions;

@@ -62,6 +62,7 @@ pub fn review(job: &Job) -> Review<'_> {
         }
         ports.finish(&mut review);
         volumes::sources(group, &mut review);
+        volumes::unmounted(group, &mut review);
     }
     constraints::bare_attributes(job, &mut review);
     review

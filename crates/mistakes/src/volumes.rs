@@ -1,4 +1,4 @@
-//! Warns of a container's volume that is written as in Compose, and is in fact a directory of the allocation.
+//! Warns of volumes that keep no data: one that is written as in Compose, and one that no task mounts.
 
 use std::collections::BTreeSet;
 
@@ -66,6 +66,30 @@ pub(crate) fn sources(group: &TaskGroup, review: &mut Review<'_>) {
                 )
             },
         );
+    }
+}
+
+/// A task without isolation needs no mount, and may have a `volume` block only to choose its node.
+pub(crate) fn unmounted(group: &TaskGroup, review: &mut Review<'_>) {
+    if group.volumes.is_empty()
+        || !group
+            .tasks
+            .iter()
+            .all(|task| driver_options::mounts_volumes(&task.driver) || task.proxy_for().is_some())
+    {
+        return;
+    }
+    let mounted: BTreeSet<_> =
+        group.tasks.iter().flat_map(|task| &task.volume_mounts).map(|mount| mount.volume.as_str()).inserted();
+    let is_known = mounted.iter().all(|name| !name.contains("${"));
+    for (name, _) in group
+        .volumes
+        .iter()
+        .filter(|(name, volume)| is_known && !volume.read_only && !mounted.contains(name.as_str()))
+    {
+        review.add(Owner { group: &group.name, task: None }, false, &[&format!("volume:{name}")], || {
+            format!("no task mounts the volume {name:?}, so nothing is written to it. Give a task a volume_mount block")
+        });
     }
 }
 

@@ -10,11 +10,63 @@ wire! {
     Mistake as "JobMistake" {
         /// True if every node would refuse the task.
         "Fatal" is_fatal: bool,
+        /// The name with which `-accept` passes it, such as `drops-host`. Only warnings about the cluster have one.
+        "Name" name: String = empty,
         /// The blocks and the key in a job file, such as `group:web`, `task:app`, `template:2`, `data:7`. After the colon
         /// comes a block's label, or its number among those of its type, or a line of a key's text. Numbers begin at 1.
         "Place" place: Vec<String>,
         /// The entry in `Warnings`.
         "Text" text: String,
+    }
+}
+
+/// What a version does to the running cluster. Unlike other mistakes, each of these may be meant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Effect {
+    DropsData,
+    DropsHost,
+    DropsService,
+    DropsPort,
+    SharesData,
+    SharesHost,
+    SharesService,
+    SharesPort,
+    AmbiguousName,
+    NoIngress,
+}
+
+impl Effect {
+    const NAMES: [(Effect, &str); 10] = [
+        (Effect::DropsData, "drops-data"),
+        (Effect::DropsHost, "drops-host"),
+        (Effect::DropsService, "drops-service"),
+        (Effect::DropsPort, "drops-port"),
+        (Effect::SharesData, "shares-data"),
+        (Effect::SharesHost, "shares-host"),
+        (Effect::SharesService, "shares-service"),
+        (Effect::SharesPort, "shares-port"),
+        (Effect::AmbiguousName, "ambiguous-name"),
+        (Effect::NoIngress, "no-ingress"),
+    ];
+
+    pub fn names() -> [&'static str; 10] {
+        Self::NAMES.map(|(_, name)| name)
+    }
+
+    pub fn named(name: &str) -> Option<Effect> {
+        Self::NAMES.into_iter().find(|(_, own)| *own == name).map(|(effect, _)| effect)
+    }
+
+    /// True if a person is asked first, because data or visitors are at stake.
+    pub fn needs_consent(self) -> bool {
+        matches!(self, Effect::DropsData | Effect::DropsHost | Effect::SharesData | Effect::SharesHost)
+    }
+
+    /// The warning for a group, which may be one that the version has removed.
+    pub fn mistake(self, group: &str, problem: &str) -> Mistake {
+        let name = Self::NAMES.into_iter().find(|(effect, _)| *effect == self).map_or("", |(_, name)| name);
+        let plain = Owner { group, task: None }.mistake(false, &[], problem);
+        Mistake { name: name.to_owned(), text: format!("{} [{name}]", plain.text), ..plain }
     }
 }
 
@@ -37,6 +89,7 @@ impl Owner<'_> {
         place.extend(steps.iter().map(|step| format!("{step:.200}")));
         Mistake {
             is_fatal,
+            name: String::new(),
             place,
             text: format!("{who}{}: {problem:.800}", if is_fatal { " cannot start" } else { "" }),
         }

@@ -4,6 +4,7 @@
 //! itself are in `model::job::validate` and are called from here. Sentinel policies come last; see `policies`.
 
 pub(crate) mod agent_keys;
+pub(crate) mod effects;
 mod hosts;
 pub(crate) mod own_volumes;
 mod review;
@@ -93,7 +94,8 @@ impl Jobs<'_> {
         failed.extend(own_volumes::judge(self.app, caller, &job, request.policy_override).await?);
         let (submission, too_large) =
             limit_submission(request.submission, self.app.options.limits.source_max);
-        let mistakes = self.mistakes(caller, &job, dropped);
+        let mut mistakes = self.mistakes(caller, &job, dropped);
+        mistakes.extend(effects::losses(&self.app.state(), caller, &job));
         let mut warnings =
             [texts(&mistakes), own_warnings, failed, self.retry_warning(caller, &job)].concat();
         warnings.extend(too_large);

@@ -15,7 +15,7 @@ use scheduler::{Context, Decision, process};
 use sorting::Inserted;
 use state::State;
 
-use super::admission::require_job;
+use super::admission::{effects, own_volumes, require_job};
 use super::whatif::size::allocs_of;
 use crate::Jobs;
 use crate::requests::answer_memory::{Account, CountedBuffer, Held, LazyJson, Purpose, SMALL};
@@ -120,10 +120,9 @@ impl Jobs<'_> {
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
         super::admission::services::may_take_names(self.app, caller, &job)?;
         let mut failed = self.app.policies().judge_plan(caller, &job, request.policy_override).await?;
-        failed.extend(
-            super::admission::own_volumes::judge(self.app, caller, &job, request.policy_override).await?,
-        );
-        let mistakes = self.mistakes(caller, &job, dropped);
+        failed.extend(own_volumes::judge(self.app, caller, &job, request.policy_override).await?);
+        let mut mistakes = self.mistakes(caller, &job, dropped);
+        mistakes.extend(effects::losses(&self.app.state(), caller, &job));
         let warnings = [
             texts(&mistakes),
             self.warnings(&job),
@@ -165,7 +164,7 @@ fn plan(
     question: Question,
     while_it_computes: Option<Held>,
 ) -> Result<EncodedPlan, ApiError> {
-    let Question { caller, account, with_diff, mut warnings, mistakes, left_regions } = question;
+    let Question { caller, account, with_diff, mut warnings, mut mistakes, left_regions } = question;
     let (existing, now_ns) = (state.job(&job.key()).cloned(), context.now_ns);
     let next_launch = next_launch(&state, job, now_ns);
     state.simulate_registration(job, &eval, now_ns)?;
@@ -181,6 +180,10 @@ fn plan(
             .extend(protected.next().and_then(|group| scheduler::explain::pinned_wait(&state, job, group)));
         warnings.extend(scheduler::explain::data_warnings(&state, job));
     }
+    let unplaced = Vec::from_iter(decision.eval.failed_tg_allocs.keys().map(String::as_str));
+    let overlaps = effects::overlaps(&state, &caller, job, existing.as_deref(), &unplaced);
+    warnings.extend(texts(&overlaps));
+    mistakes.extend(overlaps);
     let updates = decision.eval.plan_annotations.clone().unwrap_or_default();
 
     let mut warnings = warnings_text(&warnings);

@@ -3,6 +3,7 @@
 //! Exit status: 0 for no changes, 1 if allocations would be created or destroyed, 255 for an error.
 
 use crate::args::{Format, General, Source};
+use crate::command::shared::job_file::Strictness;
 use crate::command::shared::{job_client, job_file, multiregion, now_ns, print_job_warnings, print_raw, raw};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
@@ -37,8 +38,7 @@ flags! {
         /// Format the plan with a Go template
         t: Option<String> = value("template"),
         source: Source,
-        /// Fail if the job has a warning, with the status 255
-        strict: bool,
+        strictness: Strictness,
         /// Path of the job file; `-` is standard input.
         path: String = argument(),
     }
@@ -56,6 +56,7 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
     let raw = raw(&Format { json: args.json_output, t: args.t.clone() })?;
+    args.strictness.check_names()?;
     let (job, _, warnings) = job_file::read(&args.path, &args.source)?;
     let client = job_client(&args.general, &job)?;
     let regions = multiregion::regions(&job);
@@ -67,7 +68,7 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
             print_plan(console, args, &job, &warnings, &answer);
             print_index(console, args, answer.job_modify_index);
         }
-        warnings.check(args.strict, !answer.warnings.is_empty())?;
+        warnings.check(&args.strictness, &answer.warnings, &answer.mistakes)?;
         return Ok(u8::from(changes(&answer, &job)));
     }
     let mut answers = Vec::new();
@@ -78,8 +79,9 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
     // What the job leaves depends on the region that `job run` would address.
     let left = plan(&client, args, &job, "Error during plan").await?.left_regions.clone();
     let status = u8::from(answers.iter().any(|answer| changes(answer, &job)) || !left.is_empty());
-    let status = warnings
-        .check(args.strict, answers.iter().any(|answer| !answer.warnings.is_empty()))
+    let status = answers
+        .iter()
+        .try_for_each(|answer| warnings.check(&args.strictness, &answer.warnings, &answer.mistakes))
         .map(|()| status);
     if let Some(raw) = &raw {
         let by_region: BTreeMap<_, _> = regions.iter().zip(&answers).inserted();

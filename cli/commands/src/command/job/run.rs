@@ -2,6 +2,7 @@
 
 use crate::args::{General, Source};
 use crate::attach::{self, Refusal};
+use crate::command::shared::job_file::Strictness;
 use crate::command::shared::{
     Raw, hint, job_client, job_file, job_warnings, multiregion, now_ns, parse_index, print_raw,
 };
@@ -13,6 +14,7 @@ use crate::{monitor, view};
 use api::job::Job;
 use api::jobs::RegisterResponse;
 use api::plan::PlanResponse;
+use model::job::mistake::{Effect, Mistake};
 use model::job::{IndexConflict, JobSubmission};
 use model::{ErrorCode, JobType};
 use serde_json::{Value, json};
@@ -33,8 +35,7 @@ flags! {
         /// Make a new version that replaces all allocations, or runs a batch job again, even if the job is unchanged
         force: bool,
         source: Source,
-        /// Fail if the job has a warning, and submit nothing
-        strict: bool,
+        strictness: Strictness,
         /// Print the job as JSON instead of submitting it
         output: bool,
         /// Keep the counts of an existing job
@@ -49,7 +50,7 @@ flags! {
         _consul_namespace: Option<String> = value("namespace"),
         /// Display full identifiers
         verbose: bool,
-        /// Do not ask at a terminal before a version that cannot start stops running allocations
+        /// Do not ask at a terminal about a task that cannot start, or about data or a host name that the job drops or shares
         yes: bool,
         /// Path of the job file; `-` is standard input.
         path: String = argument(),
@@ -74,6 +75,7 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
     if args.source.json && !(args.source.var.is_empty() && args.source.var_file.is_empty()) {
         return Err(Failure::new("Invalid job options: cannot use variables with JSON files."));
     }
+    args.strictness.check_names()?;
     let (job, submission, warnings) = job_file::read(&args.path, &args.source)?;
     if args.output {
         if submission.format == "hcl2" {
@@ -131,7 +133,7 @@ async fn look_ahead(
     warnings: &job_file::Warnings,
 ) -> Result<(), Failure> {
     let may_ask = !args.yes && console.terminal() && std::io::stdin().is_terminal();
-    if !may_ask && !args.strict {
+    if !may_ask && !args.strictness.strict {
         return Ok(());
     }
     let path = format!("/v1/job/{}/plan", path_segment(job_file::field(job, "ID").unwrap_or_default()));
@@ -140,30 +142,48 @@ async fn look_ahead(
     for client in regions.iter().chain(regions.is_empty().then_some(client)) {
         let plan = match client.put::<_, Whole<PlanResponse>>(&path, &[], &body).await {
             Ok((plan, _)) => plan,
-            Err(error) if args.strict => {
+            Err(error) if args.strictness.strict => {
                 return Err(Failure::because("Error planning the job for -strict", &error));
             }
             // The registration reports an invalid job, and may be allowed where a plan is not.
             Err(_) => continue,
         };
-        let (verdict, count) = (warnings.check(args.strict, !plan.warnings.is_empty()), plan.stopped_in_vain);
-        if verdict.is_ok() && count == 0 {
+        let verdict = warnings.check(&args.strictness, &plan.warnings, &plan.mistakes);
+        let question = question(args, &plan).filter(|_| may_ask);
+        if verdict.is_ok() && question.is_none() {
             continue;
         }
         job_warnings(&warnings.located(&plan.warnings, &plan.mistakes))
             .iter()
             .for_each(|text| console.line(text));
         verdict?;
-        let question = format!(
-            "This version cannot start, and would stop {count} running allocation{}. Submit it anyway?",
-            if count == 1 { "" } else { "s" }
-        );
         return console
-            .confirm(&question, "Cancelling job run")?
+            .confirm(&format!("{} Submit it anyway?", question.unwrap_or_default()), "Cancelling job run")?
             .then_some(())
             .ok_or_else(|| Failure::new("Job not updated"));
     }
     Ok(())
+}
+
+/// Why a person should think again, if there is a reason.
+fn question(args: &JobRun, plan: &PlanResponse) -> Option<String> {
+    let needs_consent = |mistake: &Mistake| {
+        Effect::named(&mistake.name).is_some_and(Effect::needs_consent)
+            && !args.strictness.accept.contains(&mistake.name)
+    };
+    let is_new = plan.job_modify_index == 0;
+    match plan.stopped_in_vain {
+        0 if is_new && plan.mistakes.iter().any(|mistake| mistake.is_fatal) => {
+            Some("This job cannot start.".to_owned())
+        }
+        0 => plan
+            .mistakes
+            .iter()
+            .any(needs_consent)
+            .then(|| "This version drops or shares data or a host name.".to_owned()),
+        1 => Some("This version cannot start, and would stop 1 running allocation.".to_owned()),
+        count => Some(format!("This version cannot start, and would stop {count} running allocations.")),
+    }
 }
 
 fn check_attach(args: &JobRun, job: &Value) -> Result<(), Refusal> {

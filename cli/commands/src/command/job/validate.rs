@@ -3,6 +3,7 @@
 //! If no agent responds, the command applies the rules that need no cluster locally.
 
 use crate::args::{General, Source};
+use crate::command::shared::job_file::Strictness;
 use crate::command::shared::{decode, job_client, job_file, print_job_warnings};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
@@ -27,8 +28,7 @@ flags! {
     struct JobValidate {
         general: General,
         source: Source,
-        /// Fail if the job has a warning
-        strict: bool,
+        strictness: Strictness,
         /// Path of the job file; `-` is standard input.
         path: String = argument(),
     }
@@ -45,6 +45,7 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
+    args.strictness.check_names()?;
     let (job, _, warnings) = job_file::read(&args.path, &args.source)?;
     let client = job_client(&args.general, &job)?;
     let asked = client.put::<_, Value>("/v1/validate/job", &[], &json!({ "Job": job })).await;
@@ -67,7 +68,7 @@ async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
         )));
     }
     print_job_warnings(console, &warnings.located(&answer.warnings, &answer.mistakes));
-    warnings.check(args.strict, !answer.warnings.is_empty())?;
+    warnings.check(&args.strictness, &answer.warnings, &answer.mistakes)?;
     console.line(paint.sentence(Color::Green, "Job validation successful"));
     if answer.mistakes.iter().any(|mistake| mistake.is_fatal) {
         console.error(

@@ -7,7 +7,7 @@ mod advice;
 mod hcl;
 mod warnings;
 
-pub(crate) use warnings::Warnings;
+pub(crate) use warnings::{Strictness, Warnings};
 
 use crate::args::Source;
 use crate::console::{Console, Failure};

@@ -1,12 +1,24 @@
-//! Warns of the tags `https=HOST` that the ingress's allow list does not give to a job's namespace.
+//! Warns of the tags `https=HOST` that get no route: the cluster has no ingress, or its allow list leaves them out.
 
 use std::collections::BTreeSet;
 
 use api::ingress::{self, AllowList};
 use model::Job;
+use model::job::mistake::{Effect, Mistake};
 use sorting::Inserted;
+use state::State;
 
 use crate::App;
+
+pub(super) fn lack_of_ingress(state: &State, job: &Job) -> Option<Mistake> {
+    let (group, host) = job.task_groups.iter().find_map(|group| {
+        Some((group, group.all_services().find_map(|service| ingress::hosts(&service.tags).next())?))
+    })?;
+    state.variable(ingress::NAMESPACE, "allow").is_none().then(|| {
+        let why = format!("nothing will serve the host {host:?}, because the cluster has no ingress. `drover setup ingress` adds one");
+        Effect::NoIngress.mistake(&group.name, &why)
+    })
+}
 
 /// It does not say who has a host, because the caller may not be allowed to read the list.
 pub(super) fn warnings(app: &App, job: &Job) -> Vec<String> {

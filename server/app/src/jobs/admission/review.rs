@@ -41,6 +41,7 @@ impl Jobs<'_> {
             told.extend((review.mistakes.len() > before).then_some(subject));
         }
         review.mistakes.extend(dropped);
+        review.mistakes.extend(super::hosts::lack_of_ingress(&self.app.state(), job));
         review.mistakes
     }
 

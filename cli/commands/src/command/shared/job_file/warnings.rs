@@ -2,10 +2,35 @@
 
 use api::job::Job;
 use jobspec::Places;
-use model::job::mistake::{MISTAKES_MAX, Mistake};
+use model::job::mistake::{Effect, MISTAKES_MAX, Mistake};
 use serde_json::{Value, json};
 
 use crate::console::{Console, Failure};
+use crate::flags;
+
+flags! {
+    #[derive(Debug)]
+    pub(crate) struct Strictness {
+        /// Fail if the job has a warning. Nothing is then submitted
+        pub(crate) strict: bool,
+        /// Let warnings of this name pass, such as drops-host, which the warning has in brackets. May be repeated
+        pub(crate) accept: Vec<String> = value("name"),
+    }
+}
+
+impl Strictness {
+    /// # Errors
+    /// `-accept` has a name that no warning has.
+    pub(crate) fn check_names(&self) -> Result<(), Failure> {
+        match self.accept.iter().find(|name| Effect::named(name).is_none()) {
+            Some(name) => Err(Failure::new(format!(
+                "No warning is named {name:?}. -accept takes: {}",
+                Effect::names().join(", ")
+            ))),
+            None => Ok(()),
+        }
+    }
+}
 
 pub(crate) struct Warnings {
     file: String,
@@ -62,10 +87,30 @@ impl Warnings {
     }
 
     /// # Errors
-    /// `-strict` is given, and the file or the servers have a warning.
-    pub(crate) fn check(&self, is_strict: bool, servers_warn: bool) -> Result<(), Failure> {
-        if is_strict && (self.has_printed || servers_warn) {
-            Err(Failure::new("The job has warnings, and -strict allows none"))
+    /// `-strict` is given, and the file has a warning, or the servers have one that is not accepted.
+    pub(crate) fn check(
+        &self,
+        flags: &Strictness,
+        warnings: &str,
+        mistakes: &[Mistake],
+    ) -> Result<(), Failure> {
+        let accepted = mistakes.iter().filter(|mistake| flags.accept.contains(&mistake.name));
+        let rest = accepted.fold(warnings.to_owned(), |rest, Mistake { text, .. }| {
+            rest.replacen(&format!("\n* {}", text.trim_end()), "", 1)
+        });
+        // The first line counts them.
+        let servers_warn = if rest == warnings { !rest.is_empty() } else { rest.trim_end().contains('\n') };
+        if flags.strict && (self.has_printed || servers_warn) {
+            let is_open =
+                |mistake: &&Mistake| !mistake.name.is_empty() && !flags.accept.contains(&mistake.name);
+            let remedy = mistakes
+                .iter()
+                .find(is_open)
+                .map(|mistake| format!(". If the change is meant, add -accept={}", mistake.name));
+            Err(Failure::new(format!(
+                "The job has warnings, and -strict allows none{}",
+                remedy.unwrap_or_default()
+            )))
         } else {
             Ok(())
         }

@@ -1,0 +1,228 @@
+//! Warns of what a version takes away from the running one, and of what it takes that another job has. Pure.
+//!
+//! Only a change gets a warning, so an overlap that was accepted once does not stop each later release.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::footprint::{DataUse, Footprint, called_names};
+use model::Job;
+use model::job::data::Store;
+use model::job::mistake::{Effect, MISTAKES_MAX, Mistake};
+use sorting::Inserted;
+use state::State;
+
+use crate::requests::caller::Caller;
+use crate::requests::reader::Source;
+
+/// The most overlaps of one kind that are told.
+const EACH_MAX: usize = 5;
+
+/// What the stored version has in use, and this one lacks.
+pub(crate) fn losses(state: &State, caller: &Caller, job: &Job) -> Vec<Mistake> {
+    let key = job.key();
+    let Some(old) = state.job(&key).filter(|old| !job.stop && has_run(state, old)) else { return Vec::new() };
+    if !caller.may_read(&[Source::Jobs(job.namespace.clone())]) {
+        return Vec::new();
+    }
+    let (before, after, mut found) = (Footprint::of(old), Footprint::of(job), Vec::new());
+    for (words, used) in &before.data {
+        found.extend(
+            lost_data(words, used, after.data.get(words))
+                .map(|why| Effect::DropsData.mistake(used.group, &why)),
+        );
+    }
+    let live = Vec::from_iter(state.allocs_of_job(&key).filter(|alloc| !alloc.terminal()));
+    let groups: BTreeSet<&str> = live.iter().map(|alloc| alloc.task_group.as_str()).inserted();
+    for (host, group) in before
+        .hosts
+        .iter()
+        .filter(|(host, group)| groups.contains(*group) && !after.hosts.contains_key(*host))
+    {
+        let why = format!("the running version serves the host {host:?}, and this one does not");
+        found.push(Effect::DropsHost.mistake(group, &why));
+    }
+    for (name, group) in before
+        .services
+        .iter()
+        .filter(|(name, group)| groups.contains(*group) && !after.services.contains_key(*name))
+    {
+        // A sidecar goes with its service, and a service may have moved to another job.
+        let has_moved = state.services_named(&job.namespace, name).any(|service| service.job_id != job.id);
+        if !has_moved && !name.ends_with(model::mesh::SIDECAR_SUFFIX) {
+            let why = format!(
+                "the running version has the service {name:?}, and this one does not, so calls to it will fail"
+            );
+            found.push(Effect::DropsService.mistake(group, &why));
+        }
+    }
+    for ((port, _), group) in before
+        .ports
+        .iter()
+        .filter(|(port, group)| groups.contains(*group) && !after.ports.contains_key(*port))
+    {
+        let why = format!(
+            "the running version has the static port {port}, and this one does not, so calls to it will fail"
+        );
+        found.push(Effect::DropsPort.mistake(group, &why));
+    }
+    found.truncate(MISTAKES_MAX);
+    found
+}
+
+/// The allocations of a stopped job may have been collected.
+fn has_run(state: &State, job: &Job) -> bool {
+    job.stop || job.launches_children() || state.allocs_of_job(&job.key()).next().is_some()
+}
+
+fn lost_data(words: &str, before: &DataUse<'_>, after: Option<&DataUse<'_>>) -> Option<String> {
+    let Some(after) = after else {
+        return Some(format!(
+            "the present version writes to {words}, and this one does not, so it starts without that data"
+        ));
+    };
+    let path = before.mounts.difference(&after.mounts).next()?;
+    Some(format!(
+        "this version no longer mounts {words} at {path}, so what a task writes there is lost at the next update"
+    ))
+}
+
+/// Compares a version with every other job, so only a plan asks for this. `unplaced` names the groups without a node.
+pub(crate) fn overlaps(
+    state: &State,
+    caller: &Caller,
+    job: &Job,
+    old: Option<&Job>,
+    unplaced: &[&str],
+) -> Vec<Mistake> {
+    let (own, before) =
+        (Footprint::of(job), old.filter(|old| !old.stop).map(Footprint::of).unwrap_or_default());
+    let mut comparison =
+        Comparison { state, caller, job, own: &own, before: &before, unplaced, found: Vec::new() };
+    let mut called = BTreeMap::new();
+    for group in &job.task_groups {
+        called.extend(called_names(group).into_iter().map(|name| (name, (group.name.as_str(), Vec::new()))));
+    }
+    called.retain(|name, _| !own.services.contains_key(name));
+    let others =
+        state.jobs().map(|(_, other, _)| other).filter(|other| other.parent_id.is_empty() && !job.stop);
+    for other in others.filter(|other| (&other.namespace, &other.id) != (&job.namespace, &job.id)) {
+        let theirs = Footprint::of(other);
+        comparison.compare(other, &theirs);
+        for name in theirs.services.keys().filter(|_| other.namespace == job.namespace && !other.stop) {
+            called.get_mut(name).into_iter().for_each(|(_, jobs)| jobs.push(&**other));
+        }
+    }
+    for (name, (group, jobs)) in called {
+        if let [first, second, ..] = jobs[..] {
+            let (first, second) = (comparison.name(first), comparison.name(second));
+            comparison.add(Effect::AmbiguousName, group, || {
+                format!("it names {name:?}, which is a service of {first} and of {second}, so a call may reach either")
+            });
+        }
+    }
+    comparison.found
+}
+
+struct Comparison<'a> {
+    state: &'a State,
+    caller: &'a Caller,
+    job: &'a Job,
+    own: &'a Footprint<'a>,
+    before: &'a Footprint<'a>,
+    unplaced: &'a [&'a str],
+    found: Vec<Mistake>,
+}
+
+impl Comparison<'_> {
+    fn compare(&mut self, other: &Job, theirs: &Footprint<'_>) {
+        let (own, before, is_neighbour) = (self.own, self.before, other.namespace == self.job.namespace);
+        for (words, their_use) in &theirs.data {
+            let Some(used) = own.data.get(words).filter(|_| !before.data.contains_key(words)) else {
+                continue;
+            };
+            if is_for_one_writer(used)
+                && is_for_one_writer(their_use)
+                && (is_neighbour || self.spans_namespaces(used))
+            {
+                let other = self.name(other);
+                self.add(Effect::SharesData, used.group, || {
+                    format!(
+                        "{other} writes to {words} too, so this job may get its files. For a volume of its own, give the \
+                         group a volume block with create = true"
+                    )
+                });
+            }
+        }
+        if other.stop {
+            return;
+        }
+        for host in theirs.hosts.keys().filter(|host| !before.hosts.contains_key(*host)) {
+            if let Some(group) = own.hosts.get(host) {
+                let other = self.name(other);
+                self.add(Effect::SharesHost, group, || {
+                    format!("{other} asks for the host {host:?} too, and only one job gets it")
+                });
+            }
+        }
+        for name in theirs.services.keys().filter(|name| is_neighbour && !before.services.contains_key(*name))
+        {
+            if let Some(group) =
+                own.services.get(name).filter(|_| !name.ends_with(model::mesh::SIDECAR_SUFFIX))
+            {
+                let other = self.name(other);
+                self.add(Effect::SharesService, group, || {
+                    format!(
+                        "{other} has a service {name:?} too. Each job's short name means its own, but templates, DNS, the \
+                         mesh and other jobs get the instances of both"
+                    )
+                });
+            }
+        }
+        // On a cluster with enough nodes, two jobs may well have one port.
+        for port in theirs.ports.keys() {
+            if let Some(group) = own.ports.get(port).filter(|group| self.unplaced.contains(group)) {
+                let (other, (port, _)) = (self.name(other), port);
+                self.add(Effect::SharesPort, group, || {
+                    format!(
+                        "{other} has the static port {port}, which only one allocation on a node can have"
+                    )
+                });
+            }
+        }
+    }
+
+    /// A dynamic volume belongs to one namespace.
+    fn spans_namespaces(&self, used: &DataUse<'_>) -> bool {
+        let Store::HostVolume { request, .. } = used.data.store else { return true };
+        let name = request.source_of(0);
+        self.state
+            .nodes()
+            .any(|node| node.host_volumes.contains_key(&name) && !node.dynamic_volumes.contains_key(&name))
+    }
+
+    fn name(&self, other: &Job) -> String {
+        match () {
+            () if !self.caller.may_read(&[Source::Jobs(other.namespace.clone())]) => "another job".to_owned(),
+            () if other.namespace == self.job.namespace => format!("the job {:?}", other.id),
+            () => format!("the job {:?} in the namespace {:?}", other.id, other.namespace),
+        }
+    }
+
+    fn add(&mut self, effect: Effect, group: &str, problem: impl FnOnce() -> String) {
+        // No number of harmless warnings may hide one that asks for consent.
+        let is_alike = |mistake: &&Mistake| Effect::named(&mistake.name) == Some(effect);
+        if self.found.iter().filter(is_alike).count() < EACH_MAX {
+            self.found.push(effect.mistake(group, &problem()));
+        }
+    }
+}
+
+/// The access mode of a CSI volume is enforced, and `shared` or a mode for several writers says that sharing is meant.
+fn is_for_one_writer(used: &DataUse<'_>) -> bool {
+    match used.data.store {
+        Store::HostVolume { request, .. } => !request.shared && !request.allows_many_writers(),
+        Store::HostPath { path } => !path.contains("${"),
+        Store::NamedVolume { name, .. } => !name.contains("${"),
+        Store::CsiVolume { .. } | Store::Disk { .. } => false,
+    }
+}
