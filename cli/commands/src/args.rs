@@ -32,6 +32,9 @@ pub use table::{Flag, Flags};
 use crate::definition::{Command, Kind, RunFn};
 use std::ffi::OsString;
 
+/// The beginning of that error, in the words of Go.
+pub(crate) const UNKNOWN_FLAG: &str = "flag provided but not defined: ";
+
 /// The name of the program in messages.
 pub const PROGRAM: &str = "drover";
 

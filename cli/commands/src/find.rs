@@ -33,7 +33,7 @@ pub async fn job(client: &ApiClient, prefix: &str) -> Result<JobStub, Failure> {
     };
     let all_namespaces = client.connection().namespace == "*";
     if jobs.is_empty() {
-        return Err(no_job(prefix));
+        return Err(in_other_namespace(client, prefix).await.unwrap_or_else(|| no_job(prefix)));
     }
     let exact = jobs[0].id == prefix && !(all_namespaces && jobs.get(1).is_some_and(|job| job.id == prefix));
     if jobs.len() > 1 && !exact {
@@ -67,6 +67,13 @@ pub async fn unlisted_job(client: &ApiClient, id: &str) -> Result<JobStub, Failu
         given => given,
     };
     Ok(JobStub { id: id.to_owned(), namespace: namespace.to_owned(), kind, ..JobStub::default() })
+}
+
+/// Scripts get Nomad's message alone. The list has only the jobs that the token may see.
+async fn in_other_namespace(client: &ApiClient, id: &str) -> Option<Failure> {
+    std::io::IsTerminal::is_terminal(&std::io::stderr()).then_some(())?;
+    let found = jobs(&client.in_namespace("*"), id).await.ok()??.into_iter().find(|job| job.id == id)?;
+    Some(Failure::new(format!("The job {id:?} is in another namespace. Add -namespace={}", found.namespace)))
 }
 
 fn no_job(prefix: &str) -> Failure {

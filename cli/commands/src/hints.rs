@@ -1,6 +1,10 @@
 //! Finds the next step for a message whose own words are Nomad's, a container engine's or a task's.
 
+mod cluster;
+
 use std::io::IsTerminal;
+
+use crate::http::ApiClient;
 
 const TABLE: &str = include_str!("hints.txt");
 const HINTS_MAX: usize = 2;
@@ -19,6 +23,19 @@ pub(crate) fn to(message: &str, about: About) -> Vec<String> {
         None => has(message, phrases),
     });
     fitting.take(HINTS_MAX).map(|(_, hint)| format!("Hint: {hint}")).collect()
+}
+
+/// Like [`to`] for what keeps a job's allocations from running. What the cluster says replaces the table's guess.
+pub(crate) async fn to_job(client: &ApiClient, job_id: &str, message: &str) -> Vec<String> {
+    let client = client.patient(false);
+    let of_name = cluster::of_name(&client, message).await;
+    let rest = message.lines().filter(|line| of_name.is_none() || !has(line, cluster::UNRESOLVED));
+    let mut hints = to(&Vec::from_iter(rest).join("\n"), About::Allocation);
+    let of_volume = cluster::of_denied_volume(&client, job_id, message).await;
+    hints.extend(
+        of_name.into_iter().chain(of_volume).map(|hint| format!("Hint: {}", crate::output::visible(&hint))),
+    );
+    hints
 }
 
 /// Docker's `--tail 10` cannot be refused, because the prefix of an allocation's ID may be a number too.

@@ -66,7 +66,10 @@ fn refuse(refusal: &args::Refusal) -> ExitCode {
             console.error(text.trim_end_matches('\n'));
         }
     };
-    if std::io::stdout().is_terminal() && std::io::stderr().is_terminal() {
+    let is_at_terminal = std::io::stdout().is_terminal() && std::io::stderr().is_terminal();
+    if is_at_terminal && refusal.stderr.starts_with(args::UNKNOWN_FLAG) {
+        complain(&format!("{}-help lists the flags.", refusal.stderr));
+    } else if is_at_terminal {
         console.pass_on(console::Stream::Out, refusal.stdout.as_bytes());
         let error = format!("{}{}", refusal.stderr, refusal.for_terminal);
         complain(&if error.is_empty() || refusal.stdout.is_empty() { error } else { format!("\n{error}") });

@@ -4,7 +4,7 @@
 
 use crate::http::{ApiClient, path_segment};
 use api::evaluations::Evaluation;
-use api::explain::{Failure, JobExplanation, LAST_ERRORS_BYTES};
+use api::explain::{Failure, JobExplanation, LAST_ERRORS_BYTES, LAST_ERRORS_STREAMS};
 use futures::{StreamExt, TryStreamExt};
 use std::time::Duration;
 
@@ -41,12 +41,22 @@ pub fn failures(job: &JobExplanation, version: u64) -> Vec<&Failure> {
         .collect()
 }
 
-/// A heading and the end of a crashed task's standard error, if its node gives that to this token.
+/// A heading and the end of what a crashed task has printed, if its node gives that to this token.
 pub async fn last_errors(client: &ApiClient, failure: &Failure) -> Option<String> {
     failure.exit_code?;
+    for (stream, words) in LAST_ERRORS_STREAMS {
+        let lines = last_lines(client, failure, stream).await?;
+        if !lines.is_empty() {
+            return Some(format!("Last lines of {words} of task {:?}:{lines}", failure.task));
+        }
+    }
+    None
+}
+
+async fn last_lines(client: &ApiClient, failure: &Failure, stream: &str) -> Option<String> {
     let (path, offset) =
         (format!("/v1/client/fs/logs/{}", path_segment(&failure.alloc_id)), LAST_ERRORS_BYTES.to_string());
-    let query = [("task", failure.task.as_str()), ("type", "stderr"), ("origin", "end"), ("offset", &offset)];
+    let query = [("task", failure.task.as_str()), ("type", stream), ("origin", "end"), ("offset", &offset)];
     let read = async {
         client
             .patient(false)
@@ -62,7 +72,7 @@ pub async fn last_errors(client: &ApiClient, failure: &Failure) -> Option<String
         .iter()
         .map(|line| format!("\n  | {}", crate::output::visible(&line.replace('\t', "    "))))
         .collect();
-    (!lines.is_empty()).then(|| format!("Last lines of standard error of task {:?}:{lines}", failure.task))
+    Some(lines)
 }
 
 /// The sentences of one kind of notice about a job.

@@ -12,6 +12,11 @@ pub const MISSING_DRIVERS: &str = "missing drivers";
 
 /// How much of a crashed task's standard error a client asks its node for. The servers store none of it.
 pub const LAST_ERRORS_BYTES: usize = 2048;
+/// The streams of a crashed task, each with its words. Many programs log only to the second.
+pub const LAST_ERRORS_STREAMS: [(&str, &str); 2] =
+    [("stderr", "standard error"), ("stdout", "standard output")];
+/// What a node lacks that has enough CPU, memory and disk.
+pub const LACKS_NO_AMOUNT: &str = "a port, core or device";
 
 /// The lines of that text which are shown. A task that restarts repeats itself.
 pub fn last_errors(text: &str) -> Vec<&str> {
@@ -239,8 +244,7 @@ impl GroupExplanation {
             let missing =
                 nearest.missing.iter().map(|(name, much)| format!("{much} {} of {name}", unit(name)));
             let missing: Vec<_> = missing.collect();
-            let lacks =
-                if missing.is_empty() { "a port, core or device".to_owned() } else { missing.join(" and ") };
+            let lacks = if missing.is_empty() { LACKS_NO_AMOUNT.to_owned() } else { missing.join(" and ") };
             return format!(
                 "{placed}; no node has enough capacity, and the nearest, {}, lacks {lacks}",
                 nearest.node_name

@@ -72,6 +72,47 @@ impl Places {
         dropped_in("job", &self.job, &mut found);
         found
     }
+
+    /// The line and a sentence for each duration that is a small number, which counts nanoseconds. `text` is the file.
+    pub fn bare_durations(&self, text: &str) -> Vec<(usize, String)> {
+        let mut found = Vec::new();
+        durations_in(&self.job, &Vec::from_iter(text.lines()), &mut found);
+        found
+    }
+}
+
+fn durations_in(body: &Body, lines: &[&str], found: &mut Vec<(usize, String)>) {
+    const BLOCKS: [&str; 10] = [
+        "group",
+        "task",
+        "service",
+        "check",
+        "check_restart",
+        "restart",
+        "reschedule",
+        "update",
+        "migrate",
+        "template",
+    ];
+    const ENDINGS: [&str; 8] =
+        ["interval", "timeout", "delay", "deadline", "_time", "grace", "splay", "stagger"];
+    for attribute in
+        body.attributes.iter().filter(|attribute| ENDINGS.iter().any(|end| attribute.name.ends_with(end)))
+    {
+        let (name, start) = (&attribute.name, attribute.name_range.start);
+        let rest = lines.get(start.line.saturating_sub(1)).and_then(|line| line.split_once(name.as_str()));
+        let value = rest.and_then(|(_, rest)| rest.trim_start().strip_prefix('=')?.split('#').next());
+        if let Some(number @ 1..) =
+            value.and_then(|value| value.trim().trim_end_matches('}').trim_end().parse::<u16>().ok())
+        {
+            found.push((
+                start.line,
+                format!("{name} = {number} means nanoseconds. Write {name} = \"{number}s\"."),
+            ));
+        }
+    }
+    let described = body.blocks.iter().filter(|block| BLOCKS.contains(&block.kind.as_str()));
+    described.for_each(|block| durations_in(&block.body, lines, found));
 }
 
 fn label(block: &Block) -> Option<&str> {

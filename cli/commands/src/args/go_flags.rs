@@ -63,7 +63,7 @@ pub(super) fn split(found: &Found<'_>) -> Result<Line, Refusal> {
             if super::is_help(&word) {
                 return Err(Refusal::help(help::text(found), 0));
             }
-            let mut refusal = refuse(format!("flag provided but not defined: -{name}"));
+            let mut refusal = refuse(format!("{}-{name}", super::UNKNOWN_FLAG));
             refusal.stderr.extend(
                 suggest::foreign_flag(found.command, name)
                     .or_else(|| suggest::flag(found.command, name))

@@ -6,7 +6,7 @@ use api::deployments::Deployment;
 use api::explain::Outlook;
 use sorting::Inserted;
 
-use crate::hints::{self, About};
+use crate::hints;
 use crate::http::ApiClient;
 use crate::{output, reasons, view};
 
@@ -66,7 +66,10 @@ impl Troubles {
                 .filter(|text| self.told.insert(gist(text)))
                 .map(|text| output::visible(text).into_owned()),
         );
-        let hints = Vec::from_iter(lines.iter().flat_map(|line| hints::to(line, About::Allocation)));
+        let mut hints = Vec::new();
+        for line in &lines {
+            hints.extend(hints::to_job(&client, &job.id, line).await);
+        }
         lines.extend(hints.into_iter().filter(|hint| self.told.insert(hint.clone())));
         lines
     }

@@ -91,7 +91,8 @@ fn group(group: &GroupExplanation, verbose: bool) -> String {
                 let unit = if what == "cpu" { "MHz" } else { "MiB" };
                 format!("{much} {unit} of {what}")
             });
-            let lacks: Vec<String> = lacks.collect();
+            let mut lacks: Vec<String> = lacks.collect();
+            lacks.extend(lacks.is_empty().then(|| api::explain::LACKS_NO_AMOUNT.to_owned()));
             [output::id(&nearest.node_id, verbose).to_owned(), nearest.node_name.clone(), lacks.join(", ")]
         }));
         parts.push(format!("Nearest Nodes\n{}", output::list(&rows)));

@@ -1,9 +1,10 @@
 //! Says which volumes groups and allocations are waiting for.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use model::job::{VolumeKind, VolumeRequest};
-use model::{Allocation, ClientStatus, Job, TaskGroup};
+use model::{Allocation, ClientStatus, Job, Node, TaskGroup};
 use state::{Gate, State};
 
 use super::wording::quoted;
@@ -23,12 +24,30 @@ pub fn volume_waits<'a>(state: &State, allocs: impl Iterator<Item = &'a Allocati
     waits.take(WAITS_MAX).collect()
 }
 
-/// A sentence with the names of a group's host volumes, if they rule out its last node. Nomad's words leave them out.
-pub fn missing_host_volumes(job: &Job, group: &GroupExplanation) -> Option<String> {
+/// Says where a group's host volumes are, if they rule out its last node. Nomad's words leave out even their names.
+pub fn missing_host_volumes(state: &State, job: &Job, group: &GroupExplanation) -> Option<String> {
     group.rules.iter().find(|rule| rule.left == 0).filter(|rule| rule.rule == MISSING_HOST_VOLUMES)?;
-    let own = job.group(&group.name)?.volumes.values().filter(|volume| volume.kind == VolumeKind::Host);
-    let names: Vec<_> = own.map(|volume| format!("{:?}", volume.source)).collect();
-    Some(format!("The group's host volumes are: {}.", names.join(", ")))
+    let own = job.group(&group.name)?.host_volumes(0).filter(|(_, volume)| !volume.create);
+    let places = Vec::from_iter(own.map(|(name, volume)| {
+        let is_seen = |node: &&Arc<Node>| match node.dynamic_volumes.get(&name) {
+            Some(found) => found.namespace == job.namespace,
+            None => node.host_volumes.contains_key(&name) || node.faults.missing_volumes.contains_key(&name),
+        };
+        (&volume.source, Vec::from_iter(state.nodes().filter(is_seen).map(|node| node.name.as_str())))
+    }));
+    let names = Vec::from_iter(places.iter().map(|(source, _)| format!("{source:?}"))).join(", ");
+    let listed = places.iter().map(|(source, nodes)| {
+        format!("{source:?} is on {}", nodes[..nodes.len().min(WAITS_MAX)].join(", "))
+    });
+    let is_together = |node: &&str| places.iter().all(|(_, nodes)| nodes.contains(node));
+    let more = match places.iter().find(|(_, nodes)| nodes.is_empty()) {
+        Some((source, _)) => format!("No node has the host volume {source:?}."),
+        None if places.first()?.1.iter().any(is_together) => {
+            format!("{}.", Vec::from_iter(listed).join("; "))
+        }
+        None => format!("No node has all of them: {}.", Vec::from_iter(listed).join("; ")),
+    };
+    Some(format!("The group's host volumes are: {names}. {more}"))
 }
 
 /// Names the nodes that have a group's host volumes and take no work, or lack their directories.

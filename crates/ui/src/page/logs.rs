@@ -75,23 +75,26 @@ fn of_tasks(alloc: &Allocation, only: Option<&str>, label: &str, history_bytes: 
     sources.collect()
 }
 
-/// The end of a crashed task's standard error. Its node gives that only to a viewer who may read logs.
+/// The end of what a crashed task has printed. Its node gives that only to a viewer who may read logs.
 pub(crate) fn last_errors(cx: &Context, alloc: &Allocation) -> Markup {
     let may_ask =
         cx.reaches(alloc) && cx.may(&alloc.namespace, &[acl::Capability::ReadLogs, acl::Capability::ReadFs]);
     let crash = scheduler::explain::Failure::of(cx.state, alloc)
         .filter(|failure| may_ask && failure.exit_code.is_some());
     let Some(task) = crash.map(|failure| failure.task) else { return html! {} };
-    let target = format!(
-        "/v1/client/fs/logs/{}?task={}&type=stderr&plain=true&origin=end&offset={}",
-        alloc.id,
-        encode(&task),
-        api::explain::LAST_ERRORS_BYTES
-    );
-    let lines = api::explain::last_errors(cx.answers.text(Call::optional(target)).unwrap_or_default());
+    // A page asks all its questions before it has any answer.
+    let streams = api::explain::LAST_ERRORS_STREAMS.map(|(stream, words)| {
+        let target = format!(
+            "/v1/client/fs/logs/{}?task={}&type={stream}&plain=true&origin=end&offset={}",
+            alloc.id,
+            encode(&task),
+            api::explain::LAST_ERRORS_BYTES
+        );
+        (words, api::explain::last_errors(cx.answers.text(Call::optional(target)).unwrap_or_default()))
+    });
     html! {
-        @if !lines.is_empty() {
-            section #stderr .card { h2 { "Last lines of standard error of " (task) } pre { (lines.join("\n")) } }
+        @if let Some((words, lines)) = streams.iter().find(|(_, lines)| !lines.is_empty()) {
+            section #stderr .card { h2 { "Last lines of " (words) " of " (task) } pre { (lines.join("\n")) } }
         }
     }
 }

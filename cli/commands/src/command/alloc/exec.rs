@@ -55,5 +55,11 @@ async fn run(args: &AllocExec, console: Console) -> Result<u8, Failure> {
     };
     let words = serde_json::to_string(command).map_err(|error| failed(&error.to_string()))?;
     let path = format!("/v1/client/allocation/{}/exec", path_segment(&alloc.id));
-    open_session(&client, console, &path, &[("task", &task), ("command", &words)], options).await
+    let status =
+        open_session(&client, console, &path, &[("task", &task), ("command", &words)], options).await?;
+    // Engines and shells give these statuses to a program that they cannot start.
+    if matches!(status, 126 | 127) && matches!(command, [only] if only.ends_with("bash")) {
+        console.error("Hint: if the task has no bash, try sh.");
+    }
+    Ok(status)
 }

@@ -42,6 +42,10 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &ContextAdd, console: Console) -> Result<u8, Failure> {
     let (store, name) = (Store::of(environment)?, &args.name);
+    if name.parse::<std::net::IpAddr>().is_ok() && !args.address.contains(['.', ':']) {
+        let address = &args.address;
+        return Err(Failure::new(format!("The name comes before the address. Write: {address} {name}")));
+    }
     let context = given(args)?;
     let loses_token = match store.read(name) {
         Err(ContextError::Unknown(_)) => false,

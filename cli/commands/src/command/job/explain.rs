@@ -5,12 +5,11 @@ use crate::command::shared::{decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::flags;
-use crate::hints::{self, About};
+use crate::hints;
 use crate::http::path_segment;
 use crate::{find, reasons, view};
 use api::explain::JobExplanation;
 use serde_json::Value;
-use sorting::Inserted;
 use std::collections::BTreeSet;
 
 flags! {
@@ -61,7 +60,10 @@ async fn run(args: &JobExplain, console: Console) -> Result<u8, Failure> {
         .map(|group| &group.summary)
         .chain(&explanation.waits)
         .chain(texts.iter().flatten());
-    let hints: BTreeSet<_> = causes.flat_map(|cause| hints::to(cause, About::Allocation)).inserted();
+    let mut hints = BTreeSet::new();
+    for cause in causes {
+        hints.extend(hints::to_job(&client, &stub.id, cause).await);
+    }
     hints.iter().for_each(|hint| console.line(format!("\n{hint}")));
     Ok(0)
 }

@@ -92,8 +92,9 @@ fn parse(text: &str, path: &str, source: &Source) -> Result<(Value, Submitted), 
             Some(name) if path != "-" => name.to_string_lossy().into_owned(),
             _ => "stdin".to_owned(),
         };
-        return hcl::parse(text, &name, source)
-            .map_err(|why| failed(format!("Error parsing job file from {path}:\n{why}")));
+        return hcl::parse(text, &name, source).map_err(|why| {
+            failed(format!("Error parsing job file from {path}:\n{}", advice::for_person(why)))
+        });
     }
     if !(source.var.is_empty() && source.var_file.is_empty()) {
         return Err(Failure::new("Invalid job options: cannot use variables with JSON files."));

@@ -44,7 +44,14 @@ pub(super) fn is_host(kind: &str) -> Result<bool, String> {
 }
 
 pub(super) fn read(path: &str) -> Result<Specification, Failure> {
-    let text = spec::text(path).map_err(|why| Failure::new(format!("Failed to read file: {why}")))?;
+    let text = spec::text(path).map_err(|why| {
+        let hint =
+            "\nHint: this command takes a file, and no volume's name. \"drover volume init\" writes one.";
+        Failure::new(format!(
+            "Failed to read file: {why}{}",
+            if path.contains(['.', '/']) { "" } else { hint }
+        ))
+    })?;
     parse(&text, path).map_err(|why| Failure::new(format!("Error decoding the volume definition: {why}")))
 }
 

@@ -37,7 +37,7 @@ pub(super) fn explanation(
     for group in explain::explain_each(state, job) {
         are_ready &= group.is_ready();
         let failures = listed(failures.get(&group.name).into_iter().flatten());
-        let shown = summarized(job, group, failures, &halted);
+        let shown = summarized(state, job, group, failures, &halted);
         // A summary names a failed evaluation only for a group that lacks allocations.
         untold.retain(|notice| notice.kind != "evaluation" || !shown.summary.contains(&notice.text));
         groups.push_item(&shown)?;
@@ -62,12 +62,14 @@ fn restart_stopped_by(state: &State, job: &Job) -> Vec<String> {
 }
 
 fn summarized(
+    state: &State,
     job: &Job,
     group: explain::GroupExplanation,
     failures: Vec<Failure>,
     halted: &str,
 ) -> GroupExplanation {
-    let volumes = explain::missing_host_volumes(job, &group);
+    let volumes = explain::missing_host_volumes(state, job, &group);
+    let port = explain::port_holder(state, job, &group);
     let mut shown = GroupExplanation { failures, ..of_group(group) };
     // Free capacity is no explanation for a group that waits.
     let is_held = halted.is_empty() && job.group(&shown.name).is_some_and(|group| job.holds(group));
@@ -77,6 +79,9 @@ fn summarized(
         && shown.blames_rule(hold)
     {
         shown.summary = format!("{}. {volumes}", shown.summary);
+    }
+    if let Some(port) = port.filter(|_| shown.summary.ends_with(api::explain::LACKS_NO_AMOUNT)) {
+        shown.summary = format!("{}. {port}", shown.summary);
     }
     shown
 }

@@ -39,6 +39,16 @@ pub(super) fn lines(name: &str, text: &str, diagnostics: &Diagnostics) -> String
     hints.iter().map(|hint| format!("\nHint: {hint}.")).collect()
 }
 
+/// At a terminal, leaves out what Nomad's words have only for scripts: an empty place, and a link to its manual.
+pub(super) fn for_person(error: impl std::fmt::Display) -> String {
+    let text = error.to_string();
+    if !std::io::IsTerminal::is_terminal(&std::io::stderr()) {
+        return text;
+    }
+    let lines = text.lines().map(|line| line.split("; see https://").next().unwrap_or(line));
+    Vec::from_iter(lines.map(|line| line.strip_prefix("<nil>: ").unwrap_or(line))).join("\n")
+}
+
 fn hint(name: &str, text: &str, diagnostic: &Diagnostic) -> Option<String> {
     let subject = diagnostic.subject.as_ref().filter(|subject| subject.file == name)?;
     let (before, rest) = text.split_at_checked(subject.start.byte)?;

@@ -43,9 +43,9 @@ impl Warnings {
         let mut own = Warnings::of(path, Places::of(text));
         // Reading the file has told of this.
         own.has_printed = jobspec::saved::heredoc_line_with_return(text).is_some();
-        for (line, sentence) in
-            own.places.as_ref().map(Places::dropped_keys).unwrap_or_default().iter().take(MISTAKES_MAX)
-        {
+        let found =
+            own.places.as_ref().map(|places| [places.dropped_keys(), places.bare_durations(text)].concat());
+        for (line, sentence) in found.unwrap_or_default().iter().take(MISTAKES_MAX) {
             own.print(&format!("{}:{line}: {sentence}", own.file));
         }
         own
