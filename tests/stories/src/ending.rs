@@ -210,6 +210,7 @@ fn make_good(job: &str, group: &mut TaskGroup) {
     if has_contested_volume(group) {
         fit_contested_volume(job, group);
     }
+    crate::job::fit_to_one_writer(group);
     group.tasks[0].env.extend([("run".into(), "good".into()), ("release".into(), "last".into())]);
     // The volume may have to leave another node first.
     if group.csi_claims(0).next().is_some()

@@ -69,6 +69,9 @@ impl World {
             "lose-state" => {
                 let mut fresh = Machine::new(NodeId(seed.0), name, std::iter::empty());
                 fresh.node = model::Node { id: fresh.id, ..machine.node.clone() };
+                let brought =
+                    fresh.node.dynamic_volumes.extract_if(.., |_, volume| !volume.job_id.is_empty());
+                brought.for_each(|(name, _)| drop(fresh.node.host_volumes.remove(&name)));
                 // The modelled provider knows a machine by its node's id.
                 if !fresh.node.csi_nodes.is_empty() {
                     crate::storage::install_plugin(&mut fresh.node);
@@ -82,8 +85,10 @@ impl World {
             "reclaim" => {
                 let node_id = machine.id;
                 if let Some(former) = self.machines.iter().rfind(|other| other.node.name == former_name) {
+                    let former = former.id;
+                    self.pass_own_volumes_on(former, at);
                     self.apply(Command::Operate {
-                        operation: Operation::ReclaimNode { node_id, former: former.id, seed },
+                        operation: Operation::ReclaimNode { node_id, former, seed },
                     });
                 }
             }

@@ -32,6 +32,7 @@ fn needed_features(bug: Bug) -> &'static [Feature] {
         }
         Bug::FirmwareIgnored => &[Feature::Accidents, Feature::Protected],
         Bug::ProtectedEvicted | Bug::ProtectedLeavesItsVolume => &[Feature::Protected, Feature::HostVolumes],
+        Bug::JobsShareTheirVolumes | Bug::PurgeForgetsOwnVolumes => &[Feature::OwnVolumes],
         Bug::LateNodeNotAwaited => &[Feature::Restores, Feature::Volumes],
         _ => &[],
     }

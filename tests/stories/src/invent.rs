@@ -59,7 +59,7 @@ const VERBS: [&str; 33] = [
 /// The story of a seed. It has the `forced` features beside those that the seed draws.
 pub fn invent(seed: u64, forced: &[Feature]) -> String {
     let mut random = Random::new(seed);
-    let features = features::draw(&mut random, forced);
+    let features = features::draw(seed, &mut random, forced);
     let access_mode = *random.pick(&volumes::ACCESS_MODES);
     let mut author =
         Author { random, features, access_mode, lines: Vec::new(), nodes: 0, jobs: Vec::new(), release: 0 };
@@ -108,7 +108,8 @@ impl Author {
         for _ in 0..self.random.between(2, 4) {
             self.node();
         }
-        for name in ["a", "b"].into_iter().take(*self.random.pick(&[1, 1, 1, 2, 2])) {
+        let jobs = if self.has(Feature::OwnVolumes) { 2 } else { *self.random.pick(&[1, 1, 1, 2, 2]) };
+        for name in ["a", "b"].into_iter().take(jobs) {
             let mut policies = self.policies();
             if self.has(Feature::Pacing) {
                 policies = self.with_pacing(name, policies);
@@ -131,6 +132,7 @@ impl Author {
             (Feature::Pacing, &pacing::VERBS[..]),
             (Feature::Volumes, &volumes::CSI_VERBS),
             (Feature::HostVolumes, &volumes::HOST_VERBS),
+            (Feature::OwnVolumes, &volumes::OWN_VERBS),
         ] {
             vocabularies.extend(self.has(feature).then_some(verbs));
         }
@@ -171,7 +173,8 @@ impl Author {
         self.nodes += 1;
         let mut line = format!("node n{} rack={} ports", self.nodes, self.random.between(1, 3));
         // The agents of the first release have no rolling templates, plugins, inventories or marks.
-        let needs_new_agents = [Feature::Pacing, Feature::Volumes, Feature::Restores, Feature::Accidents];
+        let needs_new_agents =
+            [Feature::Pacing, Feature::Volumes, Feature::OwnVolumes, Feature::Restores, Feature::Accidents];
         for (applies, chance, choices) in [
             (true, 20, &[" cpu=200"][..]),
             (!needs_new_agents.iter().any(|feature| self.has(*feature)), 12, &[" old-agent"]),

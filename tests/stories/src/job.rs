@@ -53,6 +53,8 @@ pub(crate) fn job<'a>(id: &str, words: impl Iterator<Item = &'a str>) -> Job {
         ..group.clone()
     });
     job.task_groups = [group].into_iter().chain(second).collect();
+    job.task_groups.iter_mut().for_each(fit_own_volumes);
+    job.name_own_volumes();
     job
 }
 
@@ -136,6 +138,7 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
         "reconcile" => disconnect(group).reconcile = Some(value.into()),
         "volume" | "reads" => add_csi_volume(group, value, key == "reads"),
         "host" => add_host_volume(group, value),
+        "brings" => add_own_volumes(group, value == "each"),
         "protected" => group.protected = true,
         "checked" => {
             let checks = vec![ServiceCheck::default()].into();
@@ -173,6 +176,33 @@ fn add_host_volume(group: &mut TaskGroup, option: &str) {
         ..VolumeRequest::default()
     };
     group.volumes.insert(HOST_VOLUME.into(), request);
+}
+
+fn add_own_volumes(group: &mut TaskGroup, per_alloc: bool) {
+    for label in ["db", "files"] {
+        group
+            .volumes
+            .insert(label.into(), VolumeRequest { create: true, per_alloc, ..VolumeRequest::default() });
+    }
+}
+
+/// Gives each group volumes of its own, and leaves out what validation refuses beside them.
+fn fit_own_volumes(group: &mut TaskGroup) {
+    for (label, volume) in group.volumes.iter_mut().filter(|(_, volume)| volume.create) {
+        volume.source = format!("{}-{label}", group.name);
+    }
+    fit_to_one_writer(group);
+}
+
+pub(crate) fn fit_to_one_writer(group: &mut TaskGroup) {
+    let Some(per_alloc) = group.volumes.values().find(|volume| volume.create).map(|volume| volume.per_alloc)
+    else {
+        return;
+    };
+    group.count = if per_alloc { group.count } else { group.count.min(1) };
+    if let Some(update) = &mut group.update {
+        (update.canary, update.auto_promote) = (0, false);
+    }
 }
 
 /// True if the group's CSI volume cannot be written on two nodes.

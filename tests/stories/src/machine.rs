@@ -122,6 +122,7 @@ impl World {
         if connected {
             self.follow_servers(at);
         }
+        self.bring_volumes(at);
         let unmounted = self.mount_volumes(at, connected);
         let Machine { processes, node, old_agent, silent_since_ns, .. } = &mut self.machines[at];
         let busy: Vec<AllocId> =

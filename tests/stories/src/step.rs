@@ -112,6 +112,7 @@ impl World {
         let own = self.state.sticky_claims().filter(|(_, claim)| claim.job_id == job);
         let claims: Vec<_> = own.map(|(node, claim)| (node.id, claim.id(node.id))).collect();
         self.checker.asked_to_release(job);
+        self.give_up_own_volumes(job);
         for (node_id, id) in claims {
             let operation = Operation::DeleteVolumeClaim { node_id, id, seed: self.seed() };
             self.apply(Command::Operate { operation });

@@ -9,6 +9,7 @@ mod rules {
     mod finality;
     mod late_nodes;
     mod nodes;
+    mod own_volumes;
     mod updates;
     mod without_operator;
 }

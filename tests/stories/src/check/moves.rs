@@ -111,7 +111,7 @@ pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
 fn can_surge(group: &TaskGroup) -> bool {
     group.migrate.as_ref().is_some_and(|migrate| migrate.surge)
         && !has_exclusive_volume(group)
-        && group.volumes.values().all(|volume| !volume.sticky)
+        && group.volumes.values().all(|volume| !volume.sticky && !volume.create)
 }
 
 /// The later allocations of the same name.

@@ -11,6 +11,8 @@ pub enum Feature {
     Volumes,
     /// A host volume of the same name on most nodes, or a sticky disk.
     HostVolumes,
+    /// Two jobs that bring volumes of the same names. No earlier release has those.
+    OwnVolumes,
     /// A protected group.
     Protected,
     /// A backup that is restored.
@@ -34,12 +36,20 @@ const CHANCES: [(Feature, u64); 7] = [
     (Feature::Upgrade, 15),
 ];
 const CHANCE_OF_REGIONS: u64 = 4;
+const CHANCE_OF_OWN_VOLUMES: u64 = 15;
 
-pub(super) fn draw(random: &mut Random, forced: &[Feature]) -> Vec<Feature> {
+pub(super) fn draw(seed: u64, random: &mut Random, forced: &[Feature]) -> Vec<Feature> {
     if random.percent(CHANCE_OF_REGIONS) && forced.is_empty() || forced.contains(&Feature::Regions) {
         return vec![Feature::Regions];
     }
     let drawn =
         CHANCES.into_iter().filter(|(feature, chance)| random.percent(*chance) || forced.contains(feature));
-    drawn.map(|(feature, _)| feature).collect()
+    let mut features = Vec::from_iter(drawn.map(|(feature, _)| feature));
+    // A stream of its own leaves the stories of the other seeds as they are.
+    let is_drawn = Random::new(!seed).percent(CHANCE_OF_OWN_VOLUMES) && forced.is_empty();
+    if forced.contains(&Feature::OwnVolumes) || is_drawn && !features.contains(&Feature::Upgrade) {
+        features.retain(|feature| *feature != Feature::Upgrade);
+        features.push(Feature::OwnVolumes);
+    }
+    features
 }

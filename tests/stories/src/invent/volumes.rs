@@ -38,6 +38,8 @@ pub(super) const HOST_VERBS: [&str; 11] = [
     "stop",
     "gc",
 ];
+pub(super) const OWN_VERBS: [&str; 10] =
+    ["purge", "purge", "stop-and-start", "release", "drain", "drain", "silence", "stop-alloc", "crash", "gc"];
 const CALLS: [&str; 7] = ["attach", "detach", "mount", "unmount", "answer", "refuse", "delay"];
 
 impl Author {
@@ -59,6 +61,13 @@ impl Author {
         if self.has(Feature::HostVolumes) && self.random.percent(chance) {
             words +=
                 *self.random.pick(&[" host", " host", " host", " host=sticky", " host=read-only", " sticky"]);
+        }
+        if self.has(Feature::OwnVolumes)
+            && is_counted
+            && !words.contains("periodic")
+            && !words.contains("param")
+        {
+            words += *self.random.pick(&[" brings", " brings=each"]);
         }
         if self.has(Feature::Protected) && is_counted && self.random.percent(chance) {
             words += *self.random.pick(&[" protected", " protected", " protected replace=false"]);

@@ -1,0 +1,48 @@
+//! A job that brings its volumes returns to them, or waits.
+
+use stories::{Script, Seen};
+
+fn nodes(job: &Seen) -> Vec<&str> {
+    job.live().iter().map(|alloc| alloc.node.as_str()).collect()
+}
+
+fn waits_with(story: &mut Script, words: &str) {
+    story.until("db", words, |db| {
+        db.live().is_empty() && db.condition.as_ref().is_some_and(|one| one.reason.contains(words))
+    });
+}
+
+#[test]
+fn a_purged_job_waits_for_the_node_of_its_volumes_until_they_are_released() {
+    let mut story = Script::start(1);
+    story.deploy("db brings");
+    story.steps("node n2, purge db, wait 3, gc, silence n1, wait 30, gc, purge-node n1");
+    story.run("db brings");
+    waits_with(&mut story, "is on n1, which is down. `drover volume claim delete");
+    story.step("back n1");
+    story.until("db", "its return", |db| nodes(db) == ["n1"]);
+    story.steps("drain n1 1, wait 10");
+    waits_with(&mut story, "is on n1");
+    story.step("release db");
+    story.until("db", "its move", |db| nodes(db) == ["n2"]);
+}
+
+#[test]
+fn two_jobs_with_equal_names_run_on_one_node() {
+    let mut story = Script::start(1);
+    for job in ["a", "b"] {
+        assert_eq!(nodes(&story.deploy(&format!("{job} brings=each count=2"))), ["n1", "n1"]);
+    }
+}
+
+#[test]
+fn after_a_restore_no_volume_is_made_while_a_node_may_have_it() {
+    let mut story = Script::start(1);
+    story.step("save");
+    story.deploy("db brings");
+    story.steps("node n2, silence n1, wait 30, restore, wait 40, gc");
+    story.run("db brings");
+    waits_with(&mut story, "n1 has not reported since the restore");
+    story.step("back n1");
+    story.until("db", "its return", |db| nodes(db) == ["n1"]);
+}
