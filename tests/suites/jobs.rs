@@ -5,6 +5,7 @@ mod batch_work;
 mod canaries;
 mod collection;
 pub(crate) mod counts;
+mod effects;
 mod job_files;
 mod job_meaning;
 mod job_restart;

@@ -7,4 +7,5 @@ mod mesh;
 mod own_network;
 mod port_gate;
 mod probe;
+mod short_names;
 mod without_consul;

@@ -2,3 +2,4 @@
 
 pub(crate) mod csi;
 mod dynamic;
+mod own;

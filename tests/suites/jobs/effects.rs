@@ -1,0 +1,170 @@
+//! What a plan says about the running version and the other jobs, and the hints that ask the cluster.
+
+use serde_json::json;
+use tests::eventually::eventually;
+
+use crate::setups::cluster::allocs;
+use crate::setups::job_file::{JobFile, block, service};
+use crate::setups::shell::at_terminal;
+use crate::setups::site::Site;
+
+fn uses(volume: &str) -> String {
+    block(&format!("volume \"{volume}\""), &format!("type = \"host\", source = \"{volume}\""))
+}
+
+fn serves(name: &str, port: u16, tag: &str) -> String {
+    let service = block(
+        "service",
+        &format!("name = \"{name}\", port = \"p\", provider = \"nomad\", tags = [\"{tag}\"]"),
+    );
+    format!("shutdown_delay = \"1ms\"\nnetwork {{\nport \"p\" {{ static = {port} }}\n}}\n{service}")
+}
+
+async fn create_volume(site: &Site, name: &str, node: &str) {
+    let on_node = block("constraint", &format!("attribute = \"${{node.unique.name}}\", value = \"{node}\""));
+    site.write("volume.hcl", &format!("type = \"host\"\nname = \"{name}\"\n{on_node}"));
+    site.prints("volume create volume.hcl", 0, "Created").await;
+}
+
+async fn start(site: &Site, id: &str, job: &JobFile) {
+    site.write("job.hcl", &job.text());
+    site.prints("job run -detach job.hcl", 0, "successful").await;
+    allocs(&site.cluster, id, "running", 1).await;
+}
+
+async fn plan(site: &Site, job: &JobFile) -> String {
+    site.write("job.hcl", &job.text());
+    site.command("job plan job.hcl").await.1
+}
+
+async fn explained(site: &Site, id: &str, part: &str) -> String {
+    eventually(part, async || {
+        let (_, text) = site.command(&format!("job explain {id}")).await;
+        if text.contains(part) { Ok(text) } else { Err(text) }
+    })
+    .await
+}
+
+#[tokio::test]
+async fn a_release_that_drops_something_in_use_needs_consent() {
+    let site = Site::start(1).await;
+    create_volume(&site, "data", "client1").await;
+    let web = service("web").with(uses("data")).with(serves("web", 29_801, "https=www.example.org"));
+    assert!(plan(&site, &web).await.contains("`drover setup ingress` adds one [no-ingress]"));
+    start(&site, "web", &web).await;
+    assert!(!plan(&site, &web.changed()).await.contains("[drops-"));
+
+    let text = plan(&site, &service("web")).await;
+    for part in
+        ["\"data\"", "[drops-data]", "www.example.org", "[drops-host]", "[drops-service]", "[drops-port]"]
+    {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+    site.prints("job run -strict -accept=drops-data job.hcl", 1, "add -accept=drops-host").await;
+    site.prints("job plan -accept=drop job.hcl", 255, "-accept takes: drops-data").await;
+    let (status, screen) = at_terminal(&site.cluster, "job run -detach job.hcl", "n").await;
+    assert!(status == 1 && screen.contains("Submit it anyway?"), "{screen}");
+    assert_eq!(site.get("/v1/job/web").await["Version"], 0);
+    let all = ["data", "host", "service", "port"].map(|what| format!("-accept=drops-{what}")).join(" ");
+    let (status, screen) =
+        at_terminal(&site.cluster, &format!("job run -detach -strict {all} job.hcl"), "n").await;
+    assert!(status == 0 && screen.contains("[drops-host]"), "{screen}");
+}
+
+#[tokio::test]
+async fn a_plan_names_the_job_that_has_a_volume_a_host_a_service_or_a_port() {
+    let site = Site::start(1).await;
+    create_volume(&site, "db_data", "client1").await;
+    let stack = |id| service(id).with(uses("db_data")).with(serves("db", 29_802, "https=www.example.org"));
+    start(&site, "wiki", &stack("wiki")).await;
+    let text = plan(&site, &stack("forge")).await;
+    for name in ["data", "host", "service", "port"] {
+        let warning = text.lines().find(|line| line.ends_with(&format!("[shares-{name}]")));
+        assert!(warning.is_some_and(|line| line.contains("the job \"wiki\"")), "{name}: {text}");
+    }
+    let (status, screen) = at_terminal(&site.cluster, "job run -detach job.hcl", "y").await;
+    assert!(status == 0 && screen.contains("Submit it anyway?"), "{screen}");
+    let text = explained(&site, "forge", "port 29802 belongs to the job wiki").await;
+    assert!(!text.contains("<none>"), "{text}");
+    assert!(!plan(&site, &stack("forge").changed()).await.contains("[shares-data]"));
+    let caller = service("report").with_on_task("env { URL = \"postgres://db:5432/shop\" }");
+    assert!(
+        plan(&site, &caller)
+            .await
+            .contains("the job \"forge\" and of the job \"wiki\", so a call may reach either")
+    );
+}
+
+#[tokio::test]
+async fn a_plan_does_not_name_a_job_that_the_token_may_not_read() {
+    let site = Site::with_acls().await;
+    site.put("/v1/namespace/secret", json!({ "Name": "secret" })).await;
+    let parsed = async |job: JobFile| {
+        let job = job.with(serves("web", 29_803, "https=www.example.org"));
+        json!({ "Job": site.put("/v1/jobs/parse", json!({ "JobHCL": job.text() })).await })
+    };
+    site.put("/v1/jobs?namespace=secret", parsed(service("hidden")).await).await;
+    let rules = "namespace \"default\" { policy = \"write\" }";
+    site.put("/v1/acl/policy/team", json!({ "Name": "team", "Rules": rules })).await;
+    let token = site.put("/v1/acl/token", json!({ "Type": "client", "Policies": ["team"] })).await;
+    site.write("job.hcl", &service("web").with(serves("web", 29_803, "https=www.example.org")).text());
+    let (_, text) =
+        site.command(&format!("job plan -token={} job.hcl", token["SecretID"].as_str().unwrap())).await;
+    assert!(text.contains("another job asks for the host") && !text.contains("hidden"), "{text}");
+    let own = site.put("/v1/job/web/plan", parsed(service("web")).await).await;
+    assert!(
+        own["Warnings"].as_str().unwrap().contains("the job \"hidden\" in the namespace \"secret\""),
+        "{own}"
+    );
+}
+
+#[tokio::test]
+async fn hints_say_what_the_cluster_has() {
+    let site = Site::start(2).await;
+    create_volume(&site, "data", "client1").await;
+    create_volume(&site, "media", "client2").await;
+    let crash = "echo 'could not translate host name \"cache\" to address'; exit 1";
+    let jobs = [
+        service("papers").with(uses("data")).with(uses("media")),
+        service("store").with(uses("none")).with(serves("cache", 29_804, "plain")),
+        service("app").runs(crash),
+    ];
+    for job in jobs {
+        site.write("job.hcl", &job.text());
+        site.prints("job run -detach job.hcl", 0, "successful").await;
+    }
+    let text = explained(&site, "papers", "\"data\" is on client1; \"media\" is on client2").await;
+    assert!(text.contains("must be on one node") && !text.contains("For a new one"), "{text}");
+    explained(&site, "store", "For a new one, write create = true").await;
+    let text = explained(&site, "app", "the service \"cache\" of the job store has no instance").await;
+    assert!(
+        text.contains("Last lines of standard output") && !text.contains("give it a service block"),
+        "{text}"
+    );
+}
+
+#[tokio::test]
+async fn a_beginners_mistake_gets_the_fix() {
+    let site = Site::start(2).await;
+    site.put("/v1/namespace/staging", json!({ "Name": "staging" })).await;
+    site.write("api.hcl", &service("api").count(0).text());
+    site.prints("job run -detach -namespace=staging api.hcl", 0, "successful").await;
+    site.write("slow.hcl", &service("slow").with(block("restart", "interval = 10")).text());
+    site.write("unset.hcl", "variable \"x\" {}\njob \"a\" {}\n");
+    site.write("broken.hcl", &service("broken").with_option("comand = \"x\"").text());
+    site.write("volume.hcl", "type = \"host\"\nname = \"data\"\n");
+    site.prints("volume create volume.hcl", 0, "Created").await;
+    for (line, wanted, unwanted) in [
+        ("job status api", "Add -namespace=staging", "Hint"),
+        ("volume create data", "takes a file", "Created"),
+        ("volume create volume.hcl", "Make a second, empty one", "Created"),
+        ("job validate -strict slow.hcl", "Write interval = \"10s\"", "successful"),
+        ("job validate unset.hcl", "Unset variable", "<nil>"),
+        ("job run broken.hcl", "This job cannot start.", "Monitoring"),
+        ("context add 10.0.0.1 production", "The name comes before the address", "lookup"),
+        ("job logs --since 10m web", "-tail -n", "Usage"),
+    ] {
+        let (status, screen) = at_terminal(&site.cluster, line, "n").await;
+        assert!(status == 1 && screen.contains(wanted) && !screen.contains(unwanted), "{line}: {screen}");
+    }
+}
