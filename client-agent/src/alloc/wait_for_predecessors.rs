@@ -69,7 +69,9 @@ fn writes_after(alloc: &Allocation, other: &Allocation) -> bool {
     (&alloc.name, &alloc.namespace, &alloc.job_id) == (&other.name, &other.namespace, &other.job_id)
         && !alloc.is_canary()
         && !other.is_canary()
-        && alloc.group().is_some_and(|group| group.pinning_volumes().next().is_some())
+        && alloc.group().is_some_and(|group| {
+            group.pinning_volumes().next().is_some() || group.own_volumes(0).next().is_some()
+        })
 }
 
 fn has_ended(update: &AllocUpdate) -> bool {

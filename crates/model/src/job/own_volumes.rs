@@ -22,7 +22,6 @@ impl Job {
             return;
         }
         let id = if injected_faults::is_active(Bug::JobsShareTheirVolumes) { "all" } else { &self.id };
-        let prefix = format!("{}/{id}/", self.namespace);
         for group in &mut self.task_groups {
             for (label, volume) in group.volumes.iter_mut().filter(|(_, volume)| volume.create) {
                 if volume.kind == VolumeKind::Unset {
@@ -31,11 +30,15 @@ impl Job {
                 let written = if volume.source.is_empty() { label } else { &volume.source };
                 let own = split(written).map_or(written.as_str(), |(.., source)| source);
                 if !own.contains('/') {
-                    volume.source = format!("{prefix}{own}");
+                    volume.source = full_name(&self.namespace, id, own);
                 }
             }
         }
     }
+}
+
+pub fn full_name(namespace: &str, job_id: &str, source: &str) -> String {
+    format!("{namespace}/{job_id}/{source}")
 }
 
 /// The job that the full name of a volume belongs to.

@@ -34,7 +34,7 @@ wire! {
         "HostPath" host_path: String,
         /// The id of the volume. A request that gives one changes that volume.
         "ID" id: String,
-        /// The job that has brought the volume, and alone may use it. Only the servers set this. Nomad does not have it.
+        /// The job whose own volume this is, which it asks for with `Create`. Nomad does not have this.
         "JobID" job_id: String = empty,
         "ModifyIndex" modify_index: u64,
         "ModifyTime" modify_time_ns: i64,

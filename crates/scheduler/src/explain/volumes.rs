@@ -52,9 +52,6 @@ pub fn missing_host_volumes(state: &State, job: &Job, group: &GroupExplanation) 
 
 /// Names the nodes that have a group's host volumes and take no work, or lack their directories.
 pub(super) fn stranded_volumes(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
-    if let Some(wait) = own_volume_wait(state, job, group) {
-        return Some(wait);
-    }
     let is_at_hand =
         |name: &String| state.nodes().any(|node| node.ready() && node.host_volumes.contains_key(name));
     let volumes = group.volumes.values().filter(|volume| volume.kind == VolumeKind::Host && !volume.create);
@@ -114,6 +111,9 @@ fn missing_directories(state: &State, job: &Job, group: &TaskGroup) -> Option<St
 
 /// For a group that cannot be placed: names an allocation that has to stay with its volume, and how to release it.
 pub fn pinned_wait(state: &State, job: &Job, group: &TaskGroup) -> Option<String> {
+    if let Some(wait) = own_volume_wait(state, job, group) {
+        return Some(wait);
+    }
     let mut claims = state.volume_claims(job, None);
     claims.retain(|(_, claim)| {
         claim.group() == group.name && claim.index() < group.count.unsigned_abs() && state.claim_pins(claim)

@@ -84,8 +84,13 @@ impl State {
         group.host_volumes(index).map(|(name, _)| name).filter(|name| pinning.contains(name)).inserted()
     }
 
-    /// The claim that keeps an allocation's replacement on its node because the group is protected.
+    /// The claim that keeps an allocation's replacement on its node, because the group is protected or brings a volume.
     pub fn pin_of(&self, alloc: &Allocation) -> Option<&VolumeClaim> {
+        let mut own =
+            alloc.group()?.own_volumes(alloc.index()?).filter_map(|name| self.own_volume_claim(&name));
+        if let Some((_, claim)) = own.find(|(node, _)| node.id == alloc.node_id) {
+            return Some(claim);
+        }
         let volumes = self.pinning_volumes(&alloc.job, alloc.group()?, alloc.index()?);
         let mut claims = self.volume_claims(&alloc.job, Some(&alloc.name)).into_iter();
         claims

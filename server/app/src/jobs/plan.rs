@@ -174,10 +174,8 @@ fn plan(
     let mut decision = process(&state, &eval, context);
     stamp(&mut decision, now_ns, began.elapsed());
     if let Some(job) = state.job(&job.key()) {
-        let unplaced = decision.eval.failed_tg_allocs.keys().filter_map(|name| job.group(name));
-        let mut protected = unplaced.filter(|group| group.pinning_volumes().next().is_some());
-        warnings
-            .extend(protected.next().and_then(|group| scheduler::explain::pinned_wait(&state, job, group)));
+        let mut unplaced = decision.eval.failed_tg_allocs.keys().filter_map(|name| job.group(name));
+        warnings.extend(unplaced.find_map(|group| scheduler::explain::pinned_wait(&state, job, group)));
         warnings.extend(scheduler::explain::data_warnings(&state, job));
     }
     let unplaced = Vec::from_iter(decision.eval.failed_tg_allocs.keys().map(String::as_str));

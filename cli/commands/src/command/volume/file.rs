@@ -77,6 +77,7 @@ fn set(volume: &mut DynamicVolume, key: &str, value: &Value) -> Result<(), Strin
         "id" => volume.id = text(value)?,
         "name" => volume.name = text(value)?,
         "namespace" => volume.namespace = text(value)?,
+        "job_id" => volume.job_id = text(value)?,
         "plugin_id" => volume.plugin_id = text(value)?,
         "node_id" => volume.node_id = text(value)?,
         "node_pool" => volume.node_pool = text(value)?,

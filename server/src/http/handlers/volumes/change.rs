@@ -96,7 +96,6 @@ pub(crate) async fn pass_on(
 fn asked(request: &Request, needed: Capability) -> Result<(DynamicVolume, bool), ApiError> {
     let body: HostVolumeRequest = api::json::from_slice(&request.body)?;
     let mut volume = body.volume.ok_or_else(|| ApiError::Refused("missing volume definition".into()))?;
-    volume.job_id.clear();
     if volume.namespace.is_empty() {
         namespace_or_default(request.namespace()).clone_into(&mut volume.namespace);
     }
@@ -120,7 +119,10 @@ async fn put(
     volume.state.clear();
     (volume.modify_index, volume.modify_time_ns) = (index, now_ns);
     if volume.id.is_empty() {
-        (volume.id, volume.create_index, volume.create_time_ns) = (app.mint.id(), index, now_ns);
+        // The newest of a job's volumes counts, and this one is still empty.
+        let present = app.state().own_volume_claim(&volume.name).map(|(_, claim)| claim.own_since_ns - 1);
+        let create_time_ns = present.filter(|_| !volume.job_id.is_empty()).unwrap_or(now_ns);
+        (volume.id, volume.create_index, volume.create_time_ns) = (app.mint.id(), index, create_time_ns);
     }
     let answer = ask(app, request, Method::PUT, "/v1/client/volume", &volume).await?;
     if answer.status != StatusCode::OK {
