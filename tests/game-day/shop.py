@@ -4,6 +4,7 @@ import itertools
 import json
 import math
 import re
+import secrets
 import shutil
 import subprocess
 import time
@@ -26,14 +27,14 @@ from visitor import HOST, Visitor
 
 ROOT = Path(__file__).resolve().parents[2]
 JOB = "shop.mesh.nomad.hcl"
-POLICY = 'namespace "%s" { variables { path "nomad/jobs/shop" { capabilities = ["%s"] } } }'
+DATABASE, DUMPS = "default/shop/data", "default/dump/dumps"
+POLICY = 'namespace "default" { variables { path "nomad/jobs/shop" { capabilities = ["read"] } } }'
 # All that differs in the example's files on machines without Docker.
 FOR_EXEC = {
     '"docker"': '"exec"',
     'image = "postgres:17"': 'command = "docker-entrypoint.sh"',
     'image = "prom/prometheus:v3.5.5"': 'command = "prometheus"',
     'ports = ["http"]': "",
-    "capability {": 'parameters { uid = "65534" }\ncapability {',
 }
 # These match the command lines or the control groups of the tasks' processes.
 POSTGRES = "^postgres\0-h"
@@ -93,15 +94,15 @@ class Shop:
             self.join(self.new_host(), "both")
         self.publish(self.members)
         self.set_up_ingress()
-        self.sh("drover volume create db.volume.hcl; drover volume create dumps.volume.hcl")
-        self.allow_password("default", "shop", "write", "-group db")
+        self.put_password("default")
         self.sh("drover intention create -deny '*' '*'; drover intention create shop-web shop-db")
         for job in ("migrate", "dump"):
-            self.allow_password("default", job, "read")
+            self.allow_password(job)
             self.sh(f"drover intention create shop-{job} shop-db")
         self.deploy()
-        self.sh("drover job run dump.mesh.nomad.hcl")
+        self.sh("drover job run -var mesh=shop dump.nomad.hcl; drover job periodic force dump")
         self.await_serving()
+        eventually("the volume of the dumps", lambda: len(self.get("/v1/volumes?type=host")) == 2)
         eventually("three scraped machines", lambda: targets_up(self.monitor.api) == 3)
         self.visitor.start()
         eventually("the first row", lambda: self.visitor.acknowledged)
@@ -140,9 +141,11 @@ class Shop:
         acme = " ".join(self.pebble.flags)
         self.sh(f"drover setup ingress -driver {self.driver} -email ops@example.com -allow default {acme} {flags}")
 
-    def allow_password(self, namespace: str, job: str, capability: str, flags: str = "") -> None:
-        line = f"drover acl policy apply -namespace {namespace} -job {job} {flags} {namespace}-{job} -"
-        self.sh(line, POLICY % (namespace, capability))
+    def put_password(self, namespace: str) -> None:
+        self.sh(f"drover var put -namespace {namespace} nomad/jobs/shop user=postgres password={secrets.token_hex()}")
+
+    def allow_password(self, job: str) -> None:
+        self.sh(f"drover acl policy apply -namespace default -job {job} default-{job} -", POLICY)
 
     def attempt(self, line: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
         return subprocess.run(

@@ -17,13 +17,15 @@ from make_machines import install_alert_rules
 from rig.api import Api
 from rig.fleet import root_for
 from rig.images import load_prometheus
-from rig.machines import isolate, run
+from rig.machines import isolate
 from rig.runner import Case
 from rig.shape import HELP, Shape
 from rig.sink import Sink
 from rig.wait import eventually
 from shop_shapes import no_network_needs_attention, obstacles, the_first_command_that_cannot_work_says_why, turning_on
-from shop_site import BLOCKS, SHOP, STAGING, Site
+from shop_site import BLOCKS, COPY, SHOP, STAGING, Site
+
+DUMPS = "default/dump/dumps"
 
 
 def all_machines_serve_the_shop(site: Site) -> None:
@@ -46,9 +48,27 @@ def an_update_fails_no_request(site: Site) -> None:
     assert site.visit(SHOP) == {"New shop\n"}
 
 
+def a_copy_under_another_name_gets_no_row_of_the_shop(site: Site) -> None:
+    site.paste("""sed 's/^job "shop"/job "outlet"/' shop.nomad.hcl >outlet.nomad.hcl""")
+    # With the same password, a call to the wrong database would succeed.
+    password = "$(drover var get -item password nomad/jobs/shop)"
+    site.paste(f"drover var put nomad/jobs/outlet user=postgres password={password}")
+    outlet = f"-var host={COPY} -var db_port=5435 outlet.nomad.hcl"
+    site.paste(f"drover job run {outlet}")
+    site.await_page(COPY, "/", "Shop\n")
+    site.visit(COPY, "/orders/7", "POST")
+    site.paste(f"drover job run -force -var title=Outlet {outlet}")
+    site.paste("drover job run -force -var title='New shop' shop.nomad.hcl")
+    site.await_page(COPY, "/", "Outlet\n")
+    site.await_page(SHOP, "/orders", "1\n")
+    for _ in range(5):
+        assert (site.visit(SHOP, "/orders"), site.visit(COPY, "/orders")) == ({"1\n"}, {"7\n"})
+    site.paste("drover job stop -purge outlet")
+
+
 def the_dump_has_the_migrated_table(site: Site) -> None:
     site.follow("add-a-migration-and-a-nightly-database-backup")
-    dumps = site.volume("dumps")
+    dumps = site.volume(DUMPS)
     dump = eventually("a dump", lambda: next(dumps.glob("*.sql"), None))
     assert "(number, placed)" in dump.read_text()
     shutil.copy(dump, site.home / "dump.sql")
@@ -67,29 +87,30 @@ def staging_and_a_tenant_get_no_production_traffic(site: Site) -> None:
         assert (site.visit(SHOP, "/orders"), site.visit(STAGING, "/orders")) == ({"1\n"}, {"2\n"})
 
 
-def an_emptied_volume_gets_no_database_until_a_restore(site: Site) -> None:
-    data = site.volume("db")
+def a_fresh_directory_gets_no_database_until_a_restore(site: Site) -> None:
+    data = site.volume("default/shop/data")
     status, printed = site.terminal.paste(site.left[0].commands, 300)
     assert status != 0 and site.visit(SHOP, "/orders") == {"1\n"}, f"the restore has touched a database: {printed}"
     site.paste("drover job stop shop")
     eventually("a clean shutdown", lambda: not (data / "postmaster.pid").exists())
-    run("find", data, "-mindepth", "1", "-delete")
-    site.paste("drover job run -detach shop.nomad.hcl")
-    eventually("the refusal", lambda: any("once had data" in log.read_text() for log in site.logs("postgres.stderr.*")))
+    shutil.rmtree(data)
+    data.mkdir()
+    site.paste("drover job run -detach -var title='New shop' shop.nomad.hcl")
+    eventually("the refusal", lambda: "default/shop/data' " in site.paste("drover operator attention || true"))
     assert not list(data.iterdir())
     site.follow("restore-a-dump-after-the-data-is-lost")
     site.await_page(SHOP, "/orders", "1\n")
 
 
 def the_mesh_admits_only_the_allowed_callers(site: Site) -> None:
-    for dump in site.volume("dumps").glob("*.sql"):
+    for dump in site.volume(DUMPS).glob("*.sql"):
         dump.unlink()
     site.follow("put-the-database-behind-the-mesh")
     site.await_page(SHOP, "/orders", "1\n")
-    dumps = site.volume("dumps")
+    dumps = site.volume(DUMPS)
     eventually("a dump through the mesh", lambda: list(dumps.glob("*.sql")))
     site.paste("drover intention delete shop-migrate shop-db")
-    status, printed = site.terminal.paste("drover job run -force -attach migrate.mesh.nomad.hcl", 300)
+    status, printed = site.terminal.paste("drover job run -force -attach -var mesh=shop migrate.nomad.hcl", 300)
     assert status != 0 and "psql: error" in printed, printed
 
 
@@ -112,7 +133,7 @@ def the_password_changes(site: Site) -> None:
     site.paste(again)
     assert site.visit(SHOP, "/orders") == {"1\n3\n"}
     assert "ALTER TABLE" in site.paste(
-        "drover intention create shop-migrate shop-db; drover job run -force -attach migrate.mesh.nomad.hcl"
+        "drover intention create shop-migrate shop-db; drover job run -force -attach -var mesh=shop migrate.nomad.hcl"
     )
 
 
@@ -137,9 +158,10 @@ def every_block_has_run(site: Site) -> None:
 
 TO_THE_FIRST_UPDATE = [all_machines_serve_the_shop, an_update_fails_no_request, no_network_needs_attention]
 AFTER_THE_FIRST_UPDATE = [
+    a_copy_under_another_name_gets_no_row_of_the_shop,
     the_dump_has_the_migrated_table,
     staging_and_a_tenant_get_no_production_traffic,
-    an_emptied_volume_gets_no_database_until_a_restore,
+    a_fresh_directory_gets_no_database_until_a_restore,
     the_mesh_admits_only_the_allowed_callers,
     the_team_deploys_but_cannot_remove_the_password,
     the_sink_gets_the_lines,

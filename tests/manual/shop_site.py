@@ -20,7 +20,7 @@ from run import run_block
 from terminal import Terminal
 
 BLOCKS = blocks(ROOT / "docs/start/site.md") + blocks(ROOT / "docs/start/site-operations.md")
-SHOP, STAGING = "shop.example.com", "staging.example.com"
+SHOP, STAGING, COPY = "shop.example.com", "staging.example.com", "outlet.example.com"
 
 
 class Site:
@@ -40,7 +40,7 @@ class Site:
         """Gives the machines the images that they would pull, and points the hosts at them."""
         load_ingress(self.machines, self.scratch)
         load_postgres(self.machines, self.scratch)
-        for host in (SHOP, STAGING):
+        for host in (SHOP, STAGING, COPY):
             self.pebble.point(host, [machine.public for machine in self.machines])
 
     def paste(self, commands: str) -> str:
@@ -71,9 +71,9 @@ class Site:
         eventually(f"{text!r} at {host}{path}", lambda: self.visit(host, path) == {text}, 240)
 
     def volume(self, name: str) -> Path:
-        listed = json.loads(self.paste("drover operator api -X GET '/v1/volumes?type=host'"))
-        wanted = next(volume["ID"] for volume in listed if volume["Name"] == name)
-        return self._files(f"host_volumes/{wanted}")[0]
+        eventually(name, lambda: name in self.paste("drover volume status -type host"))
+        path = json.loads(self.paste(f"drover volume status -type host -json {name}"))["HostPath"]
+        return self._files(str(Path(path).relative_to(DATA)))[0]
 
     def logs(self, pattern: str) -> list[Path]:
         return self._files(f"alloc/*/alloc/logs/{pattern}")

@@ -49,6 +49,7 @@ def load_postgres(machines: Sequence[Machine], scratch: Path) -> None:
         tar.addfile(script, io.BytesIO(ENTRYPOINT))
     changes = [
         'ENTRYPOINT ["docker-entrypoint.sh"]',
+        'CMD ["postgres"]',
         f"ENV PATH={bindir}:/usr/bin:/bin PGDATA=/var/lib/postgresql/data",
     ]
     for machine in machines:

@@ -1,4 +1,6 @@
 variable "db_port" { default = 5432 }
+# The shop's prefix in the service mesh, if its database is there.
+variable "mesh" { default = "" }
 
 job "dump" {
   type = "batch"
@@ -9,11 +11,7 @@ job "dump" {
 
   group "dump" {
     max_run_duration = "2h"
-    volume "dumps" {
-      type        = "host"
-      source      = "dumps"
-      access_mode = "single-node-single-writer"
-    }
+    volume "dumps" { create = true }
 
     task "dump" {
       driver = "docker"
@@ -21,7 +19,13 @@ job "dump" {
         provider = "nomad"
         path     = "nomad/jobs/shop"
       }
-      env = { PGHOST = "db", PGPORT = var.db_port, PGDATABASE = "postgres", PGUSER = "${secret.db.user}", PGPASSWORD = "${secret.db.password}" }
+      env {
+        PGHOST     = var.mesh == "" ? "db" : "127.0.0.1"
+        PGPORT     = var.db_port
+        PGDATABASE = "postgres"
+        PGUSER     = "${secret.db.user}"
+        PGPASSWORD = "${secret.db.password}"
+      }
       # It keeps one dump for each day of the week. A failed run replaces none.
       config {
         image = "postgres:17"
@@ -30,6 +34,28 @@ job "dump" {
       volume_mount {
         volume      = "dumps"
         destination = "/dumps"
+      }
+    }
+
+    # The rest is only for the mesh.
+    dynamic "network" {
+      for_each = compact([var.mesh])
+      content { mode = "bridge" }
+    }
+    dynamic "service" {
+      for_each = compact([var.mesh])
+      content {
+        name = "${var.mesh}-dump"
+        connect {
+          sidecar_service {
+            proxy {
+              upstreams {
+                destination_name = "${var.mesh}-db"
+                local_bind_port  = var.db_port
+              }
+            }
+          }
+        }
       }
     }
   }

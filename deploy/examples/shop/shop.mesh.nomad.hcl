@@ -1,3 +1,4 @@
+# shop.nomad.hcl with the database behind the service mesh. Only the networks, the services and PGHOST differ.
 variable "host" { default = "shop.example.com" }
 variable "title" { default = "Shop" }
 # The mesh has one set of names for all namespaces. Give each namespace its own prefix.
@@ -8,11 +9,7 @@ job "shop" {
     # There is never a second one, and it stays with its data.
     protected = true
     disconnect { replace = false }
-    volume "data" {
-      type        = "host"
-      source      = "db"
-      access_mode = "single-node-single-writer"
-    }
+    volume "data" { create = true }
     network { mode = "bridge" }
     service {
       name = "${var.prefix}-db"
@@ -32,22 +29,18 @@ job "shop" {
     task "postgres" {
       driver      = "docker"
       kill_signal = "SIGINT"
-      env         = { PGUSER = "postgres", POSTGRES_INITDB_ARGS = "--auth-host=scram-sha-256" }
-      identity { env = true }
       config {
         image = "postgres:17"
-        # An empty directory gets a database only if this task can create the variable with its password, and that
-        # works once. So a lost disk or a failed copy gives an error, not an empty shop. The image has Perl, but no curl.
-        args = ["perl", "-MIO::Socket", "-e", <<-PERL
-          unless (-s "$ENV{PGDATA}/PG_VERSION") {
-            $body = sprintf '{"Items":{"user":"postgres","password":"%s"}}', $ENV{POSTGRES_PASSWORD} = unpack 'H*', `head -c16 /dev/urandom`;
-            $head = "PUT /v1/var/nomad/jobs/shop?cas=0&namespace=$ENV{NOMAD_NAMESPACE} HTTP/1.0\r\nX-Nomad-Token: $ENV{NOMAD_TOKEN}";
-            ($api = IO::Socket::UNIX->new('/secrets/api.sock'))->print("$head\r\nContent-Length: ", length $body, "\r\n\r\n$body");
-            ($_ = <$api>) =~ / 200 / or die / 409 / ? "The volume is empty, but the shop once had data.\n" : "Cannot store the password: $_";
-          }
-          exec 'docker-entrypoint.sh', 'postgres', '-h', '127.0.0.1';
-        PERL
-        ]
+        args  = ["postgres", "-h", "127.0.0.1"]
+      }
+      secret "db" {
+        provider = "nomad"
+        path     = "nomad/jobs/${NOMAD_JOB_ID}"
+      }
+      env {
+        PGUSER               = "postgres"
+        POSTGRES_PASSWORD    = "${secret.db.password}"
+        POSTGRES_INITDB_ARGS = "--auth-host=scram-sha-256"
       }
       volume_mount {
         volume      = "data"
@@ -95,9 +88,15 @@ job "shop" {
       driver = "docker"
       secret "db" {
         provider = "nomad"
-        path     = "nomad/jobs/shop"
+        path     = "nomad/jobs/${NOMAD_JOB_ID}"
       }
-      env = { TITLE = var.title, PGHOST = "127.0.0.1", PGDATABASE = "postgres", PGUSER = "${secret.db.user}", PGPASSWORD = "${secret.db.password}" }
+      env {
+        TITLE      = var.title
+        PGHOST     = "127.0.0.1"
+        PGDATABASE = "postgres"
+        PGUSER     = "${secret.db.user}"
+        PGPASSWORD = "${secret.db.password}"
+      }
       # Put your own image here. The sample borrows Perl and psql from this one.
       config {
         image = "postgres:17"

@@ -1,7 +1,7 @@
 # The developers deploy and debug in production. They cannot remove its volumes or its password.
 namespace "default" {
   policy       = "read"
-  capabilities = ["submit-job", "scale-job", "read-logs", "alloc-exec", "alloc-lifecycle"]
+  capabilities = ["submit-job", "scale-job", "read-logs", "alloc-exec", "alloc-lifecycle", "host-volume-create"]
 }
 
 namespace "staging" {
@@ -11,6 +11,4 @@ namespace "staging" {
   }
 }
 
-host_volume "db" { policy = "write" }
-host_volume "dumps" { policy = "write" }
 node { policy = "read" }

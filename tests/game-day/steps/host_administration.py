@@ -48,7 +48,8 @@ def agents_get_a_strict_umask_and_an_http_proxy(shop: Shop) -> None:
     proxy = "http://10.0.0.100:3128"
     restart_agents(shop, f"umask 077; HTTP_PROXY={proxy} HTTPS_PROXY={proxy} NO_PROXY=localhost,127.0.0.1,10.0.0.0/24")
     shop.release(flags="-detach")
-    shop.sh("drover job wait -timeout 100s shop; timeout 60 drover job run -attach -force migrate.mesh.nomad.hcl")
+    shop.sh("drover job wait -timeout 100s shop")
+    shop.sh("timeout 60 drover job run -attach -force -var mesh=shop migrate.nomad.hcl")
     restart_agents(shop)
 
 

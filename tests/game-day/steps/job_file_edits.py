@@ -50,10 +50,9 @@ def application_is_split_off_into_a_job(shop: Shop) -> None:
     text = shop.edited(JOB)
     database, web = text.index('  group "db"'), text.index('  group "web"')
     before = ids(shop, "db")
-    shop.allow_password("default", "front", "read")
-    shop.sh(
-        "drover job run -var title=front -", shop.edited(JOB, (text[database:web], ""), ('job "shop"', 'job "front"'))
-    )
+    shop.allow_password("front")
+    edits = (text[database:web], ""), ('job "shop"', 'job "front"'), ("${NOMAD_JOB_ID}", "shop")
+    shop.sh("drover job run -var title=front -", shop.edited(JOB, *edits))
     shop.deploy((text[web:], "}\n"))
     eventually(
         "the new job's page", lambda: all(shop.visitor.page(one.public) == "front\n" for one in shop.members), 30

@@ -7,7 +7,7 @@ from rig.api import Api
 from rig.images import load_prometheus
 from rig.machines import run
 from rig.wait import eventually
-from shop import POSTGRES, TRAEFIK, WEB
+from shop import DATABASE, DUMPS, POSTGRES, TRAEFIK, WEB
 from step import Place, chore
 
 
@@ -66,7 +66,7 @@ def add_and_remove_a_node(shop):
 
 @chore()
 def replace_a_server(shop):
-    with_data = [shop.volume(name)[0] for name in ("db", "dumps")]
+    with_data = [shop.volume(name)[0] for name in (DATABASE, DUMPS)]
     old = next(host for host in shop.members if host not in with_data)
     new = shop.new_host()
     shop.join(new, "both")
@@ -95,11 +95,12 @@ def move_a_server_to_another_address(shop):
 
 @chore()
 def move_the_database(shop):
-    source, old = shop.volume("db")
+    source, old = shop.volume(DATABASE)
     target = shop.web_host()
-    shop.sh("drover volume create -", shop.edited("db.volume.hcl") + f'node_id = "{shop.node(target)}"\n')
+    prepared = f'type = "host"\nname = "data"\njob_id = "shop"\nnode_id = "{shop.node(target)}"\n'
+    shop.sh("drover volume create -", prepared)
     listed = shop.get(f"/v1/volumes?type=host&node_id={shop.node(target)}")
-    new = next(shop.get(f"/v1/volume/host/{volume['ID']}") for volume in listed if volume["Name"] == "db")
+    new = next(shop.get(f"/v1/volume/host/{volume['ID']}") for volume in listed if volume["Name"] == DATABASE)
     warning = shop.sh(f"drover node drain -enable -yes -detach {source.name} 2>&1")
     with shop.restarting_the_database():
         shop.sh(f"drover job stop shop; drover node drain -monitor {source.name}")

@@ -3,7 +3,7 @@
 import secrets
 
 from rig.wait import eventually
-from shop import JOB
+from shop import DUMPS, JOB
 from step import accident, chore
 
 UPDATE = "update { auto_revert = true }"
@@ -22,7 +22,7 @@ def await_revert(shop, *edits):
 
 
 def dump(shop):
-    host, volume = shop.volume("dumps")
+    host, volume = shop.volume(DUMPS)
     host.sh(f"rm -f {volume['HostPath']}/*.sql")
     shop.sh("drover job periodic force dump")
     written = eventually("a dump", lambda: next(host.path(volume["HostPath"]).glob("*.sql"), None))
@@ -71,7 +71,7 @@ def rename_the_web_group(shop):
 
 @chore()
 def migrate(shop):
-    assert "ALTER TABLE" in shop.sh("drover job run -force -attach migrate.mesh.nomad.hcl")
+    assert "ALTER TABLE" in shop.sh("drover job run -force -attach -var mesh=shop migrate.nomad.hcl")
 
 
 @chore()
@@ -143,10 +143,10 @@ def release_drops_the_host(shop):
 @accident(job="dump")
 def nightly_dump_fails(shop):
     once = ('max_run_duration = "2h"', "restart { attempts = 0 }\nreschedule { attempts = 0 }")
-    shop.sh("drover job run -", shop.edited("dump.mesh.nomad.hcl", once, ("--clean", "--claen")))
+    shop.sh("drover job run -var mesh=shop -", shop.edited("dump.nomad.hcl", once, ("--clean", "--claen")))
     shop.sh("drover job periodic force dump")
     yield
-    shop.sh("drover job run dump.mesh.nomad.hcl")
+    shop.sh("drover job run -var mesh=shop dump.nomad.hcl")
     dump(shop)
 
 

@@ -22,9 +22,9 @@ def colleague_joins_and_leaves(shop):
 @chore()
 def run_staging(shop):
     shop.pebble.point(STAGING, shop.visitor.addresses)
-    shop.sh("drover namespace apply staging; drover volume create -namespace staging db.volume.hcl")
+    shop.sh("drover namespace apply staging")
     shop.set_up_ingress(f"-allow staging={STAGING}")
-    shop.allow_password("staging", "shop", "write", "-group db")
+    shop.put_password("staging")
     shop.databases = 2
     shop.sh("drover intention create staging-web staging-db")
     shop.sh(f"drover job run -namespace staging -var host={STAGING} -var prefix=staging {JOB}")

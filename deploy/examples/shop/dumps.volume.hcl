@@ -1,6 +1,0 @@
-type = "host"
-name = "dumps"
-capability {
-  access_mode     = "single-node-single-writer"
-  attachment_mode = "file-system"
-}
