@@ -85,16 +85,3 @@ pub fn host_words(text: &str) -> impl Iterator<Item = &str> {
     let words = parts.filter_map(|part| part.strip_prefix("//").unwrap_or(part).split('/').next());
     words.filter(|word| model::job::service_names::is_short(word))
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_part_of_a_path_or_of_a_domain_is_no_host() {
-        let words = Vec::from_iter(host_words(
-            "postgres://app@db:5432/shop http://cache/web /srv/mail api.example.com",
-        ));
-        assert_eq!(words, ["postgres", "app", "db", "5432", "http", "cache"]);
-    }
-}

@@ -71,6 +71,12 @@ fn two_jobs_keep_their_own_volumes_through_a_purge() {
         submit(&agent, id, BRINGS, EXEC);
         await_rows(&directory(&agent, &format!("default/{id}/data")), &format!("{id}\n"));
     }
+    assert!(agent.run(&["job", "scale", "a", "2"]).failed(1).contains("per_alloc = true"));
+    agent.file(
+        "renamed.hcl",
+        &fs::read_to_string(agent.dir.path().join("job.hcl")).unwrap().replace("\"g\"", "\"h\""),
+    );
+    assert!(!agent.run(&["job", "plan", "renamed.hcl"]).text().contains("Warnings"));
     agent.run(&["job", "stop", "-purge", "a"]).ok();
     agent.run(&["system", "gc"]).ok();
     submit(&agent, "thief", &USES.replace("source = \"data", "source = \"default/a/data"), EXEC);
@@ -110,7 +116,7 @@ fn a_fresh_directory_does_not_pass_for_the_data() {
         fs::rename(&dir, &aside).unwrap();
         make(&dir);
         restart(&agent, id);
-        await_attention(&agent, &format!("{volume:?} is not the one that this node last saw"));
+        await_attention(&agent, &format!("{volume:?} has another directory than before"));
         fs::remove_dir(&dir).unwrap();
         fs::rename(&aside, &dir).unwrap();
         await_rows(&dir, &row.repeat(2));
@@ -118,7 +124,7 @@ fn a_fresh_directory_does_not_pass_for_the_data() {
         fs::remove_dir_all(&dir).unwrap();
         make(&dir);
         restart(&agent, id);
-        await_attention(&agent, &format!("{volume:?} is not the one that this node last saw"));
+        await_attention(&agent, &format!("{volume:?} has another directory than before"));
         assert!(!dir.join("rows").exists());
         confirm(&agent, volume);
         await_rows(&dir, &row);

@@ -40,8 +40,7 @@ impl Volumes {
             match admitted {
                 Ok(false) => {
                     return Some(format!(
-                        "The directory {path} of host volume {name:?} is not the one that this node last saw, so its task \
-                         waits. Mount its disk or move it back. {}",
+                        "Host volume {name:?} has another directory than before. {}. Or put the former one back at {path}",
                         self.confirmation(&name)
                     ));
                 }
@@ -101,7 +100,7 @@ impl Volumes {
 
     pub(super) fn confirmation(&self, name: &str) -> String {
         let (name, id) = (name.replace('\'', r"'\''"), self.node.id().short());
-        format!("To go on with what is there now, run `drover node repair -volume '{name}' {id}`")
+        format!("`drover node repair -volume '{name}' {id}` accepts it as it is")
     }
 
     async fn bring(&self, name: &str, alloc: &Allocation) -> Result<(), String> {

@@ -4,8 +4,10 @@
 mod canonical;
 mod decoding;
 mod encoding;
+mod footprint;
 mod jobdiff;
 mod limits;
+mod own_volumes;
 mod query;
 mod roundtrip;
 mod texts;

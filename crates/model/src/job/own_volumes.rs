@@ -2,6 +2,8 @@
 //!
 //! Such a volume is named `NAMESPACE/JOB/SOURCE`. Only the job's id can have a slash, so no two jobs get the same name.
 
+use std::collections::BTreeSet;
+
 use super::validate::Faults;
 use super::{Job, TaskGroup, VolumeKind, VolumeRequest};
 use crate::JobKey;
@@ -10,7 +12,36 @@ use crate::injected_faults::{self, Bug};
 /// A volume's whole definition has at most 4 KiB, and the job's id is in it twice.
 const NAME_BYTES_MAX: usize = 1 << 10;
 
+const ONE_WRITER: &str =
+    "gives the volume one writer, so set count = 1, or per_alloc = true for one volume each";
+
 impl Job {
+    /// Says why a count or a second group would give one of those volumes a second writer.
+    pub fn second_writer(&self) -> Option<String> {
+        let mut written = BTreeSet::new();
+        for group in self.task_groups.iter().filter(|group| group.count > 0) {
+            let mut own = BTreeSet::new();
+            for (label, volume) in
+                group.volumes.iter().filter(|(_, volume)| volume.create && !volume.read_only)
+            {
+                let key = (&volume.source, volume.per_alloc);
+                let why = match () {
+                    () if group.count > 1 && !volume.per_alloc => ONE_WRITER,
+                    () if written.contains(&key) => {
+                        "gives the volume one writer, and another group writes it, so give it another source"
+                    }
+                    () => {
+                        own.insert(key);
+                        continue;
+                    }
+                };
+                return Some(format!("Volume {label:?} of group {:?}: create {why}", group.name));
+            }
+            written.append(&mut own);
+        }
+        None
+    }
+
     pub fn brings_volumes(&self) -> bool {
         self.task_groups.iter().flat_map(|group| group.volumes.values()).any(|volume| volume.create)
     }
@@ -61,13 +92,7 @@ impl TaskGroup {
 
 impl VolumeRequest {
     /// `everywhere` is true for a job that runs on every node.
-    pub(super) fn add_faults_of_create(
-        &self,
-        everywhere: bool,
-        canaries: bool,
-        count: i64,
-        faults: &mut Faults,
-    ) {
+    pub(super) fn add_faults_of_create(&self, everywhere: bool, canaries: bool, faults: &mut Faults) {
         let is_written = !self.read_only;
         let rules = [
             (self.kind != VolumeKind::Host, "works only for a host volume"),
@@ -84,58 +109,9 @@ impl VolumeRequest {
                 "gives the volume one writer, so remove access_mode",
             ),
             (is_written && canaries, "gives the volume one writer, so remove canary from the update block"),
-            (
-                is_written && count > 1 && !self.per_alloc,
-                "gives the volume one writer, so set count = 1, or per_alloc = true for one volume each",
-            ),
         ];
         for (_, why) in rules.into_iter().filter(|(is_broken, _)| self.create && *is_broken) {
             faults.add(format!("create {why}"));
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeMap;
-
-    use super::*;
-
-    fn named(id: &str, source: &str) -> VolumeRequest {
-        let request = VolumeRequest { create: true, source: source.into(), ..VolumeRequest::default() };
-        let group = TaskGroup {
-            volumes: BTreeMap::from([("data".to_owned(), request)]).into(),
-            ..TaskGroup::default()
-        };
-        let mut job = Job {
-            namespace: "team".into(),
-            id: id.into(),
-            task_groups: vec![group].into(),
-            ..Job::default()
-        };
-        job.name_own_volumes();
-        job.task_groups[0].volumes["data"].clone()
-    }
-
-    #[test]
-    fn a_volume_is_named_after_the_job_that_asks_for_it() {
-        assert_eq!(named("a", "").source, "team/a/data");
-        assert_eq!(named("a", "team/a/db").source, "team/a/db");
-        assert_eq!(named("b/c", "other/a/db").source, "team/b/c/db");
-        assert_eq!(owner_of("team/b/c/db[1]"), Some(JobKey::new("team", "b/c")));
-    }
-
-    #[test]
-    fn a_path_and_a_second_writer_are_refused() {
-        let faults = |source: &str, count: i64| {
-            let mut faults = Faults::default();
-            named("a", source).add_faults_of_create(false, false, count, &mut faults);
-            faults.lines().concat()
-        };
-        assert_eq!(faults("db", 1), "");
-        assert!(faults("db", 2).contains("per_alloc = true"));
-        for path in ["/srv/a/db", "./a/db", "data/db"] {
-            assert!(faults(path, 1).contains("no path"), "{path}");
         }
     }
 }

@@ -61,6 +61,7 @@ impl Job {
         constraint::collect(&self.constraints, Place::Wide, &mut faults);
         self.validate_preferences(&mut faults);
         self.validate_groups(&mut faults);
+        faults.extend(self.second_writer());
         self.validate_launching(&mut faults);
         self.validate_pacing(&mut faults);
         if let Some(block) = &self.multiregion {

@@ -31,10 +31,10 @@ pub fn data_warnings(state: &State, job: &Job) -> Vec<String> {
     let running: BTreeSet<&str> = live.map(|alloc| alloc.task_group.as_str()).inserted();
     let warnings = by_group.into_iter().filter_map(|(name, mut allocs)| {
         allocs.retain(|alloc| !alloc.terminal() || !running.contains(name));
-        let mut allocs = allocs.into_iter().filter(|alloc| !left_behind(alloc).is_empty());
+        let mut allocs = allocs.into_iter().filter(|alloc| !names(alloc, may_move_away).is_empty());
         let Some(group) = job.group(name) else {
             let alloc = allocs.find(|alloc| !alloc.terminal())?;
-            let (node, data) = (&alloc.node_name, left_behind(alloc).join(", "));
+            let (node, data) = (&alloc.node_name, names(alloc, may_move_away).join(", "));
             return Some(format!("Group {name:?} is removed. This data stays behind on {node}: {data}."));
         };
         let filter = std::cell::LazyCell::new(|| NodeFilter::new(state, job, group));
@@ -74,11 +74,17 @@ fn warning(
     let size = |group: &TaskGroup| group.tasks.iter().map(|task| task.resources.clone()).collect::<Vec<_>>();
     let returns = state.node(alloc.node_id).is_some_and(|node| fits(node))
         && alloc.group().map(size) == Some(size(group));
-    let data = names(alloc, |data| !returns || !matches!(data.store, Store::Disk { .. }));
+    let data =
+        names(alloc, |data| may_move_away(data) && !(returns && matches!(data.store, Store::Disk { .. })));
     (!data.is_empty()).then(|| {
         let (name, node, data) = (&alloc.name, &alloc.node_name, data.join(", "));
         format!("{name} may be replaced on another node. This data then stays behind on {node}: {data}.")
     })
+}
+
+/// A job finds its own volumes again under any group's name, and has another warning if it drops one.
+fn may_move_away(data: &Data<'_>) -> bool {
+    !matches!(data.store, Store::HostVolume { request, .. } if request.create)
 }
 
 fn names(alloc: &Allocation, counts: impl Fn(&Data<'_>) -> bool) -> Vec<String> {

@@ -10,6 +10,7 @@ mod versions;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use model::node::VolumeClaim;
 use model::takeover::{Inventory, Takeover};
 use model::{Allocation, Deployment, Job, JobKey, Node, NodeId, NodeStatus, Trigger};
 use sorting::Inserted;
@@ -40,8 +41,16 @@ impl Tx<'_> {
             // The backup's mark may be older than any that the node's agent still has.
             let agents = replaced.node(node.id).map(|newer| (newer.holder.clone(), newer.copies.clone()));
             let (holder, copies) = agents.unwrap_or_default();
+            // Jobs may have brought volumes since the backup, and their nodes may stay away.
+            let newer = replaced.node(node.id).into_iter().flat_map(|newer| &newer.volume_claims);
+            let is_lost = |claim: &&VolumeClaim| {
+                claim.is_for_own_volume()
+                    && node.volume_claims.iter().all(|saved| saved.volume != claim.volume)
+            };
+            let volume_claims = node.volume_claims.iter().chain(newer.filter(is_lost)).cloned().collect();
             self.state.store_node(Arc::new(Node {
                 owes_inventory: true,
+                volume_claims,
                 status,
                 holder,
                 copies,

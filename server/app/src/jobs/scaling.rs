@@ -89,6 +89,7 @@ impl Jobs<'_> {
         // A job that is no longer allowed can still be made smaller, as it can be stopped.
         if scaling.raises(job) {
             self.admit_stored(job)?;
+            scaled.second_writer().map_or(Ok(()), refuse)?;
         }
         if job.kept_version().is_some() {
             return refuse(format!(

@@ -37,12 +37,18 @@ fn two_jobs_with_equal_names_run_on_one_node() {
 
 #[test]
 fn after_a_restore_no_volume_is_made_while_a_node_may_have_it() {
-    let mut story = Script::start(1);
-    story.step("save");
-    story.deploy("db brings");
-    story.steps("node n2, silence n1, wait 30, restore, wait 40, gc");
-    story.run("db brings");
-    waits_with(&mut story, "n1 has not reported since the restore");
-    story.step("back n1");
-    story.until("db", "its return", |db| nodes(db) == ["n1"]);
+    for (restore, words) in [
+        ("restore, wait 40, gc", "is on n1"),
+        ("restore new, wait 40", "n1 has not reported since the restore"),
+    ] {
+        let mut story = Script::start(1);
+        story.step("save");
+        story.deploy("db brings");
+        story.steps(&format!("node n2, silence n1, wait 30, {restore}"));
+        story.run("db brings");
+        story.step("gc");
+        waits_with(&mut story, words);
+        story.step("back n1");
+        story.until("db", "its return", |db| nodes(db) == ["n1"]);
+    }
 }

@@ -267,7 +267,7 @@ impl VolumeRequest {
         if self.shared && (self.sticky || self.kind == VolumeKind::Csi) {
             faults.add("only a host volume that is not sticky can be shared");
         }
-        self.add_faults_of_create(everywhere, canaries, count, &mut faults);
+        self.add_faults_of_create(everywhere, canaries, &mut faults);
         match &self.kind {
             VolumeKind::Host => {
                 let mode = self.access_mode.as_str();

@@ -68,8 +68,9 @@ fn update(state: &State, volume: DynamicVolume) -> Result<DynamicVolume, String>
 /// The node that the definition names, or else the feasible node with the fewest volumes.
 fn place<'a>(state: &'a State, volume: &DynamicVolume) -> Result<&'a Node, String> {
     if !volume.node_id.is_empty() {
-        let node = volume.node_id.parse().ok().and_then(|id| state.node(id));
-        return node.map(|node| &**node).ok_or_else(|| format!("no such node {}", volume.node_id));
+        let mut found = state.nodes().filter(|node| node.id.text().starts_with(&volume.node_id));
+        let only = found.next().filter(|_| found.next().is_none());
+        return only.map(|node| &**node).ok_or_else(|| format!("no such node {}", volume.node_id));
     }
     let in_pool = state
         .nodes()
